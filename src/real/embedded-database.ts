@@ -24,7 +24,7 @@ import { type Deferred, deferred } from './deferred.js';
 import { applyOperation } from './embedded/atomics.js';
 import { ConflictWindow, coarsened, decodeEntry, encodeEntry, wallMicrosOf, type WrittenKeys } from './embedded/commit-log.js';
 import { refuseDamagedFile } from './embedded/file-header.js';
-import { type ByteStore, Records, sealed, unsealed } from './embedded/records.js';
+import { borrow, type ByteStore, Records, sealed, unsealed } from './embedded/records.js';
 import { withNewNames } from './embedded/new-names.js';
 import { READERS_MAX, Snapshots, tooOld, VERSION_LIFE_MICROS } from './embedded/snapshots.js';
 import { EmbeddedTransaction } from './embedded/transaction.js';
@@ -373,7 +373,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
   }
 
   #number(name: Buffer, snapshot?: Parameters<Records['get']>[1]): number | undefined {
-    const record = snapshot === undefined ? this.#meta.get(name) : this.#meta.get(name, { transaction: snapshot });
+    const record = borrow(this.#meta, name, snapshot);
     return record === undefined ? undefined : bytesNumber(Buffer.from(unsealed(name, record)));
   }
 
@@ -383,7 +383,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
 }
 
 function numberBytes(value: number): Buffer {
-  const bytes = Buffer.alloc(8);
+  const bytes = Buffer.allocUnsafe(8);
   bytes.writeBigUInt64BE(BigInt(value), 0);
   return bytes;
 }

@@ -18,8 +18,11 @@ export interface LogEntry {
   readonly writes: readonly WrittenKeys[];
 }
 
-/** Beyond this number, neighbouring writes are merged into ranges. A false conflict costs a retry, an endless entry costs disk space. */
-const WRITES_MAX = 1_024;
+/**
+ * Beyond this number, neighbouring writes are merged into ranges. A false conflict costs a retry, an endless entry costs disk space. A full
+ * batch of claims stays below it, or nodes that claim neighbouring actors would conflict all the time.
+ */
+const WRITES_MAX = 2_048;
 
 /** At most `WRITES_MAX` ranges that contain all given keys. */
 export function coarsened(writes: readonly WrittenKeys[]): readonly WrittenKeys[] {

@@ -11,14 +11,24 @@ export const FIRST_KEY: Bytes = new Uint8Array(0);
 /** End of the ordinary key space. */
 export const END_KEY: Bytes = Uint8Array.of(0xff);
 
+/** V8 keeps arrays up to this length on its heap. Native code and `.buffer` move them out of it, which takes longer than any loop. */
+const ON_HEAP_BYTES_MAX = 64;
+
+/** Below 0 when `a` comes first, 0 for equal keys. */
 export function compareKeys(a: Bytes, b: Bytes): number {
-  return Buffer.compare(a, b);
+  const common = Math.min(a.length, b.length);
+  if (common > ON_HEAP_BYTES_MAX) return Buffer.compare(a, b);
+  for (let i = 0; i < common; i++) if (a[i] !== b[i]) return (a[i] ?? 0) - (b[i] ?? 0);
+  return a.length - b.length;
 }
 
 /** Copies into a plain Uint8Array. `slice` would not copy a Buffer, which callers may pass. */
 export function copyOf(bytes: Bytes): Bytes {
   return new Uint8Array(bytes);
 }
+
+/** A cheaper copy that shares its buffer with others. For bytes that stay inside the store. */
+export const pooledCopyOf = (bytes: Bytes): Bytes => Buffer.from(bytes);
 
 /** The first possible key after this one. */
 export function keyAfter(key: Bytes): Bytes {
@@ -30,9 +40,13 @@ export function keyAfter(key: Bytes): Bytes {
 export const later = (a: Bytes, b: Bytes): Bytes => (compareKeys(a, b) >= 0 ? a : b);
 export const earlier = (a: Bytes, b: Bytes): Bytes => (compareKeys(a, b) <= 0 ? a : b);
 
+const shortKey = Buffer.alloc(4 * ON_HEAP_BYTES_MAX);
+
 /** The key as a string for a Map, one character for each byte. */
 export function nameOf(key: Bytes): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+  if (key.length > shortKey.length) return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+  shortKey.set(key);
+  return shortKey.toString('latin1', 0, key.length);
 }
 
 /** The inverse of `nameOf`. */

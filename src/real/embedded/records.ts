@@ -7,7 +7,7 @@
 import { crc32 } from 'node:zlib';
 import type { Database as Store, Transaction as Snapshot } from 'lmdb';
 import { type Bytes, DatabaseError, databaseErrorCode, type KeyValue } from '../../ports.js';
-import { compareKeys, copyOf, countBefore, type KeyRange, keyAfter } from './key-order.js';
+import { compareKeys, copyOf, countBefore, type KeyRange, keyAfter, pooledCopyOf } from './key-order.js';
 
 /** Longest key with a record of its own. A write of a longer key rewrites all keys with the same first 4,000 bytes. */
 const DIRECT_KEY_BYTES_MAX = 4_000;
@@ -31,7 +31,7 @@ export function sealed(storedKey: Bytes, content: Bytes): Buffer {
 
 /** Checks a record and copies its content. Throws `checksumFailed` for a damaged record. */
 export function unsealed(storedKey: Bytes, record: Buffer): Bytes {
-  const content = copyOf(record.subarray(CHECKSUM_BYTES));
+  const content = pooledCopyOf(record.subarray(CHECKSUM_BYTES, record.length));
   if (record.length < CHECKSUM_BYTES || checksum(storedKey, content) !== record.readUInt32LE(0)) {
     throw new DatabaseError(
       databaseErrorCode.checksumFailed,
@@ -42,6 +42,16 @@ export function unsealed(storedKey: Bytes, record: Buffer): Bytes {
   }
   return content;
 }
+
+/** The binding takes a snapshot here as in `get`, but its types do not say so. */
+type FastReader = { getBinaryFast(key: Buffer, options: { readonly transaction: Snapshot | undefined }): Buffer | undefined };
+
+/**
+ * Reads a record without a copy, in the current write transaction when there is no snapshot. The next read overwrites it, and only its
+ * `length` says where it ends.
+ */
+export const borrow = (store: FastReader, storedKey: Buffer, snapshot?: Snapshot): Buffer | undefined =>
+  store.getBinaryFast(storedKey, { transaction: snapshot });
 
 export class Records {
   readonly #store: ByteStore;
@@ -55,7 +65,7 @@ export class Records {
   /** Reads in the snapshot, or in the current write transaction when it is absent. */
   get(key: Bytes, snapshot?: Snapshot): Bytes | undefined {
     const stored = storedKeyOf(key);
-    const record = snapshot === undefined ? this.#store.get(stored) : this.#store.get(stored, { transaction: snapshot });
+    const record = borrow(this.#store, stored, snapshot);
     if (record === undefined) return undefined;
     const content = unsealed(stored, record);
     if (key.length <= DIRECT_KEY_BYTES_MAX) return content;

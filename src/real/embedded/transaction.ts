@@ -20,7 +20,7 @@ import { type Deferred, deferred } from '../deferred.js';
 import { checkedOptions } from '../transaction-options.js';
 import { ReadCache } from '../../database-client/read-cache.js';
 import { MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
-import { compareKeys, copyOf, type KeyRange, mergeRanges } from './key-order.js';
+import { compareKeys, copyOf, type KeyRange, mergeRanges, pooledCopyOf } from './key-order.js';
 import { checkBound, checkKey, checkOrder, checkRange, checkWrite } from './legal.js';
 import { splitPoints, storedBytes } from './range-sizes.js';
 import { type ReadScope, readKey, readRange, readSelector } from './reads.js';
@@ -95,7 +95,7 @@ export class EmbeddedTransaction implements Transaction {
     this.#write((conflicts) => {
       checkWrite(key, value);
       this.#growByWrite(key, value.length, conflicts);
-      this.#buffer.set(copyOf(key), copyOf(value), conflicts);
+      this.#buffer.set(copyOf(key), pooledCopyOf(value), conflicts);
     });
   }
 

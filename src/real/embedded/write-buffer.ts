@@ -51,7 +51,8 @@ export class WriteBuffer {
   set(key: Bytes, value: Bytes, conflicts: boolean): void {
     this.mutations.push({ do: 'set', key, value, conflicts });
     // Once a key has waited for its versionstamp, only clearing makes it readable.
-    if (this.state(key)?.kind !== 'unreadable') this.#put(key, { kind: 'value', value });
+    const name = nameOf(key);
+    if (this.#states.get(name)?.state.kind !== 'unreadable') this.#put(key, { kind: 'value', value }, name);
   }
 
   clear(key: Bytes, conflicts: boolean): void {
@@ -112,6 +113,7 @@ export class WriteBuffer {
 
   /** Undefined when this transaction did not write the key. */
   state(key: Bytes): OwnState | undefined {
+    if (this.mutations.length === 0) return undefined;
     const own = this.#states.get(nameOf(key));
     if (own !== undefined) return own.state;
     return holds(this.#cleared, key) ? { kind: 'absent' } : undefined;
@@ -172,8 +174,7 @@ export class WriteBuffer {
     );
   }
 
-  #put(key: Bytes, state: OwnState): void {
-    const name = nameOf(key);
+  #put(key: Bytes, state: OwnState, name = nameOf(key)): void {
     if (!this.#states.has(name)) this.#fresh.push(key);
     this.#states.set(name, { key, state });
   }
