@@ -160,7 +160,7 @@ function decideClaim(
     leaseMicros: lease?.micros ?? 0,
     decision: decision === 'mine' ? 'again' : decision,
   });
-  return { ...stored, decision, target, ownRecord };
+  return { decision, target, ownRecord, ...stored };
 }
 
 /** Reads the records of one actor and decides. Writes nothing. */
@@ -317,7 +317,15 @@ function heldClaim(
   trials: HeldClaim['trials'],
 ): HeldClaim {
   const untilMicros = runtime.parts.leaseTerm.until(startMicros, runtime.config);
-  return { actor: request.actor, keys: request.keys, claim: request.claim, token, placement, trials, untilMicros };
+  return {
+    actor: request.actor,
+    keys: request.keys,
+    claim: request.claim,
+    token,
+    placement: new Uint8Array(placement),
+    trials,
+    untilMicros,
+  };
 }
 
 /** Errors: `node-unavailable` when this incarnation has been replaced or failed. */

@@ -263,7 +263,7 @@ export function nextHead(
   const after = headAfter(head, token, sequence);
   const lasted = Math.max(epochMicros, began === undefined ? 0 : clusterClock.since(began));
   if (lasted < config.outcomeKeptMicros) {
-    return { after: { ...after, ...epochBegan(head.epoch, began ?? stamp), epochMicros, chunked }, forgetEpoch: null };
+    return { after: Object.assign(after, epochBegan(head.epoch, began ?? stamp), { epochMicros, chunked }), forgetEpoch: null };
   }
   // The outcomes of the epoch before have been kept for the whole length of this one.
   const epoch = head.epoch + 1;

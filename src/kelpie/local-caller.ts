@@ -58,7 +58,7 @@ export class LocalCaller {
     let unsure = false;
     let last: KelpieErrorData;
     for (let tries = 1; ; tries++) {
-      const answer = await dispatcher.dispatch({ ...call, mayRepeat: mayRepeat || tries > 1 });
+      const answer = await dispatcher.dispatch({ mayRepeat: mayRepeat || tries > 1, ...call });
       if (answer.ok) return { kind: 'ok', result: answer.result };
       last = answer.error;
       // An attempt without a certain answer may take effect later, whatever later attempts return.

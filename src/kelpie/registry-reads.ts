@@ -49,7 +49,7 @@ export async function listNodes(runtime: Runtime): Promise<readonly ListedNode[]
     const presences = new Map(undamaged(signs, presenceRecord.decode).map((presence) => [presence.node, presence]));
     return records.map((record) => {
       const presence = presences.get(record.node);
-      return { ...record, presence: presence?.life === record.life ? presence : undefined };
+      return { presence: presence?.life === record.life ? presence : undefined, ...record };
     });
   });
   return value;

@@ -13,8 +13,9 @@ import { type Micros, type NodeId, type Platform, PortError } from '../ports.js'
 import { buggified } from './buggify.js';
 import type { Deadline, Deadlines } from './deadlines.js';
 import type { Emitter } from './emitter.js';
-import { fromUtf8, type Json, utf8 } from './json.js';
+import { fromUtf8, type Json } from './json.js';
 import { dropOldest } from './oldest.js';
+import { pooledUtf8 } from './pooled-text.js';
 
 const VERSION = 1;
 
@@ -166,7 +167,7 @@ export class Rpc {
   }
 
   #sendRequest(request: OutgoingRequest, deadlineMicros: Micros): void {
-    const { to, kind, body, settle } = request;
+    const { to, kind, body, patience, settle } = request;
     this.#sequence += 1;
     const n = this.#sequence;
     const incarnation = this.#peers.get(to)?.latest ?? 0;
@@ -178,7 +179,7 @@ export class Rpc {
       this.#emitter.count('rpc.timeouts');
       settle({ kind: 'timeout' });
     });
-    const pending: PendingRequest = { ...request, incarnation, deadlineMicros, deadline, silence: undefined };
+    const pending: PendingRequest = { to, kind, body, patience, settle, incarnation, deadlineMicros, deadline, silence: undefined };
     this.#pending.set(n, pending);
     this.#awaitSign(pending);
   }
@@ -212,7 +213,7 @@ export class Rpc {
   #send(to: NodeId, kind: MessageKind, n: number, incarnation: number, body: Json): PortError | undefined {
     const envelope: Envelope = { v: VERSION, to, k: kind, i: this.#incarnation, t: incarnation, n, b: body };
     try {
-      this.#platform.transport.send(to, utf8(JSON.stringify(envelope)));
+      this.#platform.transport.send(to, pooledUtf8(JSON.stringify(envelope)));
       this.#emitter.count('rpc.sent');
       return undefined;
     } catch (error) {

@@ -9,13 +9,15 @@
 import { crc32c } from '../frame.js';
 import type { Bytes, Transaction } from '../ports.js';
 import { KelpieError } from './errors.js';
-import { fromUtf8, utf8 } from './json.js';
+import { fromUtf8 } from './json.js';
 import { join } from './keys.js';
 import { CHUNK_BYTES } from './limits.js';
+import { pooledUtf8 } from './pooled-text.js';
 
 const VERSION = 1;
 const INLINE = 0;
 const CHUNKED = 1;
+const CHECKSUM_AT = 2;
 const HEADER_BYTES = 6;
 /** Length of a header whose value is in chunks. */
 const CHUNKED_BYTES = HEADER_BYTES + 6;
@@ -38,20 +40,27 @@ export interface Sealed {
   readonly bytes: number;
 }
 
+/** For the rare value in chunks. Headers are read and written byte by byte, because a view costs more than all the rest. */
+const viewOf = (stored: Bytes): DataView => new DataView(stored.buffer, stored.byteOffset, stored.byteLength);
+
+function writeHeader(stored: Bytes, kind: number, checksum: number): void {
+  stored[0] = VERSION;
+  stored[1] = kind;
+  for (let at = CHECKSUM_AT; at < HEADER_BYTES; at++) stored[at] = checksum >>> (8 * (HEADER_BYTES - 1 - at));
+}
+
 export function seal(value: Bytes): Sealed {
   const checksum = crc32c(value);
   const inline = value.length + HEADER_BYTES <= CHUNK_BYTES;
   const stored = new Uint8Array(inline ? HEADER_BYTES + value.length : CHUNKED_BYTES);
-  stored[0] = VERSION;
-  stored[1] = inline ? INLINE : CHUNKED;
-  const view = new DataView(stored.buffer);
-  view.setUint32(2, checksum);
+  writeHeader(stored, inline ? INLINE : CHUNKED, checksum);
   if (inline) {
     stored.set(value, HEADER_BYTES);
     return { stored, chunks: [], checksum, bytes: stored.length };
   }
   const chunks: Bytes[] = [];
   for (let at = 0; at < value.length; at += CHUNK_BYTES) chunks.push(value.subarray(at, at + CHUNK_BYTES));
+  const view = viewOf(stored);
   view.setUint32(HEADER_BYTES, value.length);
   view.setUint16(HEADER_BYTES + 4, chunks.length);
   return { stored, chunks, checksum, bytes: stored.length + value.length };
@@ -68,23 +77,25 @@ export const inlineValue = ({ stored, chunks }: Sealed): Bytes | undefined =>
 export const chunkKey = (chunks: Bytes, index: number): Bytes => join(chunks, Uint8Array.of(index >> 8, index & 255));
 
 /** Errors: `corrupted`. */
-function headerOf(stored: Bytes, name: string): { readonly kind: number; readonly checksum: number; readonly view: DataView } {
-  const view = new DataView(stored.buffer, stored.byteOffset, stored.byteLength);
+function headerOf(stored: Bytes, name: string): { readonly kind: number; readonly checksum: number } {
   if (stored.length < HEADER_BYTES) throw corrupted(name, `has ${stored.length} bytes, fewer than its header`);
   if (stored[0] !== VERSION) throw corrupted(name, `has version ${stored[0]}, this program knows ${VERSION}`);
   const kind = stored[1] ?? -1;
   if (kind !== INLINE && kind !== CHUNKED) throw corrupted(name, `has kind ${kind}, this program knows 0 and 1`);
-  return { kind, checksum: view.getUint32(2), view };
+  let checksum = 0;
+  for (let at = CHECKSUM_AT; at < HEADER_BYTES; at++) checksum = checksum * 256 + (stored[at] ?? 0);
+  return { kind, checksum };
 }
 
 /** Decodes a value. `name` is the name of the key in errors. Errors: `corrupted`, and those of `readChunk`. */
 export async function unseal(stored: Bytes, name: string, readChunk: (index: number) => Promise<Bytes | undefined>): Promise<Bytes> {
-  const { kind, checksum, view } = headerOf(stored, name);
+  const { kind, checksum } = headerOf(stored, name);
   let value: Bytes;
   if (kind === INLINE) {
     value = stored.subarray(HEADER_BYTES);
   } else {
     if (stored.length !== CHUNKED_BYTES) throw corrupted(name, `has ${stored.length} bytes where a chunked value has ${CHUNKED_BYTES}`);
+    const view = viewOf(stored);
     const length = view.getUint32(HEADER_BYTES);
     const count = view.getUint16(HEADER_BYTES + 4);
     const chunks = await Promise.all(Array.from({ length: count }, (_, index) => readChunk(index)));
@@ -103,8 +114,8 @@ export const storedChecksum = (stored: Bytes, name: string): number => headerOf(
 
 /** Number of chunks of a stored value. Errors: `corrupted`. */
 export function chunkCount(stored: Bytes, name: string): number {
-  const { kind, view } = headerOf(stored, name);
-  return kind === CHUNKED && stored.length === CHUNKED_BYTES ? view.getUint16(HEADER_BYTES + 4) : 0;
+  const { kind } = headerOf(stored, name);
+  return kind === CHUNKED && stored.length === CHUNKED_BYTES ? viewOf(stored).getUint16(HEADER_BYTES + 4) : 0;
 }
 
 /** Reads and decodes the value of a key. `chunks` is the prefix of its chunks. Errors: `corrupted`, and those of `read`. */
@@ -146,8 +157,12 @@ export function parseStored(value: Bytes, name: string): unknown {
   }
 }
 
-/** Records are short JSON texts in the format of values. */
-export const encodeRecord = (record: object): Bytes => seal(utf8(JSON.stringify(record))).stored;
+/** Records are short JSON texts in the format of values. They share their buffers: see `pooled-text.ts`. */
+export function encodeRecord(record: object): Bytes {
+  const stored = pooledUtf8(JSON.stringify(record), HEADER_BYTES);
+  writeHeader(stored, INLINE, crc32c(stored, HEADER_BYTES));
+  return stored;
+}
 
 /** Errors: `corrupted` when the record is damaged or lacks a field. */
 export function decodeRecord<T extends object>(stored: Bytes, name: string, fields: { readonly [Field in keyof T]: string }): T {
@@ -157,7 +172,7 @@ export function decodeRecord<T extends object>(stored: Bytes, name: string, fiel
   if (crc32c(value) !== checksum) throw corrupted(name, `its checksum is ${crc32c(value)}, the header says ${checksum}`);
   const record = parseStored(value, name);
   if (typeof record !== 'object' || record === null) throw corrupted(name, 'is no record');
-  for (const field of Object.keys(fields) as (keyof T & string)[]) {
+  for (const field in fields) {
     const seen = typeof (record as Record<string, unknown>)[field];
     if (seen !== fields[field]) throw corrupted(name, `its field ${field} must be a ${fields[field]}, is ${seen}`);
   }

@@ -110,7 +110,7 @@ async function freeActors(runtime: Runtime<FailoverParts>, term: number, failove
       runtime.emitter.emit({ type: 'failover.free', actor: key, member: failover.node, nodeLife: failover.life, token: lease.token });
       transaction.clear(registryKeys.placement(key));
       transaction.clear(registryKeys.held(failover.node, key));
-      transaction.set(registryKeys.lease(key), leaseRecord.encode({ ...lease, holder: '', version: lease.version + 1, lost: true }));
+      transaction.set(registryKeys.lease(key), leaseRecord.encode({ lost: true, ...lease, holder: '', version: lease.version + 1 }));
       if (record?.life === placement.life) counted += 1;
       freed.push({ actor: key, token: lease.token, before: false });
     }

@@ -167,7 +167,7 @@ export async function changeView(
     return tried;
   });
   if (value.decision !== null) emitDecision(runtime, value.view, value.decision, version);
-  return { ...value, version };
+  return { version, ...value };
 }
 
 function writeDecision(transaction: Transaction, change: string, view: View, decision: Decision): void {
