@@ -6,36 +6,39 @@ import type { CoverageGoal } from './scenario.js';
 
 type EventBody = KelpieEvent | WorldEvent;
 type Of<Type extends EventBody['type']> = Extract<EventBody, { readonly type: Type }>;
+type OneEvent = ((event: TraceEvent) => boolean) & { readonly eventTypes: readonly EventBody['type'][] };
 
 /** A goal that one event of this type reaches, if it also meets the condition. */
-export const seen = <Type extends EventBody['type']>(type: Type, condition: (body: Of<Type>) => boolean = () => true): CoverageGoal =>
+export const seen = <Type extends EventBody['type']>(type: Type, condition: (body: Of<Type>) => boolean = () => true): OneEvent =>
   Object.assign((event: TraceEvent): boolean => event.body.type === type && condition(event.body as Of<Type>), { eventTypes: [type] });
 
 /**
- * A goal that takes several events. `begin` starts a run. The function that it returns sees every event and is true when one reaches the
- * goal.
+ * A goal that takes several events. `begin` starts a run. The function that it returns sees the events of these types and is true when one
+ * reaches the goal.
  */
-const overEvents = (begin: () => (body: EventBody, event: TraceEvent) => boolean): CoverageGoal => ({
+const overEvents = <Type extends EventBody['type']>(
+  eventTypes: readonly Type[],
+  begin: () => (body: Of<NoInfer<Type>>, event: TraceEvent) => boolean,
+): CoverageGoal => ({
   watch() {
     const reaches = begin();
-    // Events of other programs have other types, which no goal here looks for.
-    return (event) => reaches(event.body as EventBody, event);
+    return Object.assign((event: TraceEvent): boolean => reaches(event.body as Of<Type>, event), { eventTypes });
   },
 });
 
 /** The first event happens, and later, on any node, the second one. */
-const followedBy = (first: (body: EventBody) => boolean, second: (body: EventBody) => boolean): CoverageGoal =>
-  overEvents(() => {
+const followedBy = (first: OneEvent, second: OneEvent): CoverageGoal =>
+  overEvents([...first.eventTypes, ...second.eventTypes], () => {
     let begun = false;
-    return (body) => {
-      const completes = begun && second(body);
-      begun ||= first(body);
+    return (_, event) => {
+      const completes = begun && second(event);
+      begun ||= first(event);
       return completes;
     };
   });
 
 /** Two nodes read that an actor is free before either of them has claimed it. */
-const claimedAtOnce = overEvents(() => {
+const claimedAtOnce = overEvents(['claim.read', 'claim.commit', 'claim.lost'], () => {
   const open = new Map<string, Map<string, NodeId>>();
   return (body, { node }) => {
     if (body.type === 'claim.read' && (body.decision === 'new' || body.decision === 'takeover')) {
@@ -49,7 +52,7 @@ const claimedAtOnce = overEvents(() => {
 });
 
 /** A node finds a lease expired while the holder is paused. */
-const expiredInPause = overEvents(() => {
+const expiredInPause = overEvents(['pause', 'resume', 'kill', 'boot', 'lease.judge-expired'], () => {
   const paused = new Set<NodeId>();
   return (body, { node }) => {
     if (body.type === 'pause') paused.add(node);
@@ -59,7 +62,7 @@ const expiredInPause = overEvents(() => {
 });
 
 /** A node accepts a call while it deactivates the actor. */
-const acceptedWhileEnding = overEvents(() => {
+const acceptedWhileEnding = overEvents(['deactivate.start', 'deactivate.done', 'activate.drop', 'kill', 'request.accept'], () => {
   const ending = new Set<string>();
   return (body, { node }) => {
     if (body.type === 'deactivate.start') ending.add(`${node} ${body.actor}`);
@@ -70,7 +73,7 @@ const acceptedWhileEnding = overEvents(() => {
 });
 
 /** A node takes over an actor while the last holder is alive and has not noticed that it lost the lease. */
-const takenFromUnawareHolder = overEvents(() => {
+const takenFromUnawareHolder = overEvents(['claim.commit', 'lease.lost', 'lease.expire-local', 'claim.release', 'kill', 'boot'], () => {
   const holders = new Map<string, NodeId>();
   return (body, { node }) => {
     if (body.type === 'claim.commit') {
@@ -87,7 +90,7 @@ const takenFromUnawareHolder = overEvents(() => {
 });
 
 /** An idempotency key is found after the node that stored it has died. */
-const keyFoundAfterDeath = overEvents(() => {
+const keyFoundAfterDeath = overEvents(['agent.key', 'kill'], () => {
   const stored = new Map<string, NodeId>();
   const dead = new Set<string>();
   return (body, { node }) => {
@@ -98,7 +101,7 @@ const keyFoundAfterDeath = overEvents(() => {
 });
 
 /** A damaged checkpoint is skipped and an older one is restored. */
-const olderCheckpoint = overEvents(() => {
+const olderCheckpoint = overEvents(['checkpoint.damaged', 'checkpoint.restore'], () => {
   const damaged = new Map<NodeId, number>();
   return (body, { node }) => {
     if (body.type === 'checkpoint.damaged') damaged.set(node, body.sequence);
@@ -107,7 +110,7 @@ const olderCheckpoint = overEvents(() => {
 });
 
 /** The target of a migration dies after the actor was moved to it and before it has started the actor. */
-const targetDiesAfterMove = overEvents(() => {
+const targetDiesAfterMove = overEvents(['migrate.move', 'migrate.start', 'kill'], () => {
   const moved = new Map<string, NodeId>();
   return (body, { node }) => {
     if (body.type === 'migrate.move') moved.set(body.migration, body.to);
@@ -121,7 +124,7 @@ const MANY = 10;
 
 /** One transaction does this to many actors. */
 const manyAtOnce = (type: 'claim.commit' | 'failover.actor'): CoverageGoal =>
-  overEvents(() => {
+  overEvents([type], () => {
     let [last, count] = [-1, 0];
     return (body) => {
       if (body.type !== type) return false;
@@ -139,7 +142,7 @@ export const crowdGoals = {
 
 /** A reminder fires on another node than the one that set it, or after that one has died. */
 const firedElsewhere = (wanted: 'another node' | 'a death'): CoverageGoal =>
-  overEvents(() => {
+  overEvents(['reminder.set', 'kill', 'reminder.fire'], () => {
     const setOn = new Map<string, NodeId>();
     const orphaned = new Set<string>();
     return (body, { node }) => {
@@ -155,7 +158,7 @@ const firedElsewhere = (wanted: 'another node' | 'a death'): CoverageGoal =>
   });
 
 /** A reminder skips due times that have passed while nobody served it. */
-const periodsMissed = overEvents(() => {
+const periodsMissed = overEvents(['reminder.set', 'reminder.write'], () => {
   const periods = new Map<string, number>();
   return (body) => {
     if (body.type === 'reminder.set') periods.set(`${body.actor} ${body.name}`, body.everyMicros ?? 0);
@@ -169,8 +172,8 @@ export const reminderGoals = {
   'reminder fired after the node that set it had died': firedElsewhere('a death'),
   'reminder delivered that was no longer due': seen('reminder.void'),
   'reminder that had failed, fired': followedBy(
-    (body) => body.type === 'reminder.fail',
-    (body) => body.type === 'reminder.write' && (body.why === 'end' || body.why === 'repeat') && (body.before?.failures ?? 0) > 0,
+    seen('reminder.fail'),
+    seen('reminder.write', (body) => (body.why === 'end' || body.why === 'repeat') && (body.before?.failures ?? 0) > 0),
   ),
   'reminder replaced before it fired': seen('reminder.write', ({ why, before }) => why === 'set' && before !== null),
   'reminder cancelled before it fired': seen('reminder.write', ({ why }) => why === 'cancel'),
@@ -197,10 +200,7 @@ export const leaseGoals = {
   'actor taken over from a holder that still believed': takenFromUnawareHolder,
   'lease given up in time by its holder': seen('lease.expire-local'),
   'lease found lost by its holder': seen('lease.lost'),
-  'lease renewed after it was judged as expired': followedBy(
-    (body) => body.type === 'lease.judge-expired',
-    (body) => body.type === 'lease.renew',
-  ),
+  'lease renewed after it was judged as expired': followedBy(seen('lease.judge-expired'), seen('lease.renew')),
   'commit of a deposed holder refused': seen('commit.fenced'),
 } satisfies Readonly<Record<string, CoverageGoal>>;
 
@@ -259,8 +259,8 @@ export const memberGoals = {
   'primary elected again': seen('primary.elect', ({ term }) => term > 1),
   'primary without a majority stepped down': seen('primary.stepdown', ({ why }) => why === 'no-majority'),
   'quorum lost and regained': followedBy(
-    (body) => body.type === 'primary.stepdown' && body.why === 'no-majority',
-    (body) => body.type === 'primary.elect',
+    seen('primary.stepdown', (body) => body.why === 'no-majority'),
+    seen('primary.elect'),
   ),
 } satisfies Readonly<Record<string, CoverageGoal>>;
 
@@ -293,10 +293,7 @@ export const agentGoals = {
   'idempotency key found after its node had died': keyFoundAfterDeath,
   'idempotency key used for another request': seen('agent.key', ({ how }) => how === 'mismatch'),
   'idempotency key of a message under way': seen('agent.key', ({ how }) => how === 'in-progress'),
-  'agent made again after it was deleted': followedBy(
-    (body) => body.type === 'agent.delete',
-    (body) => body.type === 'agent.create',
-  ),
+  'agent made again after it was deleted': followedBy(seen('agent.delete'), seen('agent.create')),
   'agent looked for in vain': seen('agent.get', ({ incarnation }) => incarnation === null),
 } satisfies Readonly<Record<string, CoverageGoal>>;
 

@@ -119,13 +119,23 @@ export const kelpieBudget = (workload: Workload, chaosMicros: Micros): Budget =>
 });
 
 /** The kind of a message is near its beginning: `{"v":1,"to":"n1","k":"invoke",...`. */
-const KIND = /"k":"([^"]{1,40})"/;
+const BEFORE_KIND = new TextEncoder().encode('"k":"');
+const QUOTE = 0x22;
 const KIND_WITHIN_BYTES = 200;
-const decoder = new TextDecoder();
 
-/** The kind of a Kelpie message (`invoke`, `reply`, `heartbeat`), for faults that target kinds. */
-export const kelpieTopicOf = (bytes: Uint8Array): string | undefined =>
-  KIND.exec(decoder.decode(bytes.subarray(0, KIND_WITHIN_BYTES)))?.[1];
+/** The kind of a Kelpie message (`invoke`, `reply`, `heartbeat`), for faults that target kinds. It decodes no more, since it sees every packet. */
+export function kelpieTopicOf(bytes: Uint8Array): string | undefined {
+  const end = Math.min(bytes.length, KIND_WITHIN_BYTES);
+  let matched = 0;
+  let kind = '';
+  for (let at = 0; at < end; at++) {
+    const byte = bytes[at] ?? 0;
+    if (matched < BEFORE_KIND.length) matched = byte === BEFORE_KIND[matched] ? matched + 1 : Number(byte === QUOTE);
+    else if (byte === QUOTE) return kind;
+    else kind += String.fromCharCode(byte);
+  }
+  return undefined;
+}
 
 /** All invariants of the catalogue without these, which the scenario cannot judge. Throws RangeError for an unknown id. */
 export function allInvariantsExcept(...ids: readonly string[]): readonly Invariant[] {

@@ -20,8 +20,11 @@ export const incarnationOf = ({ node, incarnation }: Pick<TraceEvent, 'node' | '
  * Key of something inside the incarnation that emitted the event, such as an activation or a call. Without names: the prefix of all such
  * keys.
  */
-export const localKey = (event: TraceEvent, ...names: readonly (string | number)[]): string =>
-  `${event.node}/${event.incarnation}/${names.join('/')}`;
+export function localKey(event: TraceEvent, ...names: readonly (string | number)[]): string {
+  let key = `${event.node}/${event.incarnation}/${names[0] ?? ''}`;
+  for (let i = 1; i < names.length; i++) key += `/${names[i]}`;
+  return key;
+}
 
 /** The actor that an event is about. */
 export const actorOf = (body: EventBody): string | undefined =>

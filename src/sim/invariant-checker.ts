@@ -9,21 +9,25 @@ import { UsageError } from '../usage-error.js';
  * more than a few.
  */
 export class Subscribers<Member extends { readonly eventTypes: readonly string[] | undefined }> {
-  readonly #members: readonly Member[];
-  readonly #byType = new Map<string, readonly Member[]>();
+  /** Those that read every type. */
+  readonly #ofAll: Member[] = [];
+  readonly #byType = new Map<string, Member[]>();
 
   constructor(members: readonly Member[]) {
-    this.#members = members;
+    for (const member of members) {
+      if (member.eventTypes === undefined) this.#ofAll.push(member);
+      for (const type of member.eventTypes ?? this.#byType.keys()) {
+        const subscribers = this.#byType.get(type);
+        if (subscribers === undefined) this.#byType.set(type, [...this.#ofAll, member]);
+        // A member may list a type twice.
+        else if (subscribers[subscribers.length - 1] !== member) subscribers.push(member);
+      }
+    }
   }
 
   /** In the order in which the members were given. */
   of(type: string): readonly Member[] {
-    let subscribers = this.#byType.get(type);
-    if (subscribers === undefined) {
-      subscribers = this.#members.filter(({ eventTypes }) => eventTypes === undefined || eventTypes.includes(type));
-      this.#byType.set(type, subscribers);
-    }
-    return subscribers;
+    return this.#byType.get(type) ?? this.#ofAll;
   }
 }
 

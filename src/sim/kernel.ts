@@ -448,7 +448,8 @@ export class Kernel implements Host {
       index = ready.findIndex((event) => event.what === chosen.what && event.owner === chosen.owner);
     }
     this.decisions.push(index);
-    return ready.splice(index, 1)[0];
+    if (index === 0) return ready.shift();
+    return index === ready.length - 1 ? ready.pop() : ready.splice(index, 1)[0];
   }
 
   #choose(ready: readonly QueuedEvent[]): number {
@@ -466,7 +467,7 @@ export class Kernel implements Host {
     for (const event of ready) {
       if (event.callback !== undefined && (event.owner === undefined || event.owner.alive)) ready[kept++] = event;
     }
-    ready.length = kept;
+    if (kept < ready.length) ready.length = kept;
   }
 
   #schedule(at: Micros, owner: Process | undefined, what: string, callback: () => void, line?: object): Scheduled {

@@ -321,9 +321,9 @@ export class Network implements StreamLink {
   /** Removes and returns the first delivered message for this receiver. */
   #takeFirst(pair: Pair, receiver: Incarnation | undefined): StreamEntry {
     const { handed } = pair;
+    if (handed.length > 0 && handed[0]?.message.receiver === receiver) return handed.shift() as StreamEntry; // it is not empty
     let first: StreamEntry | undefined;
     let kept = 0;
-    // Works in place, because it runs for every message of a stream.
     for (const entry of handed) {
       const { receiver: other } = entry.message;
       if (first === undefined && other === receiver) first = entry;
@@ -346,10 +346,11 @@ export class Network implements StreamLink {
     message: number,
     latencyMicros: Micros,
   ): PacketVerdict | undefined {
-    if (this.#cuts.get(pair.from)?.has(pair.to) === true) return { kind: 'drop' };
+    if (this.#cuts.size > 0 && this.#cuts.get(pair.from)?.has(pair.to) === true) return { kind: 'drop' };
     const judge = this.#kernel.judge;
     if (!judge.active('packet')) return undefined;
-    const [bytes, topic] = typeof content === 'number' ? [content, undefined] : [content.length, this.#topicOf?.(content)];
+    const bytes = typeof content === 'number' ? content : content.length;
+    const topic = typeof content === 'number' ? undefined : this.#topicOf?.(content);
     return judge.ask({ seam: 'packet', phase, from: pair.from, to: pair.to, bytes, carrier, message, latencyMicros, topic });
   }
 

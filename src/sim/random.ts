@@ -26,10 +26,10 @@ class Stream implements Random {
     if (!Number.isSafeInteger(bound) || bound < 1) throw new RangeError(`random bound must be an integer from 1 to 2^53 - 1, not ${bound}`);
     // Rejection sampling makes all remainders equally likely.
     if (bound <= TWO_32) {
-      const limit = TWO_32 - (TWO_32 % bound);
       let draw = this.#word();
-      while (draw >= limit) draw = this.#word();
-      return draw % bound;
+      // Remainders beyond 32 bits are slow, and the first comparison nearly always spares them.
+      while (draw > TWO_32 - bound && draw >= TWO_32 - (TWO_32 % bound)) draw = this.#word();
+      return bound === TWO_32 ? draw : (draw >>> 0) % (bound >>> 0);
     }
     const span = 2 ** 53;
     const limit = span - (span % bound);

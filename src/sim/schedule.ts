@@ -35,15 +35,18 @@ export function redrawnChooserOf(strategy: Strategy, random: Random, isLater: ()
   return { choose: (ready, eventsRun) => (isLater() ? later() : before).choose(ready, eventsRun) };
 }
 
-/** The events of one process count as one thread. Events of the world count as one thread for each kind. */
-const threadOf = (event: QueuedEvent): string => event.owner?.node ?? `world ${event.what}`;
+interface Thread {
+  priority: number;
+}
 
 /**
  * Probabilistic concurrency testing: each thread has a fixed random priority, and the highest runs. At `depth - 1` random moments the
  * thread that would run next gets the lowest priority. Finds a bug of depth d with a guaranteed probability.
  */
 class Pct implements Chooser {
-  readonly #priorities = new Map<string, number>();
+  /** The events of one process count as one thread. Events of the world count as one thread for each kind. */
+  readonly #processes = new Map<string, Thread>();
+  readonly #kinds = new Map<string, Thread>();
   readonly #changes: number[];
   readonly #random: Random;
   #lowest = -1;
@@ -58,7 +61,7 @@ class Pct implements Chooser {
     const change = this.#changes[0];
     if (change !== undefined && eventsRun >= change) {
       this.#changes.shift();
-      this.#priorities.set(threadOf(ready[best] as QueuedEvent), this.#lowest--); // best indexes ready
+      this.#threadOf(ready[best] as QueuedEvent).priority = this.#lowest--; // best indexes ready
       best = this.#highest(ready);
     }
     return best;
@@ -68,7 +71,7 @@ class Pct implements Chooser {
     let best = 0;
     let bestPriority = Number.NEGATIVE_INFINITY;
     for (let index = 0; index < ready.length; index++) {
-      const priority = this.#priorityOf(threadOf(ready[index] as QueuedEvent)); // index < length
+      const { priority } = this.#threadOf(ready[index] as QueuedEvent); // index < length
       // Strictly greater, so that events of one thread keep their order.
       if (priority > bestPriority) {
         best = index;
@@ -78,14 +81,16 @@ class Pct implements Chooser {
     return best;
   }
 
-  #priorityOf(thread: string): number {
-    let priority = this.#priorities.get(thread);
-    if (priority === undefined) {
+  #threadOf({ owner, what }: QueuedEvent): Thread {
+    const threads = owner === undefined ? this.#kinds : this.#processes;
+    const name = owner?.node ?? what;
+    let thread = threads.get(name);
+    if (thread === undefined) {
       // Each thread has its own stream, so an additional thread does not change the priorities of the others.
-      priority = this.#random.fork(thread).int(2 ** 32);
-      this.#priorities.set(thread, priority);
+      thread = { priority: this.#random.fork(owner === undefined ? `world ${name}` : name).int(2 ** 32) };
+      threads.set(name, thread);
     }
-    return priority;
+    return thread;
   }
 }
 

@@ -8,6 +8,7 @@ import { canonical } from '../../../src/trace.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { valueText } from '../model-checkers/tla-value.js';
 import { Bits } from './bits.js';
+import { type HiddenSteps, hiddenSteps } from './hidden-steps.js';
 import { NumberList } from './number-list.js';
 import { NumberStore } from './number-store.js';
 
@@ -59,10 +60,8 @@ export class Tracker {
   readonly graph: StateGraph;
   readonly #bytesMax: number;
   readonly #hidden: Uint8Array;
-  /** Hidden steps by their target: those into state `s` are from `#intoOffsets[s]` to before `#intoOffsets[s + 1]`. */
-  readonly #intoOffsets: Uint32Array;
-  readonly #intoSteps: Uint32Array;
-  readonly #intoSources: Uint32Array;
+  readonly #from: HiddenSteps;
+  readonly #into: HiddenSteps;
   /** Marks of each state. A mark is set when it equals the number of the current search, so marks need no clearing. */
   readonly #reached: Uint32Array;
   readonly #explains: Uint32Array;
@@ -72,6 +71,7 @@ export class Tracker {
   readonly #targets: NumberList;
   readonly #visitedStates: NumberList;
   readonly #visitedSteps: NumberList;
+  #initial: CandidateStates | undefined;
   #search = 0;
   #generation = 0;
   #bytes = 0;
@@ -101,10 +101,8 @@ export class Tracker {
     this.#targets = new NumberList(count);
     this.#visitedStates = new NumberList(count);
     this.#visitedSteps = new NumberList(graph.steps);
-    const { offsets, steps, sources } = this.#invert();
-    this.#intoOffsets = offsets;
-    this.#intoSteps = steps;
-    this.#intoSources = sources;
+    this.#from = hiddenSteps(graph, this.#hidden, 'source');
+    this.#into = hiddenSteps(graph, this.#hidden, 'target');
   }
 
   get module(): string {
@@ -113,7 +111,8 @@ export class Tracker {
 
   /** The candidates of every new instance. */
   begin(): CandidateStates {
-    return this.#intern(Uint32Array.from(this.graph.initial));
+    if (this.#initial?.generation !== this.#generation) this.#initial = this.#intern(Uint32Array.from(this.graph.initial));
+    return this.#initial;
   }
 
   /** A new number for `Answer.run`. */
@@ -165,7 +164,9 @@ export class Tracker {
         lead(state);
       }
       for (const action of meaning.actions) {
-        for (const step of graph.stepsOf(state, action)) {
+        // The steps of a state are sorted by action.
+        for (let step = graph.firstStep(state), end = graph.endStep(state); step < end && graph.actionOf(step) <= action; step++) {
+          if (graph.actionOf(step) !== action) continue;
           explains = true;
           visitedSteps.push(step);
           lead(graph.targetOf(step));
@@ -176,13 +177,14 @@ export class Tracker {
         visitedStates.push(state);
       }
     }
+    const { offsets, steps, others: sources } = this.#into;
     // Adds the states that reach these by hidden steps. The list grows during this loop.
     for (let at = 0; at < visitedStates.length; at++) {
       const state = visitedStates.at(at);
-      for (let into = this.#intoOffsets[state] ?? 0; into < (this.#intoOffsets[state + 1] ?? 0); into++) {
-        const source = this.#intoSources[into] ?? 0;
+      for (let into = offsets[state] ?? 0; into < (offsets[state + 1] ?? 0); into++) {
+        const source = sources[into] ?? 0;
         if (this.#reached[source] !== search) continue;
-        visitedSteps.push(this.#intoSteps[into] ?? 0);
+        visitedSteps.push(steps[into] ?? 0);
         if (this.#explains[source] === search) continue;
         this.#explains[source] = search;
         visitedStates.push(source);
@@ -208,7 +210,7 @@ export class Tracker {
 
   /** Fills the queue with these states and all that hidden steps reach. */
   #close(states: Uint32Array): void {
-    const { graph } = this;
+    const { offsets, others: targets } = this.#from;
     const queue = this.#queue;
     // Before the numbers of searches overflow, all marks are cleared.
     if (this.#search === 0xffff_ffff) {
@@ -223,10 +225,9 @@ export class Tracker {
     }
     for (let at = 0; at < queue.length; at++) {
       const state = queue.at(at);
-      const last = graph.endStep(state);
-      for (let step = graph.firstStep(state); step < last; step++) {
-        if (this.#hidden[graph.actionOf(step)] === 0) continue;
-        const target = graph.targetOf(step);
+      const last = offsets[state + 1] ?? 0;
+      for (let from = offsets[state] ?? 0; from < last; from++) {
+        const target = targets[from] ?? 0;
         if (this.#reached[target] === search) continue;
         this.#reached[target] = search;
         queue.push(target);
@@ -283,33 +284,6 @@ export class Tracker {
     this.#numbers.clear();
     this.#candidateSets.clear();
     this.#meanings.clear();
-  }
-
-  /** Hidden steps, sorted by their targets. */
-  #invert(): { readonly offsets: Uint32Array; readonly steps: Uint32Array; readonly sources: Uint32Array } {
-    const { graph } = this;
-    const count = graph.states.length;
-    const offsets = new Uint32Array(count + 1);
-    for (let step = 0; step < graph.steps; step++) {
-      if (this.#hidden[graph.actionOf(step)] === 0) continue;
-      const after = graph.targetOf(step) + 1;
-      offsets[after] = (offsets[after] ?? 0) + 1;
-    }
-    for (let state = 0; state < count; state++) offsets[state + 1] = (offsets[state + 1] ?? 0) + (offsets[state] ?? 0);
-    const free = offsets.slice(0, count);
-    const steps = new Uint32Array(offsets[count] ?? 0);
-    const sources = new Uint32Array(offsets[count] ?? 0);
-    for (let source = 0; source < count; source++) {
-      for (let step = graph.firstStep(source); step < graph.endStep(source); step++) {
-        if (this.#hidden[graph.actionOf(step)] === 0) continue;
-        const target = graph.targetOf(step);
-        const at = free[target] ?? 0;
-        free[target] = at + 1;
-        steps[at] = step;
-        sources[at] = source;
-      }
-    }
-    return { offsets, steps, sources };
   }
 }
 
