@@ -23,7 +23,7 @@ const MISPLACED_MAX = 20;
 
 const ALL = span(utf8('kelpie/'));
 /** Not audited: the membership view, which its primary emits, signs of life, removed nodes, the index of agents, and clocks. */
-const PASSED_OVER = /^kelpie\/(registry\/(members\/|failovers\/|presence\/|cluster$|removed$)|agents\/|(reminders\/)?clock$)/;
+const PASSED_OVER = /^kelpie\/(registry\/(members\/|failovers\/|presence\/|terms\/|cluster$|removed$)|agents\/|(reminders\/)?clock$)/;
 const NODE_KEY = /^kelpie\/registry\/nodes\/([^/]+)$/;
 const REGISTRY_KEY = /^kelpie\/registry\/(actors|leases)\/([^/]+)$/;
 const HELD_KEY = /^kelpie\/registry\/held\/([^/]+)\/([^/]+)$/;

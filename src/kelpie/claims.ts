@@ -261,10 +261,17 @@ export const claimActors: ClaimActors = async (runtime, requests) => {
       return { request, reading, result: carryOut(request, reading) };
     });
     writeCounts(transaction, counts);
-    return { claims, count: (counts.get(runtime.node) ?? ownRecord).count };
+    const held = claims.filter(({ result }) => !(result instanceof KelpieError) && result.kind === 'held');
+    const isWritten = held.some(({ reading }) => reading?.decision !== 'mine');
+    // An earlier attempt has stamped what it claimed, but the source of a migration has not.
+    if (isWritten || held.some(({ request }) => request.startMicros !== undefined)) {
+      runtime.termStamps.write(transaction, runtime.node, runtime.incarnation);
+    }
+    return { claims, isWritten, count: (counts.get(runtime.node) ?? ownRecord).count };
   });
+  const claimedAt = value.isWritten ? version : -1;
   return value.claims.map(({ request, reading, result }) => {
-    if (reading !== undefined && result.kind === 'held') emitClaimed(runtime, request, result.held, reading, value.count, version);
+    if (reading !== undefined && result.kind === 'held') emitClaimed(runtime, request, result.held, reading, value.count, claimedAt);
     return result;
   });
 };

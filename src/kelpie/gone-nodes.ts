@@ -40,6 +40,7 @@ export async function removeGoneNodes(runtime: Runtime, transaction: Transaction
     transaction.addReadConflictRange(key, nextKey(key));
     transaction.clear(key);
     transaction.clear(registryKeys.presence(node));
+    transaction.clear(registryKeys.termStamp(node));
   }
   const incarnation = Math.max(removedBefore?.life ?? 0, ...free.map(({ life }) => life));
   transaction.set(registryKeys.removed, removedRecord.encode({ life: incarnation }));

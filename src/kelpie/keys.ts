@@ -4,6 +4,7 @@
  *
  *     kelpie/registry/nodes/{node}           NodeRecord
  *     kelpie/registry/presence/{node}        Presence: sign of life
+ *     kelpie/registry/terms/{node}           TermStamp
  *     kelpie/registry/removed                RemovedNodes
  *     kelpie/registry/actors/{actor}         Placement
  *     kelpie/registry/leases/{actor}         Lease; kept after a release, so that its token never decreases
@@ -24,6 +25,7 @@ import { fromUtf8, utf8 } from './json.js';
 
 const NODES = 'kelpie/registry/nodes/';
 const PRESENCE = 'kelpie/registry/presence/';
+const TERMS = 'kelpie/registry/terms/';
 const ACTORS = 'kelpie/registry/actors/';
 const LEASES = 'kelpie/registry/leases/';
 const HELD = 'kelpie/registry/held/';
@@ -66,6 +68,7 @@ export const registryKeys = {
   removed: REMOVED,
   presence: (node: NodeId): Bytes => utf8(PRESENCE + node),
   presences: span(utf8(PRESENCE)),
+  termStamp: (node: NodeId): Bytes => utf8(TERMS + node),
   placement: (actor: ActorKey): Bytes => utf8(ACTORS + actor),
   placements: span(utf8(ACTORS)),
   lease: (actor: ActorKey): Bytes => utf8(LEASES + actor),

@@ -22,7 +22,7 @@
  * Failover need not watch every lease. The record of a node says when an incarnation has ended: it is marked as failed, or a later one has
  * registered. Every claim and renewal reads that record in its own transaction, after `start`. So whatever term the incarnation still gets, its
  * `start` comes before the end was written. A node that counts the duration `lease` from after it read of the end counts longer than the
- * holder, by the proof above.
+ * holder, by the proof above. `term-stamps.ts` lets it begin to count earlier.
  */
 import type { Clock, Micros, NodeId } from '../ports.js';
 import type { KelpieConfig } from './config.js';

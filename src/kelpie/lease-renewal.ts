@@ -55,6 +55,7 @@ export const renewLeases: RenewLeases = async (runtime, claims) => {
       transaction.set(claim.keys.lease, leaseRecord.encode({ ...lease, version: leaseVersion, expires: wallMicros + lease.micros }));
       return { kind: 'renewed', leaseVersion };
     });
+    if (results.some(({ kind }) => kind === 'renewed')) runtime.termStamps.write(transaction, runtime.node, runtime.incarnation);
     return { results, untilMicros: leaseTerm.until(startMicros, runtime.config) };
   });
   value.results.forEach(({ kind, leaseVersion }, index) => {

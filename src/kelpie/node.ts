@@ -28,6 +28,7 @@ import { Rpc } from './rpc.js';
 import type { Runtime } from './runtime.js';
 import type { StopSignal } from './stop-signal.js';
 import { inTransaction } from './store.js';
+import { TermStamps } from './term-stamps.js';
 
 /** Its incarnation is known once the node is registered. */
 class NodeRuntime implements Runtime<KelpieParts> {
@@ -36,6 +37,7 @@ class NodeRuntime implements Runtime<KelpieParts> {
   readonly deadlines: Deadlines;
   readonly clusterClock: ClusterClock;
   readonly judge: LeaseJudge;
+  readonly termStamps: TermStamps;
   readonly registryLane: TaskLane;
   readonly reminderClock: ReminderClock;
   incarnation = 0;
@@ -52,6 +54,7 @@ class NodeRuntime implements Runtime<KelpieParts> {
     this.clusterClock = new ClusterClock(platform.clock);
     this.clusterClock.measure(config.outcomeKeptMicros);
     this.judge = parts.leaseJudge(platform.clock);
+    this.termStamps = new TermStamps(platform.clock);
     this.registryLane = parts.registryLane();
     this.reminderClock = new ReminderClock(platform.clock);
   }

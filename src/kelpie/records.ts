@@ -68,6 +68,12 @@ export interface Presence {
   readonly namespaces?: readonly string[];
 }
 
+/** Changes with every claim and renewal of a member: see `term-stamps.ts`. */
+export interface TermStamp {
+  readonly life: number;
+  readonly number: number;
+}
+
 /** Value of the keys under `held`, which carry everything in their names. */
 export const HELD_RECORD: Bytes = Uint8Array.of(1);
 
@@ -155,6 +161,12 @@ export const presenceRecord = {
   encode: (presence: Presence): Bytes => encodeRecord(presence),
   decode: (bytes: Bytes | undefined, node: NodeId): Presence | undefined =>
     optional(bytes, (stored) => decodeRecord<Presence>(stored, `presence of node ${node}`, PRESENCE)),
+} as const;
+
+export const termStampRecord = {
+  encode: (stamp: TermStamp): Bytes => encodeRecord(stamp),
+  decode: (bytes: Bytes | undefined, node: NodeId): TermStamp | undefined =>
+    optional(bytes, (stored) => decodeRecord<TermStamp>(stored, `term stamp of node ${node}`, { life: 'number', number: 'number' })),
 } as const;
 
 export const headRecord = {

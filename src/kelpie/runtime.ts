@@ -10,6 +10,7 @@ import type { Emitter } from './emitter.js';
 import type { TaskLane } from './lane.js';
 import type { LeaseJudge } from './lease-judge.js';
 import type { ReminderClock } from './reminders/reminder-clock.js';
+import type { TermStamps } from './term-stamps.js';
 
 export interface Runtime<Parts = unknown> {
   readonly platform: Platform;
@@ -20,6 +21,7 @@ export interface Runtime<Parts = unknown> {
   readonly clusterClock: ClusterClock;
   /** Judges the leases of other nodes. */
   readonly judge: LeaseJudge;
+  readonly termStamps: TermStamps;
   /** Runs the transactions that claim and release actors of this node one at a time. Concurrent ones would conflict on its count. */
   readonly registryLane: TaskLane;
   readonly reminderClock: ReminderClock;

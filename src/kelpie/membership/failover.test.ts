@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import type { Micros } from '../../ports.js';
 import { kelpieConfig } from '../config.js';
 import { failOverNode } from '../fixtures/dead-node.js';
+import { ACTOR, amongServers, eventsOf, holderOf, play } from '../fixtures/member-cluster.js';
 import { ObservingLeaseJudge } from '../lease-judge.js';
 import { correctParts, type KelpieParts } from '../parts.js';
 
@@ -9,14 +10,32 @@ vi.setConfig({ testTimeout: 30_000 });
 
 const SECOND: Micros = 1_000_000;
 const config = kelpieConfig({ leaseMicros: 6 * SECOND, leaseRenewMicros: SECOND, heartbeatMicros: 300_000 });
-/** Six heartbeats until the failure, one lease, and one second for the work. */
-const LIMIT: Micros = 6 * config.heartbeatMicros + config.leaseMicros + SECOND;
+/** Two heartbeats until one is missed, one lease, and one second for the work. */
+const LIMIT: Micros = 2 * config.heartbeatMicros + config.leaseMicros + SECOND;
 /** Fewer leases are remembered than the dead node had. */
 const parts: KelpieParts = { ...correctParts, leaseJudge: (clock) => new ObservingLeaseJudge(clock, 50) };
 
-test('the actors of a dead node are free after detection and lease, and each costs a fixed number of reads', async () => {
+test('the actors of a dead node are free a lease after its first missed heartbeat, and each costs a fixed number of reads', async () => {
   const few = await failOverNode(100, parts, config, LIMIT);
   const many = await failOverNode(2_100, parts, config, LIMIT);
   expect([few.freed, many.freed]).toEqual([100, 2_100]);
   expect((many.reads - few.reads) / 2_000).toBeLessThan(3);
+});
+
+test('a silent member that still renews keeps its actors for a whole lease after its last renewal', async () => {
+  const { eventLog } = await play(
+    async ({ client, judges, sleep, eventLog: events, world }) => {
+      await sleep(4);
+      await client.invoke(ACTOR, 'add', null);
+      const silent = holderOf(events);
+      judges.packet = (event) => (amongServers(event) && (event.from === silent || event.to === silent) ? { kind: 'drop' } : undefined);
+      await sleep(4);
+      world.kill(silent, 'a test');
+      await sleep(12);
+    },
+    { config: { heartbeatMicros: SECOND } },
+  );
+  const lastOf = (type: string): Micros => eventLog.findLast(({ body }) => body.type === type)?.at ?? Number.NaN;
+  expect(eventsOf(eventLog, 'failover.actor')).toHaveLength(1);
+  expect(lastOf('failover.free') - lastOf('lease.renew')).toBeGreaterThan(config.leaseMicros);
 });

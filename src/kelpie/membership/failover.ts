@@ -16,11 +16,11 @@ import { type Lease, leaseRecord, nodeRecord, placementRecord } from '../records
 import { actorsPlacedOn, hasEnded, orDamage, readNode } from '../registry-reads.js';
 import type { Runtime } from '../runtime.js';
 import { inTransaction } from '../store.js';
-import { changeView, type Failover, isPrimary, readCluster } from './view.js';
+import { changeView, type Failover, isPrimary, type Member, readCluster } from './view.js';
 
 /**
  * Whether an actor of a failed node may be released. Returns for how long its lease was not renewed, or undefined. `endedMicros`: for how
- * long this node has known that the owner's incarnation has ended; undefined when the registry does not say so.
+ * long the owner's incarnation has certainly got no new term; undefined when the registry does not say that it has ended.
  */
 export type MayReplace = (runtime: Runtime, actor: ActorKey, lease: Lease, endedMicros: Micros | undefined) => Micros | undefined;
 
@@ -79,9 +79,10 @@ async function freeActors(runtime: Runtime<FailoverParts>, term: number, failove
   /** The lease version that an earlier attempt of this transaction wrote for each actor. */
   const tried = new Map<ActorKey, number>();
   const { value, version } = await inTransaction(runtime, `failover of ${failover.node}`, async (transaction) => {
-    const [cluster, record, ...placed] = await Promise.all([
+    const [cluster, record, unchangedMicros, ...placed] = await Promise.all([
       readCluster(transaction),
       readNode(transaction, failover.node),
+      runtime.termStamps.unchangedFor(transaction, failover.node, failover.life),
       ...actors.map(({ key }) => orDamage(readPlaced(transaction, key))),
     ]);
     const freed: Freed[] = [];
@@ -90,7 +91,7 @@ async function freeActors(runtime: Runtime<FailoverParts>, term: number, failove
       return { freed, waiting, isLast: true };
     }
     const ended = record !== undefined && hasEnded(record, failover.life);
-    const endedMicros = ended ? runtime.judge.endedFor(failover.node, failover.life) : undefined;
+    const endedMicros = ended ? Math.max(runtime.judge.endedFor(failover.node, failover.life), unchangedMicros) : undefined;
     let counted = 0;
     for (const found of placed) {
       // A damaged record is left to the next call of the actor, which reports it. It must not delay the others.
@@ -127,6 +128,13 @@ async function freeActors(runtime: Runtime<FailoverParts>, term: number, failove
   }
   runtime.emitter.emit({ type: 'failover.page', ...about, actors: actors.length, waiting: value.waiting });
   return value;
+}
+
+/** Begins to count the leases of members that may have died. Errors: `store-unavailable`. */
+export async function watchLeases(runtime: Runtime, members: readonly Member[]): Promise<void> {
+  await inTransaction(runtime, 'look at the leases of silent members', (transaction) =>
+    Promise.all(members.map(({ node, life }) => runtime.termStamps.unchangedFor(transaction, node, life))),
+  );
 }
 
 /** Removes a failed node from the queue. Errors: `store-unavailable`, `corrupted`. */

@@ -25,7 +25,7 @@ import {
   stepDown,
 } from './changes.js';
 import { Detector } from './detector.js';
-import { endFailover } from './failover.js';
+import { endFailover, watchLeases } from './failover.js';
 import type { MembershipParts } from './membership-parts.js';
 import {
   CLUSTER_STATE,
@@ -101,6 +101,7 @@ export class Membership implements NodeService<MembershipParts> {
 
   start(access: Access): void {
     this.#access = access;
+    access.runtime.termStamps.enable();
     this.#running = this.#run(access);
   }
 
@@ -258,6 +259,9 @@ export class Membership implements NodeService<MembershipParts> {
       if (this.#ended || this.#stopped) return;
       if (isPrimary(this.#view, runtime.node, runtime.incarnation)) await this.#performAsPrimary(runtime);
       else await this.#standForElection(runtime);
+      // Any member may be the primary by the time these are failed.
+      const silent = this.#others(runtime).filter((member) => this.#detector.missed(member) === 1);
+      if (silent.length > 0) await watchLeases(runtime, silent);
     });
   }
 
