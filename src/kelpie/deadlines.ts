@@ -10,9 +10,9 @@ import { KelpieError } from './errors.js';
 export const DEADLINE_GRAIN_MICROS: Micros = 10_000;
 
 /** Errors: `invalid-argument` for a time-out that is no duration. A deadline from NaN would never be reached, nor those behind it. */
-export function checkTimeout(micros: Micros): Micros {
+export function checkTimeout(micros: Micros, field = 'timeoutMicros'): Micros {
   if (typeof micros === 'number' && micros >= 0 && micros < Number.MAX_SAFE_INTEGER) return micros;
-  throw new KelpieError('invalid-argument', `timeoutMicros must be a number of microseconds from 0, is ${String(micros)}`);
+  throw new KelpieError('invalid-argument', `${field} must be a number of microseconds from 0, is ${String(micros)}`);
 }
 
 /** A pending deadline. `clear` cancels it. */

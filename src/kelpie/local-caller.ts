@@ -6,6 +6,7 @@ import type { Micros } from '../ports.js';
 import { digestOf } from './agents/idempotency.js';
 import { checkPayload } from './call-messages.js';
 import type { CallResult } from './client.js';
+import { checkTimeout } from './deadlines.js';
 import { isTransient, KelpieError, type KelpieErrorData } from './errors.js';
 import { type ActorRef, operationName, requestId } from './ids.js';
 import { type Json, toJsonText } from './json.js';
@@ -39,6 +40,7 @@ export class LocalCaller {
     const { config, platform } = runtime;
     const { clock, random } = platform;
     checkPayload(toJsonText(payload, 'the payload'));
+    const micros = checkTimeout(options.deadlineMicros ?? config.invocationMicros, 'deadlineMicros');
     const caller = dispatcher.callName();
     const { key, requestId: given } = options;
     const keyed: KeyedRequest | undefined = key === undefined ? undefined : { digest: digestOf({ operation, payload }), caller };
@@ -49,7 +51,7 @@ export class LocalCaller {
       payload,
       chain: [],
       hops: 0,
-      deadlineMicros: clock.monotonicMicros() + Math.min(options.deadlineMicros ?? config.invocationMicros, config.invocationMicros),
+      deadlineMicros: clock.monotonicMicros() + Math.min(micros, config.invocationMicros),
       place: false,
       ...(keyed === undefined ? {} : { keyed }),
       ...(given === undefined ? {} : { chosenId: true as const }),
