@@ -87,6 +87,46 @@ const isA =
     event.body.type === type;
 
 describe('an agent', () => {
+  test('that has as many idempotency keys as it may says when it takes the next, and does so although it only refused meanwhile', async () => {
+    const { result } = await agentLab({
+      nodes: 1,
+      options: { keptMicros: 200 * SECOND },
+      script: async ({ service, sleep }) => {
+        const update = (key: string) => service.update('a', { name: key }, { key, deadlineMicros: SECOND });
+        valueOf(await service.create('a', { name: 'A' }));
+        for (let i = 0; i < 4_000; i++) valueOf(await update(`k${i}`));
+        const refused = await update('more');
+        const later: string[] = [];
+        while (later.length < 12 && later.at(-1) !== 'ok') {
+          await sleep(20 * SECOND);
+          later.push(codeOf(await update(`later${later.length}`)));
+        }
+        const deleted = codeOf(await service.delete('a', { key: 'delete' }));
+        return { refused, later, deleted, repeated: valueOf(await update('k999')).version };
+      },
+    });
+    expect(result.refused).toMatchObject({ error: { code: 'overloaded', message: expect.stringMatching(/accepted in about \d+ s/) } });
+    expect([result.later[0], result.later.at(-1), result.deleted, result.repeated]).toEqual(['error overloaded', 'ok', 'ok', 1_001]);
+  });
+
+  test('that gets a keyed request now and then keeps only the newest keys, although it is inactive between them', async () => {
+    const { result, eventLog } = await agentLab({
+      nodes: 1,
+      micros: 2_000 * SECOND,
+      options: { keptMicros: 100 * SECOND, sweepMicros: 10 * SECOND },
+      script: async ({ service, platform, sleep }) => {
+        valueOf(await service.create('a', { name: 'A' }));
+        for (let i = 0; i < 5; i++) {
+          await sleep(310 * SECOND);
+          valueOf(await service.update('a', { name: 'B' }, { key: `k${i}` }));
+        }
+        return keysUnder(platform, 'kelpie/actor/agents:a/kv/idempotency/keys/');
+      },
+    });
+    expect(eventsOf(eventLog, 'deactivate.done').length).toBeGreaterThanOrEqual(5);
+    expect(result.map((key) => key.split('/').at(-1))).toEqual(['k3', 'k4']);
+  });
+
   test('can be created, read, changed, listed and deleted, and leaves nothing behind', async () => {
     const { result } = await agentLab({
       script: async ({ service }) => {
