@@ -245,7 +245,9 @@ export const claimActors: ClaimActors = async (runtime, requests) => {
         case 'mine': {
           // Which attempt was applied is unknown, so the lease counts from the first one.
           const since = request.startMicros ?? firstMicros;
-          const held = heldClaim(runtime, request, reading.lease?.token ?? 0, reading.placementBytes ?? NO_BYTES, since, 'early');
+          // A migration says whether an owner was lost before it. An earlier attempt has overwritten that.
+          const trials = request.startMicros === undefined || reading.lease?.lost === true ? 'early' : 'none';
+          const held = heldClaim(runtime, request, reading.lease?.token ?? 0, reading.placementBytes ?? NO_BYTES, since, trials);
           return { kind: 'held', held };
         }
         case 'new':

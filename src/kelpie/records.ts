@@ -29,7 +29,7 @@ export interface Lease {
   /** Wall clock of the holder at the claim, and at the end of the lease. For people only; no code decides by them. */
   readonly acquired: Micros;
   readonly expires: Micros;
-  /** The holder failed, and other members released the actor. */
+  /** A holder failed before the actor was released or moved. */
   readonly lost?: true;
   /** Calls that were started again after the loss of a holder, with the token of the claim that did: see `trials.ts`. */
   readonly trials?: readonly (readonly [request: RequestId, token: number])[];

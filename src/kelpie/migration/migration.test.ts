@@ -100,6 +100,25 @@ function expectOneActivation(eventLog: readonly KelpieTraceEvent[]): void {
 }
 
 describe('a migration', () => {
+  test.each([
+    ['costs a call with a request id no further commit', false, 1],
+    ['keeps such calls on trial where an owner was lost before', true, 3],
+  ])('%s', async (_, losesOwner, commits) => {
+    const actor = actorRef('counter', 'a');
+    const { result } = await play(async ({ client, eventLog, world }) => {
+      await client.invoke(actor, 'add', null);
+      const first = holderOf(eventLog, actor);
+      if (losesOwner) world.kill(first, 'a test');
+      await client.invoke(actor, 'add', null);
+      const to = NODES.find((node) => node !== first && node !== holderOf(eventLog, actor)) ?? first;
+      await client.migrate(actor, to);
+      const before = eventLog.length;
+      await client.invoke(actor, 'add', null, { requestId: 'mine' });
+      return eventLog.slice(before).filter(({ node, body }) => node === to && (body.type as string) === 'database').length;
+    });
+    expect(result).toBe(commits);
+  });
+
   test('moves the actor with its state, under the token that the move has written', async () => {
     const actor = actorRef('counter', 'a');
     const { result, eventLog } = await play(async ({ client, eventLog: sofar }) => {

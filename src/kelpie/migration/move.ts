@@ -71,6 +71,7 @@ export const movePlacement: MovePlacement = async (runtime, held, target) => {
         micros: target.leaseMicros,
         acquired,
         expires: acquired + target.leaseMicros,
+        ...(held.trials === 'none' ? {} : { lost: true }),
       }),
     );
     transaction.clear(registryKeys.held(runtime.node, actor.key));
