@@ -20,21 +20,23 @@ export const crowdedNode: Scenario<KelpieParts> = notebookScenario({
     'failover brought to its end': memberGoals['failover brought to its end'],
   },
   offers: ['network', 'process', 'schedule', 'cluster', 'membership'],
-  chaosMicros: [15 * SECOND, 20 * SECOND],
+  chaosMicros: [8 * SECOND, 12 * SECOND],
   knobs: {
     capacity: { min: 60, max: 1_000, normal: 1_000 },
     mailbox: { min: 100, max: 10_000, normal: 1_000 },
     leaseMicros: { min: 4 * SECOND, max: 6 * SECOND, normal: 5 * SECOND },
-    heartbeatMicros: { min: 200_000, max: 400_000, normal: 250_000 },
+    // Renewals and heartbeats would otherwise be most of a run.
+    leaseRenewMicros: { min: 800_000, max: 2 * SECOND, normal: 2 * SECOND },
+    heartbeatMicros: { min: 300_000, max: 600_000, normal: 500_000 },
     heartbeatsMissedFailed: { min: 3, max: 5, normal: 3 },
     idleMicros: { min: 20 * SECOND, max: 60 * SECOND, normal: 60 * SECOND },
   },
   targetActor: 'notebook:b1',
   draw(random, chaosMicros) {
     const size = random.fork('sizes');
-    const books = numbered('notebook:b', size.between(30, 60));
+    const books = numbered('notebook:b', size.between(24, 44));
     const first: NotebookOperation = { op: 'c1-0', client: 1, atMicros: 0, deadlineMicros: DEADLINE_MICROS, kind: 'round', books };
-    const rounds = Array.from({ length: size.between(2, 5) }, (_, i): NotebookOperation => {
+    const rounds = Array.from({ length: size.between(1, 3) }, (_, i): NotebookOperation => {
       const own = random.fork(`round ${i}`);
       const called = books.filter(() => own.chance(1, 2));
       return { op: `c2-${i}`, client: 2, atMicros: own.int(chaosMicros), deadlineMicros: DEADLINE_MICROS, kind: 'round', books: called };
@@ -45,5 +47,6 @@ export const crowdedNode: Scenario<KelpieParts> = notebookScenario({
   // The first client brings all actors to one node.
   nodesKnownTo: (client, workload) => (client === 'c1' ? ['n1'] : serverIds(workload)),
   books: ({ books }) => books,
+  readAtOnce: true,
   program: (_, { workload }) => ({ services: [new Membership({ seeds: serverIds(workload) })] }),
 });

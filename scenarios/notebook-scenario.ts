@@ -20,12 +20,14 @@ export interface NotebookScenarioOptions<Sizes extends Workload>
   readonly books: readonly string[] | ((workload: Sizes) => readonly string[]);
   /** Every notebook gets a first note before the chaos phase. Otherwise the first drawn operation creates it. */
   readonly writtenInSetUp?: true;
+  /** The nodes have room for all notebooks, so the last reads need not wait for each other. */
+  readonly readAtOnce?: true;
   /** What nodes run besides notebooks, and their settings. */
   program?(platform: Platform, stage: { readonly workload: Sizes; readonly parts: KelpieParts }): Omit<KelpieProgram, 'actors'>;
 }
 
 export function notebookScenario<Sizes extends Workload>(design: NotebookScenarioOptions<Sizes>): Scenario<KelpieParts> {
-  const { books, writtenInSetUp, program, ...rest } = design;
+  const { books, writtenInSetUp, readAtOnce, program, ...rest } = design;
   const booksOf = typeof books === 'function' ? books : (): readonly string[] => books;
   return kelpieScenario<Sizes, NotebookOperation, NotebookClient>({
     ...rest,
@@ -42,8 +44,8 @@ export function notebookScenario<Sizes extends Workload>(design: NotebookScenari
         }),
     async verify(user, workload) {
       await user.probe(booksOf(workload)[0]);
-      // One after the other, because full nodes have no room for all notebooks at once.
-      for (const book of booksOf(workload)) await user.readUntilAnswered(book);
+      if (readAtOnce === true) await Promise.all(booksOf(workload).map((book) => user.readUntilAnswered(book)));
+      else for (const book of booksOf(workload)) await user.readUntilAnswered(book);
     },
   });
 }
