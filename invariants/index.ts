@@ -9,6 +9,7 @@ import { atomicVisibility } from './atomic-visibility.js';
 import { auditsMatchRequests } from './audits-match-requests.js';
 import { boundedQueues } from './bounded-queues.js';
 import { bufferEmptyWhenIdle } from './buffer-empty-when-idle.js';
+import { callsAreNotOvertaken } from './calls-are-not-overtaken.js';
 import { callsEndInTime } from './calls-end-in-time.js';
 import { cancelledRemindersStaySilent } from './cancelled-reminders-stay-silent.js';
 import { capacityBounds } from './capacity-bounds.js';
@@ -22,6 +23,7 @@ import { configurationAtomicity } from './configuration-atomicity.js';
 import { conflictDetection } from './conflict-detection.js';
 import { conservation } from './conservation.js';
 import { consistentHolder } from './consistent-holder.js';
+import { deadlinesArePassedOn } from './deadlines-are-passed-on.js';
 import { durability } from './durability.js';
 import { durableOnSuccess } from './durable-on-success.js';
 import { exactlyOnce } from './exactly-once.js';
@@ -49,6 +51,7 @@ import { messagesAsRecorded } from './messages-as-recorded.js';
 import { migrationAtomicity } from './migration-atomicity.js';
 import { migrationRollback } from './migration-rollback.js';
 import { monotonicity } from './monotonicity.js';
+import { movesCoolDown } from './moves-cool-down.js';
 import { noEffectOnFailure } from './no-effect-on-failure.js';
 import { noLeak } from './no-leak.js';
 import { noLostWakeUp } from './no-lost-wake-up.js';
@@ -70,6 +73,7 @@ import { remindersAreNotEarly } from './reminders-are-not-early.js';
 import { remindersAreNotLost } from './reminders-are-not-lost.js';
 import { remindersFireOnce } from './reminders-fire-once.js';
 import { renewalRequiresOwnership } from './renewal-requires-ownership.js';
+import { retriesAreBounded } from './retries-are-bounded.js';
 import { rollbackCorrectness } from './rollback-correctness.js';
 import { sandboxStateConsistency } from './sandbox-state-consistency.js';
 import { sandboxesAreNotShared } from './sandboxes-are-not-shared.js';
@@ -84,6 +88,7 @@ import { singleActivationPlacementConsistency } from './single-activation-placem
 import { snapshotReads } from './snapshot-reads.js';
 import { stateConsistency } from './state-consistency.js';
 import { statusConsistency } from './status-consistency.js';
+import { stepsArePrompt } from './steps-are-prompt.js';
 import { stopsInTime } from './stops-in-time.js';
 import { storeHoldsCommits } from './store-holds-commits.js';
 import { strictSerializability } from './strict-serializability.js';
@@ -103,6 +108,7 @@ export const invariants: readonly Invariant[] = [
   auditsMatchRequests,
   boundedQueues,
   bufferEmptyWhenIdle,
+  callsAreNotOvertaken,
   callsEndInTime,
   cancelledRemindersStaySilent,
   capacityBounds,
@@ -116,6 +122,7 @@ export const invariants: readonly Invariant[] = [
   conflictDetection,
   conservation,
   consistentHolder,
+  deadlinesArePassedOn,
   durability,
   durableOnSuccess,
   exactlyOnceExecution,
@@ -142,6 +149,7 @@ export const invariants: readonly Invariant[] = [
   migrationAtomicity,
   migrationRollback,
   monotonicity,
+  movesCoolDown,
   noEffectOnFailure,
   noLeak,
   noLostWakeUp,
@@ -163,6 +171,7 @@ export const invariants: readonly Invariant[] = [
   remindersAreNotLost,
   remindersFireOnce,
   renewalRequiresOwnership,
+  retriesAreBounded,
   rollbackCorrectness,
   sandboxStateConsistency,
   sandboxesAreNotShared,
@@ -177,6 +186,7 @@ export const invariants: readonly Invariant[] = [
   snapshotReads,
   stateConsistency,
   statusConsistency,
+  stepsArePrompt,
   stopsInTime,
   storeHoldsCommits,
   strictSerializability,

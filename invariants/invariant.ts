@@ -1,7 +1,7 @@
 /**
  * The contract of the catalogue: an invariant starts a checker that reads the trace event by event, so a stored run can be judged again.
  */
-import type { NodeId, ProgramEvent } from '../src/ports.js';
+import type { Micros, NodeId, ProgramEvent } from '../src/ports.js';
 import type { Judgement, Violation } from '../src/run.js';
 import type { TraceEvent, WorldEvent } from '../src/trace.js';
 
@@ -33,8 +33,12 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
   readonly spec?: string;
   /** The types of events that the checker reads. All when left out. */
   readonly eventTypes?: readonly Body['type'][];
-  /** @param knobs the values drawn for this run, for invariants that bound how long something may take. */
-  start(knobs?: Knobs): Checker<Body>;
+  /**
+   * The arguments are for invariants that bound how long something may take.
+   * @param knobs the values drawn for this run.
+   * @param messageMicros the longest time of a message without faults. Undefined on a network that has no such bound.
+   */
+  start(knobs?: Knobs, messageMicros?: Micros): Checker<Body>;
 }
 
 export type { Judgement };

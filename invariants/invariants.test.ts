@@ -17,6 +17,7 @@ import { lease } from './fixtures/lease.js';
 import { migration } from './fixtures/migration.js';
 import { nodes } from './fixtures/nodes.js';
 import { withoutSpec } from './fixtures/without-spec.js';
+import { quantities } from './fixtures/quantities.js';
 import { registry } from './fixtures/registry.js';
 import { reminders } from './fixtures/reminders.js';
 import { sandboxes } from './fixtures/sandboxes.js';
@@ -42,6 +43,7 @@ const EXAMPLES: Examples = {
   ...migration,
   ...nodes,
   ...withoutSpec,
+  ...quantities,
   ...registry,
   ...reminders,
   ...sandboxes,
@@ -86,8 +88,8 @@ function traceOf(lines: readonly Line[]): TraceEvent[] {
 }
 
 /** The first violation in these events, or the judgement at their end. */
-function judge({ eventTypes, start }: Invariant, lines: readonly Line[]): ViolationDetails | 'unknown' | undefined {
-  const checker = start();
+function judge({ id, eventTypes, start }: Invariant, lines: readonly Line[]): ViolationDetails | 'unknown' | undefined {
+  const checker = start(...(EXAMPLES[id]?.start ?? []));
   for (const event of traceOf(lines)) {
     if (eventTypes !== undefined && !eventTypes.includes(event.body.type)) continue;
     const violation = checker.observe(event);

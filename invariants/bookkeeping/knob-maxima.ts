@@ -1,4 +1,4 @@
-/** The highest values that any scenario draws for its time-outs. Checkers assume them for knobs that a scenario does not draw. */
+/** The highest values that any scenario draws for its time-outs and limits. Checkers assume them for knobs that a scenario does not draw. */
 import type { Micros } from '../../src/ports.js';
 
 const SECOND: Micros = 1_000_000;
@@ -12,4 +12,7 @@ export const KNOB_MAXIMA = {
   heartbeatsMissedFailed: 5,
   forwardMicros: 5 * SECOND,
   storeMicros: 5 * SECOND,
+  hops: 3,
+  callsInFlight: 10,
+  callDepth: 5,
 } as const;

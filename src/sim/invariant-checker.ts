@@ -1,6 +1,7 @@
 /** Runs the checkers of a scenario's invariants over a trace, during a run or over a stored one. */
 import type { Checker, Invariant, ViolationDetails } from '../../invariants/invariant.js';
-import type { Judgement, Violation } from '../run.js';
+import type { Micros } from '../ports.js';
+import type { Case, Judgement, Violation } from '../run.js';
 import type { TraceEvent } from '../trace.js';
 import { UsageError } from '../usage-error.js';
 
@@ -31,6 +32,13 @@ export class Subscribers<Member extends { readonly eventTypes: readonly string[]
   }
 }
 
+/** The longest time of a message without faults. Undefined where messages wait for each other or get lost. */
+export function messageMicrosOf({ network, quantumMicros }: Pick<Case, 'network' | 'quantumMicros'>): Micros | undefined {
+  const { latencyMicrosMax, jitterMicros, tailOneIn, tailMicros, bytesPerSecond, lossPerMille = 0, connectionsMax = 0 } = network;
+  if (bytesPerSecond > 0 || lossPerMille > 0 || connectionsMax > 0) return undefined;
+  return latencyMicrosMax + jitterMicros + (tailOneIn > 0 ? tailMicros : 0) + quantumMicros;
+}
+
 interface Entry {
   readonly invariant: Invariant;
   readonly checker: Checker;
@@ -51,11 +59,11 @@ export class InvariantChecker {
    * With a batch of more than one event, each checker sees that many in a row. Its code and data then stay in the processor cache, which saves
    * much time where there are many checkers. A violation is found up to a batch late.
    */
-  constructor(invariants: readonly Invariant[], knobs: Readonly<Record<string, number>>, batch = 1) {
+  constructor(invariants: readonly Invariant[], knobs: Readonly<Record<string, number>>, batch = 1, messageMicros?: Micros) {
     this.#batch = batch;
     this.#checkers = invariants.map((invariant) => ({
       invariant,
-      checker: invariant.start(knobs),
+      checker: invariant.start(knobs, messageMicros),
       eventTypes: invariant.eventTypes,
       waiting: [],
       judgement: 'unknown',

@@ -13,7 +13,7 @@ import { FaultPlan } from './fault-plan.js';
 import { type AmbientUse, Guard } from './guard.js';
 import { HostNames } from './host-names.js';
 import { HostControl } from './hosts.js';
-import { InvariantChecker, Subscribers } from './invariant-checker.js';
+import { InvariantChecker, messageMicrosOf, Subscribers } from './invariant-checker.js';
 import { type Ending, Kernel } from './kernel.js';
 import { Machine, type MachineOptions } from './machine.js';
 import { Network } from './network.js';
@@ -98,7 +98,7 @@ export class Simulation<Parts> {
     const isRedrawn = redraw === undefined ? undefined : (): boolean => this.#now() > redraw.afterMicros;
     const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
     this.#random = random;
-    this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch);
+    this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run));
     this.#convergence = scenario.convergence?.();
     this.#goals = Object.entries(scenario.sometimes ?? {}).map(([name, goal]) => {
       const seen: GoalPredicate = 'watch' in goal ? goal.watch() : goal;
