@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
+import { buildCatalogues } from './build-catalogues.js';
 import { buildPage } from './build-page.js';
 
 const require = createRequire(import.meta.url);
@@ -22,6 +23,7 @@ async function build() {
   });
   if (status !== 0) return status ?? 1;
   await buildPage(root, fresh);
+  await buildCatalogues(fresh);
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
   try {
     renameSync(join(root, 'dist'), old);

@@ -19,16 +19,20 @@ import { StateGraph, type StoredGraph } from './state-graph.js';
 /** Must change with the format of the file, and with what a graph has for the same model. */
 const FORMAT = 3;
 
+/** Every thread reads all graphs at its start, so their numbers are checked without a copy. */
+const areNumbers = (list: unknown): boolean => Array.isArray(list) && list.every((item) => typeof item === 'number');
+const numbers = z.custom<number[]>(areNumbers);
+
 const storedGraph = z.object({
   module: z.string(),
   variables: z.array(z.string()),
   values: z.array(z.unknown()),
-  states: z.array(z.array(z.number())),
-  initial: z.array(z.number()),
+  states: z.custom<number[][]>((lists) => Array.isArray(lists) && lists.every(areNumbers)),
+  initial: numbers,
   actions: z.array(z.object({ name: z.string(), args: z.array(z.unknown()), label: z.string() })),
-  offsets: z.array(z.number()),
-  stepActions: z.array(z.number()),
-  stepTargets: z.array(z.number()),
+  offsets: numbers,
+  stepActions: numbers,
+  stepTargets: numbers,
 });
 
 export interface CacheOptions extends CheckOptions {

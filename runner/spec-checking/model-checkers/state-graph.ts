@@ -63,9 +63,9 @@ export class StateGraph {
     this.states = parts.states;
     this.initial = parts.initial;
     this.actions = parts.actions;
-    this.#offsets = Uint32Array.from(parts.offsets);
-    this.#stepActions = Uint16Array.from(parts.stepActions);
-    this.#stepTargets = Uint32Array.from(parts.stepTargets);
+    this.#offsets = new Uint32Array(parts.offsets);
+    this.#stepActions = new Uint16Array(parts.stepActions);
+    this.#stepTargets = new Uint32Array(parts.stepTargets);
     this.#actionIds = new Map(parts.actions.map(({ label }, id) => [label, id]));
   }
 
@@ -105,13 +105,19 @@ export class StateGraph {
 
   static fromStored(stored: StoredGraph): StateGraph {
     const { variables, values } = stored;
+    // A copy with all fields is several times cheaper than an object that gets them one by one.
+    const blank: TlaState = Object.fromEntries(variables.map((name) => [name, 0]));
     return new StateGraph({
       ...stored,
       // Thousands of states share a few values. Copies of them would be most of the memory of a thread.
       states: stored.states.map((indexes) => {
         if (indexes.length !== variables.length)
           throw new RangeError(`the stored state graph is damaged: a state has ${indexes.length} values for ${variables.length} variables`);
-        return Object.fromEntries(variables.map((name, at) => [name, valueAt(values, indexes[at])]));
+        const state = { ...blank };
+        variables.forEach((name, at) => {
+          state[name] = valueAt(values, indexes[at]);
+        });
+        return state;
       }),
     });
   }
