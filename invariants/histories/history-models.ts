@@ -6,17 +6,17 @@ import { type Checked, type HistoryEvent, type Invocation, invocationText, misre
 import { historyEvidence } from './history-evidence.js';
 import { hasIndependentKeys, withoutKey } from './independent-keys.js';
 import { hasTransactions } from './transaction-history.js';
-import { type Complaint, type HistoryModel, type ModelFunction, OBJECTS } from './model-functions.js';
+import { type Complaint, type HistoryModel, OBJECTS } from './model-functions.js';
 import { UsageError } from '../../src/usage-error.js';
 
-/** What the answer of an operation shows: its result, or only that it was done. */
-type Seen = { readonly kind: 'result'; readonly result: Json } | { readonly kind: 'done' };
-
-/** An input, and the independent key that it is for. */
-interface KeyedInput<Input> {
-  readonly key: string;
-  readonly input: Input;
+/** An operation that returned has no output if its answer only says that it was done. */
+interface ModelOperation<Input> extends HistoryOperation<Input, Json> {
+  readonly part: string;
+  readonly invocation: Invocation;
 }
+
+/** The checker returns the operations that it was given. */
+const invocationOf = (operation: HistoryOperation<unknown, unknown>): Invocation => (operation as ModelOperation<unknown>).invocation;
 
 const checks = {
   register: checkWith(OBJECTS.register),
@@ -92,40 +92,18 @@ const FIRST_VALUES_MAX = 8;
 const FIRST_VALUE_STEPS_MAX = 100_000;
 
 function checkWith<State, Input>(object: HistoryModel<State, Input>) {
-  const { model, functions } = object;
-  const seeing = (initial: Json | undefined): SequentialModel<State, KeyedInput<Input>, Seen> => ({
-    name: model.name,
-    initial: initial === undefined ? (part) => model.initial(part) : () => initialOf(object, initial),
-    apply(state, { input }) {
-      const { state: next, output } = model.apply(state, input);
-      return { state: next, output: { kind: 'result', result: output } };
-    },
-    agrees: (specified, seen) => seen.kind === 'done' || (specified.kind === 'result' && model.agrees(specified.result, seen.result)),
-    fingerprint: (state) => model.fingerprint(state),
-    text: (state) => model.text?.(state) ?? model.fingerprint(state),
-    part: ({ key, input }) => (key === '' ? model.part(input) : key),
-    isRead: ({ input }) => model.isRead?.(input) ?? false,
-    ...(model.leadsOn === undefined
-      ? {}
-      : {
-          leadsOn: (history: readonly HistoryOperation<KeyedInput<Input>, Seen>[]) =>
-            model.leadsOn?.(
-              history.map((operation) => ({
-                ...operation,
-                input: operation.input.input,
-                output: operation.output?.kind === 'result' ? operation.output.result : undefined,
-              })),
-            ) ?? (() => true),
-        }),
-  });
+  const model: SequentialModel<State, Input, Json> = {
+    ...object.model,
+    agrees: (specified, seen: Json | undefined) => seen === undefined || object.model.agrees(specified, seen),
+  };
+  const startingAt = (initial: Json | undefined): typeof model =>
+    initial === undefined ? model : { ...model, initial: () => initialOf(object, initial) };
   const areIndependent = (invocations: readonly Invocation[]): boolean => object.isKeyed !== true && hasIndependentKeys(invocations);
   const divide = (file: string, invocations: readonly Invocation[], count: number): DividedHistory => {
     const isIndependent = areIndependent(invocations);
-    const { part } = seeing(undefined);
     const parts = new Map<string, Invocation[]>();
     for (const invocation of invocations) {
-      if (invocation.answer?.type === 'fail' && functions[invocation.call.f] !== undefined) continue;
-      const names = new Set(operationsOf(functions, file, invocation, isIndependent).map(({ input }) => part(input)));
+      const names = new Set(operationsOf(object, file, [invocation], isIndependent).map(({ part }) => part));
       const [name] = names;
       if (names.size > 1) return { isIndependent, shares: [invocations] };
       if (name === undefined) continue;
@@ -144,29 +122,14 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
   };
   const check = (file: string, invocations: readonly Invocation[], bounds: HistoryBounds): Checked => {
     const { stepsMax, initial, isIndependent = areIndependent(invocations) } = bounds;
-    const sources = new Map<HistoryOperation<unknown, unknown>, Invocation>();
-    const history: HistoryOperation<KeyedInput<Input>, Seen>[] = [];
-    let checkedCount = 0;
-    for (const invocation of invocations) {
-      if (invocation.answer?.type === 'fail' && functions[invocation.call.f] !== undefined) continue;
-      checkedCount++;
-      for (const operation of operationsOf(functions, file, invocation, isIndependent)) {
-        sources.set(operation, invocation);
-        history.push(operation);
-      }
-    }
-    const asked = seeing(initial);
-    const result = checkLinearizability(history, asked, { stepsMax });
-    const invocationOf = (operation: HistoryOperation<unknown, unknown>): Invocation => {
-      const invocation = sources.get(operation);
-      if (invocation === undefined) throw new Error('the checker returned an operation that is not in the history');
-      return invocation;
-    };
-    const checked = { result, operations: checkedCount, invocationOf };
+    const history = operationsOf(object, file, invocations, isIndependent);
+    const result = checkLinearizability(history, startingAt(initial), { stepsMax });
+    const operations = invocations.reduce((count, { answer }) => (answer?.type === 'fail' ? count : count + 1), 0);
+    const checked = { result, operations, invocationOf };
     if (result.verdict !== 'no') return checked;
-    const own = history.filter(({ input }) => asked.part(input) === result.part);
+    const own = history.filter(({ part }) => part === result.part);
     const isValidFrom = (value: Json): boolean =>
-      checkLinearizability(history, seeing(value), { stepsMax: Math.min(stepsMax, FIRST_VALUE_STEPS_MAX) }).verdict === 'yes';
+      checkLinearizability(history, startingAt(value), { stepsMax: Math.min(stepsMax, FIRST_VALUE_STEPS_MAX) }).verdict === 'yes';
     const validInitial = initial === undefined ? firstValues(object, own.map(invocationOf), isIndependent).find(isValidFrom) : undefined;
     return {
       ...checked,
@@ -199,34 +162,40 @@ function firstValues(
   return [...values.values()];
 }
 
-/** An invocation as operations of the model; nearly always one. */
-function operationsOf<Input>(
-  functions: Readonly<Record<string, ModelFunction<Input>>>,
+/** Invocations as operations of the model: nearly always one each, and none for a failed one. */
+function operationsOf<State, Input>(
+  { model, functions }: HistoryModel<State, Input>,
   file: string,
-  { call, answer, callAt, answerAt }: Invocation,
+  invocations: readonly Invocation[],
   isIndependent: boolean,
-): readonly HistoryOperation<KeyedInput<Input>, Seen>[] {
-  const known = functions[call.f];
-  if (known === undefined) {
-    throw misread(
-      call.file ?? file,
-      call.line,
-      `field f: this model has no operation ${call.f}; it has ${Object.keys(functions).join(', ')}; choose another model with --model${call.f === 'txn' ? ': transactions need list-append or rw-register' : ''}`,
-    );
-  }
-  const { key, event: asked } = isIndependent ? withoutKey(call) : { key: '', event: call };
-  const success = answer?.type === 'ok' ? (isIndependent ? withoutKey(answer).event : answer) : undefined;
-  const operation = (input: Input, output: Seen | undefined): HistoryOperation<KeyedInput<Input>, Seen> => ({
-    client: call.process,
-    input: { key, input },
-    call: callAt,
-    end: output === undefined ? undefined : answerAt,
-    output,
+): readonly ModelOperation<Input>[] {
+  const byName = new Map(Object.entries(functions));
+  const operations: ModelOperation<Input>[] = [];
+  const add = (invocation: Invocation, key: string, input: Input, output: Json | undefined): void => {
+    const { call, callAt, answer, answerAt } = invocation;
+    const end = answer?.type === 'ok' ? answerAt : undefined;
+    operations.push({ client: call.process, input, call: callAt, end, output, part: key === '' ? model.part(input) : key, invocation });
+  };
+  invocations.forEach((invocation) => {
+    const { call, answer } = invocation;
+    const known = byName.get(call.f);
+    if (known === undefined) {
+      throw misread(
+        call.file ?? file,
+        call.line,
+        `field f: this model has no operation ${call.f}; it has ${Object.keys(functions).join(', ')}; choose another model with --model${call.f === 'txn' ? ': transactions need list-append or rw-register' : ''}`,
+      );
+    }
+    if (answer?.type === 'fail') return;
+    const { key, event: asked } = isIndependent ? withoutKey(call) : { key: '', event: call };
+    const success = answer?.type === 'ok' ? (isIndependent ? withoutKey(answer).event : answer) : undefined;
+    if (success !== undefined && known.inputs !== undefined) {
+      for (const input of known.inputs(success, complaint(file, success))) add(invocation, key, input, true);
+    } else {
+      add(invocation, key, known.input(asked, complaint(file, asked), success), success && known.output?.(success, complaint(file, success)));
+    }
   });
-  if (success !== undefined && known.inputs !== undefined) {
-    return known.inputs(success, complaint(file, success)).map((input) => operation(input, { kind: 'result', result: true }));
-  }
-  return [operation(known.input(asked, complaint(file, asked), success), success && outputOf(known, file, success))];
+  return operations;
 }
 
 /** An answer that only repeats the value of the call says nothing more. */
@@ -234,9 +203,6 @@ const shortText = ({ answer, ...invocation }: Invocation): string => {
   const repeats = answer !== undefined && valueText(answer.value) === valueText(invocation.call.value);
   return invocationText({ ...invocation, answer: repeats ? { ...answer, value: null } : answer });
 };
-
-const outputOf = ({ output }: Pick<ModelFunction<unknown>, 'output'>, file: string, answer: HistoryEvent): Seen =>
-  output === undefined ? { kind: 'done' } : { kind: 'result', result: output(answer, complaint(file, answer)) };
 
 const complaint =
   (file: string, { line, f, value, file: own = file }: HistoryEvent): Complaint =>

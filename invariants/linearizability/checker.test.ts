@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkLinearizability } from './checker.js';
+import { type CounterInput, counterModel, type FifoInput, fifoQueueModel } from './coordination-models.js';
 import type { HistoryOperation, SequentialModel } from './sequential-model.js';
 import { type SetInput, setModel } from './set-model.js';
 import type { Json } from './value-text.js';
@@ -232,7 +233,8 @@ describe('linearizability checker', () => {
       output,
     });
     const put: Operation<KvInput, Json> = { client: 'p', input: { kind: 'put', key: 'hard', value: '' }, call: 0, end: 100, output: null };
-    const hard = [put, ...[...'abcdefghijk'].map(append), get('hard', 200, 'nothing like this')];
+    const hard = [put, ...[...'abcdefghijklmnop'].map(append), get('hard', 200, 'nothing like this')];
+    expect(checkLinearizability(hard, kvModel, { stepsMax: 50_000 }).verdict).toBe('unknown');
     const result = checkLinearizability([...hard, get('wrong', 300, 'x')], kvModel, { stepsMax: 50_000 });
     expect(result).toMatchObject({ verdict: 'no', part: 'wrong' });
     expect(result.steps).toBeLessThan(5_000);
@@ -258,5 +260,58 @@ describe('linearizability checker', () => {
     expect(() => checkLinearizability([{ client: 'c1', input: { kind: 'read' }, call: 5, end: 4, output: null }], registerModel)).toThrow(
       'before its call',
     );
+  });
+});
+
+describe('steps of the search', () => {
+  const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
+  const lost = <I>(input: I): Operation<I, Json> => ({ client: 'c', input, call: 0, end: undefined, output: undefined });
+  const at = <I>(call: number, input: I, output: Json = null): Operation<I, Json> => ({ client: 'c', input, call, end: call, output });
+
+  it('tries only the first of equal operations without an answer', () => {
+    const history = [...times(50, () => lost<CounterInput>({ kind: 'add', amount: 1 })), at<CounterInput>(1, { kind: 'read' }, 51)];
+    expect(checkLinearizability(history, counterModel, { stepsMax: 200 }).verdict).toBe('no');
+  });
+
+  it('leaves out writes without an answer that nobody read', () => {
+    const history = [...times(50, (value) => lost<RegisterInput>({ kind: 'write', value })), at<RegisterInput>(1, { kind: 'read' }, 51)];
+    expect(checkLinearizability(history, registerModel)).toMatchObject({ verdict: 'no', steps: 1 });
+  });
+
+  it('does not place an operation without an answer that the next one hides', () => {
+    const history = [
+      at<AgentInput>(0, { kind: 'create', agent: 'a', body: 0 }, true),
+      ...times(30, (body) => lost<AgentInput>({ kind: 'update', agent: 'a', body })),
+      at<AgentInput>(1, { kind: 'get', agent: 'a' }, 31),
+    ];
+    expect(checkLinearizability(history, agentModel, { stepsMax: 1_000 }).verdict).toBe('no');
+  });
+
+  it('does not try every order of appends that nobody saw', () => {
+    const history = [
+      ...times(10, (index) => at<KvInput>(0, { kind: 'append', key: '', value: String(index) })),
+      at<KvInput>(1, { kind: 'put', key: '', value: 'a' }),
+      at<KvInput>(2, { kind: 'get', key: '' }, 'ab'),
+    ];
+    expect(checkLinearizability(history, kvModel, { stepsMax: 10_000 }).verdict).toBe('no');
+  });
+
+  it('follows the order of appends that a read shows', () => {
+    const history = [
+      at<KvInput>(0, { kind: 'put', key: '', value: '' }),
+      ...times(30, (index) => at<KvInput>(1, { kind: 'append', key: '', value: `${index} ` })),
+      at<KvInput>(2, { kind: 'get', key: '' }, times(30, (index) => `${29 - index} `).join('')),
+    ];
+    expect(checkLinearizability(history, kvModel, { stepsMax: 1_000 }).verdict).toBe('yes');
+  });
+
+  it('goes back to a choice whose state it no longer keeps', () => {
+    const enqueue = (call: number, value: number) => at<FifoInput>(call, { kind: 'enqueue', value });
+    // Items 300 and 301 are concurrent, and leave in the other order.
+    const history = [
+      ...times(700, (item) => enqueue(item === 301 ? 300 : item, item)),
+      ...times(700, (item) => at<FifoInput>(700 + item, { kind: 'dequeue' }, item === 300 || item === 301 ? 601 - item : item)),
+    ];
+    expect(checkLinearizability(history, fifoQueueModel).verdict).toBe('yes');
   });
 });

@@ -11,13 +11,12 @@ export const counterModel: SequentialModel<number, CounterInput, Json> = {
   initial: () => 0,
   apply: (state, input) => (input.kind === 'add' ? { state: state + input.amount, output: null } : { state, output: state }),
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: String,
   part: () => '',
 };
 
-export interface MutexInput {
-  readonly kind: 'acquire' | 'release';
-}
+export type MutexInput = { readonly kind: 'acquire' } | { readonly kind: 'release' };
 
 /** A lock. Both operations return whether they were possible: only a free lock can be acquired, and only a held one released. */
 export const mutexModel: SequentialModel<boolean, MutexInput, Json> = {
@@ -25,6 +24,7 @@ export const mutexModel: SequentialModel<boolean, MutexInput, Json> = {
   initial: () => false,
   apply: (isHeld, { kind }) => ({ state: kind === 'acquire', output: isHeld === (kind === 'release') }),
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: String,
   part: () => '',
 };
@@ -38,6 +38,7 @@ export const fifoQueueModel: SequentialModel<readonly Json[], FifoInput, Json> =
   apply: (state, input) =>
     input.kind === 'enqueue' ? { state: [...state, input.value], output: null } : { state: state.slice(1), output: state[0] ?? null },
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: valueText,
   part: () => '',
 };
@@ -81,6 +82,7 @@ export const unorderedQueueModel: SequentialModel<UnorderedQueue, UnorderedInput
     return { state: { items: next, unknownTaken }, output: true };
   },
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: ({ items, unknownTaken }) =>
     `${[...items]
       .map(([text, count]) => (count === 1 ? text : `${text} (${count} times)`))

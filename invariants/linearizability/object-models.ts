@@ -1,56 +1,11 @@
 /** Sequential specifications of common objects, for recorded histories of any system. States are plain JSON values. */
-import type { HistoryOperation, LeadsOn, SequentialModel } from './sequential-model.js';
+import type { SequentialModel } from './sequential-model.js';
+import { valueCanShowIn, valueFingerprintFor, valueLeadsOn } from './value-pruning.js';
 import { type Json, sameValue, valueText } from './value-text.js';
 
 /** Sorts the keys, so that maps with equal contents have equal fingerprints. */
 const fingerprintOf = (map: ReadonlyMap<string, unknown>): string =>
   JSON.stringify([...map].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)));
-
-/** What an operation on a single value needs before it, and makes of it. */
-interface Change {
-  readonly needs?: Json;
-  readonly makes?: Json;
-}
-
-/** A value that is still to be read must not be replaced, unless an operation that is not placed yet can write it again. */
-function valuesStayReadable(changes: readonly Change[]): LeadsOn<Json> {
-  const uses = new Map<string, { readonly needing: number[]; readonly making: number[] }>();
-  const usesOf = (value: Json): { readonly needing: number[]; readonly making: number[] } => {
-    const text = valueText(value);
-    const known = uses.get(text) ?? { needing: [], making: [] };
-    uses.set(text, known);
-    return known;
-  };
-  for (const [operation, { needs, makes }] of changes.entries()) {
-    if (needs !== undefined) usesOf(needs).needing.push(operation);
-    if (makes !== undefined) usesOf(makes).making.push(operation);
-  }
-  return (_, isPlaced, before) => {
-    const { needing, making } = usesOf(before);
-    // The latest operations are the least likely to be placed.
-    return making.findLast((operation) => !isPlaced(operation)) !== undefined || !needing.some((operation) => !isPlaced(operation));
-  };
-}
-
-/** A text that only grows must be the beginning of each text that is still to be read. */
-function textsStayReadable(history: readonly HistoryOperation<unknown, Json>[]): LeadsOn<Json> {
-  const reads = history.flatMap(({ output }, operation) => (typeof output === 'string' ? [{ operation, text: output }] : []));
-  return (state, isPlaced) =>
-    typeof state !== 'string' || reads.every(({ operation, text }) => isPlaced(operation) || text.startsWith(state));
-}
-
-/** Successful operations need a value. A write makes one whether or not it was answered. */
-const changeOf = (
-  input: { readonly kind: string; readonly value?: Json; readonly from?: Json; readonly to?: Json },
-  { end, output }: Pick<HistoryOperation<unknown, Json>, 'end' | 'output'>,
-): Change => {
-  if (input.kind === 'cas') {
-    const { from = null, to = null } = input;
-    return end !== undefined && output === true ? { needs: from, makes: to } : { makes: to };
-  }
-  if (input.value !== undefined) return { makes: input.value };
-  return output === undefined ? {} : { needs: output };
-};
 
 export type RegisterInput =
   | { readonly kind: 'read'; readonly key?: string }
@@ -75,8 +30,10 @@ export const registerModel: SequentialModel<Json, RegisterInput, RegisterOutput>
     }
   },
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: valueText,
-  leadsOn: (history) => valuesStayReadable(history.map((operation) => changeOf(operation.input, operation))),
+  leadsOn: valueLeadsOn,
+  canShowIn: valueCanShowIn,
   part: (input) => input.key ?? '',
 };
 
@@ -110,13 +67,11 @@ export const kvModel: SequentialModel<Json, KvInput, Json> = {
     }
   },
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: valueText,
-  leadsOn(history) {
-    if (history.every(({ input: { kind } }) => kind === 'get' || kind === 'append')) return textsStayReadable(history);
-    // Appended texts and deletions make values that their inputs do not have.
-    if (history.some(({ input }) => input.kind === 'append' || input.kind === 'delete')) return () => true;
-    return valuesStayReadable(history.map((operation) => changeOf(operation.input, operation)));
-  },
+  fingerprintFor: valueFingerprintFor,
+  leadsOn: valueLeadsOn,
+  canShowIn: valueCanShowIn,
   part: (input) => input.key,
 };
 
@@ -131,6 +86,7 @@ export const listAppendModel: SequentialModel<readonly Json[], ListInput, Json> 
   initial: () => [],
   apply: (state, input) => (input.kind === 'append' ? { state: [...state, input.value], output: null } : { state, output: state }),
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: valueText,
   leadsOn(history) {
     const reads = history.flatMap(({ input, output }, operation) =>
@@ -195,6 +151,7 @@ export const ledgerModel: SequentialModel<ReadonlyMap<string, number>, LedgerInp
     }
   },
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: fingerprintOf,
   part: () => '',
 };
@@ -223,6 +180,7 @@ export const agentModel: SequentialModel<Json, AgentInput, Json> = {
     }
   },
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: valueText,
   part: (input) => input.agent,
 };

@@ -6,7 +6,8 @@ import { expect, test } from 'vitest';
 import type { Random } from '../../src/ports.js';
 import { randomOf } from '../../src/sim/random.js';
 import { checkLinearizability } from './checker.js';
-import { type CounterInput, counterModel, type FifoInput, fifoQueueModel } from './coordination-models.js';
+import { type CounterInput, counterModel, type FifoInput, fifoQueueModel, type MutexInput, mutexModel } from './coordination-models.js';
+import { DeadEnds } from './dead-ends.js';
 import {
   type KvInput,
   kvModel,
@@ -17,32 +18,49 @@ import {
   type RegisterInput,
   registerModel,
 } from './object-models.js';
+import { OrderSearch } from './order-search.js';
 import type { HistoryOperation, SequentialModel } from './sequential-model.js';
 import { type SetInput, setModel } from './set-model.js';
 import type { Json } from './value-text.js';
 
 const HISTORIES = 3_000;
+const NEVER = Number.POSITIVE_INFINITY;
 
 type Drawn<Input> = { -readonly [Field in keyof HistoryOperation<Input, Json>]: HistoryOperation<Input, Json>[Field] };
 
-/** Tries every order of a history with one part. */
-function hasOrder<State, Input>(history: readonly HistoryOperation<Input, Json>[], model: SequentialModel<State, Input, Json>): boolean {
+/** The most answers in a valid order. Tries every order of a history with one part. */
+function mostAnswers<State, Input>(history: readonly HistoryOperation<Input, Json>[], model: SequentialModel<State, Input, Json>): number {
   const seen = new Set<string>();
-  const search = (placed: number, state: State): boolean => {
-    const left = history.flatMap((operation, index) => ((placed >> index) & 1 ? [] : [{ operation, index }]));
-    const firstEnd = Math.min(...left.map(({ operation: { end } }) => end ?? Number.POSITIVE_INFINITY));
-    if (firstEnd === Number.POSITIVE_INFINITY) return true;
+  let most = 0;
+  const search = (placed: number, answers: number, state: State): boolean => {
+    most = Math.max(most, answers);
+    const firstEnd = history.reduce((first, { end = first }, index) => ((placed >> index) & 1 ? first : Math.min(first, end)), NEVER);
+    if (firstEnd === NEVER) return true;
     const configuration = `${placed} ${model.fingerprint(state)}`;
     if (seen.has(configuration)) return false;
     seen.add(configuration);
-    return left.some(({ operation: { call, end, input, output = null }, index }) => {
-      if (call > firstEnd) return false;
+    return history.some(({ call, end, input, output = null }, index) => {
+      if ((placed >> index) & 1 || call > firstEnd) return false;
       const next = model.apply(state, input);
-      return (end === undefined || model.agrees(next.output, output)) && search(placed | (1 << index), next.state);
+      if (end === undefined) return search(placed | (1 << index), answers, next.state);
+      return model.agrees(next.output, output) && search(placed | (1 << index), answers + 1, next.state);
     });
   };
-  return search(0, model.initial(''));
+  search(0, 0, model.initial(''));
+  return most;
 }
+
+const answersIn = (history: readonly HistoryOperation<unknown, Json>[]): number => history.filter(({ end }) => end !== undefined).length;
+
+/** Whether the operations give their answers in this order. */
+const fits = <State, Input>(order: readonly HistoryOperation<Input, Json>[], model: SequentialModel<State, Input, Json>): boolean => {
+  let state = model.initial('');
+  return order.every(({ input, end, output = null }) => {
+    const next = model.apply(state, input);
+    state = next.state;
+    return end === undefined || model.agrees(next.output, output);
+  });
+};
 
 function historyOf<State, Input extends { readonly kind: string }>(
   random: Random,
@@ -52,6 +70,9 @@ function historyOf<State, Input extends { readonly kind: string }>(
   const open: ({ readonly operation: Drawn<Input>; result: Json | undefined } | undefined)[] = Array.from({ length: random.between(2, 5) });
   const history: Drawn<Input>[] = [];
   const length = random.between(4, 9);
+  const lostOneIn = random.chance(1, 2) ? 3 : 12;
+  // With a coarse clock, calls and returns have equal positions.
+  const tick = random.between(1, 2);
   let state = model.initial('');
   const effect = (input: Input): Json => {
     const next = model.apply(state, input);
@@ -62,14 +83,14 @@ function historyOf<State, Input extends { readonly kind: string }>(
     const client = random.int(open.length);
     const begun = open[client];
     if (begun !== undefined) {
-      begun.result ??= effect(begun.operation.input);
+      if (begun.result === undefined) begun.result = effect(begun.operation.input);
       open[client] = undefined;
-      if (random.chance(1, 12)) continue;
-      begun.operation.end = time;
+      if (random.chance(1, lostOneIn)) continue;
+      begun.operation.end = time - (time % tick);
       begun.operation.output = begun.result;
     } else if (history.length < length) {
       const input = draw(random);
-      const operation: Drawn<Input> = { client: `c${client}`, input, call: time, end: undefined, output: undefined };
+      const operation: Drawn<Input> = { client: `c${client}`, input, call: time - (time % tick), end: undefined, output: undefined };
       history.push(operation);
       open[client] = { operation, result: random.chance(1, 3) ? effect(input) : undefined };
     }
@@ -89,9 +110,17 @@ function agreesWithBruteForce<State, Input extends { readonly kind: string }>(
   let refused = 0;
   for (let i = 0; i < HISTORIES; i++) {
     const history = historyOf(random, model, draw);
-    const isValid = hasOrder(history, model);
-    if (!isValid) refused++;
-    expect(checkLinearizability(history, model).verdict, JSON.stringify(history)).toBe(isValid ? 'yes' : 'no');
+    const most = mostAnswers(history, model);
+    const verdict = most === answersIn(history) ? 'yes' : 'no';
+    const result = checkLinearizability(history, model);
+    // The checker decides most small histories before it begins to prune. This search also forgets its dead ends.
+    const pruned = new OrderSearch({ name: '', operations: history, offset: 0 }, model, new DeadEnds(16), model.leadsOn?.(history));
+    const shown = JSON.stringify(history);
+    expect(`${result.verdict} ${pruned.advance(NEVER)}`, shown).toBe(`${verdict} ${verdict}`);
+    if (result.verdict !== 'no') continue;
+    refused++;
+    const { prefix, stuck } = result;
+    expect([answersIn(prefix), fits(prefix, model), fits([...prefix, stuck], model)], shown).toEqual([most, true, false]);
   }
   expect(refused).toBeGreaterThan(20);
 }
@@ -103,6 +132,20 @@ test('registers', () =>
     if (random.chance(1, 3)) return { kind: 'read' };
     return random.chance(1, 4) ? { kind: 'cas', from: value(random), to: value(random) } : { kind: 'write', value: value(random) };
   }));
+test('registers of maps', () =>
+  agreesWithBruteForce(
+    registerModel,
+    (random): RegisterInput => (random.chance(1, 2) ? { kind: 'read' } : { kind: 'write', value: { a: random.int(3) } }),
+  ));
+test('texts that grow and are replaced', () =>
+  agreesWithBruteForce(kvModel, (random): KvInput => {
+    const text = (): string => ['', 'a', 'b', 'ab', 'c'][random.int(5)] ?? '';
+    if (random.chance(2, 5)) return { kind: 'get', key: '' };
+    if (random.chance(1, 2)) return { kind: 'append', key: '', value: text() };
+    if (random.chance(2, 3)) return { kind: 'put', key: '', value: random.chance(1, 6) ? 1 : text() };
+    return random.chance(1, 2) ? { kind: 'delete', key: '' } : { kind: 'cas', key: '', from: text(), to: text() };
+  }));
+test('locks', () => agreesWithBruteForce(mutexModel, (random): MutexInput => ({ kind: random.chance(1, 2) ? 'acquire' : 'release' })));
 test('keys', () =>
   agreesWithBruteForce(kvModel, (random): KvInput => {
     if (random.chance(1, 3)) return { kind: 'get', key: '' };

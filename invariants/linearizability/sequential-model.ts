@@ -10,10 +10,16 @@ export interface HistoryOperation<Input, Output> {
   readonly end: number | undefined;
   /** Undefined if `end` is. */
   readonly output: Output | undefined;
+  /** The object that it concerns, in place of the one that the model names. */
+  readonly part?: string;
 }
 
-/** @param isPlaced takes the index of an operation in the history. @param before the state that the last operation replaced. */
-export type LeadsOn<State> = (state: State, isPlaced: (operation: number) => boolean, before: State) => boolean;
+/**
+ * @param isPlaced takes the index of an operation in the history.
+ * @param before the state that the last operation replaced.
+ * @param now all operations that returned before this position are placed.
+ */
+export type LeadsOn<State> = (state: State, isPlaced: (operation: number) => boolean, before: State, now: number) => boolean;
 
 /**
  * A sequential specification. `apply` must accept every input in every state. The checker can then place an operation with an unknown
@@ -29,6 +35,12 @@ export interface SequentialModel<State, Input, Output> {
   agrees(specified: Output, seen: Output): boolean;
   /** Must be equal for two states if and only if no operation can distinguish them. */
   fingerprint(state: State): string;
+  /** A fingerprint that may also be equal for states that no sequence of these operations can distinguish. */
+  fingerprintFor?(history: readonly HistoryOperation<Input, Output>[]): (state: State) => string;
+  /** Equal only for inputs with the same effect. Of equal operations without an answer, the search tries only the first. */
+  inputText?(input: Input): string;
+  /** For operations without an answer. False if a history that is valid with the operation is also valid without it. */
+  canShowIn?(history: readonly HistoryOperation<Input, Output>[]): (input: Input) => boolean;
   /** The state for people; the fingerprint when absent. */
   text?(state: State): string;
   /** Whether the operation changes no state at all. The search is much faster for models that say so. */

@@ -75,6 +75,7 @@ export const setModel: SequentialModel<SetState, SetInput, Json> = {
     return { state: next, output: next !== state };
   },
   agrees: sameValue,
+  inputText: valueText,
   fingerprint: ({ size, sums }) => `${size} ${sums.join(' ')}`,
   text: (state) => `[${membersOf(state).join(',')}]`,
   leadsOn: (history) => (history.some(({ input }) => input.kind === 'remove') ? () => true : readsStayPossible(history)),

@@ -5,7 +5,7 @@ export type Json = string | number | boolean | bigint | null | readonly Json[] |
 /** JSON with sorted keys. Two values have the same text if and only if they are equal. */
 export function valueText(value: Json | undefined): string {
   if (value === undefined) return 'null';
-  if (typeof value === 'bigint') return value.toString();
+  if (typeof value === 'bigint' || (typeof value === 'number' && Number.isFinite(value))) return value.toString();
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) {
     const items = value as readonly Json[];
