@@ -284,7 +284,7 @@ describe('steps of the search', () => {
       ...times(30, (body) => lost<AgentInput>({ kind: 'update', agent: 'a', body })),
       at<AgentInput>(1, { kind: 'get', agent: 'a' }, 31),
     ];
-    expect(checkLinearizability(history, agentModel, { stepsMax: 1_000 }).verdict).toBe('no');
+    expect(checkLinearizability(history, agentModel, { stepsMax: 2_000 }).verdict).toBe('no');
   });
 
   it('does not try every order of appends that nobody saw', () => {
@@ -305,6 +305,26 @@ describe('steps of the search', () => {
     expect(checkLinearizability(history, kvModel, { stepsMax: 1_000 }).verdict).toBe('yes');
   });
 
+  it('lets items enter a queue in the order in which they leave', () => {
+    const history = [
+      ...times(30, (value) => at<FifoInput>(0, { kind: 'enqueue', value })),
+      ...times(30, (index) => at<FifoInput>(1 + index, { kind: 'dequeue' }, 29 - index)),
+    ];
+    expect(checkLinearizability(history, fifoQueueModel, { stepsMax: 1_000 }).verdict).toBe('yes');
+  });
+
+  it('does not try writes without an answer at every dead end, if the model cannot rule them out', () => {
+    const history = [
+      at<AgentInput>(0, { kind: 'create', agent: 'a', body: 0 }, true),
+      ...times(100, (body) => lost<AgentInput>({ kind: 'update', agent: 'a', body })),
+      ...times(20, (round) => [
+        ...['x', 'y'].map((body) => at<AgentInput>(2 * round + 1, { kind: 'update', agent: 'a', body }, true)),
+        at<AgentInput>(2 * round + 2, { kind: 'get', agent: 'a' }, 'x'),
+      ]).flat(),
+    ];
+    expect(checkLinearizability(history, agentModel, { stepsMax: 5_000 }).verdict).toBe('yes');
+  });
+
   it('goes back to a choice whose state it no longer keeps', () => {
     const enqueue = (call: number, value: number) => at<FifoInput>(call, { kind: 'enqueue', value });
     // Items 300 and 301 are concurrent, and leave in the other order.
@@ -312,6 +332,6 @@ describe('steps of the search', () => {
       ...times(700, (item) => enqueue(item === 301 ? 300 : item, item)),
       ...times(700, (item) => at<FifoInput>(700 + item, { kind: 'dequeue' }, item === 300 || item === 301 ? 601 - item : item)),
     ];
-    expect(checkLinearizability(history, fifoQueueModel).verdict).toBe('yes');
+    expect(checkLinearizability(history, { ...fifoQueueModel, leadsOn: () => () => true }).verdict).toBe('yes');
   });
 });

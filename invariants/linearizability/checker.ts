@@ -26,6 +26,8 @@ const ROUND_FACTOR = 2;
 /** A search without pruning may take so many steps at first, and for each operation that it has placed. */
 const PLAIN_STEPS_FIRST = 32;
 const PLAIN_STEPS_EACH = 2;
+/** The share of an eager search in the steps. */
+const EAGER_ONE_IN = 3;
 /** Steps that the search for a clearer explanation may take beyond those of the verdict. It finds one soon or takes very long. */
 const EXPLANATION_STEPS_MAX = 200_000;
 
@@ -35,7 +37,29 @@ export function checkLinearizability<State, Input, Output>(
   model: SequentialModel<State, Input, Output>,
   { stepsMax }: LinearizabilityBounds = LINEARIZABILITY_BOUNDS,
 ): Linearizability<Input, Output> {
-  const deadEnds = { plain: new DeadEnds(), pruned: new DeadEnds() };
+  const decision = decide(history, model, stepsMax);
+  if (decision.verdict !== 'no') return decision;
+  const { search, ...failure } = decision;
+  return { ...failure, ...search.explanation(stepsMax) };
+}
+
+/** False also at the bound. It spends no steps on an explanation. */
+export const isLinearizable = <State, Input, Output>(
+  history: readonly HistoryOperation<Input, Output>[],
+  model: SequentialModel<State, Input, Output>,
+  stepsMax: number,
+): boolean => decide(history, model, stepsMax).verdict === 'yes';
+
+type Decision<State, Input, Output> =
+  | Exclude<Linearizability<Input, Output>, { readonly verdict: 'no' }>
+  | { readonly verdict: 'no'; readonly steps: number; readonly part: string; readonly search: PartCheck<State, Input, Output> };
+
+function decide<State, Input, Output>(
+  history: readonly HistoryOperation<Input, Output>[],
+  model: SequentialModel<State, Input, Output>,
+  stepsMax: number,
+): Decision<State, Input, Output> {
+  const deadEnds = { plain: new DeadEnds(), second: new DeadEnds() };
   const open = new Map<Part<Input, Output>, PartCheck<State, Input, Output> | undefined>();
   for (const part of partsOf(history, model)) open.set(part, undefined);
   let steps = 0;
@@ -45,7 +69,7 @@ export function checkLinearizability<State, Input, Output>(
       const before = search.steps;
       const verdict = search.advance(Math.min(bound * part.operations.length, before + stepsMax - steps));
       steps += search.steps - before;
-      if (verdict === 'no') return { verdict, steps, part: part.name, ...search.explanation(stepsMax) };
+      if (verdict === 'no') return { verdict, steps, part: part.name, search };
       if (verdict === 'yes') open.delete(part);
       else open.set(part, search);
     }
@@ -76,38 +100,48 @@ function partsOf<State, Input, Output>(
   });
 }
 
-/** A dead end of a pruned search may still lead to a longer order, so the two kinds are kept apart. */
-type SharedDeadEnds = Readonly<Record<'plain' | 'pruned', DeadEnds>>;
+/** A dead end of one way to search need not be one of another, so they are kept apart. */
+type SharedDeadEnds = Readonly<Record<'plain' | 'second', DeadEnds>>;
 
 /**
- * Searches one part, at first without `leadsOn`: most parts are decided in less time than it takes to prepare the pruning. When that search
- * makes too little progress, one with pruning takes over.
+ * Searches one part, at first without `leadsOn`: most parts are decided in less time than it takes to prepare the pruning. When this plain
+ * search makes too little progress, one with pruning takes over. If the model cannot prune, an eager search gets some of the steps: it is
+ * faster on valid histories with many writes that have no answer.
  */
 class PartCheck<State, Input, Output> {
+  readonly #part: Part<Input, Output>;
+  readonly #model: SequentialModel<State, Input, Output>;
+  readonly #deadEnds: SharedDeadEnds;
   readonly #plain: OrderSearch<State, Input, Output>;
-  readonly #startPruned: (() => OrderSearch<State, Input, Output>) | undefined;
-  #pruned: OrderSearch<State, Input, Output> | undefined;
+  #second: OrderSearch<State, Input, Output> | undefined;
 
   constructor(part: Part<Input, Output>, model: SequentialModel<State, Input, Output>, deadEnds: SharedDeadEnds) {
+    this.#part = part;
+    this.#model = model;
+    this.#deadEnds = deadEnds;
     this.#plain = new OrderSearch(part, model, deadEnds.plain);
-    this.#startPruned =
-      model.leadsOn === undefined ? undefined : () => new OrderSearch(part, model, deadEnds.pruned, model.leadsOn?.(part.operations));
   }
 
   get steps(): number {
-    return this.#plain.steps + (this.#pruned?.steps ?? 0);
+    return this.#plain.steps + (this.#second?.steps ?? 0);
   }
 
   advance(stepsMax: number): 'yes' | 'no' | 'unknown' {
     const plain = this.#plain;
-    if (this.#startPruned === undefined) return plain.advance(stepsMax);
     const allowed = (): number => PLAIN_STEPS_FIRST + PLAIN_STEPS_EACH * plain.progress;
-    while (plain.steps < allowed()) {
+    while (this.#second === undefined && plain.steps < allowed()) {
       const verdict = plain.advance(Math.min(stepsMax, allowed()));
       if (verdict !== 'unknown' || plain.steps >= stepsMax) return verdict;
     }
-    this.#pruned ??= this.#startPruned();
-    return this.#pruned.advance(stepsMax - plain.steps);
+    const { operations } = this.#part;
+    const isEager = this.#model.leadsOn === undefined;
+    if (isEager && operations.every(({ end }) => end !== undefined)) return plain.advance(stepsMax);
+    this.#second ??= new OrderSearch(this.#part, this.#model, this.#deadEnds.second, {
+      isEager,
+      leadsOn: this.#model.leadsOn?.(operations),
+    });
+    const verdict = isEager ? plain.advance(stepsMax - Math.max(this.#second.steps, Math.floor(stepsMax / EAGER_ONE_IN))) : 'unknown';
+    return verdict === 'unknown' ? this.#second.advance(stepsMax - plain.steps) : verdict;
   }
 
   /**
@@ -115,10 +149,10 @@ class PartCheck<State, Input, Output> {
    * bound with a shorter order.
    */
   explanation(stepsMax: number): LongestOrder<Input, Output> {
-    const verdict = this.#pruned === undefined ? 'no' : this.#plain.advance(this.steps + Math.min(stepsMax, EXPLANATION_STEPS_MAX));
+    const verdict = this.#plain.advance(this.steps + Math.min(stepsMax, EXPLANATION_STEPS_MAX));
     if (verdict === 'yes') throw new Error('`leadsOn` of the model pruned a valid order: without pruning the history is linearizable');
-    const [plain, pruned] = [this.#plain.longestOrder(), this.#pruned?.longestOrder()];
-    const order = verdict === 'no' || (plain?.prefix.length ?? 0) > (pruned?.prefix.length ?? 0) ? plain : pruned;
+    const [plain, second] = [this.#plain.longestOrder(), this.#second?.longestOrder()];
+    const order = verdict === 'no' || (plain?.prefix.length ?? 0) > (second?.prefix.length ?? 0) ? plain : second;
     if (order === undefined) throw new Error('the search failed without an operation that does not fit');
     return order;
   }

@@ -1,4 +1,5 @@
 /** Sequential specifications of counters, locks and queues, for recorded histories of any system. */
+import { itemsLeaveInOrder } from './queue-pruning.js';
 import type { SequentialModel } from './sequential-model.js';
 import { type Json, sameValue, valueText } from './value-text.js';
 
@@ -40,6 +41,7 @@ export const fifoQueueModel: SequentialModel<readonly Json[], FifoInput, Json> =
   agrees: sameValue,
   inputText: valueText,
   fingerprint: valueText,
+  leadsOn: itemsLeaveInOrder,
   part: () => '',
 };
 

@@ -27,6 +27,12 @@ export interface Part<Input, Output> {
   readonly offset: number;
 }
 
+export interface SearchWay<State> {
+  readonly leadsOn?: LeadsOn<State> | undefined;
+  /** Tries group 3 before group 2, also without a visible effect. Those operations are then used up, and not tried at each dead end. */
+  readonly isEager?: boolean;
+}
+
 const STATES_SHOWN = 8;
 /**
  * Far from its end, the path keeps one state in so many, and the others are computed again on the way back. All states of a list that grows
@@ -64,12 +70,13 @@ export class OrderSearch<State, Input, Output> {
   readonly #model: SequentialModel<State, Input, Output>;
   readonly #part: Part<Input, Output>;
   readonly #leadsOn: LeadsOn<State> | undefined;
+  readonly #isEager: boolean;
   readonly #isPlaced: (operation: number) => boolean;
   #fingerprint: ((state: State) => string) | undefined;
 
   readonly #entries: readonly Entry<Input, Output>[];
   readonly #answered: List<Input, Output> = { next: undefined };
-  /** Made at the first dead end. */
+  /** Made when it is first needed. */
   #unanswered: List<Input, Output> | undefined;
   readonly #path: Entry<Input, Output>[] = [];
   /** The state before each operation of the path. */
@@ -77,6 +84,7 @@ export class OrderSearch<State, Input, Output> {
   #state: State;
   /** Operations of the path that have an answer. */
   #answers = 0;
+  #hasFailed = false;
 
   /** The group that is being tried, and the next entry to look at. */
   #group: Group = 'reads';
@@ -97,11 +105,12 @@ export class OrderSearch<State, Input, Output> {
   #stuck: HistoryOperation<Input, Output> | undefined;
   #recordStates: State[] = [];
 
-  constructor(part: Part<Input, Output>, model: SequentialModel<State, Input, Output>, deadEnds: DeadEnds, leadsOn?: LeadsOn<State>) {
+  constructor(part: Part<Input, Output>, model: SequentialModel<State, Input, Output>, deadEnds: DeadEnds, way: SearchWay<State> = {}) {
     this.#model = model;
     this.#part = part;
     this.#deadEnds = deadEnds;
-    this.#leadsOn = leadsOn;
+    this.#leadsOn = way.leadsOn;
+    this.#isEager = way.isEager === true;
     this.#state = model.initial(part.name);
     const entries: Entry<Input, Output>[] = [];
     const answered: Entry<Input, Output>[] = [];
@@ -126,10 +135,11 @@ export class OrderSearch<State, Input, Output> {
   /** Searches until the bound on all steps of this search. */
   advance(stepsMax: number): 'yes' | 'no' | 'unknown' {
     while (this.#answered.next !== undefined) {
+      if (this.#hasFailed) return 'no';
       const entry = this.#entry;
       const deadline = this.#due?.end;
       if (entry === undefined || (deadline !== undefined && entry.operation.call > deadline)) {
-        if (!this.#endGroup()) return 'no';
+        this.#hasFailed = !this.#endGroup();
       } else if (entry.group !== this.#group || entry.equal?.isPlaced === false) {
         this.#pass(entry);
       } else {
@@ -148,10 +158,16 @@ export class OrderSearch<State, Input, Output> {
     return { prefix: this.#record, stuck: this.#stuck, states: [...new Set(texts)] };
   }
 
-  #begin(group: 'reads' | 'changes'): void {
+  #begin(group: Group): void {
     this.#group = group;
-    this.#entry = this.#answered.next;
-    this.#due = undefined;
+    if (group === 'unanswered') {
+      // The group before has found `#due`.
+      this.#unanswered ??= unansweredList(this.#entries, this.#part, this.#model);
+      this.#entry = this.#unanswered.next;
+    } else {
+      this.#entry = this.#answered.next;
+      this.#due = undefined;
+    }
   }
 
   #pass({ operation, next }: Entry<Input, Output>): void {
@@ -162,19 +178,12 @@ export class OrderSearch<State, Input, Output> {
 
   /** False if nothing is left to try. */
   #endGroup(): boolean {
-    switch (this.#group) {
-      case 'reads':
-        this.#begin('changes');
-        return true;
-      case 'changes':
-        this.#keepRecord();
-        this.#group = 'unanswered';
-        this.#unanswered ??= unansweredList(this.#entries, this.#part, this.#model);
-        this.#entry = this.#unanswered.next;
-        return true;
-      case 'unanswered':
-        return this.#backtrack();
-    }
+    const second = this.#isEager ? 'unanswered' : 'changes';
+    const third = this.#isEager ? 'changes' : 'unanswered';
+    if (this.#group === 'changes') this.#keepRecord();
+    if (this.#group === third) return this.#backtrack();
+    this.#begin(this.#group === second ? third : second);
+    return true;
   }
 
   /** Whether the operation fits as the next one. */
@@ -214,13 +223,17 @@ export class OrderSearch<State, Input, Output> {
       const now = Math.max(entry.operation.call, (this.#answered.next ?? entry).operation.call);
       if (!this.#leadsOn(state, this.#isPlaced, this.#state, now)) return false;
     }
-    if (entry.group === 'unanswered' && this.#areAlike(state, this.#state)) return false;
-    if (this.#path.at(-1)?.group === 'unanswered') {
-      const without = this.#model.apply(this.#stateBeforeLast(), entry.operation.input);
-      if (this.#agrees(without.output, entry) && this.#areAlike(without.state, state)) return false;
-    }
+    if (!this.#isEager && this.#wastesUnanswered(entry, state)) return false;
     // No dead end is beyond the longest order, so a search that makes progress needs no fingerprints.
     return this.#answers > this.#longest || !this.#isDeadEnd(entry, state);
+  }
+
+  /** Whether the same state is reached without this operation or the last one, which has no answer. */
+  #wastesUnanswered(entry: Entry<Input, Output>, state: State): boolean {
+    if (entry.group === 'unanswered' && this.#areAlike(state, this.#state)) return true;
+    if (this.#path.at(-1)?.group !== 'unanswered') return false;
+    const without = this.#model.apply(this.#stateBeforeLast(), entry.operation.input);
+    return this.#agrees(without.output, entry) && this.#areAlike(without.state, state);
   }
 
   #isDeadEnd(entry: Entry<Input, Output>, state: State): boolean {

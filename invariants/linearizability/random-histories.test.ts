@@ -113,10 +113,12 @@ function agreesWithBruteForce<State, Input extends { readonly kind: string }>(
     const most = mostAnswers(history, model);
     const verdict = most === answersIn(history) ? 'yes' : 'no';
     const result = checkLinearizability(history, model);
-    // The checker decides most small histories before it begins to prune. This search also forgets its dead ends.
-    const pruned = new OrderSearch({ name: '', operations: history, offset: 0 }, model, new DeadEnds(16), model.leadsOn?.(history));
+    // The checker decides most small histories before it starts a second search. These also forget their dead ends.
+    const others = [{ leadsOn: model.leadsOn?.(history) }, { isEager: true }].map((way) =>
+      new OrderSearch({ name: '', operations: history, offset: 0 }, model, new DeadEnds(16), way).advance(NEVER),
+    );
     const shown = JSON.stringify(history);
-    expect(`${result.verdict} ${pruned.advance(NEVER)}`, shown).toBe(`${verdict} ${verdict}`);
+    expect([result.verdict, ...others], shown).toEqual([verdict, verdict, verdict]);
     if (result.verdict !== 'no') continue;
     refused++;
     const { prefix, stuck } = result;
@@ -184,3 +186,10 @@ test('queues', () =>
     fifoQueueModel,
     (random): FifoInput => (random.chance(1, 2) ? { kind: 'dequeue' } : { kind: 'enqueue', value: value(random) }),
   ));
+test.each([[[]], [[1, 2]]])('queues of different items that begin with %j', (initial) => {
+  let items = 0;
+  agreesWithBruteForce(
+    { ...fifoQueueModel, initial: (): readonly Json[] => initial },
+    (random): FifoInput => (random.chance(1, 2) ? { kind: 'dequeue' } : { kind: 'enqueue', value: items++ % 9 }),
+  );
+});
