@@ -38,6 +38,15 @@ test('a history without a valid order shows the order that works, and the operat
   });
 });
 
+test('only the first state belongs to the numbered order', () => {
+  const history = sequence(['a', 'write', 1, 1], ['b', 'write', 2, 2], ['c', 'read', null, 3]);
+  const concurrent = history.map((one) => (one.call.f === 'write' ? { ...one, callAt: 0 } : one));
+  expect(checkHistory('register', 'test', concurrent, 1_000).evidence?.reasons).toEqual([
+    'After the numbered operations, the state is 2.',
+    'After another order that gives as many answers, the state is 1.',
+  ]);
+});
+
 test('a long history shows its end', () => {
   const writes = Array.from({ length: 50 }, (_, value) => ['a', 'write', value, null] as const);
   const { evidence } = checkHistory('register', 'test', sequence(...writes, ['b', 'read', null, 3]), 10_000);

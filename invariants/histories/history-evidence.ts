@@ -37,6 +37,8 @@ export function historyEvidence<Input, Output, Operation extends HistoryOperatio
       };
     }),
     stuck: shown.findIndex((one) => one === stuck),
-    reasons: states.map((state) => `After the numbered operations, the state is ${state}.`),
+    reasons: states.map(
+      (state, at) => `After ${at === 0 ? 'the numbered operations' : 'another order that gives as many answers'}, the state is ${state}.`,
+    ),
   };
 }
