@@ -1,7 +1,8 @@
 /** Checks histories against the models for them. */
-import { checkLinearizability } from '../linearizability/checker.js';
+import { checkLinearizability, isLinearizable } from '../linearizability/checker.js';
 import type { HistoryOperation, SequentialModel } from '../linearizability/sequential-model.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
+import { firstValues } from './first-values.js';
 import { type Checked, type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
 import { historyEvidence } from './history-evidence.js';
 import { hasIndependentKeys, withoutKey } from './independent-keys.js';
@@ -87,9 +88,8 @@ export const divideHistory = (model: HistoryModelName, file: string, invocations
 const nameOf = (model: HistoryModelName): ModelName =>
   model in JEPSEN_NAMES ? JEPSEN_NAMES[model as keyof typeof JEPSEN_NAMES] : (model as ModelName);
 
-/** First values that are tried to explain a failure, and the steps for each. */
-const FIRST_VALUES_MAX = 8;
-const FIRST_VALUE_STEPS_MAX = 100_000;
+/** Steps within which a history of this length is decided, unless it is a hard one. */
+export const ordinarySteps = (operations: number): number => 100_000 + 16 * operations;
 
 function checkWith<State, Input>(object: HistoryModel<State, Input>) {
   const model: SequentialModel<State, Input, Json> = {
@@ -128,9 +128,11 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
     const checked = { result, operations, invocationOf };
     if (result.verdict !== 'no') return checked;
     const own = history.filter(({ part }) => part === result.part);
+    // Most guesses fail in the same part.
     const isValidFrom = (value: Json): boolean =>
-      checkLinearizability(history, startingAt(value), { stepsMax: Math.min(stepsMax, FIRST_VALUE_STEPS_MAX) }).verdict === 'yes';
-    const validInitial = initial === undefined ? firstValues(object, own.map(invocationOf), isIndependent).find(isValidFrom) : undefined;
+      [own, history].every((some) => isLinearizable(some, startingAt(value), Math.min(stepsMax, ordinarySteps(some.length))));
+    const observations = own.map((operation) => ({ operation, seen: stateSeen(object, operation, isIndependent) }));
+    const validInitial = initial === undefined ? firstValues(object, observations).find(isValidFrom) : undefined;
     return {
       ...checked,
       evidence: historyEvidence(result, own, (operation) => shortText(invocationOf(operation))),
@@ -145,21 +147,15 @@ function initialOf<State, Input>({ model, initialOf: read }: HistoryModel<State,
   return read(initial, (expected) => new UsageError(`--initial '${valueText(initial)}' is not valid; this model needs ${expected}`));
 }
 
-/** What the first reads of the whole state saw. */
-function firstValues(
-  { isKeyed, reads = [], initialOf: read }: Pick<HistoryModel<unknown, unknown>, 'isKeyed' | 'reads' | 'initialOf'>,
-  invocations: readonly Invocation[],
+/** The whole state that a successful operation found; null if it does not show one. */
+function stateSeen<State, Input>(
+  { isKeyed, reads = [], expectedBy }: HistoryModel<State, Input>,
+  { input, invocation: { call, answer } }: ModelOperation<Input>,
   isIndependent: boolean,
-): readonly Json[] {
-  if (read === undefined) return [];
-  const values = new Map<string, Json>();
-  for (const { call, answer } of invocations) {
-    if (answer?.type !== 'ok' || !reads.includes(call.f)) continue;
-    const { value } = isKeyed === true || isIndependent ? withoutKey(answer).event : answer;
-    if (value !== null) values.set(valueText(value), value);
-    if (values.size === FIRST_VALUES_MAX) break;
-  }
-  return [...values.values()];
+): Json {
+  if (answer?.type !== 'ok') return null;
+  if (!reads.includes(call.f)) return expectedBy?.(input) ?? null;
+  return (isKeyed === true || isIndependent ? withoutKey(answer).event : answer).value;
 }
 
 /** Invocations as operations of the model: nearly always one each, and none for a failed one. */
@@ -192,7 +188,12 @@ function operationsOf<State, Input>(
     if (success !== undefined && known.inputs !== undefined) {
       for (const input of known.inputs(success, complaint(file, success))) add(invocation, key, input, true);
     } else {
-      add(invocation, key, known.input(asked, complaint(file, asked), success), success && known.output?.(success, complaint(file, success)));
+      add(
+        invocation,
+        key,
+        known.input(asked, complaint(file, asked), success),
+        success && known.output?.(success, complaint(file, success)),
+      );
     }
   });
   return operations;

@@ -34,6 +34,10 @@ export interface HistoryModel<State, Input> {
   readonly initialOf?: (value: Json, wrong: (expected: string) => Error) => State;
   /** Functions whose answer is the whole state. */
   readonly reads?: readonly string[];
+  /** The whole state that an operation needs to succeed, or null. */
+  readonly expectedBy?: (input: Input) => Json;
+  /** What a read would have answered without this change. For changes whose order does not matter. */
+  readonly undo?: (answer: Json, input: Input) => Json;
 }
 
 const whole = ({ value }: HistoryEvent): Json => value;
@@ -113,14 +117,17 @@ const agentFunction = (kind: 'create' | 'update'): ModelFunction<Parameters<type
   output: always(true),
 });
 
+const expectedBy = ({ from = null }: { readonly kind: string; readonly from?: Json }): Json => from;
+
 const registerParts = { model: registerModel, initialOf: (value: Json): Json => value, reads: ['read'] } as const;
 const register: HistoryModel<Json, Parameters<typeof registerModel.apply>[1]> = { ...registerParts, functions: reads };
-const cas: typeof register = { ...registerParts, functions: { ...reads, ...compareAndSet } };
+const cas: typeof register = { ...registerParts, expectedBy, functions: { ...reads, ...compareAndSet } };
 const kv: HistoryModel<Json, Parameters<typeof kvModel.apply>[1]> = {
   model: kvModel,
   isKeyed: true,
   initialOf: (value) => value,
   reads: ['get', 'read'],
+  expectedBy,
   functions: {
     get,
     read: get,
@@ -182,6 +189,12 @@ const set: HistoryModel<SetState, Parameters<typeof setModel.apply>[1]> = {
 };
 const ledger: HistoryModel<ReadonlyMap<string, number>, Parameters<typeof ledgerModel.apply>[1]> = {
   model: ledgerModel,
+  undo(answer, input) {
+    const balances = new Map(accountsOf(answer, () => new Error('a read that was accepted has no balances')));
+    if ('to' in input) balances.set(input.to, (balances.get(input.to) ?? 0) - input.amount);
+    if ('from' in input) balances.set(input.from, (balances.get(input.from) ?? 0) + input.amount);
+    return Object.fromEntries(balances);
+  },
   initialOf: (value, wrong) => new Map(accountsOf(value, () => wrong('a map of balances, such as {0 10, 1 5}'))),
   reads: ['read'],
   functions: {
@@ -230,6 +243,7 @@ const counterFunction = (sign: 1 | -1): ModelFunction<Parameters<typeof counterM
 });
 const counter: HistoryModel<number, Parameters<typeof counterModel.apply>[1]> = {
   model: counterModel,
+  undo: (answer, input) => (typeof answer === 'number' && input.kind === 'add' ? answer - input.amount : answer),
   initialOf: (value, wrong) => integerOf(value, () => wrong('an integer')),
   reads: ['read'],
   functions: {
@@ -238,7 +252,7 @@ const counter: HistoryModel<number, Parameters<typeof counterModel.apply>[1]> = 
     inc: counterFunction(1),
     decrement: counterFunction(-1),
     dec: counterFunction(-1),
-    read: { input: () => ({ kind: 'read' }), output: whole },
+    read: { input: () => ({ kind: 'read' }), output: ({ value }, wrong) => (value === null ? null : integerOf(value, wrong)) },
   },
 };
 const mutex: HistoryModel<boolean, Parameters<typeof mutexModel.apply>[1]> = {

@@ -320,6 +320,24 @@ describe('histories', () => {
       ['set', call('read', 'nil', '#{1 2}'), [1, 2]],
       ['list-append', call('read', '[x nil]', '[x [1]]'), [1]],
       ['counter', call('read', 'nil', '5'), 5],
+      ['counter', lines(call('add', '2', '2'), call('read', 'nil', '5')), 3],
+      ['cas', lines(call('cas', '[0 1]', '[0 1]'), call('read', 'nil', '1')), 0],
+      ['bank', lines(call('transfer', '{:from 0 :to 1 :amount 4}', 'nil'), call('read', 'nil', '{0 5, 1 5}')), { 0: 9, 1: 1 }],
+      [
+        'counter',
+        lines(
+          '[7 :invoke :add 2]',
+          '[8 :invoke :read nil]',
+          '[8 :ok :read 5]',
+          '[9 :invoke :add 1]',
+          '[9 :ok :add 1]',
+          '[7 :ok :add 2]',
+          '[9 :invoke :add 9]',
+          '[7 :invoke :add 9]',
+          call('read', 'nil', '6'),
+        ),
+        3,
+      ],
     ] as const)('of %s can be given, and is named when only that is wrong', (model, text, initial) => {
       const { result, validInitial } = checkFrom(model, text);
       expect(result.verdict).toBe('no');
@@ -328,6 +346,8 @@ describe('histories', () => {
     });
 
     it('does not explain other failures', () => {
+      expect(() => checkFrom('counter', call('read', 'nil', 'x'))).toThrow('line 2: field value of read is "x"; it must be an integer');
+      expect(checkFrom('counter', lines(call('add', '2', '2'), call('read', 'nil', '0'))).validInitial).toBeUndefined();
       expect(
         checkFrom('register', lines(call('read', 'nil', '0'), call('write', '1', '1'), call('read', 'nil', '0'))).validInitial,
       ).toBeUndefined();
