@@ -21,6 +21,8 @@ const TYPES = ['invoke', 'ok', 'fail', 'info'] as const;
 export interface HistorySource {
   readonly file: string;
   readonly text: string;
+  /** Whether the file is compressed and lacks its end. */
+  readonly isCut?: boolean;
 }
 
 export interface ReadHistory {
@@ -46,7 +48,8 @@ type Begun = Pick<Invocation, 'call' | 'callAt'>;
 export function readHistory(sources: readonly HistorySource[]): ReadHistory {
   const isJoined = sources.length > 1;
   const notes: string[] = [];
-  const files = sources.map(({ file, text }) => {
+  const files = sources.map(({ file, text, isCut }) => {
+    if (isCut === true) notes.push(`${file} ends in the middle of its compressed data, and was read up to there.`);
     const read = entriesOf(file, text);
     notes.push(...read.notes);
     if (read.entries.length === 0)

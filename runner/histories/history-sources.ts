@@ -1,6 +1,6 @@
 /** Reads the files of a history, also compressed ones and standard input. */
 import { readFile, stat } from 'node:fs/promises';
-import { gunzipSync } from 'node:zlib';
+import { constants, gunzipSync } from 'node:zlib';
 import { decodeText } from '../../src/real/text-file.js';
 import { UsageError } from '../../src/usage-error.js';
 import { HISTORY_BYTES_MAX, type HistorySource } from './history-file.js';
@@ -13,20 +13,31 @@ export async function sourcesOf(files: readonly string[]): Promise<readonly Hist
   const repeated = files.find((file, at) => files.indexOf(file) !== at);
   if (repeated !== undefined) throw new UsageError(`${repeated} is given twice; name each file once`);
   const sources: HistorySource[] = [];
-  for (const file of files)
-    sources.push(file === STANDARD_INPUT ? { file: 'standard input', text: await read(file) } : { file, text: await read(file) });
+  for (const file of files) sources.push({ file: file === STANDARD_INPUT ? 'standard input' : file, ...(await read(file)) });
   return sources;
 }
 
-async function read(file: string): Promise<string> {
+type Content = Omit<HistorySource, 'file'>;
+
+async function read(file: string): Promise<Content> {
   try {
     const bytes = file === STANDARD_INPUT ? await standardInput() : await fileBytes(file);
     const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;
-    return decodeText(isCompressed ? gunzipSync(bytes, { maxOutputLength: HISTORY_BYTES_MAX }) : bytes);
+    return isCompressed ? decompressed(bytes) : { text: decodeText(bytes) };
   } catch (error) {
     if (error instanceof UsageError) throw error;
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(file, `more than ${HISTORY_BYTES_MAX}`);
     throw new UsageError(`${file} cannot be read: ${(error as Error).message}; name the file of a history`);
+  }
+}
+
+function decompressed(bytes: Uint8Array): Content {
+  const options = { maxOutputLength: HISTORY_BYTES_MAX };
+  try {
+    return { text: decodeText(gunzipSync(bytes, options)) };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'Z_BUF_ERROR') throw error;
+    return { text: decodeText(gunzipSync(bytes, { ...options, finishFlush: constants.Z_SYNC_FLUSH })), isCut: true };
   }
 }
 
