@@ -34,24 +34,35 @@ describe('check-history', () => {
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   });
 
+  /** Concurrent additions of powers of two. A read that no order gives makes the search try all their subsets. */
+  const hardKey = (key: string, additions: number, isValid: boolean): readonly string[] => {
+    const entry = (type: string, process: number, f: string, value: number): string => JSON.stringify({ type, process, f, key, value });
+    const all = (type: string): string[] => Array.from({ length: additions }, (_, bit) => entry(type, bit, 'add', 2 ** bit));
+    // The search tries the last addition alone after all other subsets.
+    return [...all('invoke'), entry('invoke', 99, 'read', 0), entry('ok', 99, 'read', isValid ? 2 ** (additions - 1) : -1), ...all('ok')];
+  };
+  const middling = ['a', 'b', 'c'].flatMap((key) => hardKey(key, 13, true));
+
   test.each([
-    ['the right values', undefined, 0, /linearizable \(72 operations, \d{6,} steps of search\)/],
-    ['one wrong value', 5, 1, /not linearizable \(72 operations[^]*The longest valid order of k5 has 8 operations/],
-  ])('decides a hard history of eight keys in threads: %s', (_, wrong, code, text) => {
-    const entry = (key: number, process: string, f: string, value: string | null, result = value): string[] =>
-      [
-        { type: 'invoke', value },
-        { type: 'ok', value: result },
-      ].map((part) => JSON.stringify({ ...part, process: `${key} ${process}`, f, key: `k${key}` }));
-    const lines = Array.from({ length: 8 }, (_unused, key) => {
-      const writes = [entry(key, 'put', 'put', ''), ...[...'abcdefg'].map((letter) => entry(key, letter, 'append', letter))];
-      // All writes are concurrent, and the read shows the order that the search tries last.
-      const read = entry(key, 'reader', 'get', null, key === wrong ? 'x' : 'gfedcba');
-      return [...writes.map(([call = '']) => call), ...writes.map(([, end = '']) => end), ...read];
-    });
-    const checked = checkHistory(written('hard.jsonl', ...lines.flat()), '--model', 'kv');
+    ['the right values', [], '5000000', 0, /: linearizable \(42 operations, \d{6} steps of search\)/],
+    [
+      'a wrong key beside one without an end',
+      [...hardKey('endless', 40, true), ...hardKey('wrong', 13, false)],
+      '1000000000',
+      1,
+      /not linearizable \(97 operations.*\n {2}The longest valid order of wrong has 13 operations/,
+    ],
+    ['a key without an end', hardKey('endless', 40, true), '150000', 3, /the operations of endless reached its bound of 150000 steps/],
+  ])('searches hard keys in threads: %s', (_, more, steps, code, text) => {
+    const checked = checkHistory(written('hard.jsonl', ...middling, ...more), '--model', 'counter', '--steps', steps);
     expect(checked.stdout).toMatch(text);
     expect(checked.code).toBe(code);
+  });
+
+  test('checks a compressed file of a killed test up to its end', () => {
+    const path = join(folder, 'killed.edn.gz');
+    writeFileSync(path, gzipSync(readFileSync(join(examples, 'cas.edn')), { level: 0 }).subarray(0, -20));
+    expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stdout: expect.stringContaining('its compressed data') });
   });
 
   test('accepts a file as Notepad saves it', () => {

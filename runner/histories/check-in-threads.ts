@@ -4,11 +4,17 @@
  */
 import { Tinypool } from 'tinypool';
 import type { Checked, Invocation } from '../../invariants/histories/history.js';
-import { checkHistory, divideHistory, type HistoryBounds, type HistoryModelName } from '../../invariants/histories/history-models.js';
+import {
+  checkHistory,
+  divideHistory,
+  type HistoryBounds,
+  type HistoryModelName,
+  ordinarySteps,
+} from '../../invariants/histories/history-models.js';
 import { availableParallelism } from 'node:os';
 
-/** One thread decides a history with fewer steps before others have started. */
-const STEPS_ALONE = 400_000;
+/** Each round starts again with so many times the steps, so a hard share does not delay a wrong one for long. */
+const ROUND_FACTOR = 16;
 const SHARES = 8;
 
 export interface ShareOrder {
@@ -18,41 +24,55 @@ export interface ShareOrder {
   readonly bounds: HistoryBounds;
 }
 
-export interface ShareAnswer {
-  readonly verdict: Checked['result']['verdict'];
-  readonly steps: number;
-}
+export type ShareAnswer = Exclude<Checked['result'], { readonly verdict: 'no' }> | { readonly verdict: 'no' };
 
-/** As `checkHistory`. Each share of the keys may take `stepsMax`. */
+/** As `checkHistory`. Each share of the keys may take `stepsMax` in the last round. */
 export async function checkInThreads(
   model: HistoryModelName,
   file: string,
   invocations: readonly Invocation[],
   bounds: HistoryBounds,
 ): Promise<Checked> {
-  const alone = checkHistory(model, file, invocations, { ...bounds, stepsMax: Math.min(bounds.stepsMax, STEPS_ALONE) });
-  if (alone.result.verdict !== 'unknown' || bounds.stepsMax <= STEPS_ALONE) return alone;
+  // One thread decides an ordinary history before others have received it.
+  const stepsAlone = ordinarySteps(invocations.length);
+  const alone = checkHistory(model, file, invocations, { ...bounds, stepsMax: Math.min(bounds.stepsMax, stepsAlone) });
+  if (alone.result.verdict !== 'unknown' || bounds.stepsMax <= stepsAlone) return alone;
   const divided = divideHistory(model, file, invocations, SHARES);
   if (divided.shares.length < 2) return checkHistory(model, file, invocations, bounds);
   const own = { ...bounds, isIndependent: divided.isIndependent };
   const threads = Math.min(availableParallelism(), divided.shares.length);
   const pool = new Tinypool({ filename: new URL('history-worker.js', import.meta.url).href, minThreads: threads, maxThreads: threads });
   try {
-    const running = divided.shares.map(
-      (share) => pool.run({ model, file, invocations: share, bounds: own } satisfies ShareOrder) as Promise<ShareAnswer>,
-    );
-    // Those behind the first failure are ended with the pool.
-    for (const answer of running) answer.catch(() => undefined);
+    let open = divided.shares;
     let steps = 0;
-    let undecided = false;
-    for (const [index, answer] of running.entries()) {
-      const { verdict, steps: taken } = await answer;
-      steps += taken;
-      // The threads say only the verdict. The explanation needs the invocations themselves.
-      if (verdict === 'no') return { ...checkHistory(model, file, divided.shares[index] ?? [], own), operations: alone.operations };
-      undecided ||= verdict === 'unknown';
+    for (let stepsMax = stepsAlone; ; stepsMax = Math.min(bounds.stepsMax, stepsMax * ROUND_FACTOR)) {
+      const running = open.map((share) => {
+        const answer = pool.run({
+          model,
+          file,
+          invocations: share,
+          bounds: { ...own, stepsMax },
+        } satisfies ShareOrder) as Promise<ShareAnswer>;
+        // Those behind the first failure are ended with the pool.
+        answer.catch(() => undefined);
+        return { share, answer };
+      });
+      const undecided: { readonly share: readonly Invocation[]; readonly part: string }[] = [];
+      for (const { share, answer } of running) {
+        const result = await answer;
+        if (result.verdict === 'no') {
+          // The explanation needs the invocations themselves. A first value that mends this share may break another.
+          const { validInitial: _, ...checked } = checkHistory(model, file, share, { ...own, stepsMax });
+          return { ...checked, operations: alone.operations };
+        }
+        steps += result.steps;
+        if (result.verdict === 'unknown') undecided.push({ share, part: result.part });
+      }
+      const [first] = undecided;
+      if (first === undefined) return { ...alone, result: { verdict: 'yes', steps } };
+      if (stepsMax === bounds.stepsMax) return { ...alone, result: { verdict: 'unknown', steps, part: first.part } };
+      open = undecided.map(({ share }) => share);
     }
-    return { ...alone, result: undecided ? { ...alone.result, steps } : { verdict: 'yes', steps } };
   } finally {
     await pool.destroy();
   }

@@ -3,6 +3,6 @@ import { checkHistory } from '../../invariants/histories/history-models.js';
 import type { ShareAnswer, ShareOrder } from './check-in-threads.js';
 
 export default function check({ model, file, invocations, bounds }: ShareOrder): ShareAnswer {
-  const { verdict, steps } = checkHistory(model, file, invocations, bounds).result;
-  return { verdict, steps };
+  const { result } = checkHistory(model, file, invocations, bounds);
+  return result.verdict === 'no' ? { verdict: 'no' } : result;
 }
