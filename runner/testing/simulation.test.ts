@@ -1,6 +1,7 @@
 /** What `simulation()` offers, run in this thread as `simTest` does. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { draw, simulate } from '../../src/index.js';
 import type { Sim, SimulationOptions } from '../../src/simulation/sim.js';
 import { simulation } from '../../src/simulation/simulation.js';
 import { checkSeeds, seedsOf } from './check-seeds.js';
@@ -59,6 +60,16 @@ describe('checks', () => {
       seen: 'ben: read = 0 is impossible after ann: write 1',
     });
     expect(await violationOf(program(false))).toBeUndefined();
+  });
+
+  test('a history that is too hard for the search does not count as valid', async () => {
+    const scenario = simulation('hard', {}, async (sim) => {
+      const history = sim.history('counter');
+      await Promise.all(Array.from({ length: 30 }, (_, bit) => history.operation(`c${bit}`, 'add', 2 ** bit, () => sim.sleep(1))));
+      await history.operation('ann', 'read', null, async () => -1);
+    });
+    const { run } = await simulate(draw(1, scenario), { scenario });
+    expect(run.judgements['stated-checks']).toBe('unknown');
   });
 
   test('transactions must keep a consistency model', async () => {

@@ -14,20 +14,25 @@ export const statedChecks: Invariant<CheckEvent> = {
   id: 'stated-checks',
   statement: 'Everything that the simulation asserts holds.',
   kind: 'always',
-  eventTypes: ['check.failed'],
-  start: () => ({
-    observe(event: TraceEvent<CheckEvent>) {
-      const { body } = event;
-      if (body.type !== 'check.failed') return undefined;
-      const history = evidenceOf.get(body);
-      return {
-        ...violationAt(event, body.expected, body.seen),
-        invariant: body.check,
-        statement: body.expected,
-        ...(history === undefined ? {} : { history }),
-      };
-    },
-  }),
+  eventTypes: ['check.failed', 'history.undecided'],
+  start() {
+    let isUndecided = false;
+    return {
+      observe(event: TraceEvent<CheckEvent>) {
+        const { body } = event;
+        isUndecided ||= body.type === 'history.undecided';
+        if (body.type !== 'check.failed') return undefined;
+        const history = evidenceOf.get(body);
+        return {
+          ...violationAt(event, body.expected, body.seen),
+          invariant: body.check,
+          statement: body.expected,
+          ...(history === undefined ? {} : { history }),
+        };
+      },
+      finish: () => (isUndecided ? 'unknown' : undefined),
+    };
+  },
 };
 
 /** A coverage goal that `sim.sometimes` reports. */

@@ -51,13 +51,13 @@ export class RecordedHistory implements OperationHistory {
     return result;
   }
 
-  /** Why the operations fit no order; undefined when they fit one, or when the search took too long to say. */
-  violation(): HistoryViolation | undefined {
+  /** Why the operations fit no order; undefined when they fit one, and 'unknown' when the search reached its bound. */
+  violation(): HistoryViolation | 'unknown' | undefined {
     const name = `the history of a ${this.#model}`;
     if (areTransactions(this.#model, this.#invocations)) return this.#anomaly(name);
     const checked = checkHistory(this.#model, name, this.#invocations, STEPS_MAX);
     const { result } = checked;
-    if (result.verdict !== 'no') return undefined;
+    if (result.verdict !== 'no') return result.verdict === 'unknown' ? 'unknown' : undefined;
     const order = result.prefix.slice(-SHOWN_MAX).map((operation) => inWords(checked.invocationOf(operation)));
     const before = order.length === 0 ? 'at the beginning' : `after ${order.join(', ')}`;
     return {
@@ -68,14 +68,14 @@ export class RecordedHistory implements OperationHistory {
     };
   }
 
-  #anomaly(name: string): HistoryViolation | undefined {
+  #anomaly(name: string): HistoryViolation | 'unknown' | undefined {
     const { result, invocationOf, evidence } = checkTransactionHistory(name, this.#invocations, {
       consistency: this.#consistency,
       stepsMax: STEPS_MAX,
       initial: null,
     });
     const [worst] = result.anomalies;
-    if (worst === undefined) return undefined;
+    if (worst === undefined) return result.verdict === 'unknown' ? 'unknown' : undefined;
     const transactions = worst.transactions.map((index, at) => `T${at + 1} is ${inWords(invocationOf(index))}`);
     return {
       check: this.#consistency,

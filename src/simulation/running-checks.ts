@@ -100,7 +100,8 @@ export class Checks {
     for (const history of this.#histories) {
       const violation = history.violation();
       if (violation === undefined || this.#failed) continue;
-      this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);
+      if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
+      else this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);
     }
     this.#always.clear();
   }

@@ -17,6 +17,7 @@ export type CheckEvent =
       readonly expected: string;
       readonly seen: string;
     }
+  | { readonly type: 'history.undecided' }
   | { readonly type: 'goal'; readonly goal: string; readonly reached: boolean };
 
 /** A value that `sim.draw` returned, as text. */
@@ -37,6 +38,7 @@ export const SIMULATION_SENTENCES: Sentences<SimulationEvent> = {
   answer: ({ from, body }) => `gets the answer of ${from}: ${json(body)}`,
   'request.failed': ({ to, code }) => `gets no answer from ${to}: ${code}`,
   'check.failed': ({ seen }) => `fails: ${seen}`,
+  'history.undecided': () => 'cannot judge a history: the search reached its bound',
   goal: ({ goal, reached }) => `${reached ? 'reaches' : 'has not reached'} the goal '${goal}'`,
   drawn: ({ value }) => `draws ${value}`,
 };
