@@ -3,6 +3,7 @@
  * properties.
  */
 import { EmbeddedSession } from './embedded-session.js';
+import { withInfiniteSets } from './engine-integers.js';
 import { type LabelledModel, labelledModel } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
 import {
@@ -115,7 +116,8 @@ const labelled = (session: EmbeddedSession, model: Model): Promise<LabelledModel
       return JSON.parse(await session.call('explore_eval', model.source, model.config, NO_CONSTANTS, json, expression)) as object;
     };
     const { value, error } = await valueIn(state?.json);
-    if (value === undefined) throw new ModelCheckError('evaluation', `${expression} in ${model.module}: ${error ?? 'no value'}`);
+    if (value === undefined)
+      throw new ModelCheckError('evaluation', `${expression} in ${model.module}: ${withInfiniteSets(error ?? 'no value')}`);
     // A constant has the same value whatever the variables are. The engine takes missing ones for FALSE.
     const allTrue = Object.fromEntries(Object.keys(state?.display ?? {}).map((name) => [name, true]));
     return (await valueIn({})).value === value && (await valueIn(allTrue)).value === value ? value : undefined;
@@ -214,7 +216,7 @@ function engineError(model: Model, type: string, message: string): ModelCheckErr
         `${model.module} with ${model.configName} has too many states: ${message}; check a smaller model`,
       );
     default:
-      return new ModelCheckError('evaluation', `${model.module}.tla with ${model.configName}: ${message}`);
+      return new ModelCheckError('evaluation', `${model.module}.tla with ${model.configName}: ${withInfiniteSets(message)}`);
   }
 }
 

@@ -59,6 +59,30 @@ describe.each(engines)('$name', (checker) => {
   );
 });
 
+describe('integers in the embedded engine', () => {
+  const check = (next: string, invariant: string) =>
+    embeddedChecker.check({
+      module: 'M',
+      source: `---- MODULE M ----\nEXTENDS Integers\nVARIABLE x\nASSUME 3 \\in Nat \\ {0}\nUnused == SUBSET Nat\nInit == x = 0\nNext == ${next}\nI == ${invariant}\n====\n`,
+      configName: 'M.cfg',
+      config: 'INIT Init\nNEXT Next\nINVARIANT I\n',
+    });
+
+  test('a ring can count down', async () => {
+    expect(await check("x' = (x - 1) % 200", 'x \\in Nat')).toMatchObject({ verdict: 'holds', distinctStates: 200 });
+  });
+
+  test.each([
+    ["x' = x", '[a |-> 1000] \\in [a : Nat]'],
+    ["x' = x", '1000 \\notin {n \\in Nat : n > 5}'],
+    ["\\E n \\in Nat : x' = n", 'x < 1000'],
+    ["x' \\in Nat", 'x < 1000'],
+    ["x' = x \\/ (1000 \\in Nat \\ {0} /\\ x' = 1)", 'x = 0'],
+  ])('an infinite set is refused in %s with %s', async (next, invariant) => {
+    await expect(check(next, invariant)).rejects.toThrow("knows the infinite set Nat only in 'x \\in Nat'");
+  });
+});
+
 const bodyOf = (expression: string): string =>
   parenthesize(`---- MODULE M ----\nA == ${expression}\n====\n`).text.split('\n').slice(1, -2).join('\n');
 

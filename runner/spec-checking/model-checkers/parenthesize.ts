@@ -1,10 +1,12 @@
 /**
  * Adds the parentheses that a TLA+ module implies. The embedded engine reads `a \/ b => c` as `a \/ (b => c)`, and a list of `/\` as if its
  * last item went on after the list. With all parentheses written out, it has nothing left to decide. Lists become ordinary operators, so the
- * columns of the new text have no meaning. Lines stay the same.
+ * columns of the new text have no meaning. Lines stay the same. On the way it replaces what `engine-integers.ts` lists.
  *
  * Precedences are those of table 6 in "Specifying Systems" by Leslie Lamport.
  */
+import { COMPARISONS, DIVISION_DEFINITIONS, DIVISIONS, INFINITE_SETS, undefinedName } from './engine-integers.js';
+import { type EditedSource, SourceEdits } from './source-edits.js';
 
 /** The module has something that cannot be read, or that the embedded engine would read differently from TLC. */
 export class TlaSyntaxError extends Error {
@@ -16,12 +18,6 @@ export class TlaSyntaxError extends Error {
   ) {
     super(message);
   }
-}
-
-export interface Parenthesized {
-  readonly text: string;
-  /** Converts a position in `text` to one in the source. */
-  originalOffset(offset: number): number;
 }
 
 interface Token {
@@ -169,7 +165,7 @@ function afterSpace(source: string, from: number): number {
 const SUBSCRIPT = /(?<=\]_|\b[WS]F_)<<\s*(\w+)[^<>]*>>/g;
 
 /** Throws TlaSyntaxError. */
-export function parenthesize(source: string): Parenthesized {
+export function parenthesize(source: string): EditedSource {
   // Positions stay the same.
   return new Reader(source.replaceAll(SUBSCRIPT, (tuple, name: string) => name.padEnd(tuple.length))).read();
 }
@@ -178,13 +174,13 @@ class Reader {
   readonly #source: string;
   readonly #tokens: readonly Token[];
   readonly #end: Token;
-  /** Parentheses by their position, and bullets that are left out. */
-  readonly #opening = new Map<number, number>();
-  readonly #closing = new Map<number, number>();
-  readonly #dropped = new Set<number>();
+  readonly #edits = new SourceEdits();
   /** Columns of the lists around the current position. */
   readonly #lists: number[] = [];
   #at = 0;
+  #divides = false;
+  /** An assumption changes no state and no verdict, so it may use the small ranges of the engine. */
+  #isInAssumption = false;
 
   constructor(source: string) {
     this.#source = source;
@@ -192,17 +188,20 @@ class Reader {
     this.#end = { text: 'the end', kind: 'end', from: source.length, to: source.length, column: -1 };
   }
 
-  read(): Parenthesized {
+  read(): EditedSource {
     while (this.#here().kind !== 'end') {
       const { text, from } = this.#next();
       if (text === 'MODULE' && this.#at > 2)
         throw new TlaSyntaxError('the embedded model checker cannot read a module in a module; use TLC', from);
       const isAssumed = ASSUMPTIONS.has(text) && this.#tokens[this.#at + 1]?.text !== '==';
       if (text !== '==' && !isAssumed) continue;
+      this.#isInAssumption = isAssumed || ASSUMPTIONS.has(this.#tokens[this.#at - 3]?.text ?? '');
       this.#expression();
       if (!this.#beginsUnit()) throw this.#unexpected('the next definition');
     }
-    return this.#written();
+    const last = this.#tokens.at(-1);
+    if (this.#divides && last !== undefined && MODULE_END.test(last.text)) this.#edits.replace(last, `\n${DIVISION_DEFINITIONS}====`);
+    return this.#edits.appliedTo(this.#withoutComments());
   }
 
   /** The source with spaces for its comments, because the engine cannot read nested ones. */
@@ -222,39 +221,6 @@ class Reader {
     const after = this.#tokens[this.#at + 1];
     if (kind === 'end' || /^(?:-{4,}|={4,})$/.test(text) || UNITS.has(text)) return true;
     return kind === 'name' && !KEYWORDS.has(text) && after?.kind === 'symbol';
-  }
-
-  #written(): Parenthesized {
-    const source = this.#withoutComments();
-    const edits = [...new Set([...this.#opening.keys(), ...this.#closing.keys(), ...this.#dropped])].sort((a, b) => a - b);
-    const pieces: string[] = [];
-    /** For each edit, how long the new text is before it, and how long the source is. */
-    const places: (readonly [number, number])[] = [[0, 0]];
-    let length = 0;
-    let from = 0;
-    const add = (text: string): void => {
-      pieces.push(text);
-      length += text.length;
-    };
-    for (const edit of edits) {
-      add(source.slice(from, edit));
-      add(')'.repeat(this.#closing.get(edit) ?? 0));
-      add('('.repeat(this.#opening.get(edit) ?? 0));
-      from = edit;
-      if (this.#dropped.has(edit)) {
-        add('  ');
-        from += 2;
-      }
-      places.push([length, from]);
-    }
-    add(source.slice(from));
-    return {
-      text: pieces.join(''),
-      originalOffset: (offset) => {
-        const [written, original] = places.findLast(([one]) => one <= offset) ?? [0, 0];
-        return Math.min(original + offset - written, source.length);
-      },
-    };
   }
 
   #here(): Token {
@@ -286,13 +252,8 @@ class Reader {
     return new TlaSyntaxError(`expected ${expected}, but found '${text}'`, from);
   }
 
-  #wrap({ from, to }: Part): void {
-    this.#opening.set(from, (this.#opening.get(from) ?? 0) + 1);
-    this.#closing.set(to, (this.#closing.get(to) ?? 0) + 1);
-  }
-
   #wrapped(part: Part): void {
-    if (!part.isAtom) this.#wrap(part);
+    if (!part.isAtom) this.#edits.wrap(part);
   }
 
   /** Reads a part of a larger expression, such as the body of a quantifier. */
@@ -317,7 +278,23 @@ class Reader {
       if (!(operator.isLeft && left.group === group)) this.#wrapped(left);
       this.#wrapped(right);
       left = { from: left.from, to: right.to, isAtom: false, group };
+      this.#correctIntegers(left, token, right);
     }
+  }
+
+  #correctIntegers(whole: Part, operator: Token, right: Part): void {
+    const division = DIVISIONS.get(operator.text);
+    if (division !== undefined) {
+      this.#divides = true;
+      this.#edits.wrap(whole, ` ${division}`);
+      this.#edits.replace(operator, ',');
+    }
+    const comparison = COMPARISONS.get(operator.text);
+    const least = INFINITE_SETS.get(this.#source.slice(right.from, right.to));
+    // Before these signs, `n \in Nat` may bind the variable of a set or a function. After a prime, it chooses a value.
+    if (comparison === undefined || least === undefined || this.#is(':', '|->', ',') || this.#tokens[this.#at - 3]?.text === "'") return;
+    this.#edits.replace(operator, comparison);
+    this.#edits.replace(right, least);
   }
 
   /** Whether the operand between two operators belongs to the first one. */
@@ -378,13 +355,13 @@ class Reader {
     let items = 0;
     while (!this.#ended() && this.#here().text === text && this.#here().column === column) {
       const bullet = this.#next();
-      if (items++ === 0) this.#dropped.add(bullet.from);
+      if (items++ === 0) this.#edits.replace(bullet, '  ');
       this.#lists.push(column);
       to = this.#body().to;
       this.#lists.pop();
     }
     const part = { from, to, isAtom: true };
-    this.#wrap(part);
+    this.#edits.wrap(part);
     return part;
   }
 
@@ -431,6 +408,7 @@ class Reader {
   /** A name, a literal or brackets, with what follows it directly: arguments, indices, fields and primes. */
   #atom(): Part {
     const { text, kind, from } = this.#here();
+    if (INFINITE_SETS.has(text) && !this.#isInAssumption) this.#edits.replace(this.#here(), undefinedName(text));
     let to: number;
     if (CLOSERS[text] !== undefined) to = this.#bracket();
     else if ((kind === 'name' && !KEYWORDS.has(text)) || kind === 'literal' || text === '@') to = this.#next().to;
