@@ -43,3 +43,11 @@ test('rejects a text without a keyword at its beginning', () => {
     new ModelCheckError('config', "A.cfg begins with 'Spec'; it must begin with a keyword such as SPECIFICATION"),
   );
 });
+
+test('finds sections that share a line', () => {
+  expect(parseConfig('SPECIFICATION Spec CONSTANT A = "NEXT" PROPERTY Done', 'M.cfg')).toMatchObject({
+    specification: 'Spec',
+    constants: ['A = "NEXT"'],
+    properties: ['Done'],
+  });
+});

@@ -21,6 +21,9 @@ export interface TlaConfig {
 const SECTION =
   /^(SPECIFICATION|INIT|NEXT|INVARIANTS?|PROPERT(?:Y|IES)|CONSTANTS?|CHECK_DEADLOCK|SYMMETRY|CONSTRAINTS?|ACTION_CONSTRAINTS?|VIEW|ALIAS|POSTCONDITION)\b/;
 
+/** A string, or a word that may begin a section in the middle of a line. */
+const WORD = /"[^"]*"|\w+/g;
+
 const ONLY_TLC = /^(?:SYMMETRY|VIEW|ALIAS|POSTCONDITION|(?:ACTION_)?CONSTRAINTS?)$/;
 
 /** Reads a configuration. Throws ModelCheckError for a text without a keyword at its beginning. */
@@ -28,7 +31,7 @@ export function parseConfig(text: string, name: string): TlaConfig {
   const bare = text.replaceAll(/\(\*[\s\S]*?\*\)/g, ' ').replaceAll(/\\\*.*$/gm, '');
   const sections = new Map<string, string[]>();
   let current: string[] | undefined;
-  for (const line of bare.split('\n')) {
+  for (const line of bare.replaceAll(WORD, (word) => (SECTION.test(word) ? `\n${word}` : word)).split('\n')) {
     let rest = line.trim();
     const keyword = SECTION.exec(rest)?.[1];
     if (keyword !== undefined) {
