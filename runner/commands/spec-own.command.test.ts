@@ -44,6 +44,9 @@ beforeAll(() => {
     'Tickets.tla': TICKETS,
     'Names.tla': '---- MODULE Names ----\nCONSTANT Names\n====\n',
     'Tickets.cfg': 'INIT Init\nNEXT Next\nCONSTANT Names = {a, b}\nINVARIANT Free\nCONSTRAINT Few\nSYMMETRY Alike\n',
+    'Typo.cfg': 'SPECIFICATION Spec\nINVARIANT Smal\n',
+    'Stuck.cfg': 'INIT Init\nNEXT Up\n',
+    'Replaced.cfg': 'SPECIFICATION Spec\nCONSTANT Small <- Init\nINVARIANT Small\n',
     'Other.tla': COUNTER,
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
@@ -94,7 +97,22 @@ test.each([
   expect(stderr).not.toMatch(/^ +at /m);
 });
 
+test.each([
+  [['--config', 'Stuck.cfg'], 1, /no step is possible in the last state; CHECK_DEADLOCK FALSE/],
+  [['--config', 'Typo.cfg'], 2, /Smal\b/],
+  [['--config', 'Replaced.cfg', '--engine', 'embedded'], 2, /--engine tlc checks the module with TLC/],
+  [['--timeout', '1ms'], 3, /did not finish/],
+])('%s has the exit code %d', (args, code, message) => {
+  expect(check('Counter.tla', ...args)).toMatchObject({ code, stdout: expect.stringMatching(message) });
+});
+
 describe.skipIf(!existsSync(installedJar()))('with TLC', () => {
+  test('TLC gets what the embedded engine refuses', () => {
+    const { code, stdout } = check('Counter.tla', '--config', 'Replaced.cfg');
+    expect(code).toBe(1);
+    expect(stdout).toMatch(/^ ✗ Replaced +tlc +violated /m);
+  }, 60_000);
+
   test('modules beside it, a constraint and symmetry are given to TLC, whose jar may have a relative path', () => {
     copyFileSync(installedJar(), join(folder, 'tlc.jar'));
     const { code, stdout } = check('Tickets.tla', '--tlc-jar', 'tlc.jar');
@@ -106,7 +124,7 @@ describe.skipIf(!existsSync(installedJar()))('with TLC', () => {
   test('a violated temporal property is printed with the states that repeat', () => {
     const { code, stdout } = check('Counter.tla', '--config', 'Done.cfg');
     expect(code).toBe(1);
-    expect(stdout).toMatch(/^ ✗ Done +tlc +liveness /m);
+    expect(stdout).toMatch(/^ ✗ Done +tlc +liveness .* a temporal property does not hold$/m);
     expect(stdout).toMatch(/4 Up\n +x = 3\n +and back to state 2 by Reset, again and again\n/);
   }, 60_000);
 });

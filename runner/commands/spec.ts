@@ -5,7 +5,7 @@ import { counted, printableLines } from '../../reports/text.js';
 import { parseDuration } from './duration.js';
 import { JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
-import { type CheckRow, checkSpecs, type EngineChoice, ENGINES } from '../spec-checking/model-checkers/check-all.js';
+import { type CheckAllOptions, type CheckRow, checkSpecs, type EngineChoice, ENGINES } from '../spec-checking/model-checkers/check-all.js';
 import { needsTlc } from '../spec-checking/model-checkers/embedded.js';
 import { errorTraceText } from '../spec-checking/model-checkers/error-trace.js';
 import { InstallError, installTlc, TLC_RELEASE } from '../spec-checking/model-checkers/install-tlc.js';
@@ -98,22 +98,22 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
   const wish = args.engine === undefined ? undefined : oneOf('engine', ENGINES, args.engine);
   const seconds = args.timeout === undefined ? DEFAULT_BOUNDS.seconds : parseDuration('--timeout', args.timeout) / 1_000_000;
   const { specs, engine, isOwn } = chosen(args, wish);
+  const tlc = args['tlc-jar'] === undefined ? {} : { jar: args['tlc-jar'] };
+  const options = { tlc, bounds: { ...DEFAULT_BOUNDS, seconds }, signal };
   let isFirst = true;
-  const rows = await checkSpecs(specs, engine, {
-    ...(args['tlc-jar'] === undefined ? {} : { tlc: { jar: args['tlc-jar'] } }),
-    bounds: { ...DEFAULT_BOUNDS, seconds },
-    signal,
-    onRow: (row) => {
-      if (args.json) return;
-      if (isFirst) printText(line(HEADINGS));
-      isFirst = false;
-      printText(line(cells(row)));
-      const { counterexample, ok, verdict } = row;
-      if (isOwn && verdict === 'error' && row.engine === 'embedded')
-        printText('   The embedded engine does not know all of TLA+; --engine tlc checks the module with TLC.\n');
-      if (counterexample !== null && (!ok || args.counterexamples === true)) printText(printableLines(errorTraceText(counterexample)));
-    },
-  });
+  const onRow = (row: CheckRow): void => {
+    if (args.json) return;
+    if (isFirst) printText(line(HEADINGS));
+    isFirst = false;
+    printText(line(cells(row)));
+    const { counterexample, ok } = row;
+    if (isOwn && isRefused(row) && row.engine === 'embedded')
+      printText('   The embedded engine does not know all of TLA+; --engine tlc checks the module with TLC.\n');
+    if (counterexample !== null && (!ok || args.counterexamples === true)) printText(printableLines(errorTraceText(counterexample)));
+  };
+  const isOpen = isOwn && wish === undefined && engine === 'embedded';
+  const rows = isOpen ? await withEitherEngine(specs, options) : await checkSpecs(specs, engine, { ...options, onRow });
+  if (isOpen) rows.forEach(onRow);
   const failed = rows.filter(({ ok }) => !ok);
   if (args.json) printJson(jsonDocument({ results: rows }));
   else
@@ -122,7 +122,25 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
         ? `${counted(rows.length, 'check')}, all with the expected verdict\n`
         : `${failed.length} of ${counted(rows.length, 'check')} without the expected verdict\n`,
     );
-  return failed.length === 0 ? EXIT.clean : EXIT.bug;
+  if (failed.length === 0) return EXIT.clean;
+  if (!isOwn || failed.some(({ counterexample }) => counterexample !== null)) return EXIT.bug;
+  if (failed.some(isRefused)) return EXIT.usage;
+  return failed.some(({ verdict }) => verdict === 'error') ? EXIT.undecided : EXIT.bug;
+}
+
+/** Whether the engine could not read or evaluate the model, and did not just reach a bound. */
+const isRefused = ({ error }: CheckRow): boolean => error !== undefined && !error.endsWith('-bound');
+
+/** TLC gets what the embedded engine refuses, if the machine has it. */
+async function withEitherEngine(specs: readonly Spec[], options: CheckAllOptions): Promise<readonly CheckRow[]> {
+  const rows = await checkSpecs(specs, 'embedded', options);
+  if (!rows.some(isRefused)) return rows;
+  try {
+    return await checkSpecs(specs, 'tlc', options);
+  } catch (error) {
+    if (error instanceof ModelCheckError && error.environment && options.tlc?.jar === undefined) return rows;
+    throw error;
+  }
 }
 
 /** The specs with these names, or the module in this file. Throws UsageError. */

@@ -1,7 +1,7 @@
 /** Checks the configurations of specs with one engine or both, and compares each verdict with the expected one. */
 import { embeddedChecker } from './embedded.js';
 import { type ErrorTrace, errorTraceOf } from './error-trace.js';
-import { ModelCheckError } from './model-check-error.js';
+import { ModelCheckError, type ModelCheckErrorCode } from './model-check-error.js';
 import { type Bounds, type CheckResult, DEFAULT_BOUNDS, type EngineName, type ModelChecker } from './model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from './spec-catalogue.js';
 import { findTlc, tlcChecker, type TlcWish } from './tlc.js';
@@ -19,6 +19,8 @@ export interface CheckRow {
   readonly expectedInvariant: string | null;
   /** `skipped`: only the other engine can check it. `error`: the check failed, see `note`. */
   readonly verdict: CheckResult['verdict'] | 'skipped' | 'error';
+  /** Present with the verdict `error`. */
+  readonly error?: ModelCheckErrorCode;
   readonly ok: boolean;
   /** The violated invariant. */
   readonly invariant: string | null;
@@ -117,11 +119,22 @@ export async function checkOne(checker: ModelChecker, spec: Spec, config: SpecCo
     return { ...about, verdict, ok, invariant, distinctStates, depth, seconds, note: ok ? '' : unexpected(about, result), counterexample };
   } catch (error) {
     if (!(error instanceof ModelCheckError) || error.environment) throw error;
-    return { ...about, ...none, seconds: (performance.now() - begun) / 1_000, verdict: 'error', ok: false, note: error.message };
+    return {
+      ...about,
+      ...none,
+      seconds: (performance.now() - begun) / 1_000,
+      verdict: 'error',
+      error: error.code,
+      ok: false,
+      note: error.message,
+    };
   }
 }
 
 function unexpected(about: { readonly expected: string; readonly expectedInvariant: string | null }, result: CheckResult): string {
+  if (about.expectedInvariant === null && result.verdict === 'liveness') return 'a temporal property does not hold';
+  if (about.expectedInvariant === null && result.verdict === 'deadlock')
+    return 'no step is possible in the last state; CHECK_DEADLOCK FALSE in the configuration allows that';
   const expected = about.expectedInvariant === null ? 'every invariant must hold' : `${about.expectedInvariant} must be violated`;
   const last = result.trace.at(-1)?.action?.label;
   const seen =
