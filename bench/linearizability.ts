@@ -75,7 +75,7 @@ async function row<State, Input>(
 }
 
 /** A linearizable history: each client runs one operation after the other, and each operation takes effect between its call and its end. */
-function historyOf<State, Input>(
+export function historyOf<State, Input>(
   length: number,
   model: SequentialModel<State, Input, Json>,
   draw: (random: Random, index: number) => Input,
