@@ -67,7 +67,6 @@ const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
   'silent-owners-are-left',
   'state-consistency',
   'untouched-journals-are-usable',
-  'work-succeeds',
 ]);
 
 /** Ten microseconds pass after each event. A number adds as many more. */

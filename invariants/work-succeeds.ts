@@ -17,6 +17,11 @@ const FORWARDS_MAX = 3;
 /** Bound for a run without faults: the claim of the actor and the commit of the call, each a transaction with all its retries. */
 const faultlessMicros = ({ storeMicros = KNOB_MAXIMA.storeMicros }: Knobs): Micros => 2 * storeMicros;
 
+/** Operations under way at once from which nearly every batch of messages has a late one, which holds up all behind it. */
+const CROWD = 20;
+/** So in a crowd each transaction of a first call may be slow: list of nodes, a claim on each of two nodes, load, look-up and commit. */
+const crowdMicros = ({ storeMicros = KNOB_MAXIMA.storeMicros }: Knobs): Micros => 6 * storeMicros;
+
 /**
  * Bound after healing, and after a lease expired without a fault. First dead members are marked failed, leases that are not renewed expire,
  * and calls to dead nodes are sent again. Then the bound for a run without faults applies.
@@ -34,6 +39,13 @@ const fullLogMicros = ({ walKeptMicros = 0, ...knobs }: Knobs): Micros => walKep
 
 type Invocation = Extract<OperationEvent, { readonly type: 'op.invoke' }>;
 
+interface OpenOperation {
+  readonly invocation: Invocation;
+  readonly at: Micros;
+  /** Indices of its invocation and of its call, from which a report learns the actor. */
+  readonly events: number[];
+}
+
 /** The last operation that a target served. */
 interface Served {
   readonly op: string | undefined;
@@ -49,7 +61,7 @@ class WorkSucceedsChecker implements Checker {
   #buggified = false;
   /** A lease expired without a fault, because a message was slow. The actor must then be claimed again. */
   #leaseExpired = false;
-  readonly #open = new Map<string, { readonly invocation: Invocation; readonly at: Micros }>();
+  readonly #open = new Map<string, OpenOperation>();
   /** The operation that the event with each index started. */
   readonly #startedBy = new Map<number, string>();
   /** The operation that each request belongs to. */
@@ -57,6 +69,8 @@ class WorkSucceedsChecker implements Checker {
   readonly #served = new Map<string, Served>();
   /** When any operation succeeded last. */
   #lastSuccessAt: Micros | undefined;
+  /** When an operation last began in a crowd. */
+  #crowdAt = Number.NEGATIVE_INFINITY;
   #violation: ViolationDetails | undefined;
 
   constructor(knobs: Knobs) {
@@ -74,12 +88,15 @@ class WorkSucceedsChecker implements Checker {
         this.#leaseExpired = true;
         return undefined;
       case 'op.invoke':
-        this.#open.set(body.op, { invocation: body, at: event.at });
+        this.#open.set(body.op, { invocation: body, at: event.at, events: [event.index] });
+        if (this.#open.size >= CROWD) this.#crowdAt = event.at;
         this.#startedBy.set(event.index, body.op);
         return undefined;
       case 'client.invoke': {
         const op = this.#startedBy.get(event.cause);
-        if (op !== undefined) this.#requests.set(body.request, op);
+        if (op === undefined) return undefined;
+        this.#requests.set(body.request, op);
+        this.#open.get(op)?.events.push(event.index);
         return undefined;
       }
       case 'invoke.end':
@@ -98,7 +115,7 @@ class WorkSucceedsChecker implements Checker {
       case 'op.info': {
         const open = this.#open.get(body.op);
         this.#open.delete(body.op);
-        const violation = open === undefined ? undefined : this.#judge(event, open.invocation, open.at, body.code);
+        const violation = open === undefined ? undefined : this.#judge(event, open, body.code);
         // Before the first fault the fault budget does not matter, so the violation is reported at once.
         if (!this.#faultFree.hadFault) return violation;
         this.#violation ??= violation;
@@ -113,7 +130,7 @@ class WorkSucceedsChecker implements Checker {
     return this.#violation;
   }
 
-  #judge(event: TraceEvent, invocation: Invocation, invokedAt: Micros, code: string): ViolationDetails | undefined {
+  #judge(event: TraceEvent, { invocation, at: invokedAt, events }: OpenOperation, code: string): ViolationDetails | undefined {
     const { op, kind, client, refusals = [] } = invocation;
     const refusal = REFUSALS.get(code);
     const faultFreeSince = this.#faultFree.startFor(invokedAt);
@@ -122,13 +139,19 @@ class WorkSucceedsChecker implements Checker {
     const seen = `it fails with ${code}, which is justified only if ${refusal.cause}`;
     if (refusal.kind === 'final') {
       if (faultFreeSince > invokedAt) return undefined;
-      return violationAt(event, `${operation} succeeds, because there was no fault since its invocation`, seen);
+      return violationAt(event, `${operation} succeeds, because there was no fault since its invocation`, seen, undefined, events);
     }
     if (!this.#faultFree.hadFault && this.#buggified) return undefined;
     const durationMicros = event.at - faultFreeSince;
-    const boundMicros = this.#boundMicros(code);
+    const boundMicros = Math.max(this.#boundMicros(code), this.#crowdAt >= invokedAt ? crowdMicros(this.#knobs) : 0);
     if (durationMicros < boundMicros || this.#servedOthersSince(faultFreeSince, invocation)) return undefined;
-    return violationAt(event, `${operation} succeeds within ${boundMicros} us without faults`, `${seen}; ${durationMicros} us have passed`);
+    return violationAt(
+      event,
+      `${operation} succeeds within ${boundMicros} us without faults`,
+      `${seen}; ${durationMicros} us have passed`,
+      undefined,
+      events,
+    );
   }
 
   #serve(target: string, op: string | undefined, at: Micros): void {
