@@ -142,11 +142,6 @@ export class Activation {
     return this.#executor?.stateVersion ?? 0;
   }
 
-  /** What its target must know before a migration; undefined for most actors. */
-  get offer(): Json | undefined {
-    return this.#executor === undefined ? undefined : this.#type.offer?.(this.#executor.memory.state);
-  }
-
   /** Resolves when stopped code of the actor has ended; undefined when no such code runs. */
   get codeEnded(): Promise<void> | undefined {
     return this.#executor?.codeEnded;

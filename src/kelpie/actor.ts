@@ -41,10 +41,8 @@ export interface ActorType<State = unknown> {
   /** Converts a stored state of an earlier version. It is called at each activation until a call changes the state. */
   migrate?(state: unknown, from: number): State;
   create(actor: ActorRef): Actor<State>;
-  /** What another node must know of this state before it takes over the actor in a migration. */
-  offer?(state: State): Json;
-  /** Throws if this node cannot run an actor with such an offer. The migration is refused then, and the actor stays where it is. */
-  accept?(actor: ActorRef, offer: Json): Promise<void>;
+  /** Throws if this node cannot take over the actor. Its migration is refused then, and it stays where it is. */
+  accept?(actor: ActorRef): Promise<void>;
 }
 
 /** What an actor may use during one invocation. After the invocation has ended or timed out, every use throws `actor-deactivated`. */

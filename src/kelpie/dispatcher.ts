@@ -97,8 +97,8 @@ export class Dispatcher implements ActivationHost {
   }
 
   /** Asks the type of an actor whether this node can take it over. Undefined if it takes every actor. Rejects with its refusal. */
-  accept(actor: ActorRef, offer: Json): Promise<void> | undefined {
-    return this.#types.get(actor.namespace)?.accept?.(actor, offer);
+  accept(actor: ActorRef): Promise<void> | undefined {
+    return this.#types.get(actor.namespace)?.accept?.(actor);
   }
 
   /**

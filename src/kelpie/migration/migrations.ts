@@ -170,8 +170,7 @@ export class Migrations implements NodeService<Parts> {
     };
     return {
       prepare: async () => {
-        const { offer } = activation;
-        const fields = await ask(MIGRATE_PREPARE, offer === undefined ? {} : { offer });
+        const fields = await ask(MIGRATE_PREPARE, {});
         target = { node: to, life: count(fields, 'life'), claim: text(fields, 'claim'), leaseMicros: count(fields, 'leaseMicros') };
         emitter.emit({ type: 'migrate.prepare', ...about, from: runtime.node, to, token: activation.token });
       },
@@ -223,8 +222,7 @@ export class Migrations implements NodeService<Parts> {
     const { runtime, dispatcher } = access;
     const actor = parseActorKey(fields.actor);
     if (!dispatcher.serves(actor)) throw new KelpieError('not-found', `node ${runtime.node} has no actors in namespace ${actor.namespace}`);
-    // Actors without an offer, and those of earlier versions, fit everywhere.
-    const accepted = fields.offer === undefined ? undefined : dispatcher.accept(actor, fields.offer as Json);
+    const accepted = dispatcher.accept(actor);
     return accepted === undefined
       ? this.#agree(access, actor, fields, from)
       : accepted.then(() => this.#agree(access, actor, fields, from));

@@ -9,7 +9,7 @@ import type { ActorRef } from '../ids.js';
 import { type Json, utf8 } from '../json.js';
 import { type CommandOutcome, commandOf, outcomeOf, type RunCommand } from './commands.js';
 import type { SandboxPool } from './sandbox-pool.js';
-import { checkSnapshot, decodeHeader, headerOf, SNAPSHOT_BYTES_MAX, type SnapshotHeader } from './snapshot.js';
+import { acceptHeader, headerOf, SNAPSHOT_BYTES_MAX, type SnapshotHeader } from './snapshot.js';
 import { readSnapshot, writeSnapshot } from './snapshot-store.js';
 
 /** Failures of the program, which another attempt would repeat. */
@@ -70,13 +70,14 @@ export class SandboxActor implements Actor<State> {
   async #run(ctx: Context, command: Required<RunCommand>): Promise<Json> {
     const actor = this.#actor.key;
     const pool = this.#pool;
-    const before = ctx.state === null || ctx.state === undefined ? null : decodeHeader(actor, ctx.state);
-    const kept = before?.sha256 ?? null;
+    const before = ctx.state ?? null;
+    // A header without a digest matches no sandbox, so `load` gets to refuse it.
+    const kept = before === null ? null : (before.sha256 ?? '');
     const load = async (host: SandboxHost): Promise<Bytes | undefined> => {
       if (before === null) return undefined;
       // Another node may be able to run it.
-      checkSnapshot(actor, before, { host, node: pool.node, code: 'node-unavailable' });
-      return readSnapshot(ctx.kv, before, pool.parts);
+      const header = acceptHeader(actor, before, { host, node: pool.node, code: 'node-unavailable' });
+      return readSnapshot(actor, ctx.kv, header, pool.parts);
     };
     try {
       return await pool.use({ actor, kept, load, signal: ctx.signal }, async (slot) => {

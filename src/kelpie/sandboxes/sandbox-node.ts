@@ -2,19 +2,24 @@
 import type { ActorType } from '../actor.js';
 import { KelpieError } from '../errors.js';
 import type { ActorRef } from '../ids.js';
-import type { Json } from '../json.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
+import type { Runtime } from '../runtime.js';
+import type { ReadParts } from '../sealed.js';
 import { SANDBOXES } from './commands.js';
 import { SandboxActor } from './sandbox-actor.js';
 import { type SandboxOptions, sandboxOptions } from './sandbox-options.js';
 import type { SandboxParts } from './sandbox-parts.js';
 import { SandboxPool } from './sandbox-pool.js';
-import { checkSnapshot, decodeHeader, type SnapshotHeader } from './snapshot.js';
+import type { SnapshotHeader } from './snapshot.js';
+import { checkStoredSnapshot } from './snapshot-store.js';
 
-export class SandboxNode implements NodeService<SandboxParts> {
+type Parts = SandboxParts & ReadParts;
+
+export class SandboxNode implements NodeService<Parts> {
   readonly name = 'sandboxes';
   readonly actors: readonly ActorType[];
   readonly #options: SandboxOptions;
+  #runtime: Runtime<Parts> | undefined;
   #pool: SandboxPool | undefined;
 
   /** Errors: `invalid-argument` for an illegal option. */
@@ -23,13 +28,13 @@ export class SandboxNode implements NodeService<SandboxParts> {
     const type: ActorType<SnapshotHeader | null | undefined> = {
       namespace: SANDBOXES,
       create: (actor) => new SandboxActor(actor, () => this.#pool),
-      offer: (state) => state ?? null,
-      accept: (actor, offer) => this.#accept(actor, offer),
+      accept: (actor) => this.#accept(actor),
     };
     this.actors = [type];
   }
 
-  start(access: NodeAccess<SandboxParts>): void {
+  start(access: NodeAccess<Parts>): void {
+    this.#runtime = access.runtime;
     this.#pool = new SandboxPool(access.runtime, this.#options);
     void this.#pool.run();
   }
@@ -39,11 +44,14 @@ export class SandboxNode implements NodeService<SandboxParts> {
     await this.#pool?.close();
   }
 
-  /** Refuses a teleport whose snapshot this node could not start. Errors: `invalid-argument`, `node-unavailable`, `corrupted`. */
-  async #accept({ key }: ActorRef, offer: Json): Promise<void> {
-    const pool = this.#pool;
-    if (pool === undefined) throw new KelpieError('node-unavailable', 'the node is starting');
-    if (offer !== null)
-      checkSnapshot(key, decodeHeader(key, offer), { host: await pool.host(), node: pool.node, code: 'invalid-argument' });
+  /**
+   * Refuses a teleport whose snapshot this node could not start. It reads all bytes, because the sandbox on the source may be the last whole copy.
+   * Errors: `invalid-argument`, `corrupted`, `node-unavailable`, `store-unavailable`.
+   */
+  async #accept({ key }: ActorRef): Promise<void> {
+    const runtime = this.#runtime;
+    if (runtime === undefined) throw new KelpieError('node-unavailable', 'the node is starting');
+    const host = await runtime.platform.sandboxes.host();
+    await checkStoredSnapshot(runtime, key, { host, node: runtime.node, code: 'invalid-argument' });
   }
 }

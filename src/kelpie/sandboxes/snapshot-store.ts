@@ -1,11 +1,15 @@
 /** The bytes of a snapshot in the key-value space of its actor, in pieces that fit into a value. */
-import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js';
+import { bytesToHex, concatBytes, hexToBytes } from '@noble/hashes/utils.js';
 import type { Bytes } from '../../ports.js';
 import type { ActorKv } from '../actor.js';
-import { KelpieError } from '../errors.js';
+import type { ActorKey } from '../ids.js';
+import { ActorKeys } from '../keys.js';
 import { KV_VALUE_BYTES_MAX } from '../limits.js';
+import type { Runtime } from '../runtime.js';
+import { parseStored, type ReadParts, readSealed } from '../sealed.js';
+import { inTransaction } from '../store.js';
 import type { SandboxParts } from './sandbox-parts.js';
-import type { SnapshotHeader } from './snapshot.js';
+import { acceptHeader, checkBytes, damaged, type SnapshotHeader, type SnapshotTarget } from './snapshot.js';
 
 const PIECE_BYTES = Math.floor(KV_VALUE_BYTES_MAX / 2) - 100;
 
@@ -19,20 +23,44 @@ export async function writeSnapshot(kv: ActorKv, bytes: Bytes, before: SnapshotH
   for (let i = count; i < pieces(before?.bytes ?? 0); i++) await kv.delete(piece(i));
 }
 
-/** Errors: `corrupted`. */
-export async function readSnapshot(kv: ActorKv, { bytes: length, sha256 }: SnapshotHeader, { isIntact }: SandboxParts): Promise<Bytes> {
-  const parts: Bytes[] = [];
-  for (let i = 0; i < pieces(length); i++) {
+/** Errors: `corrupted`, and those of `kv`. */
+export async function readSnapshot(
+  actor: string,
+  kv: { get(key: string): Promise<unknown> },
+  header: SnapshotHeader,
+  parts: SandboxParts,
+): Promise<Bytes> {
+  const found: Bytes[] = [];
+  for (let i = 0; i < pieces(header.bytes); i++) {
     const text = await kv.get(piece(i));
-    if (typeof text !== 'string')
-      throw new KelpieError('corrupted', `piece ${i} of a snapshot is missing; the others were left as they are`);
-    parts.push(hexToBytes(text));
+    if (text === undefined) break;
+    if (typeof text !== 'string' || text.length % 2 !== 0 || /[^0-9a-f]/.test(text)) throw damaged(actor, `${piece(i)} is not hexadecimal`);
+    found.push(hexToBytes(text));
   }
-  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  parts.reduce((at, part) => {
-    bytes.set(part, at);
-    return at + part.length;
-  }, 0);
-  if (bytes.length === length && isIntact(bytes, sha256)) return bytes;
-  throw new KelpieError('corrupted', `a snapshot of ${length} bytes does not have the digest ${sha256}; it was left as it is`);
+  const bytes = concatBytes(...found);
+  checkBytes(actor, { header, bytes }, parts);
+  return bytes;
+}
+
+/**
+ * Checks the committed snapshot of an actor that another node holds. That node may commit meanwhile, so one transaction reads header and bytes.
+ * Errors: `corrupted`, `store-unavailable`, and the code of the target.
+ */
+export async function checkStoredSnapshot(
+  runtime: Runtime<SandboxParts & ReadParts>,
+  actor: ActorKey,
+  target: SnapshotTarget,
+): Promise<void> {
+  const keys = new ActorKeys(actor);
+  const name = `snapshot of ${actor}`;
+  await inTransaction(runtime, `check of the ${name}`, async (transaction) => {
+    const read = async (key: Bytes, chunks: Bytes): Promise<unknown> => {
+      const found = await readSealed(transaction, runtime.parts.readValue, key, () => chunks, name);
+      return found === undefined ? undefined : parseStored(found.value, name);
+    };
+    const state = await read(keys.state, keys.stateChunks);
+    if (state === undefined || state === null) return;
+    const kv = { get: (key: string) => read(keys.kvKey(key), keys.kvChunksOf(key)) };
+    await readSnapshot(actor, kv, acceptHeader(actor, state, target), runtime.parts);
+  });
 }

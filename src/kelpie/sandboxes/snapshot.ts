@@ -1,17 +1,20 @@
 /**
- * Snapshots: the files of a sandbox with a header that says what they are. A node takes only what it can run: files of its own image, and of its
- * own architecture unless they are portable. Whatever does not fit is refused with its name and the reason, and stays as it is.
+ * Snapshots: the files of a sandbox with a header that says what they are. A node takes only what it can run. Whatever does not fit is refused with
+ * its name and the reason.
  */
-import type { SandboxHost } from '../../ports.js';
+import type { Bytes, NodeId, SandboxHost } from '../../ports.js';
 import { KelpieError, type KelpieErrorCode } from '../errors.js';
 import type { Json } from '../json.js';
+import type { SandboxParts } from './sandbox-parts.js';
 
 /** They are stored in hexadecimal, and one transaction writes all of them. */
 export const SNAPSHOT_BYTES_MAX = 4_000_000;
 const VERSION = 1;
 
+const KINDS = ['teleport', 'checkpoint'] as const;
+
 /** `teleport`: may have compiled programs. `checkpoint`: plain data, for every architecture. */
-export type SnapshotKind = 'teleport' | 'checkpoint';
+export type SnapshotKind = (typeof KINDS)[number];
 
 export type SnapshotHeader = {
   /** Version of this format. */
@@ -24,6 +27,19 @@ export type SnapshotHeader = {
   readonly bytes: number;
   readonly sha256: string;
 };
+
+export interface Snapshot {
+  readonly header: SnapshotHeader;
+  readonly bytes: Bytes;
+}
+
+/** Where a snapshot is to run. */
+export interface SnapshotTarget {
+  readonly host: SandboxHost;
+  readonly node: NodeId;
+  /** Code of the error for a snapshot that is whole and does not fit here. */
+  readonly code: KelpieErrorCode;
+}
 
 export const headerOf = (host: SandboxHost, kind: SnapshotKind, bytes: number, sha256: string): SnapshotHeader => ({
   version: VERSION,
@@ -38,8 +54,7 @@ export const headerOf = (host: SandboxHost, kind: SnapshotKind, bytes: number, s
 const series = (version: string): string => version.split('.').slice(0, 2).join('.');
 
 /** Why a host cannot run this snapshot; undefined if it can. */
-function misfit(snapshot: SnapshotHeader, { architecture, image }: SandboxHost): string | undefined {
-  if (snapshot.version !== VERSION) return `its format has version ${snapshot.version}, and this node reads version ${VERSION}`;
+function misfit(snapshot: SnapshotHeader, { host: { architecture, image } }: SnapshotTarget): string | undefined {
   if (snapshot.bytes > SNAPSHOT_BYTES_MAX) return `it has ${snapshot.bytes} bytes, more than ${SNAPSHOT_BYTES_MAX}`;
   if (snapshot.image !== image.name) return `it belongs to image ${snapshot.image}, and the sandboxes here have ${image.name}`;
   if (series(snapshot.imageVersion) !== series(image.version)) {
@@ -49,16 +64,6 @@ function misfit(snapshot: SnapshotHeader, { architecture, image }: SandboxHost):
     return `it was made on ${snapshot.architecture}, and the sandboxes here run on ${architecture}`;
   }
   return undefined;
-}
-
-/** Throws an error with this code if the host cannot run the snapshot. */
-export function checkSnapshot(
-  actor: string,
-  snapshot: SnapshotHeader,
-  { host, node, code }: { readonly host: SandboxHost; readonly node: string; readonly code: KelpieErrorCode },
-): void {
-  const why = misfit(snapshot, host);
-  if (why !== undefined) throw new KelpieError(code, `node ${node} cannot run the snapshot of ${actor}: ${why}`);
 }
 
 const HEADER: { readonly [Field in keyof SnapshotHeader]: 'string' | 'number' } = {
@@ -71,12 +76,31 @@ const HEADER: { readonly [Field in keyof SnapshotHeader]: 'string' | 'number' } 
   sha256: 'string',
 };
 
-/** Checks a header from another node or from the store. Errors: `corrupted`, with the field. */
-export function decodeHeader(actor: string, value: Json): SnapshotHeader {
+export const damaged = (actor: string, why: string): KelpieError =>
+  new KelpieError('corrupted', `the snapshot of ${actor} is damaged: ${why}`);
+
+/** Decodes the header of a snapshot that the target can run. Errors: `corrupted`, and the code of the target. */
+export function acceptHeader(actor: string, value: unknown, target: SnapshotTarget): SnapshotHeader {
+  const refused = (why: string): KelpieError =>
+    new KelpieError(target.code, `node ${target.node} cannot run the snapshot of ${actor}: ${why}`);
   const fields = typeof value === 'object' && value !== null ? (value as Readonly<Record<string, Json>>) : {};
+  const { version } = fields;
+  // Another version may have other fields.
+  if (typeof version === 'number' && version !== VERSION)
+    throw refused(`its format has version ${version}, and this node reads version ${VERSION}`);
   for (const [field, type] of Object.entries(HEADER)) {
-    if (typeof fields[field] === type) continue;
-    throw new KelpieError('corrupted', `the snapshot of ${actor} has no ${field} in its header; it was left as it is`);
+    if (typeof fields[field] !== type) throw damaged(actor, `its header has no ${field}`);
   }
-  return fields as SnapshotHeader;
+  const header = fields as SnapshotHeader;
+  if (!KINDS.includes(header.kind)) throw damaged(actor, `its header has the unknown kind ${header.kind}`);
+  const why = misfit(header, target);
+  if (why !== undefined) throw refused(why);
+  return header;
+}
+
+/** Errors: `corrupted` unless the bytes are those that the header describes. */
+export function checkBytes(actor: string, { header, bytes }: Snapshot, { isIntact }: SandboxParts): void {
+  if (bytes.length < header.bytes) throw damaged(actor, `it is cut off after ${bytes.length} of ${header.bytes} bytes`);
+  if (bytes.length > header.bytes || !isIntact(bytes, header.sha256))
+    throw damaged(actor, `its bytes do not have the SHA-256 ${header.sha256}`);
 }
