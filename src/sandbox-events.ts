@@ -25,6 +25,12 @@ export type SandboxEvent =
       readonly files: string | null;
       readonly kept: string | null;
     }
+  /** The files of an ended sandbox are on the disk of the node. */
+  | { readonly type: 'sandbox.suspend'; readonly actor: string; readonly bytes: number }
+  /** The node has read them back. */
+  | { readonly type: 'sandbox.restore'; readonly actor: string }
+  /** The node cannot use them, and reads the files from the database. */
+  | { readonly type: 'sandbox.refuse'; readonly actor: string; readonly code: string; readonly reason: string }
   /** The host still had a sandbox that no slot holds. */
   | { readonly type: 'sandbox.sweep'; readonly sandbox: string };
 
@@ -34,5 +40,8 @@ export const SANDBOX_SENTENCES: Sentences<SandboxEvent> = {
   'sandbox.change': ({ slot, from, to, actor }) => `its sandbox ${slot}${about(actor)} is ${to}, after it was ${from}`,
   'sandbox.assign': ({ slot, actor }) => `gives sandbox ${slot} to ${actor}`,
   'sandbox.run': ({ slot, actor, program }) => `runs ${program} in sandbox ${slot} of ${actor}`,
+  'sandbox.suspend': ({ actor }) => `has written the suspended sandbox of ${actor} to its disk`,
+  'sandbox.restore': ({ actor }) => `reads the suspended sandbox of ${actor} from its disk`,
+  'sandbox.refuse': ({ actor, reason }) => `cannot use the suspended sandbox of ${actor}: ${reason}`,
   'sandbox.sweep': ({ sandbox }) => `removes sandbox ${sandbox}, which nobody uses`,
 };

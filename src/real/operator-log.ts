@@ -54,6 +54,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
     level: 'warn',
     text: `reminder ${String(name)} of ${String(actor)} failed ${String(failures)} times (${String(why)}) and runs again after a pause`,
   }),
+  'sandbox.refuse': ({ actor, reason }) => ({
+    level: 'warn',
+    text: `the files of ${String(actor)} are read from the database, because those on this disk cannot be used: ${String(reason)}`,
+  }),
   'primary.takeover': () => ({
     level: 'warn',
     text: 'no member of the cluster showed any life; this node takes the cluster over and is the primary now',

@@ -42,13 +42,16 @@ export class SandboxActor implements Actor<State> {
     switch (operation) {
       case 'run':
         return this.#run(ctx, commandOf(payload));
+      case 'suspend':
+        await this.#pool.suspend(this.#actor.key);
+        return null;
       case 'delete':
         await this.#pool.release(this.#actor.key);
         await ctx.kv.clear();
         ctx.state = undefined;
         return null;
       default:
-        throw new KelpieError('invalid-argument', `a sandbox has no operation ${operation}; it has run and delete`);
+        throw new KelpieError('invalid-argument', `a sandbox has no operation ${operation}; it has run, suspend and delete`);
     }
   }
 
@@ -82,13 +85,13 @@ export class SandboxActor implements Actor<State> {
     try {
       return await pool.use({ actor, kept, load, signal: ctx.signal }, async (slot) => {
         const result = await slot.run({ ...command, input: utf8(command.input) }, kept);
-        const { bytes, sha256 } = await slot.pack(SNAPSHOT_BYTES_MAX);
+        const { bytes, sha256, host } = await slot.pack(SNAPSHOT_BYTES_MAX);
         if (!pool.parts.isIntact(bytes, sha256)) throw new SandboxError('unavailable', 'its files were damaged on their way');
-        if (sha256 !== kept && slot.host !== undefined) {
-          await writeSnapshot(ctx.kv, bytes, before);
-          ctx.state = headerOf(slot.host, command.portable ? 'checkpoint' : 'teleport', bytes.length, sha256);
-        }
+        const header = headerOf(host, command.portable ? 'checkpoint' : 'teleport', bytes.length, sha256);
         slot.files = sha256;
+        slot.snapshot = { header, bytes };
+        if (sha256 !== kept) await writeSnapshot(ctx.kv, bytes, before);
+        if (sha256 !== kept || command.portable) ctx.state = header;
         return outcomeOf(result);
       });
     } catch (error) {

@@ -14,6 +14,8 @@ export interface SandboxOptions {
   readonly stepMicros: Micros;
   /** Interval of the sweep, which removes sandboxes that nobody uses. */
   readonly sweepMicros: Micros;
+  /** Room on the disk of the node for the files of suspended sandboxes. */
+  readonly suspendedBytesMax: number;
 }
 
 const SECOND: Micros = 1_000_000;
@@ -25,6 +27,7 @@ const DEFAULTS: SandboxOptions = {
   acquireMicros: 30 * SECOND,
   stepMicros: 20 * SECOND,
   sweepMicros: 60 * SECOND,
+  suspendedBytesMax: 256_000_000,
 };
 
 const RANGES: Ranges<keyof SandboxOptions> = {
@@ -33,6 +36,7 @@ const RANGES: Ranges<keyof SandboxOptions> = {
   acquireMicros: [1, 120 * SECOND],
   stepMicros: [1_000, 120 * SECOND],
   sweepMicros: [1_000, HOUR],
+  suspendedBytesMax: [0, 1_000_000_000_000],
 };
 
 /** The default settings with these changes. Errors: `invalid-argument`, with the field, its value and the legal ones. */

@@ -8,13 +8,14 @@ import type { Runtime } from '../runtime.js';
 import type { SandboxOptions } from './sandbox-options.js';
 import type { SandboxParts } from './sandbox-parts.js';
 import { SandboxSlot } from './sandbox-slot.js';
+import { SuspendedSandboxes } from './suspended-sandboxes.js';
 
 /** Who uses a sandbox, and the files that it must have. */
 export interface SandboxUser {
   readonly actor: string;
   /** Digest of its committed files; null for none. */
   readonly kept: string | null;
-  /** The files, if this host can run them. */
+  /** The files from the database, if this host can run them. */
   load(host: SandboxHost): Promise<Bytes | undefined>;
   /** Aborted when the user is gone. */
   readonly signal: AbortSignal;
@@ -24,6 +25,7 @@ export class SandboxPool {
   readonly #runtime: Runtime<SandboxParts>;
   readonly #options: SandboxOptions;
   readonly #slots: readonly SandboxSlot[];
+  readonly #suspended: SuspendedSandboxes;
   /** When each slot was used last. */
   readonly #usedMicros = new Map<SandboxSlot, Micros>();
   /** Slots in which a sandbox is started for nobody yet. */
@@ -36,6 +38,7 @@ export class SandboxPool {
   constructor(runtime: Runtime<SandboxParts>, options: SandboxOptions) {
     this.#runtime = runtime;
     this.#options = options;
+    this.#suspended = new SuspendedSandboxes(runtime, options);
     this.#slots = Array.from({ length: options.max }, (_, i) => new SandboxSlot(runtime, i + 1, options.stepMicros));
   }
 
@@ -47,14 +50,11 @@ export class SandboxPool {
     return this.#runtime.parts;
   }
 
-  /** Errors: SandboxError. */
-  host(): Promise<SandboxHost> {
-    return this.#runtime.platform.sandboxes.host();
-  }
-
   /** Removes what earlier processes have left, and keeps sandboxes ready. Runs until the pool is closed. */
   async run(): Promise<void> {
     while (!this.#closed) {
+      // A stalled disk must not hold up the rest.
+      void this.#suspended.sweep();
       await this.#sweep();
       this.#refill();
       await this.#runtime.platform.clock.sleep(this.#options.sweepMicros);
@@ -70,7 +70,7 @@ export class SandboxPool {
     const stop = (): void => void this.#end(slot);
     user.signal.addEventListener('abort', stop);
     try {
-      if (slot.state === 'stopped') await this.#open(slot, (host) => user.load(host), user.kept);
+      if (slot.state === 'stopped') await this.#open(slot, (host) => this.#load(user, host), user.kept);
       if (user.signal.aborted) throw gone(user);
       const result = await work(slot);
       this.#usedMicros.set(slot, this.#runtime.platform.clock.monotonicMicros());
@@ -85,8 +85,14 @@ export class SandboxPool {
     }
   }
 
-  /** Ends the sandbox of an actor. */
+  /** Ends the sandbox of an actor, and keeps its files on the disk of this node. */
+  async suspend(actor: string): Promise<void> {
+    await Promise.all(this.#slots.filter((slot) => slot.actor === actor).map((slot) => this.#suspend(slot)));
+  }
+
+  /** Ends the sandbox of an actor, and keeps nothing of it on this node. */
   async release(actor: string): Promise<void> {
+    this.#suspended.drop(actor);
     await Promise.all(this.#slots.filter((slot) => slot.actor === actor).map((slot) => this.#end(slot)));
   }
 
@@ -122,7 +128,7 @@ export class SandboxPool {
       if (slot !== undefined) return slot;
       const idle = this.#longestIdle();
       if (idle !== undefined) {
-        await this.#end(idle);
+        await this.#suspend(idle);
         continue;
       }
       const left = until - clock.monotonicMicros();
@@ -152,8 +158,19 @@ export class SandboxPool {
     return unused ?? this.#slots.filter(({ state }) => state === 'paused').sort((a, b) => usedMicros(a) - usedMicros(b))[0];
   }
 
+  async #load(user: SandboxUser, host: SandboxHost): Promise<Bytes | undefined> {
+    const suspended = user.kept === null ? undefined : await this.#suspended.take(user.actor, user.kept, host);
+    return suspended ?? user.load(host);
+  }
+
+  #suspend(slot: SandboxSlot): Promise<void> {
+    const { actor, state, snapshot } = slot;
+    if (actor !== null && state === 'paused' && snapshot !== undefined) this.#suspended.keep(actor, snapshot);
+    return this.#end(slot);
+  }
+
   async #open(slot: SandboxSlot, load: SandboxUser['load'], digest: string | null): Promise<void> {
-    const host = await this.host();
+    const host = await this.#runtime.platform.sandboxes.host();
     const files = await load(host);
     this.#openings += 1;
     await slot.open(host, files, digest);

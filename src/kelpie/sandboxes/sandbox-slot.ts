@@ -15,6 +15,8 @@ import {
 } from '../../ports.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxParts, StateCell } from './sandbox-parts.js';
+import type { Snapshot } from './snapshot.js';
+import { within } from './within.js';
 
 const DESTROY_TRIES_MAX = 5;
 const DESTROY_PAUSE_MICROS: Micros = 100_000;
@@ -25,8 +27,10 @@ export class SandboxSlot {
   actor: string | null = null;
   /** Digest of the files in the sandbox; null for none. Undefined while a command may be changing them. */
   files: string | null | undefined = null;
+  /** The files after the last command. They stay in memory, so that a suspend needs nothing from the host. */
+  snapshot: Snapshot | undefined;
   /** Where the sandbox runs; undefined while there is none. */
-  host: SandboxHost | undefined;
+  #host: SandboxHost | undefined;
   readonly #runtime: Runtime<SandboxParts>;
   readonly #stepMicros: Micros;
   readonly #cell: StateCell;
@@ -77,7 +81,7 @@ export class SandboxSlot {
       throw error;
     }
     this.files = digest;
-    this.host = host;
+    this.#host = host;
     this.#commands = 0;
     this.#runtime.emitter.count('sandboxes');
     if (!(await this.#change(['creating'], 'running')))
@@ -107,11 +111,12 @@ export class SandboxSlot {
   }
 
   /** Errors: SandboxError. */
-  async pack(bytesMax: number): Promise<PackedFiles> {
+  async pack(bytesMax: number): Promise<PackedFiles & { readonly host: SandboxHost }> {
     const sandbox = this.#expect();
     const packed = await this.#within('packing', sandbox.pack(bytesMax));
     this.#expectAlone(sandbox.id, packed.commands);
-    return packed;
+    // `open` has set it, since the sandbox runs.
+    return { ...packed, host: this.#host as SandboxHost };
   }
 
   /** Ends the sandbox. Resolves when the slot is free, also if somebody else had begun to end it. */
@@ -140,6 +145,7 @@ export class SandboxSlot {
     }
     await this.#change(['destroying'], 'stopped');
     this.#sandbox = undefined;
+    this.snapshot = undefined;
     this.actor = null;
   }
 
@@ -175,20 +181,7 @@ export class SandboxSlot {
   /** Fails with `unavailable` when the host takes too long. */
   #within<T>(what: string, operation: Promise<T>, more: Micros = 0): Promise<T> {
     const micros = this.#stepMicros + more;
-    return new Promise((resolve, reject) => {
-      const timer = this.#runtime.platform.clock.after(micros, () =>
-        reject(new SandboxError('unavailable', `${what} of sandbox ${this.number} has not ended within ${micros} us`)),
-      );
-      operation.then(
-        (result) => {
-          timer.cancel();
-          resolve(result);
-        },
-        (error: unknown) => {
-          timer.cancel();
-          reject(error);
-        },
-      );
-    });
+    const late = (): Error => new SandboxError('unavailable', `${what} of sandbox ${this.number} has not ended within ${micros} us`);
+    return within(this.#runtime.platform.clock, micros, operation, late);
   }
 }

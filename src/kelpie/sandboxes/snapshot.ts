@@ -11,15 +11,17 @@ import type { SandboxParts } from './sandbox-parts.js';
 export const SNAPSHOT_BYTES_MAX = 4_000_000;
 const VERSION = 1;
 
-const KINDS = ['teleport', 'checkpoint'] as const;
+const KINDS = ['suspend', 'teleport', 'checkpoint'] as const;
 
-/** `teleport`: may have compiled programs. `checkpoint`: plain data, for every architecture. */
+/** Where it runs. `suspend`: on the node and architecture that made it. `teleport`: on that architecture. `checkpoint`: everywhere. */
 export type SnapshotKind = (typeof KINDS)[number];
 
 export type SnapshotHeader = {
   /** Version of this format. */
   readonly version: number;
   readonly kind: SnapshotKind;
+  /** The node that made it; only for `suspend`. */
+  readonly node?: NodeId;
   readonly architecture: string;
   readonly image: string;
   /** `major.minor.patch`. The last number may differ. */
@@ -54,19 +56,20 @@ export const headerOf = (host: SandboxHost, kind: SnapshotKind, bytes: number, s
 const series = (version: string): string => version.split('.').slice(0, 2).join('.');
 
 /** Why a host cannot run this snapshot; undefined if it can. */
-function misfit(snapshot: SnapshotHeader, { host: { architecture, image } }: SnapshotTarget): string | undefined {
+function misfit(snapshot: SnapshotHeader, { host: { architecture, image }, node }: SnapshotTarget): string | undefined {
   if (snapshot.bytes > SNAPSHOT_BYTES_MAX) return `it has ${snapshot.bytes} bytes, more than ${SNAPSHOT_BYTES_MAX}`;
   if (snapshot.image !== image.name) return `it belongs to image ${snapshot.image}, and the sandboxes here have ${image.name}`;
   if (series(snapshot.imageVersion) !== series(image.version)) {
     return `it belongs to version ${snapshot.imageVersion} of image ${image.name}, and the sandboxes here have ${image.version}`;
   }
-  if (snapshot.kind === 'teleport' && snapshot.architecture !== architecture) {
+  if (snapshot.kind !== 'checkpoint' && snapshot.architecture !== architecture) {
     return `it was made on ${snapshot.architecture}, and the sandboxes here run on ${architecture}`;
   }
+  if (snapshot.kind === 'suspend' && snapshot.node !== node) return `it was suspended on node ${snapshot.node}`;
   return undefined;
 }
 
-const HEADER: { readonly [Field in keyof SnapshotHeader]: 'string' | 'number' } = {
+const HEADER: { readonly [Field in Exclude<keyof SnapshotHeader, 'node'>]: 'string' | 'number' } = {
   version: 'number',
   kind: 'string',
   architecture: 'string',
