@@ -5,8 +5,8 @@ import { bodyOf, type EventBody } from '../src/kelpie-events.js';
 import { violationAt, type Invariant } from './invariant.js';
 import type { TraceEvent } from '../src/trace.js';
 
-/** Several sweeps with the settings of scenarios, and the end of everything that the host had to do. */
-const CLEAN_UP_MICROS_MAX: Micros = 25_000_000;
+/** With the settings of scenarios: a start that hangs (2 s) on the latest timer of a fault (5 s), the next sweep (1 s), and a margin. */
+const CLEAN_UP_MICROS_MAX: Micros = 9_000_000;
 
 export const noSandboxIsLeft: Invariant<EventBody> = {
   id: 'no-sandbox-is-left',

@@ -26,6 +26,7 @@ import { sandboxPools } from './sandbox-pools.js';
 import { shutdownRestart } from './shutdown-restart.js';
 import { singleActivationRace } from './single-activation-race.js';
 import { slowCalls } from './slow-calls.js';
+import { snapshotDisks } from './snapshot-disks.js';
 import { splitBrain } from './split-brain.js';
 import { teleport } from './teleport.js';
 import { walRecovery } from './wal-recovery.js';
@@ -61,6 +62,7 @@ export const scenarios: readonly Scenario[] = [
   shutdownRestart,
   singleActivationRace,
   slowCalls,
+  snapshotDisks,
   splitBrain,
   teleport,
   walRecovery,

@@ -10,8 +10,11 @@ import type { BaseOperation } from './draw-operations.js';
 import type { WorkloadClient } from './kelpie-scenario.js';
 import type { ClientContext } from './kelpie-system.js';
 
+type Append = { readonly wasm: boolean; readonly portable?: boolean };
+
 export type SandboxOperation = BaseOperation & { readonly box: string } & (
-    | { readonly kind: 'append'; readonly wasm: boolean }
+    | ({ readonly kind: 'append' } & Append)
+    | { readonly kind: 'suspend' }
     | { readonly kind: 'show' }
     /** A program that reaches a limit. */
     | { readonly kind: 'exceed'; readonly how: 'flood' | 'spin' }
@@ -21,8 +24,8 @@ export type SandboxOperation = BaseOperation & { readonly box: string } & (
 type Shown = { readonly marks: readonly string[] };
 
 const FILE = 'log';
-/** Longer than a node needs to remove sandboxes that were left behind. */
-const CLEAN_UP_MICROS: Micros = 30_000_000;
+/** The time that `no-sandbox-is-left` gives a node to remove sandboxes that were left behind. */
+const CLEAN_UP_MICROS: Micros = 9_000_000;
 const TIMEOUT_MICROS: Micros = 1_000_000;
 /** The error with which each program ends. */
 const EXCEEDED = { flood: 'too-large', spin: 'timeout' } as const;
@@ -41,7 +44,12 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
     const { op, box, deadlineMicros } = operation;
     switch (operation.kind) {
       case 'append':
-        return this.#append(box, op, operation.wasm, deadlineMicros);
+        return this.#append(box, op, operation, deadlineMicros);
+      case 'suspend':
+        await history.record({ op, kind: 'suspend', args: { box }, answer: isExactly(null) }, () =>
+          client.invoke(sandboxRef(box), 'suspend', null, { deadlineMicros }),
+        );
+        return;
       case 'show':
         await history.record(showEntry(op, box), () => this.#run(box, show, deadlineMicros));
         return;
@@ -65,14 +73,14 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
 
   /** Adds a line, to check that the healed system runs commands. */
   probe(box: string): Promise<void> {
-    return this.#append(box, this.#context.history.nextName(), false, LONG_DEADLINE_MICROS);
+    return this.#append(box, this.#context.history.nextName(), { wasm: false }, LONG_DEADLINE_MICROS);
   }
 
-  /** Adds a first line. Repeats until it succeeds. */
-  async begin(box: string): Promise<void> {
+  /** Adds a first line, after so many spaces. Repeats until it succeeds. */
+  async begin(box: string, padding: number): Promise<void> {
     await this.#context.history.recordUntilSuccess(
       (op) => appendEntry(op, box),
-      (op) => this.#run(box, { ...show, input: `${op}\n` }, LONG_DEADLINE_MICROS),
+      (op) => this.#run(box, { ...show, input: `${' '.repeat(padding)}${op}\n` }, LONG_DEADLINE_MICROS),
     );
   }
 
@@ -89,8 +97,8 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
     );
   }
 
-  async #append(box: string, op: string, wasm: boolean, deadlineMicros: Micros): Promise<void> {
-    const command: RunCommand = { ...show, program: wasm ? 'append.wasm' : 'append', input: `${op}\n` };
+  async #append(box: string, op: string, { wasm, portable = false }: Append, deadlineMicros: Micros): Promise<void> {
+    const command: RunCommand = { ...show, program: wasm ? 'append.wasm' : 'append', input: `${op}\n`, portable };
     await this.#context.history.record(appendEntry(op, box), () => this.#run(box, command, deadlineMicros));
   }
 
@@ -101,7 +109,15 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
     if (outcome.kind === 'failed') return { kind: 'error', error: { code: outcome.code } };
     // A program that was aborted may have done its work.
     if (outcome.exitCode !== 0) return { kind: 'unknown', error: { code: `exit-${outcome.exitCode}` } };
-    return { kind: 'ok', result: { marks: outcome.output.split('\n').filter((line) => line !== '') } };
+    return {
+      kind: 'ok',
+      result: {
+        marks: outcome.output
+          .split('\n')
+          .map((line) => line.trimStart())
+          .filter((line) => line !== ''),
+      },
+    };
   }
 }
 

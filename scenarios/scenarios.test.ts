@@ -74,6 +74,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'shutdown-restart': [],
   'single-activation-race': ['claim lost to another node', 'call forwarded'],
   'slow-calls': ['call stopped before its code ended', 'commit after the transaction of its reads became too old'],
+  'snapshot-disks': ['suspended sandbox restored from the disk'],
   'split-brain': [],
   teleport: ['actor moved', 'sandbox ended for a teleport'],
   'wal-recovery': [],

@@ -3,56 +3,40 @@
  * A sandbox must have ended before the next node starts one, a refused teleport must leave the actor where it is, and no file may be lost.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { Migrations } from '../src/kelpie/migration/migrations.js';
-import { SandboxNode } from '../src/kelpie/sandboxes/sandbox-node.js';
 import { migrationGoals, seen } from './coverage-goals.js';
 import { drawBurstMoments, drawOperations, numbered, pickHot } from './draw-operations.js';
-import { kelpieScenario } from './kelpie-scenario.js';
-import { allInvariantsExcept } from './kelpie-system.js';
-import { SandboxClient, type SandboxOperation } from './sandbox-client.js';
+import type { SandboxOperation } from './sandbox-client.js';
+import { sandboxScenario } from './sandbox-scenario.js';
 import type { Scenario } from './scenario.js';
 
-const SECOND = 1_000_000;
 const BOXES = numbered('s', 2);
-const POOL = { max: 2, acquireMicros: 2 * SECOND, stepMicros: 2 * SECOND, sweepMicros: 3 * SECOND };
 
-export const teleport: Scenario<KelpieParts> = kelpieScenario({
+export const teleport: Scenario<KelpieParts> = sandboxScenario({
   id: 'teleport',
   summary: 'Actors move between nodes with their sandboxes while these run programs',
-  invariants: allInvariantsExcept('conservation'),
+  boxes: BOXES,
   sometimes: {
     'actor moved': migrationGoals['actor moved'],
     'teleport refused by its target': seen('migrate.abort', ({ step, code }) => step === 'prepare' && code === 'invalid-argument'),
     'sandbox ended for a teleport': seen('sandbox.change', ({ to, actor }) => to === 'destroying' && actor !== null),
   },
-  targetActor: 'sandboxes:s1',
   offers: ['network', 'process', 'schedule', 'database', 'cluster', 'sandbox'],
   faultFactor: 2,
   knobs: {
     migrationCooldownMicros: { min: 0, max: 500_000, normal: 20_000 },
     migrationStepMicros: { min: 500_000, max: 4_000_000, normal: 2_000_000 },
   },
-  program() {
-    const sandboxes = new SandboxNode(POOL);
-    return { actors: sandboxes.actors, services: [new Migrations(), sandboxes] };
-  },
-  openClient: (context) => new SandboxClient(context),
   draw(random, chaosMicros) {
     const size = random.fork('sizes');
     const nodes = size.between(2, 3);
-    const moments = drawBurstMoments(random.fork('moments'), size.between(10, 20), chaosMicros);
+    const moments = drawBurstMoments(random.fork('moments'), size.between(8, 16), chaosMicros);
     const operations = drawOperations(random, 2, moments, (own, slot): SandboxOperation => {
       const box = pickHot(own, BOXES);
       if (own.chance(2, 5)) return { ...slot, box, kind: 'teleport', to: own.pick(numbered('n', nodes)) };
-      return own.chance(1, 5) ? { ...slot, box, kind: 'show' } : { ...slot, box, kind: 'append', wasm: own.chance(1, 4) };
+      return own.chance(1, 5)
+        ? { ...slot, box, kind: 'show' }
+        : { ...slot, box, kind: 'append', wasm: own.chance(1, 4), portable: own.chance(1, 4) };
     });
-    return { nodes, clients: 2, operations };
-  },
-  async setUp(user) {
-    for (const box of BOXES) await user.begin(box);
-  },
-  async verify(user) {
-    await user.probe('s1');
-    await user.finish(BOXES);
+    return { nodes, clients: 2, pool: { max: 2 }, operations };
   },
 });

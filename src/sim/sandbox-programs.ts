@@ -7,6 +7,7 @@ import type { Bytes, Micros, Random } from '../ports.js';
 export interface ProgramInput {
   readonly args: readonly string[];
   readonly input: Bytes;
+  readonly outputBytesMax: number;
   readonly files: Map<string, string>;
   readonly random: Random;
 }
@@ -45,7 +46,8 @@ const PROGRAMS: Readonly<Record<string, SimulatedProgram>> = {
     return worked(random, text);
   },
   fail: ({ random }) => worked(random, '', 3, 'broken'),
-  flood: ({ random }) => worked(random, 'x'.repeat(FLOOD_BYTES)),
+  /** It is ended at the first byte beyond the limit. */
+  flood: ({ random, outputBytesMax }) => worked(random, 'x'.repeat(Math.min(outputBytesMax + 1, FLOOD_BYTES))),
   grow: ({ random }) => worked(random, '', OUT_OF_MEMORY),
   spin: () => ({ exitCode: 0, output: '', errors: '' }),
 };

@@ -184,7 +184,7 @@ export class SimSandboxes {
     sandbox.commands += 1;
     const { commands } = sandbox;
     const verdict = this.#ask('run', wasm);
-    const outcome = findProgram(program)?.({ args, input: given, files: sandbox.files, random: this.#chance });
+    const outcome = findProgram(program)?.({ args, input: given, outputBytesMax, files: sandbox.files, random: this.#chance });
     const micros = verdict?.kind === 'hang' ? undefined : outcome?.micros;
     await this.#wait(owner, [0, 0], Math.min(micros ?? timeoutMicros, timeoutMicros));
     if (verdict?.kind === 'end') {
