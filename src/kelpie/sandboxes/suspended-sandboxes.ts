@@ -2,9 +2,10 @@
  * Snapshots of the kind `suspend`: the files of ended sandboxes on the disk of their node, so that the next command need not read them from the
  * database. The database has them too, so a disk that fails or lies only costs time. A file has its header as one line of JSON, then the bytes.
  */
-import { concatBytes } from '@noble/hashes/utils.js';
-import { type Bytes, PortError, readFully, type SandboxHost, writeFully } from '../../ports.js';
-import { removeIfThere } from '../durable-directory.js';
+import { sha256 as hash } from '@noble/hashes/sha2.js';
+import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
+import { type Bytes, type DiskFile, type OpenMode, PortError, readFully, type SandboxHost, writeFully } from '../../ports.js';
+import { makeDurableDirectory, removeIfThere } from '../durable-directory.js';
 import { KelpieError } from '../errors.js';
 import { fromUtf8, utf8 } from '../json.js';
 import type { Runtime } from '../runtime.js';
@@ -14,9 +15,14 @@ import { acceptHeader, checkBytes, damaged, type Snapshot } from './snapshot.js'
 import { within } from './within.js';
 
 const DIRECTORY = 'suspended';
+/** Owner, digest of the files, incarnation of the node, and a number. */
+const NAME = /^([0-9a-f]{32})\.([0-9a-f]{64})\.\d+\.\d+$/;
 const NEWLINE = 0x0a;
 /** After this time the database is the faster way. */
 const READ_MICROS_MAX = 500_000;
+
+/** The name of an actor may be too long for that of a file. */
+const ownerOf = (actor: string): string => bytesToHex(hash(utf8(actor))).slice(0, 32);
 
 interface SnapshotFile {
   readonly path: string;
@@ -29,12 +35,13 @@ interface SnapshotFile {
 export class SuspendedSandboxes {
   readonly #runtime: Runtime<SandboxParts>;
   readonly #bytesMax: number;
-  readonly #byActor = new Map<string, SnapshotFile>();
+  readonly #byOwner = new Map<string, SnapshotFile>();
   /** Includes files that are being written or removed, so that a stalled disk holds a bounded amount of memory. */
   #bytes = 0;
   #files = 0;
   /** The disk may have files of no actor: of an earlier process, or after a removal has failed. */
   #mayHaveOrphans = true;
+  #hasListed = false;
 
   constructor(runtime: Runtime<SandboxParts>, { suspendedBytesMax }: SandboxOptions) {
     this.#runtime = runtime;
@@ -43,22 +50,24 @@ export class SuspendedSandboxes {
 
   /** Writes the snapshot in the background, if there is room for it. */
   keep(actor: string, { header, bytes }: Snapshot): void {
-    this.drop(actor);
+    const owner = ownerOf(actor);
+    this.#forget(owner, this.#byOwner.get(owner));
     const { node, incarnation } = this.#runtime;
     const content = concatBytes(utf8(`${JSON.stringify({ ...header, kind: 'suspend', node })}\n`), bytes);
     if (this.#bytes + content.length > this.#bytesMax) return;
     this.#bytes += content.length;
     this.#files += 1;
-    const path = `${DIRECTORY}/${incarnation}.${this.#files}`;
-    this.#byActor.set(actor, { path, length: content.length, sha256: header.sha256, written: succeeds(this.#write(actor, path, content)) });
+    const path = `${DIRECTORY}/${owner}.${header.sha256}.${incarnation}.${this.#files}`;
+    this.#byOwner.set(owner, { path, length: content.length, sha256: header.sha256, written: succeeds(this.#write(actor, path, content)) });
   }
 
   /** Returns the files of the actor with this digest, and removes them from the disk. Undefined if the disk does not have them whole. */
   async take(actor: string, sha256: string, host: SandboxHost): Promise<Bytes | undefined> {
     const { emitter, platform } = this.#runtime;
-    const file = this.#byActor.get(actor);
+    const owner = ownerOf(actor);
+    const file = this.#byOwner.get(owner);
     try {
-      // Another digest belongs to a command that did not commit.
+      // Another digest belongs to a command that did not commit, or the actor has run on another node since.
       if (file?.sha256 !== sha256) return undefined;
       const late = (): Error => new KelpieError('timeout', `${file.path} was not read within ${READ_MICROS_MAX} us`);
       const bytes = this.#decode(actor, await within(platform.clock, READ_MICROS_MAX, this.#read(file), late), sha256, host);
@@ -69,18 +78,17 @@ export class SuspendedSandboxes {
       emitter.emit({ type: 'sandbox.refuse', actor, code: error.code, reason: error.message });
       return undefined;
     } finally {
-      if (this.#byActor.get(actor) === file) this.drop(actor);
+      this.#forget(owner, file);
     }
   }
 
   /** Removes the snapshot of the actor in the background. */
   drop(actor: string): void {
-    const file = this.#byActor.get(actor);
-    this.#byActor.delete(actor);
-    if (file !== undefined) void this.#remove(file);
+    const owner = ownerOf(actor);
+    this.#forget(owner, this.#byOwner.get(owner));
   }
 
-  /** Removes the files of no actor. After a failure the next sweep tries again. */
+  /** Takes over the files of an earlier process, and removes those of no actor. After a failure the next sweep tries again. */
   async sweep(): Promise<void> {
     if (!this.#mayHaveOrphans) return;
     this.#mayHaveOrphans = false;
@@ -89,10 +97,36 @@ export class SuspendedSandboxes {
 
   async #removeOrphans(): Promise<void> {
     const { disk } = this.#runtime.platform;
-    await disk.makeDirectory(DIRECTORY);
-    const found = (await disk.list(DIRECTORY)).map((name) => `${DIRECTORY}/${name}`);
-    const held = new Set([...this.#byActor.values()].map(({ path }) => path));
-    for (const path of found) if (!held.has(path)) await removeIfThere(disk, path);
+    await makeDurableDirectory(disk, DIRECTORY);
+    const names = await disk.list(DIRECTORY);
+    const isFirst = !this.#hasListed;
+    this.#hasListed = true;
+    const held = new Set([...this.#byOwner.values()].map(({ path }) => path));
+    for (const name of names) {
+      const path = `${DIRECTORY}/${name}`;
+      if (!held.has(path) && !(isFirst && (await this.#inherit(name)))) await removeIfThere(disk, path);
+    }
+  }
+
+  /** Keeps a file of an earlier process for as long as its actor could have stayed here without a call. Returns false if it is of no use. */
+  async #inherit(name: string): Promise<boolean> {
+    const { platform, config } = this.#runtime;
+    const [, owner, sha256] = NAME.exec(name) ?? [];
+    if (owner === undefined || sha256 === undefined) return false;
+    const path = `${DIRECTORY}/${name}`;
+    const length = await this.#withFile(path, 'read', (open) => open.size());
+    if (this.#byOwner.has(owner) || this.#bytes + length > this.#bytesMax) return false;
+    const file: SnapshotFile = { path, length, sha256, written: Promise.resolve(true) };
+    this.#bytes += length;
+    this.#byOwner.set(owner, file);
+    this.#runtime.deadlines.at(platform.clock.monotonicMicros() + config.leaseMicros + config.idleMicros, () => this.#forget(owner, file));
+    return true;
+  }
+
+  #forget(owner: string, file: SnapshotFile | undefined): void {
+    if (file === undefined || this.#byOwner.get(owner) !== file) return;
+    this.#byOwner.delete(owner);
+    void this.#remove(file);
   }
 
   async #remove({ path, length, written }: SnapshotFile): Promise<void> {
@@ -104,22 +138,23 @@ export class SuspendedSandboxes {
   async #write(actor: string, path: string, content: Bytes): Promise<void> {
     const { platform, emitter } = this.#runtime;
     await platform.disk.makeDirectory(DIRECTORY);
-    const file = await platform.disk.open(path, 'create');
-    try {
+    await this.#withFile(path, 'create', async (file) => {
       await writeFully(file, 0, content);
-      // The file need not survive a crash, but some disks report a failed write only here.
       await file.sync();
-    } finally {
-      await file.close();
-    }
+    });
+    await platform.disk.syncDirectory(DIRECTORY);
     emitter.emit({ type: 'sandbox.suspend', actor, bytes: content.length });
   }
 
   async #read({ path, length, written }: SnapshotFile): Promise<Bytes> {
     if (!(await written)) throw new PortError('EIO', `${path} could not be written`);
-    const file = await this.#runtime.platform.disk.open(path, 'read');
+    return this.#withFile(path, 'read', (file) => readFully(file, 0, length));
+  }
+
+  async #withFile<T>(path: string, mode: OpenMode, work: (file: DiskFile) => Promise<T>): Promise<T> {
+    const file = await this.#runtime.platform.disk.open(path, mode);
     try {
-      return await readFully(file, 0, length);
+      return await work(file);
     } finally {
       await file.close();
     }
