@@ -2,7 +2,7 @@
 import type { SandboxErrorCode, SandboxResult } from '../../ports.js';
 import { KelpieError } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';
-import { fromUtf8, type Json } from '../json.js';
+import type { Json } from '../json.js';
 
 export const SANDBOXES = 'sandboxes';
 
@@ -31,11 +31,14 @@ const TIMEOUT_MICROS_MAX = 60_000_000;
 const OUTPUT_BYTES_MAX = 200_000;
 const ARGS_MAX = 1_000;
 
+/** Programs print any bytes. */
+const lenient = new TextDecoder();
+
 export const outcomeOf = ({ exitCode, output, errors }: SandboxResult): CommandOutcome => ({
   kind: 'exit',
   exitCode,
-  output: fromUtf8(output),
-  errors: fromUtf8(errors),
+  output: lenient.decode(output),
+  errors: lenient.decode(errors),
 });
 
 /** Errors: `invalid-argument`, with the field. */
