@@ -67,18 +67,20 @@ export class SandboxPool {
    */
   async use<T>(user: SandboxUser, work: (slot: SandboxSlot) => Promise<T>): Promise<T> {
     const slot = (await this.#own(user)) ?? (await this.#acquire(user));
-    const stop = (): void => void this.#end(slot);
+    const { generation } = slot;
+    const end = (): Promise<void> | undefined => (slot.generation === generation ? this.#end(slot) : undefined);
+    const stop = (): void => void end();
     user.signal.addEventListener('abort', stop);
     try {
       if (slot.state === 'stopped') await this.#open(slot, (host) => this.#load(user, host), user.kept);
       if (user.signal.aborted) throw gone(user);
       const result = await work(slot);
       this.#usedMicros.set(slot, this.#runtime.platform.clock.monotonicMicros());
-      if (!(await slot.pause())) await this.#end(slot);
+      if (!(await slot.pause())) await end();
       this.#wake();
       return result;
     } catch (error) {
-      void this.#end(slot);
+      stop();
       throw error;
     } finally {
       user.signal.removeEventListener('abort', stop);
@@ -114,7 +116,7 @@ export class SandboxPool {
     // After a call that failed to commit, its sandbox has files that the actor never had.
     const slot = own.find(({ state, files }) => state === 'paused' && files === kept);
     if (slot !== undefined && (await slot.resume())) return slot;
-    await Promise.all(own.map((one) => this.#end(one)));
+    await Promise.all(own.filter((one) => one.actor === actor).map((one) => this.#end(one)));
     return undefined;
   }
 
@@ -170,15 +172,15 @@ export class SandboxPool {
   }
 
   async #open(slot: SandboxSlot, load: SandboxUser['load'], digest: string | null): Promise<void> {
+    const { generation } = slot;
     const host = await this.#runtime.platform.sandboxes.host();
     const files = await load(host);
+    if (slot.generation !== generation) throw new SandboxError('ended', `sandbox ${slot.number} was given up before it started`);
     this.#openings += 1;
     await slot.open(host, files, digest);
   }
 
   async #end(slot: SandboxSlot): Promise<void> {
-    // A slot that was reserved and never opened has nothing to end.
-    if (slot.state === 'stopped') slot.actor = null;
     await slot.close();
     this.#wake();
   }

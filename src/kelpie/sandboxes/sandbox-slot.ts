@@ -41,6 +41,7 @@ export class SandboxSlot {
   /** Settles when the last sandbox has ended. */
   #closing: Promise<void> = Promise.resolve();
   #commands = 0;
+  #generation = 0;
 
   constructor(runtime: Runtime<SandboxParts>, number: number, stepMicros: Micros) {
     this.#runtime = runtime;
@@ -55,12 +56,18 @@ export class SandboxSlot {
         const from = this.#state;
         this.#state = to;
         runtime.emitter.emit({ type: 'sandbox.change', slot: number, from, to, actor: this.actor, sandbox: this.id });
+        if (to === 'stopped') this.#free();
       },
     };
   }
 
   get state(): SandboxState {
     return this.#state;
+  }
+
+  /** Grows each time the slot becomes free. A user that has waited compares it, because the slot may belong to another actor by then. */
+  get generation(): number {
+    return this.#generation;
   }
 
   /** Name of the sandbox on its host; null while there is none. */
@@ -121,6 +128,8 @@ export class SandboxSlot {
 
   /** Ends the sandbox. Resolves when the slot is free, also if somebody else had begun to end it. */
   close(): Promise<void> {
+    // A slot that was reserved and never opened has nothing to end.
+    if (this.#state === 'stopped') this.#free();
     const before = this.#closing;
     this.#closing = this.#change(['creating', 'running', 'paused', 'failed'], 'destroying').then((mine) =>
       mine ? this.#destroy() : before,
@@ -144,6 +153,10 @@ export class SandboxSlot {
       }
     }
     await this.#change(['destroying'], 'stopped');
+  }
+
+  #free(): void {
+    this.#generation += 1;
     this.#sandbox = undefined;
     this.snapshot = undefined;
     this.actor = null;
@@ -151,14 +164,15 @@ export class SandboxSlot {
 
   async #rest(from: SandboxState, to: SandboxState, ask: (sandbox: Sandbox) => Promise<void>): Promise<boolean> {
     if (this.#state !== from || this.#sandbox === undefined) return false;
+    const generation = this.#generation;
     try {
       await this.#within(`a change to ${to}`, ask(this.#sandbox));
     } catch (error) {
       if (!(error instanceof SandboxError)) throw error;
-      await this.#change([from], 'failed');
+      if (generation === this.#generation) await this.#change([from], 'failed');
       return false;
     }
-    return this.#change([from], to);
+    return generation === this.#generation && this.#change([from], to);
   }
 
   /** A host may confuse two sandboxes. Then a command of this actor has run elsewhere, or one of another actor here. */

@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { SECOND, sandboxCluster } from '../fixtures/sandbox-cluster.js';
+import type { KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
+
+/** The states of the sandboxes of an actor, in order. */
+const statesOf = (eventLog: readonly KelpieTraceEvent[], actor: string | null): string[] =>
+  eventLog.flatMap(({ body }) => (body.type === 'sandbox.change' && body.actor === actor ? [body.to] : []));
+
+test('a command that fails after its call has timed out leaves the next user of the slot alone', async () => {
+  const { result } = await sandboxCluster(async ({ run, sleep, eventLog }) => {
+    await run('one', { program: 'spin', timeoutMicros: 5 * SECOND }, SECOND);
+    await run('two');
+    await sleep(10 * SECOND);
+    return statesOf(eventLog, 'sandboxes:two');
+  });
+  expect(result).toEqual(['creating', 'running', 'paused']);
+});
+
+test('files that arrive after their call has timed out start no sandbox', async () => {
+  const { result } = await sandboxCluster(async ({ run, sleep, judges, eventLog }) => {
+    await run('one', { input: 'secret' });
+    await run('two');
+    judges.disk = ({ operation }) => (operation === 'read' ? { kind: 'delay', micros: 400_000 } : undefined);
+    await run('one', {}, 200_000);
+    await sleep(SECOND);
+    return { restored: eventLog.some(({ body }) => body.type === 'sandbox.restore'), ownerless: statesOf(eventLog, null) };
+  });
+  expect(result).toEqual({ restored: true, ownerless: [] });
+});
