@@ -10,10 +10,8 @@ import type { BaseOperation } from './draw-operations.js';
 import type { WorkloadClient } from './kelpie-scenario.js';
 import type { ClientContext } from './kelpie-system.js';
 
-type Append = { readonly wasm: boolean; readonly portable?: boolean };
-
 export type SandboxOperation = BaseOperation & { readonly box: string } & (
-    | ({ readonly kind: 'append' } & Append)
+    | { readonly kind: 'append'; readonly wasm: boolean }
     | { readonly kind: 'suspend' }
     | { readonly kind: 'show' }
     /** A program that reaches a limit. */
@@ -24,6 +22,8 @@ export type SandboxOperation = BaseOperation & { readonly box: string } & (
 type Shown = { readonly marks: readonly string[] };
 
 const FILE = 'log';
+/** All its snapshots are checkpoints. A single other command could tie its files to an architecture that no node has after healing. */
+const PORTABLE_BOX = 's2';
 /** The time that `no-sandbox-is-left` gives a node to remove sandboxes that were left behind. */
 const CLEAN_UP_MICROS: Micros = 9_000_000;
 const TIMEOUT_MICROS: Micros = 1_000_000;
@@ -44,7 +44,7 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
     const { op, box, deadlineMicros } = operation;
     switch (operation.kind) {
       case 'append':
-        return this.#append(box, op, operation, deadlineMicros);
+        return this.#append(box, op, operation.wasm, deadlineMicros);
       case 'suspend':
         await history.record({ op, kind: 'suspend', args: { box }, answer: isExactly(null) }, () =>
           client.invoke(sandboxRef(box), 'suspend', null, { deadlineMicros }),
@@ -73,7 +73,7 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
 
   /** Adds a line, to check that the healed system runs commands. */
   probe(box: string): Promise<void> {
-    return this.#append(box, this.#context.history.nextName(), { wasm: false }, LONG_DEADLINE_MICROS);
+    return this.#append(box, this.#context.history.nextName(), false, LONG_DEADLINE_MICROS);
   }
 
   /** Adds a first line, after so many spaces. Repeats until it succeeds. */
@@ -97,13 +97,18 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
     );
   }
 
-  async #append(box: string, op: string, { wasm, portable = false }: Append, deadlineMicros: Micros): Promise<void> {
-    const command: RunCommand = { ...show, program: wasm ? 'append.wasm' : 'append', input: `${op}\n`, portable };
+  async #append(box: string, op: string, wasm: boolean, deadlineMicros: Micros): Promise<void> {
+    const command: RunCommand = { ...show, program: wasm ? 'append.wasm' : 'append', input: `${op}\n` };
     await this.#context.history.record(appendEntry(op, box), () => this.#run(box, command, deadlineMicros));
   }
 
   async #run(box: string, command: RunCommand, deadlineMicros: Micros): Promise<Outcome<Shown>> {
-    const answer = await this.#context.client.invoke(sandboxRef(box), 'run', command, { deadlineMicros });
+    const answer = await this.#context.client.invoke(
+      sandboxRef(box),
+      'run',
+      { ...command, portable: box === PORTABLE_BOX },
+      { deadlineMicros },
+    );
     if (answer.kind !== 'ok') return answer;
     const outcome = answer.result as CommandOutcome;
     if (outcome.kind === 'failed') return { kind: 'error', error: { code: outcome.code } };

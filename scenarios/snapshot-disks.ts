@@ -15,7 +15,7 @@ const PADDING = 4_200;
 /** More than a snapshot has beside its padding. */
 const SNAPSHOT_BYTES = 400;
 
-export const snapshotDisks: Scenario<KelpieParts> = sandboxScenario({
+const scenario = sandboxScenario({
   id: 'snapshot-disks',
   summary: 'Sandboxes are suspended to disks that fail and lie, and are restored from them',
   boxes: BOXES,
@@ -34,10 +34,16 @@ export const snapshotDisks: Scenario<KelpieParts> = sandboxScenario({
       const box = own.pick(BOXES);
       if (own.chance(1, 6)) return { ...slot, box, kind: 'suspend' };
       if (own.chance(1, 6)) return { ...slot, box, kind: 'show' };
-      return { ...slot, box, kind: 'append', wasm: own.chance(1, 4), portable: own.chance(1, 4) };
+      return { ...slot, box, kind: 'append', wasm: own.chance(1, 4) };
     });
     const padding = size.pick([0, PADDING]);
     const pool = { max: 1, ...(size.chance(1, 8) ? { suspendedBytesMax: padding + SNAPSHOT_BYTES } : {}) };
-    return { nodes: size.pick([1, 1, 2, 3]), clients: 2, pool, padding, operations };
+    return { nodes: size.pick([1, 1, 2]), clients: 2, pool, padding, operations };
   },
 });
+
+export const snapshotDisks: Scenario<KelpieParts> = {
+  ...scenario,
+  // A lost write shows only after a crash. These nodes need no majority, so all may be down at once.
+  budget: (workload, chaosMicros) => ({ ...scenario.budget(workload, chaosMicros), downMax: workload.nodes }),
+};

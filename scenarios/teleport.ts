@@ -33,9 +33,7 @@ export const teleport: Scenario<KelpieParts> = sandboxScenario({
     const operations = drawOperations(random, 2, moments, (own, slot): SandboxOperation => {
       const box = pickHot(own, BOXES);
       if (own.chance(2, 5)) return { ...slot, box, kind: 'teleport', to: own.pick(numbered('n', nodes)) };
-      return own.chance(1, 5)
-        ? { ...slot, box, kind: 'show' }
-        : { ...slot, box, kind: 'append', wasm: own.chance(1, 4), portable: own.chance(1, 4) };
+      return own.chance(1, 5) ? { ...slot, box, kind: 'show' } : { ...slot, box, kind: 'append', wasm: own.chance(1, 4) };
     });
     return { nodes, clients: 2, pool: { max: 2 }, operations };
   },
