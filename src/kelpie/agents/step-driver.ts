@@ -296,8 +296,14 @@ export class StepDriver {
     if (!access.dispatcher.serves(sandbox)) {
       return { kind: 'result', content: `error: node ${access.runtime.node} has no sandboxes, so no program was run` };
     }
-    const answer = await this.#callActor(access, sandbox, 'run', command, { request: keyOf(agent, step) });
-    return { kind: 'result', content: outcomeText(answer as CommandOutcome) };
+    try {
+      const answer = await this.#callActor(access, sandbox, 'run', command, { request: keyOf(agent, step) });
+      return { kind: 'result', content: outcomeText(answer as CommandOutcome) };
+    } catch (error) {
+      if (!(error instanceof KelpieError) || error.retriable) throw error;
+      // Every later attempt at this step would get the same refusal.
+      return { kind: 'result', content: `error: ${error.code}: ${error.message}` };
+    }
   }
 
   /** Sends a message to another agent, once for this step, and waits for its answer. */

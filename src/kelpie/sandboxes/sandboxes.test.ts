@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { Micros } from '../../ports.js';
+import { type Micros, transact } from '../../ports.js';
 import { AgentNode } from '../agents/agent-node.js';
 import { AgentService } from '../agents/agent-service.js';
 import { KelpieClient } from '../client.js';
-import { simulateCluster } from '../fixtures/simulated-cluster.js';
+import { simulateCluster, type Stage } from '../fixtures/simulated-cluster.js';
+import { parseActorKey } from '../ids.js';
+import { ActorKeys } from '../keys.js';
 import { KelpieNode } from '../node.js';
 import { correctParts } from '../parts.js';
 import { type CommandOutcome, type RunCommand, sandboxRef } from './commands.js';
@@ -14,7 +16,9 @@ const SECOND: Micros = 1_000_000;
 
 /** Runs a script against two nodes with agents, and with sandboxes unless `pool` is null. */
 const cluster = <T>(
-  script: (use: { readonly client: KelpieClient; readonly agents: AgentService; sleep(micros: Micros): Promise<void> }) => Promise<T>,
+  script: (
+    use: Stage & { readonly client: KelpieClient; readonly agents: AgentService; sleep(micros: Micros): Promise<void> },
+  ) => Promise<T>,
   pool: Readonly<Record<string, number>> | null = { max: 1, sweepMicros: SECOND },
 ) =>
   simulateCluster({
@@ -26,9 +30,15 @@ const cluster = <T>(
       const actors = [...agents.actors, ...sandboxes.flatMap((one) => one.actors)];
       return new KelpieNode(platform, { parts: correctParts, actors, services: [agents, ...sandboxes] }).run();
     },
-    script({ platform }) {
+    script(stage) {
+      const { platform } = stage;
       const client = new KelpieClient(platform, { nodes: ['n1', 'n2'], attemptMicros: 5 * SECOND });
-      return script({ client, agents: new AgentService(client, platform.clock), sleep: (micros) => platform.clock.sleep(micros) });
+      return script({
+        ...stage,
+        client,
+        agents: new AgentService(client, platform.clock),
+        sleep: (micros) => platform.clock.sleep(micros),
+      });
     },
   });
 
@@ -94,6 +104,21 @@ describe('an agent', () => {
     expect(result).toEqual(['The last of 1 results: {"text":1}', 'The last of 1 results: {"text":1}{"text":2}']);
     const deleted = eventLog.some(({ body }) => body.type === 'commit.start' && body.actor.startsWith('sandboxes:a.') && body.stateDeleted);
     expect(deleted).toBe(true);
+  });
+
+  test('learns that its snapshot is damaged, and answers', async () => {
+    const { result } = await cluster(
+      async ({ agents, client, platform, eventLog }) => {
+        await agents.create('a', { name: 'A', tools });
+        await agents.sendMessage('a', 'use note {}');
+        const sandbox = parseActorKey(eventLog.map(({ body }) => body).find((body) => body.type === 'sandbox.run')?.actor);
+        await client.invoke(sandbox, 'suspend', null);
+        await transact(platform.database, async (transaction) => transaction.clear(new ActorKeys(sandbox.key).kvKey('files/0000')));
+        return agents.sendMessage('a', 'use note {}');
+      },
+      { suspendedBytesMax: 0 },
+    );
+    expect(result.kind === 'ok' && result.result.answer).toMatch(/error: corrupted: the snapshot of sandboxes:a\./);
   });
 
   test('learns that its node has no sandboxes', async () => {
