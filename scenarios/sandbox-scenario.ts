@@ -17,18 +17,18 @@ type SandboxWorkload = Workload & {
   readonly padding?: number;
 };
 type Options = KelpieScenarioOptions<SandboxWorkload, SandboxOperation, SandboxClient>;
-type Design = Pick<Options, 'id' | 'summary' | 'sometimes' | 'offers' | 'faultFactor' | 'knobs' | 'draw'> & {
+type Design = Pick<Options, 'id' | 'summary' | 'sometimes' | 'offers' | 'faultFactor' | 'chaosMicros' | 'knobs' | 'draw'> & {
   /** Ids of the actors, from `s1`. */
   readonly boxes: readonly string[];
 };
 
 export const sandboxScenario = ({ boxes, knobs, ...design }: Design): Scenario<KelpieParts> =>
   kelpieScenario<SandboxWorkload, SandboxOperation, SandboxClient>({
-    ...design,
     invariants: allInvariantsExcept('conservation'),
     targetActor: 'sandboxes:s1',
     // Short phases and idle times, because an idle actor only renews its lease.
     chaosMicros: [2 * SECOND, 4 * SECOND, 6 * SECOND],
+    ...design,
     knobs: { idleMicros: { min: 50_000, max: 20 * SECOND, normal: 3 * SECOND }, ...knobs },
     program(_, { workload }) {
       const sandboxes = new SandboxNode({ ...POOL_TIMES, ...workload.pool });

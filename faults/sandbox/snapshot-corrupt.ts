@@ -7,6 +7,6 @@ export const snapshotCorrupt = judging('sandbox', {
   summary: 'The files of sandboxes are damaged on their way out',
   needs: ['sandbox'],
   core: false,
-  ...parameters({ nodes: callers(), rate: rate(100, 700) }, LASTING_EPISODE),
+  ...parameters({ nodes: callers(), rate: rate(500, 1000) }, LASTING_EPISODE),
   judge: (event, params, random) => (event.operation === 'send' && hits(event, params, random) ? { kind: 'garble' } : undefined),
 });
