@@ -12,6 +12,7 @@ import type { ClientContext } from './kelpie-system.js';
 
 export type SandboxOperation = BaseOperation & { readonly box: string } & (
     | { readonly kind: 'append'; readonly wasm: boolean }
+    | { readonly kind: 'suspend' }
     | { readonly kind: 'show' }
     /** A program that reaches a limit. */
     | { readonly kind: 'exceed'; readonly how: 'flood' | 'spin' }
@@ -21,8 +22,10 @@ export type SandboxOperation = BaseOperation & { readonly box: string } & (
 type Shown = { readonly marks: readonly string[] };
 
 const FILE = 'log';
-/** Longer than a node needs to remove sandboxes that were left behind. */
-const CLEAN_UP_MICROS: Micros = 30_000_000;
+/** All its snapshots are checkpoints. A single other command could tie its files to an architecture that no node has after healing. */
+const PORTABLE_BOX = 's2';
+/** The time that `no-sandbox-is-left` gives a node to remove sandboxes that were left behind. */
+const CLEAN_UP_MICROS: Micros = 9_000_000;
 const TIMEOUT_MICROS: Micros = 1_000_000;
 /** The error with which each program ends. */
 const EXCEEDED = { flood: 'too-large', spin: 'timeout' } as const;
@@ -42,6 +45,11 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
     switch (operation.kind) {
       case 'append':
         return this.#append(box, op, operation.wasm, deadlineMicros);
+      case 'suspend':
+        await history.record({ op, kind: 'suspend', args: { box }, answer: isExactly(null) }, () =>
+          client.invoke(sandboxRef(box), 'suspend', null, { deadlineMicros }),
+        );
+        return;
       case 'show':
         await history.record(showEntry(op, box), () => this.#run(box, show, deadlineMicros));
         return;
@@ -68,11 +76,11 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
     return this.#append(box, this.#context.history.nextName(), false, LONG_DEADLINE_MICROS);
   }
 
-  /** Adds a first line. Repeats until it succeeds. */
-  async begin(box: string): Promise<void> {
+  /** Adds a first line, after so many spaces. Repeats until it succeeds. */
+  async begin(box: string, padding: number): Promise<void> {
     await this.#context.history.recordUntilSuccess(
       (op) => appendEntry(op, box),
-      (op) => this.#run(box, { ...show, input: `${op}\n` }, LONG_DEADLINE_MICROS),
+      (op) => this.#run(box, { ...show, input: `${' '.repeat(padding)}${op}\n` }, LONG_DEADLINE_MICROS),
     );
   }
 
@@ -95,13 +103,26 @@ export class SandboxClient implements WorkloadClient<SandboxOperation> {
   }
 
   async #run(box: string, command: RunCommand, deadlineMicros: Micros): Promise<Outcome<Shown>> {
-    const answer = await this.#context.client.invoke(sandboxRef(box), 'run', command, { deadlineMicros });
+    const answer = await this.#context.client.invoke(
+      sandboxRef(box),
+      'run',
+      { ...command, portable: box === PORTABLE_BOX },
+      { deadlineMicros },
+    );
     if (answer.kind !== 'ok') return answer;
     const outcome = answer.result as CommandOutcome;
     if (outcome.kind === 'failed') return { kind: 'error', error: { code: outcome.code } };
     // A program that was aborted may have done its work.
     if (outcome.exitCode !== 0) return { kind: 'unknown', error: { code: `exit-${outcome.exitCode}` } };
-    return { kind: 'ok', result: { marks: outcome.output.split('\n').filter((line) => line !== '') } };
+    return {
+      kind: 'ok',
+      result: {
+        marks: outcome.output
+          .split('\n')
+          .map((line) => line.trimStart())
+          .filter((line) => line !== ''),
+      },
+    };
   }
 }
 

@@ -9,7 +9,7 @@ import type { ActorRef } from '../ids.js';
 import { type Json, utf8 } from '../json.js';
 import { type CommandOutcome, commandOf, outcomeOf, type RunCommand } from './commands.js';
 import type { SandboxPool } from './sandbox-pool.js';
-import { checkSnapshot, decodeHeader, headerOf, SNAPSHOT_BYTES_MAX, type SnapshotHeader } from './snapshot.js';
+import { acceptHeader, headerOf, SNAPSHOT_BYTES_MAX, type SnapshotHeader } from './snapshot.js';
 import { readSnapshot, writeSnapshot } from './snapshot-store.js';
 
 /** Failures of the program, which another attempt would repeat. */
@@ -42,13 +42,16 @@ export class SandboxActor implements Actor<State> {
     switch (operation) {
       case 'run':
         return this.#run(ctx, commandOf(payload));
+      case 'suspend':
+        await this.#pool.suspend(this.#actor.key);
+        return null;
       case 'delete':
         await this.#pool.release(this.#actor.key);
         await ctx.kv.clear();
         ctx.state = undefined;
         return null;
       default:
-        throw new KelpieError('invalid-argument', `a sandbox has no operation ${operation}; it has run and delete`);
+        throw new KelpieError('invalid-argument', `a sandbox has no operation ${operation}; it has run, suspend and delete`);
     }
   }
 
@@ -70,24 +73,25 @@ export class SandboxActor implements Actor<State> {
   async #run(ctx: Context, command: Required<RunCommand>): Promise<Json> {
     const actor = this.#actor.key;
     const pool = this.#pool;
-    const before = ctx.state === null || ctx.state === undefined ? null : decodeHeader(actor, ctx.state);
-    const kept = before?.sha256 ?? null;
+    const before = ctx.state ?? null;
+    // A header without a digest matches no sandbox, so `load` gets to refuse it.
+    const kept = before === null ? null : (before.sha256 ?? '');
     const load = async (host: SandboxHost): Promise<Bytes | undefined> => {
       if (before === null) return undefined;
       // Another node may be able to run it.
-      checkSnapshot(actor, before, { host, node: pool.node, code: 'node-unavailable' });
-      return readSnapshot(ctx.kv, before, pool.parts);
+      const header = acceptHeader(actor, before, { host, node: pool.node, code: 'node-unavailable' });
+      return readSnapshot(actor, ctx.kv, header, pool.parts);
     };
     try {
       return await pool.use({ actor, kept, load, signal: ctx.signal }, async (slot) => {
         const result = await slot.run({ ...command, input: utf8(command.input) }, kept);
-        const { bytes, sha256 } = await slot.pack(SNAPSHOT_BYTES_MAX);
+        const { bytes, sha256, host } = await slot.pack(SNAPSHOT_BYTES_MAX);
         if (!pool.parts.isIntact(bytes, sha256)) throw new SandboxError('unavailable', 'its files were damaged on their way');
-        if (sha256 !== kept && slot.host !== undefined) {
-          await writeSnapshot(ctx.kv, bytes, before);
-          ctx.state = headerOf(slot.host, command.portable ? 'checkpoint' : 'teleport', bytes.length, sha256);
-        }
+        const header = headerOf(host, command.portable ? 'checkpoint' : 'teleport', bytes.length, sha256);
         slot.files = sha256;
+        slot.snapshot = { header, bytes };
+        if (sha256 !== kept) await writeSnapshot(ctx.kv, bytes, before);
+        if (sha256 !== kept || command.portable) ctx.state = header;
         return outcomeOf(result);
       });
     } catch (error) {

@@ -15,6 +15,8 @@ import {
 } from '../../ports.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxParts, StateCell } from './sandbox-parts.js';
+import type { Snapshot } from './snapshot.js';
+import { within } from './within.js';
 
 const DESTROY_TRIES_MAX = 5;
 const DESTROY_PAUSE_MICROS: Micros = 100_000;
@@ -25,8 +27,10 @@ export class SandboxSlot {
   actor: string | null = null;
   /** Digest of the files in the sandbox; null for none. Undefined while a command may be changing them. */
   files: string | null | undefined = null;
+  /** The files after the last command. They stay in memory, so that a suspend needs nothing from the host. */
+  snapshot: Snapshot | undefined;
   /** Where the sandbox runs; undefined while there is none. */
-  host: SandboxHost | undefined;
+  #host: SandboxHost | undefined;
   readonly #runtime: Runtime<SandboxParts>;
   readonly #stepMicros: Micros;
   readonly #cell: StateCell;
@@ -37,6 +41,7 @@ export class SandboxSlot {
   /** Settles when the last sandbox has ended. */
   #closing: Promise<void> = Promise.resolve();
   #commands = 0;
+  #generation = 0;
 
   constructor(runtime: Runtime<SandboxParts>, number: number, stepMicros: Micros) {
     this.#runtime = runtime;
@@ -51,12 +56,18 @@ export class SandboxSlot {
         const from = this.#state;
         this.#state = to;
         runtime.emitter.emit({ type: 'sandbox.change', slot: number, from, to, actor: this.actor, sandbox: this.id });
+        if (to === 'stopped') this.#free();
       },
     };
   }
 
   get state(): SandboxState {
     return this.#state;
+  }
+
+  /** Grows each time the slot becomes free. A user that has waited compares it, because the slot may belong to another actor by then. */
+  get generation(): number {
+    return this.#generation;
   }
 
   /** Name of the sandbox on its host; null while there is none. */
@@ -77,7 +88,7 @@ export class SandboxSlot {
       throw error;
     }
     this.files = digest;
-    this.host = host;
+    this.#host = host;
     this.#commands = 0;
     this.#runtime.emitter.count('sandboxes');
     if (!(await this.#change(['creating'], 'running')))
@@ -107,15 +118,18 @@ export class SandboxSlot {
   }
 
   /** Errors: SandboxError. */
-  async pack(bytesMax: number): Promise<PackedFiles> {
+  async pack(bytesMax: number): Promise<PackedFiles & { readonly host: SandboxHost }> {
     const sandbox = this.#expect();
     const packed = await this.#within('packing', sandbox.pack(bytesMax));
     this.#expectAlone(sandbox.id, packed.commands);
-    return packed;
+    // `open` has set it, since the sandbox runs.
+    return { ...packed, host: this.#host as SandboxHost };
   }
 
   /** Ends the sandbox. Resolves when the slot is free, also if somebody else had begun to end it. */
   close(): Promise<void> {
+    // A slot that was reserved and never opened has nothing to end.
+    if (this.#state === 'stopped') this.#free();
     const before = this.#closing;
     this.#closing = this.#change(['creating', 'running', 'paused', 'failed'], 'destroying').then((mine) =>
       mine ? this.#destroy() : before,
@@ -139,20 +153,26 @@ export class SandboxSlot {
       }
     }
     await this.#change(['destroying'], 'stopped');
+  }
+
+  #free(): void {
+    this.#generation += 1;
     this.#sandbox = undefined;
+    this.snapshot = undefined;
     this.actor = null;
   }
 
   async #rest(from: SandboxState, to: SandboxState, ask: (sandbox: Sandbox) => Promise<void>): Promise<boolean> {
     if (this.#state !== from || this.#sandbox === undefined) return false;
+    const generation = this.#generation;
     try {
       await this.#within(`a change to ${to}`, ask(this.#sandbox));
     } catch (error) {
       if (!(error instanceof SandboxError)) throw error;
-      await this.#change([from], 'failed');
+      if (generation === this.#generation) await this.#change([from], 'failed');
       return false;
     }
-    return this.#change([from], to);
+    return generation === this.#generation && this.#change([from], to);
   }
 
   /** A host may confuse two sandboxes. Then a command of this actor has run elsewhere, or one of another actor here. */
@@ -175,20 +195,7 @@ export class SandboxSlot {
   /** Fails with `unavailable` when the host takes too long. */
   #within<T>(what: string, operation: Promise<T>, more: Micros = 0): Promise<T> {
     const micros = this.#stepMicros + more;
-    return new Promise((resolve, reject) => {
-      const timer = this.#runtime.platform.clock.after(micros, () =>
-        reject(new SandboxError('unavailable', `${what} of sandbox ${this.number} has not ended within ${micros} us`)),
-      );
-      operation.then(
-        (result) => {
-          timer.cancel();
-          resolve(result);
-        },
-        (error: unknown) => {
-          timer.cancel();
-          reject(error);
-        },
-      );
-    });
+    const late = (): Error => new SandboxError('unavailable', `${what} of sandbox ${this.number} has not ended within ${micros} us`);
+    return within(this.#runtime.platform.clock, micros, operation, late);
   }
 }
