@@ -136,6 +136,6 @@ const appendEntry = (op: string, box: string): HistoryEntry<Shown> => ({
   kind: 'append',
   args: { box },
   writes: [sandboxRef(box).key],
-  answer: SHOWN,
+  answer: (result) => SHOWN(result) ?? ((result as Shown).marks.at(-1) === op ? undefined : `the file does not end with ${op}`),
   shows: shows(box),
 });
