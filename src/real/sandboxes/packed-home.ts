@@ -27,7 +27,17 @@ const packed = z
   .max(ENTRIES_MAX);
 type Entry = z.infer<typeof packed>[number];
 
-/** Errors: `too-large`, `invalid-argument` for anything but files and folders. */
+/** A program can cause these: by a mode, by a name that is not UTF-8, and by deep folders. */
+const OF_THE_PROGRAM: readonly unknown[] = ['EACCES', 'ENOENT', 'ENAMETOOLONG'];
+
+function failToPack(path: string, error: unknown): never {
+  if (error instanceof SandboxError) throw error;
+  const { code } = error as NodeJS.ErrnoException;
+  if (!OF_THE_PROGRAM.includes(code)) throw new SandboxError('unavailable', `${path} could not be packed: ${String(error)}`);
+  throw new SandboxError('invalid-argument', `${path} cannot be kept (${code}); it must be readable, with a short path in UTF-8`);
+}
+
+/** Errors: `too-large`, `invalid-argument` for anything but readable files and folders, `unavailable`. */
 export async function packHome(home: string, bytesMax: number): Promise<Omit<PackedFiles, 'commands'>> {
   const entries: Entry[] = [];
   let left = UNPACKED_BYTES_MAX;
@@ -52,9 +62,11 @@ export async function packHome(home: string, bytesMax: number): Promise<Omit<Pac
   };
   const addAll = async (folder: string): Promise<void> => {
     const found = await readdir(join(home, folder), { withFileTypes: true });
-    for (const entry of found.sort((a, b) => (a.name < b.name ? -1 : 1))) await add(folder, entry);
+    for (const entry of found.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      await add(folder, entry).catch((error: unknown) => failToPack(posix.join(folder, entry.name), error));
+    }
   };
-  await addAll('');
+  await addAll('').catch((error: unknown) => failToPack('.', error));
   const bytes = await zip(JSON.stringify(entries));
   if (bytes.length > bytesMax) {
     throw new SandboxError(

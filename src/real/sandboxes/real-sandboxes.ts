@@ -1,6 +1,6 @@
 /** The sandboxes of a real machine. Each has a folder as its home. Between commands nothing runs inside, so pausing one only refuses commands. */
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { arch } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -16,6 +16,7 @@ import {
 import type { CommandRunner } from './command-runner.js';
 import { packHome, unpackHome } from './packed-home.js';
 import { ProcessCommands } from './process-commands.js';
+import { removeHome } from './remove-home.js';
 import type { SandboxSettings } from './sandbox-settings.js';
 import { WasmCommands } from './wasm-commands.js';
 
@@ -88,7 +89,7 @@ export class RealSandboxes implements Sandboxes {
     if (!ID.test(id)) throw new SandboxError('invalid-argument', `${id} is not the name of a sandbox`);
     const sandbox = this.#running.get(id);
     await sandbox?.end();
-    await rm(join(this.#directory, id), { recursive: true, force: true }).catch((error: unknown) => {
+    await removeHome(join(this.#directory, id)).catch((error: unknown) => {
       throw new SandboxError('unavailable', `sandbox ${id} could not be removed: ${String(error)}`);
     });
     this.#running.delete(id);

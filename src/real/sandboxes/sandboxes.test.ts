@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -174,6 +174,27 @@ test('links are not packed, and packed paths stay inside', async () => {
     await failsInSandbox('damaged', unpackHome(join(directory, sandbox.id), bytes));
   }
   await close();
+});
+
+test('a locked folder is refused by its name, and is removed with its sandbox', async () => {
+  // No mode stops root.
+  const isRoot = process.geteuid?.() === 0;
+  if (isRoot) process.seteuid?.(65_534);
+  try {
+    const { sandboxes, directory, close } = await sandboxesOf(limited);
+    const sandbox = await sandboxes.create();
+    await mkdir(join(directory, sandbox.id, 'locked', 'inner'), { recursive: true });
+    await chmod(join(directory, sandbox.id, 'locked'), 0);
+    await expect(sandbox.pack(100_000)).rejects.toMatchObject({
+      code: 'invalid-argument',
+      message: expect.stringMatching(/^locked cannot be kept/),
+    });
+    await sandbox.destroy();
+    expect(await readdir(directory)).toEqual([]);
+    await close();
+  } finally {
+    if (isRoot) process.seteuid?.(0);
+  }
 });
 
 test('sandboxes of an earlier process are listed and can be removed', async () => {
