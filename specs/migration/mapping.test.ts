@@ -89,6 +89,10 @@ const abort = (at: 'prepare' | 'stop' | 'transfer' | 'move', from = 'A', name = 
 const drop = (node: string, token: number): Line => [node, { type: 'activate.drop', actor, token, reason: 'lease-expired' }];
 const kill = (node: string): Line => [node, { type: 'kill', reason: 'test' }];
 const boot = (node: string): Line => [node, { type: 'boot', reason: 'restart' }];
+const sandbox = (to: 'paused' | 'destroying'): Line => [
+  'A',
+  { type: 'sandbox.change', slot: 1, from: 'running', to, actor, sandbox: 'A.1' },
+];
 
 /** Another node reads the placement, and the token of the lease. */
 const readBy = (node: string, owner: string, token: number): Line => [
@@ -115,6 +119,7 @@ const whole = [...moved, begin(), ...up('B', 2, 1, 'again')];
 
 describe('events of migrations that the spec allows:', () => {
   test.each<readonly [string, readonly Line[]]>([
+    ['a teleport', [...up('A', 1, 0), sandbox('paused'), prepare(), sandbox('destroying'), ...stop(), transfer(0), move()]],
     ['a migration', [...whole, serve('B', 2), ...commit('B', 2, 2)]],
     [
       'a migration and another one back',
@@ -293,6 +298,7 @@ const INVARIANTS: Readonly<Record<string, (state: SpecState) => boolean>> = {
 
 describe('events of migrations that the spec rejects:', () => {
   test.each<readonly [string, readonly Line[], RegExp]>([
+    ['a teleport whose source keeps its sandbox', [...up('A', 1, 0), sandbox('paused'), prepare(), ...stop()], /n1 is active/],
     [
       'a commit of a former holder',
       [...up('A', 1, 0), ...up('B', 2, 0, 'takeover'), serve('B', 2), send('A', 1, 1)],

@@ -43,6 +43,7 @@ const EVENT_TYPES = [
   'migrate.move',
   'migrate.start',
   'migrate.abort',
+  'sandbox.change',
 ] as const;
 type Type = (typeof EVENT_TYPES)[number];
 
@@ -102,6 +103,8 @@ interface Actor {
   migration: Migration | undefined;
   /** Reason of the latest deactivation. */
   reason: string;
+  /** The nodes on which it has a sandbox. A teleport is a migration whose source stops the sandbox too. */
+  readonly sandboxes: Set<string>;
 }
 
 const active = (place: Place): Observation => stateIs(`${place} is active`, (state) => valueAt(state, 'actor', place) === 'Active');
@@ -157,6 +160,7 @@ class Actors implements Projection<Type> {
   observe(body: BodyOf<Type>, event: TraceEvent): void {
     const { node } = event;
     if (body.type === 'boot') return restart(this.#instances, this.#actors.values(), node);
+    if (body.type === 'sandbox.change') return this.#sandboxChanged(body, node);
     const actor = this.#actor(body.actor);
     const pending = getOrInsert(
       actor.pending,
@@ -208,6 +212,14 @@ class Actors implements Projection<Type> {
     if (slot !== undefined) this.#acted(actor, slot, event);
   }
 
+  #sandboxChanged({ actor, to }: BodyOf<'sandbox.change'>, node: string): void {
+    if (actor === null) return;
+    const { sandboxes } = this.#actor(actor);
+    // A node gives no command to a sandbox that it has begun to end, however long the host takes.
+    if (to === 'destroying' || to === 'stopped') sandboxes.delete(node);
+    else sandboxes.add(node);
+  }
+
   #actor(name: string): Actor {
     return getOrInsert(this.#actors, name, () => ({
       instance: name,
@@ -218,6 +230,7 @@ class Actors implements Projection<Type> {
       newestToken: 0,
       migration: undefined,
       reason: '',
+      sandboxes: new Set(),
     }));
   }
 
@@ -334,6 +347,8 @@ class Actors implements Projection<Type> {
         actor.reason = body.reason;
         return;
       case 'deactivate.done':
+        // A hook that failed may not have reached the sandbox, which then ends with the activation.
+        if (body.outcome === 'failed') actor.sandboxes.delete(event.node);
         // In a migration `migrate.stop` is the step.
         if (!own || actor.reason === 'migration') return;
         slot.token = 0;
@@ -360,7 +375,8 @@ class Actors implements Projection<Type> {
     const see = (observation: Observation): void => this.#instances.see(actor.instance, observation);
     switch (body.type) {
       case 'migrate.stop':
-        return see(step('StopSource'));
+        see(step('StopSource'));
+        return actor.sandboxes.has(event.node) ? see(active(slot.place)) : undefined;
       case 'migrate.transfer':
         // The source lost its claim after it stopped, and the actor is active again under a newer token. The old migration may continue up
         // to the move.
@@ -397,6 +413,7 @@ class Actors implements Projection<Type> {
   processEnded(node: string): void {
     for (const actor of this.#actors.values()) {
       actor.pending.delete(node);
+      actor.sandboxes.delete(node);
       actor.early.delete(node);
       const slot = slotOf(actor.slots, node);
       if (slot === undefined || slot.down) continue;
