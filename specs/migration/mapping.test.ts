@@ -298,7 +298,11 @@ const INVARIANTS: Readonly<Record<string, (state: SpecState) => boolean>> = {
 
 describe('events of migrations that the spec rejects:', () => {
   test.each<readonly [string, readonly Line[], RegExp]>([
-    ['a teleport whose source keeps its sandbox', [...up('A', 1, 0), sandbox('paused'), prepare(), ...stop()], /n1 is active/],
+    [
+      'a teleport whose source keeps its sandbox',
+      [...up('A', 1, 0), sandbox('paused'), prepare(), ...stop()],
+      /^migrate.stop: n. is active$/,
+    ],
     [
       'a commit of a former holder',
       [...up('A', 1, 0), ...up('B', 2, 0, 'takeover'), serve('B', 2), send('A', 1, 1)],
