@@ -14,7 +14,7 @@ import { KelpieError } from './errors.js';
 import { type ExecutionParts, Executor, type Task } from './execution.js';
 import type { ActorRef, RequestId } from './ids.js';
 import type { MakeCall } from './invocation.js';
-import { copyOf, type Json } from './json.js';
+import { copyOf } from './json.js';
 import { refusalOf } from './keyed-request.js';
 import { ActorKeys } from './keys.js';
 import { type HeldLeases, type LeaseEnd, mayServe } from './lease-renewal.js';
