@@ -14,7 +14,6 @@ const MESSAGES = {
   'the first attempt': 0,
   // A sender that does not know the incarnation of the receiver learns it and sends again.
   'the delivery': 3,
-  'the commit of the claim': 2,
   // A long value takes a second read for its chunks.
   'the load': 6,
   // A repeated call looks for its outcome, the chunks of that, and its digest.
@@ -56,11 +55,9 @@ class StepsArePromptChecker implements Checker {
       case 'request.accept':
         begin('the start of the next call', on(body.actor));
         return end('the delivery', on(body.request));
-      case 'claim.read':
-        return begin('the commit of the claim', on(body.actor));
       case 'claim.commit':
-        begin('the load', on(body.actor));
-        return end('the commit of the claim', on(body.actor));
+        // The claim itself is not timed: one that is split in two would end the run as slow, before it shows two owners.
+        return begin('the load', on(body.actor));
       case 'activate.load':
         return end('the load', on(body.actor));
       case 'activate.done':
@@ -106,8 +103,7 @@ class StepsArePromptChecker implements Checker {
 
 export const stepsArePrompt: Invariant<EventBody> = {
   id: 'steps-are-prompt',
-  statement:
-    'Before the first fault, each step of a call takes no longer than its messages: delivery, claim, load, start, commit and answer.',
+  statement: 'Before the first fault, each step of a call takes no longer than its messages: delivery, load, start, commit and answer.',
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,
@@ -120,7 +116,6 @@ export const stepsArePrompt: Invariant<EventBody> = {
     'request.accept',
     'request.duplicate',
     'request.answer',
-    'claim.read',
     'claim.commit',
     'activate.load',
     'activate.done',
