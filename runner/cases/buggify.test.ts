@@ -21,11 +21,13 @@ describe.each(Object.keys(BUGGIFY_POINTS))('%s', (point) => {
   test(
     'is reached, changes the run, and breaks no invariant',
     async () => {
+      // Calls go on trial only after an owner was lost.
+      const others: Case['choices'] = point === 'trial/long' ? { 'lease/give-up': ONE_IN } : {};
       for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-        const run = await runOf(seed, { [point]: ONE_IN });
+        const run = await runOf(seed, { ...others, [point]: ONE_IN });
         expect(`${run.verdict} ${run.reason ?? run.violations[0]?.seen ?? ''}`.trim()).toBe('pass');
         if (run.counts[`choice.${point}`] === undefined) continue;
-        expect(run.traceHash).not.toBe((await runOf(seed, {})).traceHash);
+        expect(run.traceHash).not.toBe((await runOf(seed, others)).traceHash);
         return;
       }
       expect.fail(`no seed up to ${SEEDS_MAX} reaches it`);
