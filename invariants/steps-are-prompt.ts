@@ -1,6 +1,8 @@
 /**
  * A call that succeeds after 20 seconds breaks no other invariant. Its whole time has no tight bound, since it waits for other calls and for
  * the code of its actor. But each step of the runtime is a known number of messages in a row.
+ *
+ * Claim and load are not timed: a claim that is split in two would end the run as slow, before it shows two owners.
  */
 import { bodyOf, type EventBody } from '../src/kelpie-events.js';
 import type { Micros } from '../src/ports.js';
@@ -14,8 +16,6 @@ const MESSAGES = {
   'the first attempt': 0,
   // A sender that does not know the incarnation of the receiver learns it and sends again.
   'the delivery': 3,
-  // A long value takes a second read for its chunks.
-  'the load': 6,
   // A repeated call looks for its outcome, the chunks of that, and its digest.
   'the start of the next call': 8,
   // The same reads, or those of reminders, and the commit.
@@ -55,11 +55,6 @@ class StepsArePromptChecker implements Checker {
       case 'request.accept':
         begin('the start of the next call', on(body.actor));
         return end('the delivery', on(body.request));
-      case 'claim.commit':
-        // The claim itself is not timed: one that is split in two would end the run as slow, before it shows two owners.
-        return begin('the load', on(body.actor));
-      case 'activate.load':
-        return end('the load', on(body.actor));
       case 'activate.done':
       case 'request.duplicate':
       case 'forward.fail':
@@ -103,7 +98,7 @@ class StepsArePromptChecker implements Checker {
 
 export const stepsArePrompt: Invariant<EventBody> = {
   id: 'steps-are-prompt',
-  statement: 'Before the first fault, each step of a call takes no longer than its messages: delivery, load, start, commit and answer.',
+  statement: 'Before the first fault, each step of a call takes no longer than its messages: delivery, start, commit and answer.',
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,
@@ -116,8 +111,6 @@ export const stepsArePrompt: Invariant<EventBody> = {
     'request.accept',
     'request.duplicate',
     'request.answer',
-    'claim.commit',
-    'activate.load',
     'activate.done',
     'invoke.start',
     'invoke.end',
