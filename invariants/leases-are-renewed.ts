@@ -5,7 +5,7 @@
  *
  * A lease starts when the claim is sent, but the holder learns of it with the response. If a slow message has used up most of the lease, no
  * node can renew it in time. So an expired lease counts only if its holder knew of it for two renewal periods: one until the renewal is
- * due, and one for the renewal.
+ * due, and one for the renewal. One slow message is added, because a healthy network may delay two renewals in a row.
  */
 import type { Micros, NodeId } from '../src/ports.js';
 import type { TraceEvent } from '../src/trace.js';
@@ -15,6 +15,8 @@ import { type ViolationDetails, violationAt, type Checker, type Knobs, type Inva
 
 /** Leases that may expire in a row. */
 const LEASES_LOST_MAX = 1;
+/** The longest tail of a drawn network, for those whose messages have no bound. */
+const SLOW_MESSAGE_MICROS: Micros = 1_000_000;
 
 interface Grant {
   readonly token: number;
@@ -42,8 +44,8 @@ class LeasesAreRenewedChecker implements Checker {
   #violation: ViolationDetails | undefined;
   readonly #holders = new Map<NodeId, Holder>();
 
-  constructor({ leaseRenewMicros = KNOB_MAXIMA.leaseRenewMicros }: Knobs) {
-    this.#renewableMicros = 2 * leaseRenewMicros;
+  constructor({ leaseRenewMicros = KNOB_MAXIMA.leaseRenewMicros }: Knobs, messageMicros: Micros) {
+    this.#renewableMicros = 2 * leaseRenewMicros + messageMicros;
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
@@ -105,5 +107,5 @@ export const leasesAreRenewed: Invariant<EventBody> = {
   statement: 'A node renews the leases of the actors that it serves: in a healthy cluster no lease expires.',
   kind: 'eventually',
   eventTypes: ['phase', 'boot', 'activate.start', 'lease.renew', 'claim.commit', 'lease.expire-local'],
-  start: (knobs = {}) => new LeasesAreRenewedChecker(knobs),
+  start: (knobs = {}, messageMicros = SLOW_MESSAGE_MICROS) => new LeasesAreRenewedChecker(knobs, messageMicros),
 };

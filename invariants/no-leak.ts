@@ -16,6 +16,8 @@ interface Claim {
   readonly event: TraceEvent;
   /** Stopped code of the actor still runs, and the claim is released after it. */
   codeRuns: boolean;
+  /** The node has given up waiting for some code before, whose end is no signal for the release. */
+  overran?: true;
   /**
    * When and why its activation ended. `why` completes "the claim of an actor that ...". `mustRelease`: the node itself must release the
    * claim.
@@ -124,7 +126,9 @@ export const noLeak: Invariant<EventBody> = {
           case 'invoke.code-end':
           case 'invoke.overrun': {
             const claim = claims.get(body.actor);
-            if (claim?.token !== body.token || !claim.codeRuns) return undefined;
+            if (claim?.token !== body.token) return undefined;
+            if (!claim.codeRuns && body.type === 'invoke.overrun') claim.overran = true;
+            if (!claim.codeRuns || claim.overran === true) return undefined;
             claim.codeRuns = false;
             claim.ended = { at: event.at, event: event.index, why: 'was dropped, and whose code has ended', mustRelease: true };
             return undefined;

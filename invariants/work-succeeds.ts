@@ -67,8 +67,8 @@ class WorkSucceedsChecker implements Checker {
   /** The operation that each request belongs to. */
   readonly #requests = new Map<string, string>();
   readonly #served = new Map<string, Served>();
-  /** When any operation succeeded last. */
-  #lastSuccessAt: Micros | undefined;
+  /** When any operation was served last. */
+  #lastServedAt: Micros | undefined;
   /** When an operation last began in a crowd. */
   #crowdAt = Number.NEGATIVE_INFINITY;
   #violation: ViolationDetails | undefined;
@@ -104,10 +104,16 @@ class WorkSucceedsChecker implements Checker {
         if (body.outcome === 'ok' || REFUSALS.get(body.outcome)?.kind === 'final')
           this.#serve(body.actor, this.#requests.get(body.request), event.at);
         return undefined;
+      case 'invoke.code-end':
+      case 'invoke.overrun':
+        // Until now the actor was busy with slow code of another call.
+        this.#lastServedAt = event.at;
+        this.#serve(body.actor, undefined, event.at);
+        return undefined;
       case 'op.ok': {
         const { writes } = this.#open.get(body.op)?.invocation ?? { writes: [] };
         this.#open.delete(body.op);
-        this.#lastSuccessAt = event.at;
+        this.#lastServedAt = event.at;
         for (const target of [...writes, ...(body.shows === undefined ? [] : [body.shows.target])]) this.#serve(target, body.op, event.at);
         return undefined;
       }
@@ -171,7 +177,7 @@ class WorkSucceedsChecker implements Checker {
    */
   #servedOthersSince(since: Micros, { op, writes }: Invocation): boolean {
     const otherAt = (served: Served | undefined): Micros | undefined => (served?.op === op ? served.otherAt : served?.at);
-    const times = writes.length === 0 ? [this.#lastSuccessAt] : writes.map((target) => otherAt(this.#served.get(target)));
+    const times = writes.length === 0 ? [this.#lastServedAt] : writes.map((target) => otherAt(this.#served.get(target)));
     return times.some((at) => at !== undefined && at >= since);
   }
 }
@@ -187,6 +193,8 @@ export const workSucceeds: Invariant<EventBody> = {
     'op.invoke',
     'client.invoke',
     'invoke.end',
+    'invoke.code-end',
+    'invoke.overrun',
     'op.ok',
     'op.fail',
     'op.info',
