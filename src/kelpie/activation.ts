@@ -201,7 +201,7 @@ export class Activation {
     let result: ClaimResult;
     try {
       const request = { actor: this.actor, keys: this.keys, claim, startMicros: this.#handover?.startMicros, choose: () => this.#choose() };
-      result = await this.#host.claims.claim(request);
+      result = await this.#host.claims.claim({ mayHaveLost: () => this.#host.releases.hasLost, ...request });
     } catch (error) {
       // The claim may have been applied, or may still be. A release finds it or makes it conflict.
       void this.#host.releases.release({ actor: this.actor, keys: this.keys, claim });

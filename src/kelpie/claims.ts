@@ -52,6 +52,8 @@ export interface ClaimRequest {
   readonly startMicros?: Micros | undefined;
   /** Chooses a node for an actor that no node owns. */
   choose(): NodeId;
+  /** Whether this incarnation may have lost the actor without having recorded that yet. Assumed when absent. */
+  mayHaveLost?(): boolean;
 }
 
 /**
@@ -191,8 +193,9 @@ export function writeClaim(
   });
   transaction.set(keys.placement, placement);
   const { lease, lease: { trials } = {} } = reading;
-  // An owner that gives an actor up in order leaves the lease without a holder.
-  const wasLost = lease !== undefined && (lease.holder !== '' || lease.lost === true);
+  // An owner that gives an actor up in order leaves the lease without a holder. A migration leaves it with this incarnation.
+  const isOwn = lease?.holder === runtime.node && lease.life === runtime.incarnation;
+  const wasLost = lease !== undefined && (lease.lost === true || (isOwn ? request.mayHaveLost?.() !== false : lease.holder !== ''));
   transaction.set(keys.lease, leaseRecord.encode({ ...newLease(runtime, token), ...(trials === undefined ? {} : { trials }) }));
   transaction.set(registryKeys.held(runtime.node, actor.key), HELD_RECORD);
   if (reading.decision !== 'again') changeCount(counts, reading.ownRecord, 1);

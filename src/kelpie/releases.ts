@@ -89,6 +89,7 @@ export class Releases {
   readonly #runtime: Runtime<ReleaseParts>;
   #waiting: Waiting[] = [];
   readonly #idle: (() => void)[] = [];
+  #lost = 0;
   #running = false;
   #timer: Timer | undefined;
   #closed = false;
@@ -102,10 +103,16 @@ export class Releases {
     return this.#waiting.length;
   }
 
+  /** Whether one of them was lost, which its lease does not say yet. */
+  get hasLost(): boolean {
+    return this.#lost > 0;
+  }
+
   /** Resolves when the claim is released, which takes as long as the database is unavailable. Never rejects. */
   release(release: Release): Promise<void> {
     return new Promise((done) => {
       this.#waiting.push({ release, done });
+      if (release.lost === true) this.#lost += 1;
       if (this.#running || this.#timer !== undefined) return;
       if (buggified(this.#runtime.platform, 'release/wait')) this.#runLater();
       else void this.#run();
@@ -145,6 +152,7 @@ export class Releases {
         }
       }
       this.#waiting = this.#waiting.slice(batch.length);
+      this.#lost -= batch.filter(({ release }) => release.lost === true).length;
       for (const { done } of batch) done();
     }
     this.#running = false;
