@@ -11,8 +11,19 @@ type ActorName = string;
 /** States of a member of the cluster. */
 type MemberStateName = 'left' | 'joining' | 'active' | 'leaving' | 'failed';
 
-/** Registration and shutdown of a node. */
+/** A collection in the memory of a node. It has an entry for each piece of `work` under way, for each `actor`, or for each `peer`. */
+export type CollectionSize = { readonly name: string; readonly per: 'work' | 'actor' | 'peer'; readonly entries: number };
+
+/** Settings, registration and shutdown of a node. */
 export type NodeEvent =
+  /** Of the node itself or of a service, whose settings have its name before them: `agents.peerTries`. */
+  | { readonly type: 'node.settings'; readonly settings: Readonly<Record<string, number>> }
+  /** The collections that are not empty. Simulations ask for this at their end. */
+  | { readonly type: 'node.sizes'; readonly collections: readonly CollectionSize[] }
+  /** The node has read the list that placement chooses from, or has tried to. */
+  | { readonly type: 'node.list'; readonly nodes: number }
+  /** Placement leaves a silent node out for `suspectMicros`, or chooses it again after an answer. */
+  | { readonly type: 'node.avoid' | 'node.trust'; readonly member: NodeId }
   | {
       readonly type: 'node.register';
       readonly nodeLife: number;
@@ -197,6 +208,12 @@ export type MigrationEvent =
   | { readonly type: 'migrate.redirect'; readonly actor: ActorName; readonly migration: string; readonly to: NodeId };
 
 export const NODE_SENTENCES: Sentences<NodeEvent> = {
+  'node.settings': () => 'has read its settings',
+  'node.sizes': ({ collections }) =>
+    `has in memory: ${collections.map(({ name, entries }) => `${entries} ${name}`).join(', ') || 'nothing'}`,
+  'node.list': ({ nodes }) => `knows of ${nodes} nodes for new actors`,
+  'node.avoid': ({ member }) => `places no actors on ${member} for a while`,
+  'node.trust': ({ member }) => `places actors on ${member} again`,
   'node.register': ({ capacity }) => `registers with room for ${capacity} actors`,
   'node.register-fail': ({ reason }) => `cannot register yet: ${reason}`,
   'node.forget': ({ member }) => `removes the record of ${member}, which is gone`,

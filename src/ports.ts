@@ -421,8 +421,11 @@ export interface ProgramEvent {
 
 /** Telemetry. In production it feeds logs and metrics. In the simulator it feeds the trace that invariants check. */
 export interface Tracer {
-  /** Fields must be plain JSON values. The event must not be changed afterwards. */
-  emit<Event extends ProgramEvent>(event: Event): void;
+  /**
+   * Fields must be plain JSON values. The event must not be changed afterwards.
+   * @param error the message of an error, for reports. It is no part of the trace hash, since such texts differ between versions of Node.
+   */
+  emit<Event extends ProgramEvent>(event: Event, error?: string): void;
   /** Adds to a counter. */
   count(name: string, amount?: number): void;
 }

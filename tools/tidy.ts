@@ -28,6 +28,7 @@ interface Room {
 
 const KELPIE_EVENTS = 'src/kelpie-events.ts';
 const CLUSTER_EVENTS = 'src/cluster-events.ts';
+const CLAIM_EVENTS = 'src/claim-events.ts';
 const AUDIT_EVENTS = 'src/audit-events.ts';
 const AGENT_EVENTS = 'src/agent-events.ts';
 const CLIENT_EVENTS = 'src/client-events.ts';
@@ -59,10 +60,11 @@ const ROOMS: Readonly<Record<string, Room>> = {
   'src/trace.ts': { values: [], types: [PORTS, DEPRECATED_FIELDS] },
   'src/run.ts': { values: [], types: [PORTS, DEPRECATED_FIELDS] },
   'src/kelpie-events.ts': {
-    values: [TRACE, CLUSTER_EVENTS, AUDIT_EVENTS, AGENT_EVENTS, CLIENT_EVENTS, REMINDER_EVENTS, SANDBOX_EVENTS],
+    values: [TRACE, CLAIM_EVENTS, CLUSTER_EVENTS, AUDIT_EVENTS, AGENT_EVENTS, CLIENT_EVENTS, REMINDER_EVENTS, SANDBOX_EVENTS],
     types: [PORTS],
   },
   'src/cluster-events.ts': { values: [TRACE], types: [PORTS] },
+  [CLAIM_EVENTS]: { values: [TRACE], types: [PORTS] },
   'src/audit-events.ts': { values: [TRACE], types: [PORTS] },
   'src/agent-events.ts': { values: [TRACE], types: [PORTS] },
   'src/client-events.ts': { values: [], types: [PORTS, TRACE] },

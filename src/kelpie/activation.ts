@@ -132,6 +132,11 @@ export class Activation {
     return this.#phase;
   }
 
+  /** Entries that it keeps for calls and for those who wait for it. */
+  get entries(): number {
+    return this.#queue.length + this.#openRequests.size + this.#waiters.length;
+  }
+
   /** Fencing token of its claim; 0 before it has one. */
   get token(): number {
     return this.#held?.token ?? 0;
@@ -350,7 +355,9 @@ export class Activation {
     this.#phase = 'active';
     this.#lastUsedMicros = platform.clock.monotonicMicros();
     emitter.count('activations');
-    emitter.emit({ type: 'activate.done', actor: this.actor.key, token: held.token, stateVersion: executor.stateVersion });
+    const { idleMicros } = this.#type;
+    const own = idleMicros === undefined ? {} : { idleMicros };
+    emitter.emit({ type: 'activate.done', actor: this.actor.key, token: held.token, stateVersion: executor.stateVersion, ...own });
     this.#wake();
     if (this.#queue.length === 0) this.#watchIdle();
     else this.#work();
@@ -440,7 +447,7 @@ export class Activation {
 
   #failActivation(error: KelpieError): void {
     this.#runtime.emitter.count('activations.failed');
-    this.#runtime.emitter.emit({ type: 'activate.fail', actor: this.actor.key, code: error.code });
+    this.#runtime.emitter.emit({ type: 'activate.fail', actor: this.actor.key, code: error.code }, error.message);
     this.#end({ kind: 'answer', answer: failure(error.toData()) });
   }
 

@@ -32,7 +32,7 @@ export function encodeCall(call: Call, timeoutMicros: Micros): Json {
 }
 
 /** `fresh`: the message certainly came for the first time. Errors: `invalid-argument`, `too-large`. */
-export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros): Call {
+export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros, invocationMicros = INVOCATION_MICROS_MAX): Call {
   if (typeof body !== 'object' || body === null) throw new KelpieError('invalid-argument', 'an invoke message must be an object');
   const { actor, request, operation, payload, chain, hops, timeoutMicros, mayRepeat, place, keyed, chosenId, reminder } = body as Readonly<
     Record<string, unknown>
@@ -48,7 +48,7 @@ export function decodeCall(body: unknown, fresh: boolean, nowMicros: Micros): Ca
     payload: (payload === undefined ? null : payload) as Json,
     chain: chain.map((waiting): ActorKey => parseActorKey(waiting).key),
     hops: integer('hops', hops, HOPS_MAX),
-    deadlineMicros: nowMicros + wait,
+    deadlineMicros: nowMicros + Math.min(wait, invocationMicros),
     mayRepeat: mayRepeat !== false || !fresh,
     place: place === true,
     ...(keyed === undefined ? {} : { keyed: keyedRequest(keyed) }),

@@ -26,6 +26,7 @@ export class ClaimQueue {
 
   constructor(runtime: Runtime<ClaimParts>) {
     this.#runtime = runtime;
+    runtime.emitter.gauge('waiting claims', 'work', () => this.#waiting.length);
   }
 
   /** Claims the actor for this node unless another node owns it. Errors: those of `ClaimActors`. */

@@ -88,12 +88,15 @@ export class KelpieClient {
     const total = checkDuration('deadlineMicros', options.deadlineMicros ?? this.#deadlineMicros, OUTCOME_KEPT_MICROS);
     this.#emitter.emit({ type: 'client.invoke', request, actor: actor.key, operation });
     const result = await this.#callNodes(actor, request, operation, payload, total, options.requestId !== undefined);
-    this.#emitter.emit({
-      type: 'client.answer',
-      request,
-      outcome: result.kind,
-      code: result.kind === 'ok' ? null : result.error.code,
-    });
+    this.#emitter.emit(
+      {
+        type: 'client.answer',
+        request,
+        outcome: result.kind,
+        code: result.kind === 'ok' ? null : result.error.code,
+      },
+      result.kind === 'ok' ? undefined : result.error.message,
+    );
     return result;
   }
 

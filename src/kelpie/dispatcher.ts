@@ -70,6 +70,12 @@ export class Dispatcher implements ActivationHost {
       isActive: (actor) => this.#active.has(actor),
       deliver: (call) => this.#deliver(call),
     };
+    const { emitter } = runtime;
+    emitter.gauge('open calls', 'work', () => this.#open.size + this.#intake.open + this.#stoppedCode.size);
+    emitter.gauge('places of calls', 'work', () => this.#admission.size ?? 0);
+    emitter.gauge('entries of mailboxes', 'work', () => this.activations.reduce((sum, { entries }) => sum + entries, 0));
+    emitter.gauge('unpaired leases and activations', 'work', () => Math.abs(this.leases.size - this.#active.size));
+    emitter.gauge('cached owners', 'actor', () => this.#owners.size);
   }
 
   /** Actors that are up on this node, coming up or going down. */
@@ -134,14 +140,15 @@ export class Dispatcher implements ActivationHost {
   async dispatch(call: Call): Promise<Answer> {
     const { emitter, config } = this.#runtime;
     const { actor, request } = call;
+    const depth = call.chain.length;
     const entered = this.#enter(call);
     if (typeof entered !== 'number') {
       emitter.count('requests.refused');
-      emitter.emit({ type: 'request.refuse', actor: actor.key, request, code: entered.code });
+      emitter.emit({ type: 'request.refuse', actor: actor.key, request, code: entered.code, depth }, entered.message);
       return failure(entered);
     }
     emitter.count('pending');
-    emitter.emit({ type: 'request.accept', actor: actor.key, request, pending: entered, limit: config.pendingPerActor });
+    emitter.emit({ type: 'request.accept', actor: actor.key, request, pending: entered, limit: config.pendingPerActor, depth });
     const answer = await new Promise<Answer>((resolve) => {
       const routed = new RoutedCall(this.#runtime, this.#routing, call, (settled) => {
         this.#open.delete(routed);
@@ -153,7 +160,7 @@ export class Dispatcher implements ActivationHost {
     emitter.count('pending', -1);
     emitter.emit({ type: 'request.answer', actor: actor.key, request, outcome: answer.ok ? 'ok' : answer.error.code });
     this.#admission.leave(actor.key);
-    this.#intake.leave(call.chain.length);
+    this.#intake.leave(depth);
     return answer;
   }
 

@@ -1,5 +1,5 @@
-/** A typed tracer: only events and counters of Kelpie can be emitted. */
-import type { KelpieEvent } from '../kelpie-events.js';
+/** A typed tracer: only events and counters of Kelpie can be emitted. It also knows how large the collections of its node are. */
+import type { CollectionSize, KelpieEvent } from '../kelpie-events.js';
 import type { Tracer } from '../ports.js';
 
 /** Counters for metrics. `pending` goes up and down; all others only grow. */
@@ -40,13 +40,23 @@ export type KelpieCounter =
 
 export class Emitter {
   readonly #tracer: Tracer;
+  readonly #gauges: (() => CollectionSize)[] = [];
 
   constructor(tracer: Tracer) {
     this.#tracer = tracer;
   }
 
-  emit(event: KelpieEvent): void {
-    this.#tracer.emit(event);
+  emit(event: KelpieEvent, error?: string): void {
+    this.#tracer.emit(event, error);
+  }
+
+  /** Watches a collection that lives as long as the node. */
+  gauge(name: string, per: CollectionSize['per'], entries: () => number): void {
+    this.#gauges.push(() => ({ name, per, entries: entries() }));
+  }
+
+  sizes(): readonly CollectionSize[] {
+    return this.#gauges.map((read) => read());
   }
 
   count(name: KelpieCounter, amount = 1): void {

@@ -251,16 +251,19 @@ export class Executor {
       const { emitter } = this.#runtime;
       const about = { actor: this.#actor.key, token: this.#held.token };
       if (codeEnded !== undefined) void codeEnded.then(() => emitter.emit({ type: 'invoke.code-end', ...about }));
-      emitter.emit({
-        type: 'invoke.end',
-        actor: this.#actor.key,
-        request,
-        token: this.#held.token,
-        outcome: done.kind === 'done' ? 'ok' : done.kind === 'failed' ? done.error.code : 'ended',
-        commit: done.kind === 'done' ? done.commit : null,
-        ...(done.kind === 'done' && !done.durable ? { leftMicros: servesFor(this.#runtime, this.#held) } : {}),
-        ...(codeEnded === undefined ? {} : { codeRuns: true }),
-      });
+      emitter.emit(
+        {
+          type: 'invoke.end',
+          actor: this.#actor.key,
+          request,
+          token: this.#held.token,
+          outcome: done.kind === 'done' ? 'ok' : done.kind === 'failed' ? done.error.code : 'ended',
+          commit: done.kind === 'done' ? done.commit : null,
+          ...(done.kind === 'done' && !done.durable ? { leftMicros: servesFor(this.#runtime, this.#held) } : {}),
+          ...(codeEnded === undefined ? {} : { codeRuns: true }),
+        },
+        done.kind === 'failed' ? done.error.message : undefined,
+      );
     }
     return done;
   }
@@ -348,6 +351,7 @@ export class Executor {
       writes: [...writes.entries.keys()],
       state: state === null || state === 'unchanged' ? null : state.checksum,
       stateDeleted: state === null,
+      ...(after.epoch === 0 ? {} : { epoch: after.epoch }),
     });
     this.#committing = true;
     try {

@@ -28,6 +28,10 @@ class Places<Key> {
     this.#max = max;
   }
 
+  get size(): number {
+    return this.#taken.size;
+  }
+
   /** Takes a place. Returns how many are taken now, or undefined when there was none left. */
   enter(key: Key): number | undefined {
     const taken = (this.#taken.get(key) ?? 0) + 1;
@@ -88,6 +92,8 @@ export interface Admission {
   /** Accepts a call for the actor. Returns how many wait for it now, or undefined at the limit. */
   enter(actor: ActorKey): number | undefined;
   leave(actor: ActorKey): void;
+  /** Actors that it keeps a count for. */
+  readonly size?: number;
 }
 
 export class CountingAdmission extends Places<ActorKey> implements Admission {}

@@ -51,6 +51,8 @@ export interface LeaseJudge {
    * undefined.
    */
   expired(actor: ActorKey, lease: Lease): Micros | undefined;
+  /** Leases that it remembers. */
+  readonly size?: number;
   /** The lease need not be remembered. */
   forget(actor: ActorKey): void;
   /**
@@ -90,6 +92,10 @@ export class ObservingLeaseJudge implements LeaseJudge {
   constructor(clock: Clock, max = OBSERVED_MAX) {
     this.#clock = clock;
     this.#max = max;
+  }
+
+  get size(): number {
+    return this.#observed.size;
   }
 
   expired(actor: ActorKey, lease: Lease): Micros | undefined {

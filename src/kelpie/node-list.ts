@@ -5,6 +5,8 @@
 import type { Micros, NodeId } from '../ports.js';
 import { buggified } from './buggify.js';
 import type { ActorRef } from './ids.js';
+import { NODES_MAX } from './limits.js';
+import { dropOldest } from './oldest.js';
 import { type Candidate, type PlacementParts, placementStrategies } from './placement.js';
 import { signOf, SilenceJudge } from './presence.js';
 import { listNodes, type ListedNode } from './registry-reads.js';
@@ -27,16 +29,22 @@ export class NodeList {
   constructor(runtime: Runtime<PlacementParts>) {
     this.#runtime = runtime;
     this.#silence = new SilenceJudge(runtime.platform.clock);
+    runtime.emitter.gauge('listed nodes', 'peer', () =>
+      Math.max(this.#nodes.length, this.#suspects.size, this.#refused.size, this.#placed.size),
+    );
   }
 
   /** Excludes a node that did not answer, for `suspectMicros`. */
   suspect(node: NodeId): void {
-    this.#suspects.set(node, this.#now() + this.#runtime.config.suspectMicros);
+    const now = this.#now();
+    if ((this.#suspects.get(node) ?? now) <= now) this.#runtime.emitter.emit({ type: 'node.avoid', member: node });
+    this.#suspects.set(node, now + this.#runtime.config.suspectMicros);
+    dropOldest(this.#suspects, NODES_MAX);
   }
 
   /** Includes a node that has answered. */
   trust(node: NodeId): void {
-    this.#suspects.delete(node);
+    if (this.#suspects.delete(node)) this.#runtime.emitter.emit({ type: 'node.trust', member: node });
   }
 
   /** Excludes a node that does not have the type of the actor, for actors of this namespace. */
@@ -123,6 +131,7 @@ export class NodeList {
       // Placement works with an old list. The next refresh tries again. Nobody could show life meanwhile.
       this.#silence.reset();
     }
+    this.#runtime.emitter.emit({ type: 'node.list', nodes: this.#nodes.length });
     this.#reading = undefined;
   }
 

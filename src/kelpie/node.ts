@@ -26,6 +26,7 @@ import { ReminderClock } from './reminders/reminder-clock.js';
 import { pauseMicros } from './retry.js';
 import { Rpc } from './rpc.js';
 import type { Runtime } from './runtime.js';
+import { numbersOf } from './settings.js';
 import type { StopSignal } from './stop-signal.js';
 import { inTransaction } from './store.js';
 import { TermStamps } from './term-stamps.js';
@@ -54,6 +55,7 @@ class NodeRuntime implements Runtime<KelpieParts> {
     this.clusterClock = new ClusterClock(platform.clock);
     this.clusterClock.measure(config.outcomeKeptMicros);
     this.judge = parts.leaseJudge(platform.clock);
+    this.emitter.gauge('watched leases', 'actor', () => this.judge.size ?? 0);
     this.termStamps = new TermStamps(platform.clock);
     this.registryLane = parts.registryLane();
     this.reminderClock = new ReminderClock(platform.clock);
@@ -131,7 +133,8 @@ export class KelpieNode {
   async start(): Promise<void> {
     if (this.#phase !== 'new') throw new Error(`node ${this.#runtime.node} was started before: it is ${this.#phase}`);
     this.#phase = 'starting';
-    const { platform } = this.#runtime;
+    const { platform, emitter, config } = this.#runtime;
+    emitter.emit({ type: 'node.settings', settings: numbersOf(config) });
     platform.lifecycle.onStop(() => {
       this.#signal.raise();
       return this.#ended;
@@ -250,10 +253,12 @@ export class KelpieNode {
   }
 
   async #invoked(body: unknown, fresh: boolean): Promise<Json> {
-    const { node, platform } = this.#runtime;
+    const { node, platform, config } = this.#runtime;
     try {
       if (this.#phase === 'starting') throw new KelpieError('node-unavailable', `node ${node} is starting`);
-      return encodeAnswer(await this.#dispatcher.dispatch(decodeCall(body, fresh, platform.clock.monotonicMicros())));
+      return encodeAnswer(
+        await this.#dispatcher.dispatch(decodeCall(body, fresh, platform.clock.monotonicMicros(), config.invocationMicros)),
+      );
     } catch (error) {
       return encodeAnswer(failure(KelpieError.from(error).toData()));
     }

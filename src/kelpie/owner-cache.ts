@@ -15,6 +15,10 @@ export class OwnerCache {
     this.#max = max;
   }
 
+  get size(): number {
+    return this.#nodes.size;
+  }
+
   get(actor: ActorKey): NodeId | undefined {
     return this.#nodes.get(actor);
   }

@@ -96,6 +96,7 @@ export class Releases {
 
   constructor(runtime: Runtime<ReleaseParts>) {
     this.#runtime = runtime;
+    runtime.emitter.gauge('waiting releases', 'work', () => this.#waiting.length + this.#idle.length);
   }
 
   /** Claims that wait for their release. */

@@ -141,6 +141,8 @@ export class Rpc {
     this.#deadlines = deadlines;
     this.#emitter = emitter;
     this.#incarnation = 1 + platform.random.fork('rpc').int(2 ** 52);
+    emitter.gauge('open requests', 'work', () => this.#pending.size + this.#handled.size);
+    emitter.gauge('known peers', 'peer', () => this.#peers.size);
   }
 
   /** Sets the handler for a kind of request. Call it before `listen`. */

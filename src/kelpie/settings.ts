@@ -28,3 +28,7 @@ export function changedSettings<Settings extends object, Name extends string & k
   }
   return settings;
 }
+
+/** The settings that are numbers, each with the prefix before its name. */
+export const numbersOf = (settings: object, prefix = ''): Readonly<Record<string, number>> =>
+  Object.fromEntries(Object.entries(settings).flatMap(([name, value]) => (typeof value === 'number' ? [[prefix + name, value]] : [])));

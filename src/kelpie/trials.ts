@@ -45,6 +45,7 @@ export class Trials {
   constructor(runtime: Runtime<LeaseParts>, mayServe: (held: HeldClaim) => boolean) {
     this.#runtime = runtime;
     this.#mayServe = mayServe;
+    runtime.emitter.gauge('waiting trials', 'work', () => this.#waiting.size + Number(this.#busy));
   }
 
   /** Begins the trial of a call that is about to start. Never rejects: without the database there is none. */

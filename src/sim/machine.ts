@@ -309,7 +309,8 @@ export class Machine {
       services: services.connect(process),
       sandboxes: this.sandboxes.attach(process),
       tracer: {
-        emit: (event: ProgramEvent) => kernel.trace(process, event),
+        emit: (event: ProgramEvent, error?: string) =>
+          kernel.trace(process, event, undefined, typeof error === 'string' ? () => ({ error }) : undefined),
         count: (name, amount = 1) => {
           if (process.alive) count(name, amount);
         },

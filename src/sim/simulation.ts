@@ -79,10 +79,12 @@ export class Simulation<Parts> {
   readonly #trace: TraceEvent[] = [];
   readonly #goals: readonly WatchedGoal[];
   readonly #watchers: Subscribers<WatchedGoal>;
+  readonly #endsAt: GoalPredicate | undefined;
   readonly #counts = new Map<string, number>();
   readonly #buggify: ReadonlyMap<string, number>;
   readonly #busyClients = new Set<NodeId>();
   #phase: Phase = 'setup';
+  #isCut = false;
   #verdict: { verdict: Verdict; reason: string } | undefined;
   #pending: readonly string[] = [];
 
@@ -104,6 +106,7 @@ export class Simulation<Parts> {
       const seen: GoalPredicate = 'watch' in goal ? goal.watch() : goal;
       return { name, seen, eventTypes: seen.eventTypes, times: 0 };
     });
+    this.#endsAt = scenario.endsAt?.();
     this.#watchers = new Subscribers(this.#goals);
     const recorders: TraceListener[] = options.record === true ? [(event) => this.#trace.push(event)] : [];
     if (options.recorder !== undefined) recorders.push(options.recorder);
@@ -326,6 +329,8 @@ export class Simulation<Parts> {
   }
 
   #observe(event: TraceEvent): void {
+    this.#isCut ||= this.#endsAt?.(event) === true;
+    if (this.#isCut) return this.#kernel.stop();
     this.#convergence?.observe(event);
     for (const goal of this.#watchers.of(event.body.type)) {
       if (goal.seen(event)) goal.times++;

@@ -68,6 +68,7 @@ export class HttpFront implements NodeService, FrontAccess {
     this.#metrics = new Metrics({
       counters: () => tracer.counters(),
       activeActors: () => this.#serving?.access.dispatcher.activations.length ?? 0,
+      collections: () => this.#serving?.access.runtime.emitter.sizes() ?? [],
       isReady: () => this.phase === 'ready',
     });
     const app: FastifyInstance = fastify({

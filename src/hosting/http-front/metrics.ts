@@ -6,6 +6,7 @@ import { metricOf, RUNTIME_METRICS } from './runtime-metrics.js';
 export interface MetricSources {
   counters(): ReadonlyMap<string, number>;
   activeActors(): number;
+  collections(): readonly { readonly name: string; readonly entries: number }[];
   isReady(): boolean;
 }
 
@@ -19,7 +20,7 @@ export class Metrics {
   readonly #durations: Histogram;
   readonly #open: Gauge;
 
-  constructor({ counters, activeActors, isReady }: MetricSources) {
+  constructor({ counters, activeActors, collections, isReady }: MetricSources) {
     const registers = [this.#registry];
     this.contentType = this.#registry.contentType;
     this.#counters = counters;
@@ -38,6 +39,13 @@ export class Metrics {
     this.#open = new Gauge({ name: 'kelpie_http_requests_open', help: 'HTTP requests that are not answered', registers });
     this.#show('kelpie_actors_active', 'Actors that are active on this node, coming up or going down', activeActors);
     this.#show('kelpie_ready', '1 when this node accepts calls, else 0', () => (isReady() ? 1 : 0));
+    const collect = function (this: Gauge): void {
+      for (const { name, entries } of collections()) this.set({ collection: name }, entries);
+    };
+    const help = 'Entries of the collections that this node keeps in memory';
+    this.#registry.registerMetric(
+      new Gauge({ name: 'kelpie_collection_entries', help, labelNames: ['collection'], collect, registers: [] }),
+    );
     collectDefaultMetrics({ register: this.#registry });
   }
 

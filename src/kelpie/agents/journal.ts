@@ -44,6 +44,10 @@ export class Journal {
     this.#checkpoints = new CheckpointStore(disk, tracer, { directory: CHECKPOINT_DIRECTORY }, parts.checkpoint);
   }
 
+  get unsettled(): number {
+    return this.#wal?.unsettled ?? 0;
+  }
+
   /** Opens the journal. Never rejects: without it, steps are not journaled. */
   async open(): Promise<void> {
     const { disk, clock, tracer, buggify, parts, options } = this.#access;

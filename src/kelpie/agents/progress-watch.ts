@@ -14,6 +14,10 @@ export class ProgressWatch {
   #seen = new Map<string, Seen>();
   #before = new Map<string, Seen>();
 
+  get size(): number {
+    return Math.max(this.#seen.size, this.#before.size);
+  }
+
   /** How long the name has had this mark; undefined when the mark is new. */
   unchangedMicros(name: string, mark: string, now: Micros): Micros | undefined {
     const before = this.#seen.get(name) ?? this.#before.get(name);

@@ -11,6 +11,7 @@ import type { NodeAccess } from '../node-service.js';
 import { pauseMicros } from '../retry.js';
 import { type CommandOutcome, outcomeText, sandboxRef } from '../sandboxes/commands.js';
 import type { ReadParts } from '../sealed.js';
+import { numbersOf } from '../settings.js';
 import type { WalEntry, WalRequest } from '../wal/wal.js';
 import { clearRetired, readPending, readRetired } from './agent-index.js';
 import type { AgentOptions } from './agent-options.js';
@@ -59,6 +60,11 @@ export class StepDriver {
 
   start(access: Access): void {
     this.#access = access;
+    access.runtime.emitter.gauge('driven agents', 'work', () => this.#driving.size + this.#waiting.size + this.#ownSteps.size);
+    access.runtime.emitter.gauge('pauses beside the sweep', 'work', () => Math.max(0, this.#wakers.size - 1));
+    access.runtime.emitter.gauge('open entries of the journal', 'work', () => this.#journal?.unsettled ?? 0);
+    access.runtime.emitter.gauge('watched agents', 'actor', () => Math.max(this.#pending.size, this.#retired.size));
+    access.runtime.emitter.emit({ type: 'node.settings', settings: numbersOf(this.#options, 'agents.') });
     void this.#run(access);
   }
 

@@ -39,6 +39,11 @@ export class Detector {
     }
   }
 
+  /** Counts anew. What an earlier incarnation of this node has missed says more about that incarnation than about the members. */
+  restart(): void {
+    for (const peer of this.#peers.values()) Object.assign(peer, { acknowledged: this.#sequence, answered: false });
+  }
+
   acknowledge(node: NodeId, life: number, sequence: number): void {
     const peer = this.#peers.get(node);
     if (peer?.life !== life || sequence > this.#sequence || sequence < peer.acknowledged) return;

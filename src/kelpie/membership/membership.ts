@@ -101,6 +101,7 @@ export class Membership implements NodeService<MembershipParts> {
 
   start(access: Access): void {
     this.#access = access;
+    access.runtime.emitter.gauge('members', 'peer', () => Math.max(this.#members.size, this.#reportedGone.size, this.#wakers.size));
     access.runtime.termStamps.enable();
     this.#running = this.#run(access);
   }
@@ -214,6 +215,7 @@ export class Membership implements NodeService<MembershipParts> {
   /** Sends heartbeats until this incarnation has ended. Heartbeats never wait for the database. */
   async #takePart(runtime: MemberRuntime): Promise<void> {
     this.#stale = true;
+    this.#detector.restart();
     while (!this.#stopped && !this.#ended) {
       this.#sendHeartbeats(runtime);
       this.#work ??= this.#performRound(runtime).finally(() => {
@@ -284,6 +286,7 @@ export class Membership implements NodeService<MembershipParts> {
       const now = this.#members.get(node);
       if (now === undefined || now.life !== life || !isCurrent(now)) this.#access?.dispatcher.forgetRoutes(node);
     }
+    for (const node of this.#reportedGone.keys()) if (!this.#members.has(node)) this.#reportedGone.delete(node);
     this.#detector.watch(view, runtime.node);
     const termBefore = this.#primaryTerm;
     const isPrimaryNow = isPrimary(view, runtime.node, runtime.incarnation);

@@ -97,6 +97,8 @@ export class Migrations implements NodeService<Parts> {
 
   start(access: Access): void {
     this.#access = access;
+    access.runtime.emitter.gauge('open migrations', 'work', () => this.#outgoing.size + this.#incoming.size);
+    access.runtime.emitter.gauge('cool-downs', 'actor', () => this.#movedMicros.size);
   }
 
   /** Refuses new migrations. Those under way end by themselves, on either node. */

@@ -53,6 +53,8 @@ export class Reminders implements NodeService<ReminderServiceParts> {
   /** How many of them have a place. */
   #placed = 0;
   readonly #failed = new Map<string, Failed>();
+  /** Those of them that the current pass over the entries has not met. At its end they are gone: served after all, put off or cancelled. */
+  #unseen = new Set<string>();
   /** Every entry before this key has been found. Those that are still there at the next turn are looked at again, page by page. */
   #found = BEGIN;
   #again = BEGIN;
@@ -66,6 +68,8 @@ export class Reminders implements NodeService<ReminderServiceParts> {
 
   start(access: Access): void {
     this.#access = access;
+    access.runtime.emitter.gauge('deliveries of reminders', 'work', () => this.#open.size + this.#placed);
+    access.runtime.emitter.gauge('failed deliveries of reminders', 'work', () => this.#failed.size);
     this.#turn = this.#look(access);
   }
 
@@ -106,7 +110,10 @@ export class Reminders implements NodeService<ReminderServiceParts> {
     const foundBefore = this.#found;
     await this.#search(access);
     this.#again = await this.#deliverPage(access, this.#again, foundBefore);
-    if (this.#again === foundBefore) this.#again = BEGIN;
+    if (this.#again !== foundBefore) return;
+    this.#again = BEGIN;
+    for (const key of this.#unseen) this.#failed.delete(key);
+    this.#unseen = new Set(this.#failed.keys());
   }
 
   /** Delivers what has become due, as far as there are places for it. Errors: `store-unavailable`. */
@@ -141,6 +148,7 @@ export class Reminders implements NodeService<ReminderServiceParts> {
     const now = access.runtime.platform.clock.monotonicMicros();
     for (const item of items) {
       const key = fromUtf8(item.key);
+      this.#unseen.delete(key);
       const entry = decodeDue(item);
       const waits = this.#open.has(key) || (this.#failed.get(key)?.untilMicros ?? now) > now;
       if (entry !== undefined && !waits) void this.#deliver(access, key, entry);

@@ -40,6 +40,7 @@ export class SandboxPool {
     this.#options = options;
     this.#suspended = new SuspendedSandboxes(runtime, options);
     this.#slots = Array.from({ length: options.max }, (_, i) => new SandboxSlot(runtime, i + 1, options.stepMicros));
+    runtime.emitter.gauge('waits for sandboxes', 'work', () => this.#waiting.size + this.#filling.size);
   }
 
   get node(): NodeId {

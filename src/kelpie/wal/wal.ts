@@ -17,6 +17,7 @@ export interface WalEntry {
   readonly key: string;
   readonly operation: string;
   readonly payload: string;
+  /** When it was accepted, in the time of the log. */
   readonly atMicros: Micros;
   readonly status: WalStatus;
   /** JSON text of the answer (`complete`) or of the error (`failed`); undefined while pending. */
@@ -125,6 +126,8 @@ export class Wal {
   readonly #appender: WalAppender;
   readonly #segments: SegmentFiles;
   #nextId = 1;
+  /** The time of the log minus the monotonic clock. */
+  #offsetMicros: Micros = 0;
   #waiting: Waiter[] = [];
   /** Size of the payloads that are not written yet. */
   #waitingBytes = 0;
@@ -172,6 +175,12 @@ export class Wal {
   /** Bytes on disk. */
   get bytes(): number {
     return this.#segments.bytes;
+  }
+
+  /** What it has in memory besides its entries and their indexes. 0 while no operation is under way. */
+  get unsettled(): number {
+    const stray = Math.max(0, Math.max(this.#byKey.size, this.#durable.size) - this.#entries.size);
+    return stray + this.#running.size + this.#ending.size + this.#waiting.length;
   }
 
   /** Entries that are accepted and not ended, in the order of their acceptance. */
@@ -227,7 +236,7 @@ export class Wal {
   }
 
   async #cleanup(): Promise<void> {
-    const horizon = this.#clock.wallMicros() - this.#options.keptMicros;
+    const horizon = this.#now() - this.#options.keptMicros;
     for (;;) {
       this.#checkOpen();
       const oldest = this.#segments.oldest ?? this.#onlySegmentWhenFull();
@@ -315,7 +324,7 @@ export class Wal {
         `the write-ahead log holds its ${this.#options.bytesMax} bytes; clean up, or complete what is pending`,
       );
     }
-    const entry: WalEntry = { ...request, id: this.#nextId++, atMicros: this.#clock.wallMicros(), status: 'pending', result: undefined };
+    const entry: WalEntry = { ...request, id: this.#nextId++, atMicros: this.#now(), status: 'pending', result: undefined };
     this.#entries.set(entry.id, entry);
     this.#byKey.set(entry.key, entry.id);
     const durable = this.#write(entryRecord(entry)).catch((error: unknown) => {
@@ -335,7 +344,7 @@ export class Wal {
     const ended: WalEntry = { ...entry, status, result };
     this.#ending.add(entry.id);
     try {
-      await this.#write({ record: 'status', id: entry.id, status, result, atMicros: this.#clock.wallMicros() });
+      await this.#write({ record: 'status', id: entry.id, status, result, atMicros: this.#now() });
       this.#entries.set(entry.id, ended);
     } finally {
       this.#ending.delete(entry.id);
@@ -378,9 +387,20 @@ export class Wal {
     }
   }
 
+  /**
+   * The time of the log continues from its newest entry and stands still while no process runs. A wall clock that jumps would remove entries
+   * too early, or keep the log full.
+   */
+  #now(): Micros {
+    return this.#clock.monotonicMicros() + this.#offsetMicros;
+  }
+
   async #recover(): Promise<void> {
     const cutBytes = await this.#segments.recover((record) => this.#take(record));
     this.#nextId = this.#parts.firstId(this.#nextId);
+    let newest = this.#entries.size === 0 ? this.#clock.wallMicros() : 0;
+    for (const { atMicros } of this.#entries.values()) newest = Math.max(newest, atMicros);
+    this.#offsetMicros = newest - this.#clock.monotonicMicros();
     const pending = this.pending().length;
     this.#emit({
       type: 'wal.recover',
