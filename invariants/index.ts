@@ -23,6 +23,7 @@ import { configurationAtomicity } from './configuration-atomicity.js';
 import { conflictDetection } from './conflict-detection.js';
 import { conservation } from './conservation.js';
 import { consistentHolder } from './consistent-holder.js';
+import { countsMatchSettings } from './counts-match-settings.js';
 import { deadlinesArePassedOn } from './deadlines-are-passed-on.js';
 import { durability } from './durability.js';
 import { durableOnSuccess } from './durable-on-success.js';
@@ -47,6 +48,7 @@ import { leasesAreTakenOver } from './leases-are-taken-over.js';
 import { leavingIsRecorded } from './leaving-is-recorded.js';
 import { lifecycleOrdering } from './lifecycle-ordering.js';
 import { membershipConsistency } from './membership-consistency.js';
+import { memoryReturns } from './memory-returns.js';
 import { messagesAsRecorded } from './messages-as-recorded.js';
 import { migrationAtomicity } from './migration-atomicity.js';
 import { migrationRollback } from './migration-rollback.js';
@@ -63,6 +65,7 @@ import { noStateLoss } from './no-state-loss.js';
 import { noZombieComplete } from './no-zombie-complete.js';
 import { noZombieWrite } from './no-zombie-write.js';
 import { oneCallAtATime } from './one-call-at-a-time.js';
+import { periodsAreKept } from './periods-are-kept.js';
 import { placementAgreesWithActivation } from './placement-agrees-with-activation.js';
 import { readAfterWrite } from './read-after-write.js';
 import { readYourWrites } from './read-your-writes.js';
@@ -93,8 +96,10 @@ import { stopsInTime } from './stops-in-time.js';
 import { storeHoldsCommits } from './store-holds-commits.js';
 import { strictSerializability } from './strict-serializability.js';
 import { termMonotonic } from './term-monotonic.js';
+import { timeoutsAreEnforced } from './timeouts-are-enforced.js';
 import { transactionAtomicity } from './transaction-atomicity.js';
 import { untouchedJournalsAreUsable } from './untouched-journals-are-usable.js';
+import { waitsAreKept } from './waits-are-kept.js';
 import { workSucceeds } from './work-succeeds.js';
 
 export const invariants: readonly Invariant[] = [
@@ -122,6 +127,7 @@ export const invariants: readonly Invariant[] = [
   conflictDetection,
   conservation,
   consistentHolder,
+  countsMatchSettings,
   deadlinesArePassedOn,
   durability,
   durableOnSuccess,
@@ -145,6 +151,7 @@ export const invariants: readonly Invariant[] = [
   leavingIsRecorded,
   lifecycleOrdering,
   membershipConsistency,
+  memoryReturns,
   messagesAsRecorded,
   migrationAtomicity,
   migrationRollback,
@@ -161,6 +168,7 @@ export const invariants: readonly Invariant[] = [
   noZombieComplete,
   noZombieWrite,
   oneCallAtATime,
+  periodsAreKept,
   placementAgreesWithActivation,
   readAfterWrite,
   readYourWrites,
@@ -191,7 +199,9 @@ export const invariants: readonly Invariant[] = [
   storeHoldsCommits,
   strictSerializability,
   termMonotonic,
+  timeoutsAreEnforced,
   transactionAtomicity,
   untouchedJournalsAreUsable,
+  waitsAreKept,
   workSucceeds,
 ];

@@ -149,7 +149,9 @@ class WorkSucceedsChecker implements Checker {
     }
     if (!this.#faultFree.hadFault && this.#buggified) return undefined;
     const durationMicros = event.at - faultFreeSince;
-    const boundMicros = Math.max(this.#boundMicros(code), this.#crowdAt >= invokedAt ? crowdMicros(this.#knobs) : 0);
+    // Each further target is another call in a row.
+    const furtherMicros = Math.max(0, invocation.writes.length - 1) * faultlessMicros(this.#knobs);
+    const boundMicros = Math.max(this.#boundMicros(code) + furtherMicros, this.#crowdAt >= invokedAt ? crowdMicros(this.#knobs) : 0);
     if (durationMicros < boundMicros || this.#servedOthersSince(faultFreeSince, invocation)) return undefined;
     return violationAt(
       event,

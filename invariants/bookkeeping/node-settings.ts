@@ -1,0 +1,69 @@
+/** The settings of a running node, and how long it takes between two of its events. Faults may restart a node with other settings than the drawn ones. */
+import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { Micros, NodeId } from '../../src/ports.js';
+import type { TraceEvent } from '../../src/trace.js';
+import { type ViolationDetails, violationAt } from '../invariant.js';
+
+/** A monotonic clock is off by less than one part in this many, also beyond the fault budget. */
+const DRIFT_ONE_IN = 10;
+/** Deadlines are rounded up to 10 ms, and the events of the world to 5 ms. */
+const GRAIN_MICROS: Micros = 30_000;
+
+export const SETTINGS_TYPES = ['boot', 'node.settings'] as const satisfies readonly EventBody['type'][];
+
+/** A time that follows from a setting: `times` its value, and `plus`. */
+export interface Bound {
+  readonly setting: string;
+  readonly times?: number;
+  readonly plus?: Micros;
+}
+
+export class NodeSettings {
+  readonly #settings = new Map<NodeId, Readonly<Record<string, number>>>();
+  readonly #begun = new Map<NodeId, Map<string, TraceEvent>>();
+
+  observe(event: TraceEvent): undefined {
+    const body = bodyOf(event);
+    if (body.type === 'boot') this.#begun.set(event.node, new Map());
+    if (body.type === 'node.settings') this.#settings.set(event.node, { ...this.#settings.get(event.node), ...body.settings });
+  }
+
+  /** NaN where the node has not reported it, so that no comparison is true. */
+  of({ node }: TraceEvent, setting: string): number {
+    return this.#settings.get(node)?.[setting] ?? Number.NaN;
+  }
+
+  /** Something begins on the node of the event, or begins anew. */
+  begin(event: TraceEvent, key: string): undefined {
+    this.#begun.get(event.node)?.set(key, event);
+  }
+
+  begun({ node }: TraceEvent, key: string): TraceEvent | undefined {
+    return this.#begun.get(node)?.get(key);
+  }
+
+  forget({ node }: TraceEvent, key: string): undefined {
+    this.#begun.get(node)?.delete(key);
+  }
+
+  /** @param what completes "n1 ... for at most". */
+  atMost(from: TraceEvent | undefined, to: TraceEvent, what: string, bound: Bound): ViolationDetails | undefined {
+    const micros = this.#micros(to, bound);
+    const isLate = from !== undefined && to.at - from.at > micros + micros / DRIFT_ONE_IN + GRAIN_MICROS;
+    return isLate ? broken(from, to, `${what} for at most ${micros} us`, bound) : undefined;
+  }
+
+  /** @param what completes "n1 ... for at least". */
+  atLeast(from: TraceEvent | undefined, to: TraceEvent, what: string, bound: Bound): ViolationDetails | undefined {
+    const micros = this.#micros(to, bound);
+    const isEarly = from !== undefined && to.at - from.at < micros - micros / DRIFT_ONE_IN - GRAIN_MICROS;
+    return isEarly ? broken(from, to, `${what} for at least ${micros} us`, bound) : undefined;
+  }
+
+  #micros(event: TraceEvent, { setting, times = 1, plus = 0 }: Bound): Micros {
+    return Math.round(times * this.of(event, setting)) + plus;
+  }
+}
+
+const broken = (from: TraceEvent, to: TraceEvent, expected: string, { setting }: Bound): ViolationDetails =>
+  violationAt(to, `${to.node} ${expected}`, `it ignores ${setting}: ${to.at - from.at} us have passed`, undefined, [from.index]);

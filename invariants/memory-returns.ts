@@ -1,0 +1,55 @@
+/**
+ * A node that keeps one record too many for each call runs out of memory after days, and no run is that long. So each node reports the sizes
+ * of its collections when all clients are done, and again until its own work has ended too.
+ */
+import { bodyOf, type CollectionSize, type EventBody } from '../src/kelpie-events.js';
+import type { TraceEvent } from '../src/trace.js';
+import { incarnationOf } from './bookkeeping/event-keys.js';
+import { type Invariant, violationAt } from './invariant.js';
+
+const REASONS = {
+  work: 'no work is under way',
+  actor: 'the run has no more actors',
+  peer: 'the run has no more processes',
+} as const satisfies Record<CollectionSize['per'], string>;
+
+interface Excess {
+  readonly event: TraceEvent;
+  /** Collections that were above their base line in every report of the node. */
+  readonly collections: readonly CollectionSize[];
+}
+
+export const memoryReturns: Invariant<EventBody> = {
+  id: 'memory-returns',
+  statement: 'After healing, the collections in the memory of a node return to their base line: none grows with the number of calls.',
+  kind: 'eventually',
+  eventTypes: ['boot', 'request.accept', 'node.sizes', 'kill', 'exit'],
+  start() {
+    const actors = new Set<string>();
+    let processes = 0;
+    const excesses = new Map<string, Excess>();
+    const baseLine = ({ per }: CollectionSize): number => ({ work: 0, actor: actors.size, peer: processes })[per];
+    return {
+      observe(event): undefined {
+        const body = bodyOf(event);
+        if (body.type === 'boot') processes += 1;
+        else if (body.type === 'request.accept') actors.add(body.actor);
+        else if (body.type !== 'node.sizes') excesses.delete(incarnationOf(event));
+        else {
+          const before = excesses.get(incarnationOf(event))?.collections ?? body.collections;
+          const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
+          excesses.set(incarnationOf(event), { event, collections });
+        }
+      },
+      finish() {
+        for (const { event, collections } of excesses.values()) {
+          const [first] = collections;
+          if (first === undefined) continue;
+          const expected = `${event.node} has at most ${baseLine(first)} ${first.name} in memory, since ${REASONS[first.per]}`;
+          return violationAt(event, expected, `it keeps ${first.entries} ${first.name}`);
+        }
+        return undefined;
+      },
+    };
+  },
+};
