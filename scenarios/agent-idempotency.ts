@@ -48,7 +48,7 @@ export const agentIdempotency: Scenario<KelpieParts> = kelpieScenario({
   faultFactor: 2,
   knobs: { idleMicros: { min: 20_000, max: 3_000_000, normal: 300_000 } },
   targetActor: 'agents:g1',
-  program: (platform, { parts }) => agentProgram(platform, parts),
+  program: agentProgram,
   openClient: (context) => new RepeatingClient(context),
   draw(random, chaosMicros) {
     const moments = drawBurstMoments(random.fork('moments'), random.fork('sizes').between(10, 24), chaosMicros);

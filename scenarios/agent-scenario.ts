@@ -5,7 +5,7 @@
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { Workload } from '../src/run.js';
 import { AgentClient, type AgentOperation } from './agent-client.js';
-import { agentProgram } from './agent-program.js';
+import { AGENT_KNOBS, agentProgram } from './agent-program.js';
 import { type KelpieScenarioOptions, kelpieScenario } from './kelpie-scenario.js';
 import { allInvariantsExcept } from './kelpie-system.js';
 import type { Scenario } from './scenario.js';
@@ -21,10 +21,11 @@ export interface AgentScenarioOptions<Sizes extends Workload>
 export function agentScenario<Sizes extends Workload>({ permanent, ...rest }: AgentScenarioOptions<Sizes>): Scenario<KelpieParts> {
   return kelpieScenario<Sizes, AgentOperation, AgentClient>({
     ...rest,
+    knobs: { ...AGENT_KNOBS, ...rest.knobs },
     // Agents have no money to conserve.
     invariants: allInvariantsExcept('conservation'),
     targetActor: `agents:${permanent[0]}`,
-    program: (platform, { parts }) => agentProgram(platform, parts),
+    program: agentProgram,
     openClient: ({ client, platform, history }) => new AgentClient(client, platform.clock, history),
     async setUp(user) {
       for (const agent of permanent) await user.createUntilDone(agent);

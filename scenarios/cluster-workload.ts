@@ -4,6 +4,7 @@ import type { Operation, Workload } from '../src/run.js';
 import { AGENT_ACTIONS, type AgentOperation, MESSAGES } from './agent-client.js';
 import { type AlarmOperation, drawAlarmOperation } from './alarm-client.js';
 import type { BankOperation } from './bank-client.js';
+import type { SandboxOperation } from './sandbox-client.js';
 import type { SmallCase } from './scenario.js';
 import { type OperationSlot, drawBurstMoments, pickHot, numbered, pickOther } from './draw-operations.js';
 
@@ -16,7 +17,9 @@ export type MigrateOperation = Operation & {
   readonly to: string;
 };
 
-export type ClusterOperation = BankOperation | AgentOperation | AlarmOperation | MigrateOperation;
+export type BoxOperation = Extract<SandboxOperation, { readonly kind: 'append' | 'teleport' }>;
+
+export type ClusterOperation = BankOperation | AgentOperation | AlarmOperation | MigrateOperation | BoxOperation;
 
 export type ClusterWorkload = Workload & {
   readonly ledgers: readonly string[];
@@ -26,6 +29,8 @@ export type ClusterWorkload = Workload & {
   readonly agents: readonly string[];
   /** Actors with reminders. Without any, nodes do not look for reminders. */
   readonly alarms?: readonly string[];
+  /** Actors with sandboxes. Without the field, nodes have no sandboxes. */
+  readonly boxes?: readonly string[];
   /** A client skips operations that are later than this. It skips none when this is left out. */
   readonly lateMicrosMax?: Micros;
   readonly operations: readonly ClusterOperation[];

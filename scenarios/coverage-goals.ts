@@ -328,3 +328,14 @@ export const agentLifecycleGoals = {
   'agent refused to ask one that waits for it': seen('invoke.end', ({ outcome }) => outcome === 'reentrant'),
   'journal found damaged, and gone on without': seen('journal.unusable'),
 } satisfies Readonly<Record<string, CoverageGoal>>;
+
+/** A node starts again after it was down for this long. */
+export const outageOf = (micros: number): CoverageGoal =>
+  overEvents(['kill', 'boot'], () => {
+    const killedAt = new Map<string, number>();
+    return (body, { node, at }) => {
+      if (body.type === 'kill') killedAt.set(node, at);
+      const downMicros = at - (killedAt.get(node) ?? at);
+      return body.type === 'boot' && killedAt.delete(node) && downMicros > micros;
+    };
+  });

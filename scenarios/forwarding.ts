@@ -19,7 +19,11 @@ export const forwarding: Scenario<KelpieParts> = notebookScenario({
   id: 'forwarding',
   summary: 'Calls are forwarded to the node that hosts the actor, over stale routes, in chains and repeatedly',
   sometimes: callGoals,
-  knobs: { hops: { min: 1, max: 3, normal: 2 }, forwardMicros: { min: 500_000, max: 4_000_000, normal: 2_000_000 } },
+  knobs: {
+    callDepth: { min: 1, max: 5, normal: 5 },
+    hops: { min: 1, max: 3, normal: 2 },
+    forwardMicros: { min: 500_000, max: 4_000_000, normal: 2_000_000 },
+  },
   targetActor: 'notebook:b1',
   books: BOOKS,
   program: () => ({ services: [new Migrations()] }),

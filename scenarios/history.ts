@@ -10,7 +10,7 @@ import type { AnswerCheck } from './answer-checks.js';
 export type Outcome<T> =
   /** `differs`: the result of another copy of the same request, if it got another one. */
   | { readonly kind: 'ok'; readonly result: T; readonly differs?: T }
-  | { readonly kind: 'error' | 'unknown'; readonly error: { readonly code: string } };
+  | { readonly kind: 'error' | 'unknown'; readonly error: { readonly code: string; readonly message?: string } };
 
 /** What the history says about an operation. */
 export interface HistoryEntry<T> {
@@ -60,7 +60,7 @@ export class History {
     this.#emit({ type: 'op.invoke', op, client, kind, args, writes, ...(refusals === undefined ? {} : { refusals }) });
     const outcome = await perform();
     if (outcome.kind !== 'ok') {
-      this.#emit({ type: outcome.kind === 'error' ? 'op.fail' : 'op.info', op, code: outcome.error.code });
+      this.#emit({ type: outcome.kind === 'error' ? 'op.fail' : 'op.info', op, code: outcome.error.code }, outcome.error.message);
       return undefined;
     }
     const { result, differs } = outcome;
@@ -83,8 +83,8 @@ export class History {
     }
   }
 
-  #emit(event: OperationEvent): void {
-    this.#platform.tracer.emit(event);
+  #emit(event: OperationEvent, error?: string): void {
+    this.#platform.tracer.emit(event, error);
   }
 }
 

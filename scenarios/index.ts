@@ -6,6 +6,7 @@ import { agentIdempotency } from './agent-idempotency.js';
 import { agentLoop } from './agent-loop.js';
 import { backpressure } from './backpressure.js';
 import { checkpointRestore } from './checkpoint-restore.js';
+import { clusterSandboxes } from './cluster-sandboxes.js';
 import { crowdedNode } from './crowded-node.js';
 import { forwarding } from './forwarding.js';
 import { heartbeatFailover } from './heartbeat-failover.js';
@@ -22,6 +23,7 @@ import { placement } from './placement.js';
 import { registryCapacity } from './registry-capacity.js';
 import { reminders } from './reminders.js';
 import { replacedNodes } from './replaced-nodes.js';
+import { retention } from './retention.js';
 import { sandboxPools } from './sandbox-pools.js';
 import { shutdownRestart } from './shutdown-restart.js';
 import { singleActivationRace } from './single-activation-race.js';
@@ -30,6 +32,9 @@ import { snapshotDisks } from './snapshot-disks.js';
 import { splitBrain } from './split-brain.js';
 import { teleport } from './teleport.js';
 import { walRecovery } from './wal-recovery.js';
+import { withoutConflicts } from './without-conflicts.js';
+import { withoutFence } from './without-fence.js';
+import { withoutLeaseCheck } from './without-lease-check.js';
 import { zombieOwner } from './zombie-owner.js';
 import type { Scenario } from './scenario.js';
 
@@ -42,6 +47,7 @@ export const scenarios: readonly Scenario[] = [
   agentLoop,
   backpressure,
   checkpointRestore,
+  clusterSandboxes,
   crowdedNode,
   forwarding,
   heartbeatFailover,
@@ -58,6 +64,7 @@ export const scenarios: readonly Scenario[] = [
   registryCapacity,
   reminders,
   replacedNodes,
+  retention,
   sandboxPools,
   shutdownRestart,
   singleActivationRace,
@@ -66,5 +73,8 @@ export const scenarios: readonly Scenario[] = [
   splitBrain,
   teleport,
   walRecovery,
+  withoutConflicts,
+  withoutFence,
+  withoutLeaseCheck,
   zombieOwner,
 ];

@@ -3,37 +3,8 @@
  * change and delete agents, send them messages, and set reminders. Operators migrate actors. Some actors are hot and others cold, and the work comes in bursts. After
  * healing everything is read back.
  */
-import { invariants } from '../invariants/index.js';
-import { AgentNode } from '../src/kelpie/agents/agent-node.js';
-import { auditDatabase } from '../src/kelpie/audit.js';
-import { BUGGIFY_POINTS } from '../src/kelpie/buggify.js';
-import type { KelpieClient } from '../src/kelpie/client.js';
-import { PLACEMENT_STRATEGIES } from '../src/kelpie/config.js';
-import { Membership } from '../src/kelpie/membership/membership.js';
-import { Migrations } from '../src/kelpie/migration/migrations.js';
-import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
-import { Reminders } from '../src/kelpie/reminders/reminders.js';
-import type { Micros, Platform } from '../src/ports.js';
-import { AgentClient } from './agent-client.js';
-import { AGENT_OPTIONS } from './agent-program.js';
-import { alarmType } from './alarm-actor.js';
-import { AlarmClient } from './alarm-client.js';
-import { bankActors, ledger as ledgerRef } from './bank.js';
-import { BankClient } from './bank-client.js';
-import { ClusterConvergence } from './cluster-convergence.js';
-import { type ClusterOperation, type ClusterWorkload, drawClusterWorkload, smallClusterWorkload } from './cluster-workload.js';
-import { isExactly } from './answer-checks.js';
-import { type History, MIGRATION_REFUSALS } from './history.js';
-import {
-  type KelpieKnobs,
-  KELPIE_VARIANTS,
-  kelpieBudget,
-  kelpieTopicOf,
-  clientContext,
-  performOnSchedule,
-  serveKelpie,
-  VERIFY_SERIES,
-} from './kelpie-system.js';
+import type { KelpieParts } from '../src/kelpie/parts.js';
+import { CLUSTER } from './cluster-scenario.js';
 import {
   activationGoals,
   agentLifecycleGoals,
@@ -51,41 +22,7 @@ import {
   stopGoals,
   walGoals,
 } from './coverage-goals.js';
-import { type CoverageGoal, type Scenario, type Stage, serverIds } from './scenario.js';
-
-const SECOND: Micros = 1_000_000;
-
-const OPENING = 100;
-/** Mostly short. In the longest runs leases expire and nodes fail and return several times. */
-const CHAOS_MICROS: readonly Micros[] = [4, 4, 4, 4, 8, 8, 8, 8, 16, 32].map((seconds) => seconds * SECOND);
-/**
- * Every combination is valid: `leaseRenewMicros` is below the shortest lease minus the longest grace period and skew. Every combination
- * makes progress on the slowest drawn network, where a message takes 100 ms one way and a transaction most of a second.
- */
-const KNOBS = {
-  capacity: { min: 12, max: 1_000, normal: 1_000 },
-  placement: { min: 0, max: PLACEMENT_STRATEGIES.length - 1, normal: 0 },
-  leaseMicros: { min: 5 * SECOND, max: 15 * SECOND, normal: 6 * SECOND },
-  leaseRenewMicros: { min: 300_000, max: SECOND, normal: SECOND },
-  leaseGraceMicros: { min: 200_000, max: SECOND, normal: 500_000 },
-  leaseSkewMicros: { min: 200_000, max: 900_000, normal: 300_000 },
-  invocationMicros: { min: 10 * SECOND, max: 30 * SECOND, normal: 20 * SECOND },
-  idleMicros: { min: 50_000, max: 60 * SECOND, normal: 10 * SECOND },
-  pendingPerActor: { min: 1, max: 1_000, normal: 100 },
-  mailbox: { min: 2, max: 10_000, normal: 1_000 },
-  forwardMicros: { min: 2 * SECOND, max: 5 * SECOND, normal: 3 * SECOND },
-  hops: { min: 1, max: 3, normal: 3 },
-  callsInFlight: { min: 1, max: 10, normal: 10 },
-  drainMicros: { min: 0, max: 10 * SECOND, normal: 3 * SECOND },
-  storeMicros: { min: 3 * SECOND, max: 5 * SECOND, normal: 5 * SECOND },
-  nodeListMicros: { min: 0, max: 5 * SECOND, normal: 2 * SECOND },
-  suspectMicros: { min: 0, max: 10 * SECOND, normal: 3 * SECOND },
-  heartbeatMicros: { min: 300_000, max: SECOND, normal: SECOND },
-  heartbeatsMissedSuspect: { min: 1, max: 2, normal: 2 },
-  heartbeatsMissedFailed: { min: 3, max: 5, normal: 5 },
-  migrationCooldownMicros: { min: 0, max: 10 * SECOND, normal: SECOND },
-  migrationStepMicros: { min: 2 * SECOND, max: 5 * SECOND, normal: 3 * SECOND },
-} satisfies KelpieKnobs;
+import type { CoverageGoal, Scenario } from './scenario.js';
 
 /**
  * The goals without those that this scenario cannot reach, or reaches in less than one of a thousand seeds. Other scenarios cover them. For
@@ -99,10 +36,9 @@ function reachable<Name extends string>(
 }
 
 export const kelpieCluster: Scenario<KelpieParts> = {
+  ...CLUSTER,
   id: 'kelpie-cluster',
   summary: 'A cluster runs a bank and AI agents, and must lose no money and no acknowledged write',
-  offers: ['network', 'disk', 'process', 'clock', 'schedule', 'database', 'service', 'resource', 'cluster', 'membership'],
-  invariants,
   sometimes: {
     ...registryGoals,
     ...reachable(leaseGoals, 'commit of a deposed holder refused'),
@@ -121,93 +57,4 @@ export const kelpieCluster: Scenario<KelpieParts> = {
     'reminder fired after the node that set it had died': reminderGoals['reminder fired after the node that set it had died'],
     'message for another node dropped': seen('rpc.drop', ({ why }) => why === 'misdelivered'),
   },
-  knobs: KNOBS,
-  buggify: BUGGIFY_POINTS,
-  variants: KELPIE_VARIANTS,
-  parts: correctParts,
-  convergenceMicros: 180 * SECOND,
-  chaosMicros: CHAOS_MICROS,
-  draw: drawClusterWorkload,
-  small: smallClusterWorkload,
-
-  topicOf: kelpieTopicOf,
-  budget: kelpieBudget,
-
-  serve(platform, stage) {
-    const agents = new AgentNode(platform, stage.parts, AGENT_OPTIONS);
-    const { alarms = [] } = workloadOf(stage);
-    return serveKelpie(platform, stage, {
-      actors: [...bankActors, alarmType, ...agents.actors],
-      services: [
-        new Membership({ seeds: serverIds(stage.workload) }),
-        new Migrations(),
-        ...(alarms.length === 0 ? [] : [new Reminders()]),
-        agents,
-      ],
-    });
-  },
-
-  async setUp(platform, stage) {
-    const { ledgers, accounts, agents } = workloadOf(stage);
-    const user = new User(platform, stage);
-    const opening = Object.fromEntries(accounts.map((account) => [account, OPENING]));
-    await Promise.all([
-      ...ledgers.map((name) => user.bank.open(name, opening)),
-      ...agents.map((name) => user.agents.createUntilDone(name)),
-    ]);
-  },
-
-  client(platform, stage, operations) {
-    const user = new User(platform, stage);
-    const { lateMicrosMax } = workloadOf(stage);
-    // `draw` made the operations of every case; shrinking only removes some.
-    return performOnSchedule(platform, operations as readonly ClusterOperation[], (operation) => user.perform(operation), lateMicrosMax);
-  },
-
-  async verify(platform, stage) {
-    const { ledgers, accounts, agents, alarms = [] } = workloadOf(stage);
-    const user = new User(platform, stage, VERIFY_SERIES);
-    await Promise.all([
-      user.agents.probe(agents[0]),
-      ...ledgers.map((name) => user.bank.finishTransfers(name)),
-      ...alarms.map((name) => user.alarms.waitUntilSilent(name)),
-    ]);
-    await user.bank.probe(ledgers, accounts);
-    // Read all ledgers again: money may have moved between them during `finishTransfers`.
-    for (const name of ledgers) await user.bank.auditUntilAnswered(name);
-    for (const name of agents) await user.agents.lookUntilAnswered(name);
-    await auditDatabase(platform);
-  },
-
-  convergence: () => new ClusterConvergence('ledger:l1'),
 };
-
-const workloadOf = (stage: Stage<KelpieParts>): ClusterWorkload => stage.workload as ClusterWorkload; // `draw` made it
-
-/** A client that uses the bank, the agents and reminders, and migrates ledgers as an operator. */
-class User {
-  readonly bank: BankClient;
-  readonly agents: AgentClient;
-  readonly alarms: AlarmClient;
-  readonly #client: KelpieClient;
-  readonly #history: History;
-
-  constructor(platform: Platform, stage: Stage<KelpieParts>, series = '') {
-    const context = clientContext(platform, stage.workload, { series });
-    const { client, history } = context;
-    this.#client = client;
-    this.#history = history;
-    this.alarms = new AlarmClient(context);
-    this.bank = new BankClient(this.#client, this.#history);
-    this.agents = new AgentClient(this.#client, platform.clock, this.#history);
-  }
-
-  async perform(operation: ClusterOperation): Promise<void> {
-    if (operation.kind === 'agent') return this.agents.perform(operation);
-    if (operation.kind === 'alarm') return this.alarms.perform(operation);
-    if (operation.kind !== 'migrate') return this.bank.perform(operation);
-    const { op, ledger, to, deadlineMicros } = operation;
-    const entry = { op, kind: 'migrate', args: { ledger, to }, refusals: MIGRATION_REFUSALS, answer: isExactly(null) };
-    await this.#history.record(entry, () => this.#client.migrate(ledgerRef(ledger), to, { deadlineMicros }));
-  }
-}

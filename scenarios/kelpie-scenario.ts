@@ -21,9 +21,11 @@ import {
   type KelpieProgram,
   kelpieTopicOf,
   performOnSchedule,
-  serveKelpie,
+  serveWatched,
   VERIFY_SERIES,
 } from './kelpie-system.js';
+import { KELPIE_MEANS } from './kelpie-means.js';
+import { auditMemory } from './node-memory.js';
 import type { CoverageGoal, Scenario, SmallCase, Stage } from './scenario.js';
 
 /** A client that performs the drawn operations of a scenario and records them in its history. */
@@ -52,10 +54,10 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   /** The case that `explore` searches: a few operations that race. */
   small?(): SmallCase & { readonly workload: W & { readonly operations: readonly Op[] } };
   /** What nodes run. */
-  program(platform: Platform, stage: { readonly workload: W; readonly parts: KelpieParts }): KelpieProgram;
+  program(platform: Platform, stage: Stage<KelpieParts> & { readonly workload: W }): KelpieProgram;
   /** The nodes that this client asks. All when left out. */
   nodesKnownTo?(client: NodeId, workload: W, hosts: Hosts): ClientOptions['nodes'];
-  openClient(context: ClientContext): Client;
+  openClient(context: ClientContext, knobs: Stage<KelpieParts>['knobs']): Client;
   /** Runs before the chaos phase. */
   setUp?(client: Client, workload: W): Promise<void>;
   /** Runs after healing and reads everything back. */
@@ -102,7 +104,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
   const workloadOf = (stage: Stage<KelpieParts>): W => stage.workload as W;
   const openClient = (platform: Platform, stage: Stage<KelpieParts>, series = ''): Client => {
     const nodes = options.nodesKnownTo?.(platform.node, workloadOf(stage), stage.hosts);
-    return options.openClient(clientContext(platform, stage.workload, { nodes, series }));
+    return options.openClient(clientContext(platform, stage.workload, { nodes, series }), stage.knobs);
   };
   return {
     id: options.id,
@@ -113,6 +115,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
     chaosMicros: options.chaosMicros ?? KELPIE_CHAOS_MICROS,
     faultFactor: options.faultFactor ?? 1,
     knobs: { ...KELPIE_KNOBS, ...options.knobs },
+    means: KELPIE_MEANS,
     buggify: BUGGIFY_POINTS,
     variants: KELPIE_VARIANTS,
     parts: correctParts,
@@ -121,8 +124,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
     draw: (random, chaosMicros) => options.draw(random, chaosMicros),
     ...(options.small === undefined ? {} : { small: options.small }),
     budget: kelpieBudget,
-    serve: (platform, stage) =>
-      serveKelpie(platform, stage, options.program(platform, { workload: workloadOf(stage), parts: stage.parts })),
+    serve: (platform, stage) => serveWatched(platform, stage, options.program(platform, { ...stage, workload: workloadOf(stage) })),
     setUp: async (platform, stage) => options.setUp?.(openClient(platform, stage), workloadOf(stage)),
     client(platform, stage, operations) {
       const client = openClient(platform, stage);
@@ -130,7 +132,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
     },
     async verify(platform, stage) {
       await options.verify(openClient(platform, stage, VERIFY_SERIES), workloadOf(stage));
-      await auditDatabase(platform);
+      await Promise.all([auditDatabase(platform), auditMemory(platform.clock, stage.hosts)]);
     },
     convergence: () => new ClusterConvergence(options.targetActor),
   };

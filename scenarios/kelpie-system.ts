@@ -5,6 +5,7 @@
 import type { Invariant } from '../invariants/invariant.js';
 import { invariants } from '../invariants/index.js';
 import type { ActorType } from '../src/kelpie/actor.js';
+import type { AgentOptions } from '../src/kelpie/agents/agent-options.js';
 import { type ClientOptions, KelpieClient } from '../src/kelpie/client.js';
 import { type KelpieConfig, PLACEMENT_STRATEGIES } from '../src/kelpie/config.js';
 import { KelpieNode } from '../src/kelpie/node.js';
@@ -13,8 +14,10 @@ import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { Micros, Platform } from '../src/ports.js';
 import type { Operation, Workload } from '../src/run.js';
 import type { Budget } from '../src/sim/seams.js';
+import { withApiCounted } from './actor-api.js';
 import { numbered } from './draw-operations.js';
 import { History } from './history.js';
+import { memoryProbe } from './node-memory.js';
 import { type KnobRange, type Stage, serverIds } from './scenario.js';
 
 const SECOND: Micros = 1_000_000;
@@ -22,7 +25,7 @@ const SECOND: Micros = 1_000_000;
 // Nodes
 
 /** Ranges for settings of a node. `placement` is an index into `PLACEMENT_STRATEGIES`. */
-export type KelpieKnobs = Partial<Record<keyof KelpieConfig, KnobRange>>;
+export type KelpieKnobs = Partial<Record<keyof KelpieConfig | `agents.${keyof AgentOptions}`, KnobRange>>;
 
 /** The settings with which faults may restart a node. */
 export const KELPIE_VARIANTS: Readonly<Record<string, Readonly<Partial<Record<keyof KelpieConfig, number>>>>> = {
@@ -46,8 +49,16 @@ export interface KelpieProgram {
 export const serveKelpie = (platform: Platform, { knobs, parts }: Stage<KelpieParts>, program: KelpieProgram): Promise<void> =>
   new KelpieNode(platform, { ...program, config: { ...configOf(knobs), ...program.config }, parts }).run();
 
+/** Like `serveKelpie`, for Kelpie's own scenarios. One node counts the use of the API, because that costs time. */
+export const serveWatched = (platform: Platform, stage: Stage<KelpieParts>, program: KelpieProgram): Promise<void> =>
+  serveKelpie(platform, stage, {
+    ...program,
+    actors: platform.node === 'n3' ? withApiCounted(program.actors, platform.tracer) : program.actors,
+    services: [...(program.services ?? []), memoryProbe(stage.hosts)],
+  });
+
 function configOf(knobs: Readonly<Record<string, number>>): Partial<KelpieConfig> {
-  const { placement, ...rest } = knobs;
+  const { placement, ...rest } = Object.fromEntries(Object.entries(knobs).filter(([name]) => !name.startsWith('agents.')));
   return placement === undefined ? rest : { ...rest, placement: PLACEMENT_STRATEGIES[placement] ?? PLACEMENT_STRATEGIES[0] };
 }
 
@@ -102,9 +113,9 @@ export async function performOnSchedule<Op extends Operation>(
 // Faults and invariants
 
 /** Over the longest lease, two clocks with this drift differ by less than the shortest grace period and skew together. */
-const DRIFT_PARTS_PER_MILLION_MAX = 5_000;
+export const DRIFT_PARTS_PER_MILLION_MAX = 5_000;
 /** Kelpie decides nothing by wall clocks, so they may be wrong by any amount. */
-const SKEW_MICROS_MAX: Micros = 3_600 * SECOND;
+export const SKEW_MICROS_MAX: Micros = 3_600 * SECOND;
 
 /** The faults that a cluster must survive: a minority of its nodes may be down at once. */
 export const kelpieBudget = (workload: Workload, chaosMicros: Micros): Budget => ({

@@ -26,7 +26,7 @@ export const membershipChurn: Scenario<KelpieParts> = notebookScenario({
   offers: ['network', 'process', 'schedule', 'cluster', 'membership'],
   faultFactor: 2,
   chaosMicros: [6 * SECOND, 10 * SECOND, 15 * SECOND],
-  knobs: { leaseMicros: { min: 4 * SECOND, max: 6 * SECOND, normal: 4 * SECOND } },
+  knobs: { joinTries: { min: 12, max: 120, normal: 120 }, leaseMicros: { min: 4 * SECOND, max: 6 * SECOND, normal: 4 * SECOND } },
   targetActor: 'notebook:b1',
   books: BOOKS,
   program: (_, { workload }) => ({ services: [new Membership({ seeds: serverIds(workload) })] }),

@@ -35,6 +35,8 @@ export const diary = (name: string): ActorRef => actorRef('diary', name);
 const DIGITS = 9;
 /** On a slow network the notebook stops reading after this time. Otherwise the transaction would time out, and so would every retry. */
 const READING_MICROS_MAX: Micros = 1_500_000;
+/** Between the deadlines that clients draw, so that either one may end a call. */
+const RELAY_MICROS: Micros = 8_000_000;
 const key = {
   note: (number: number): string => `note/${String(number).padStart(DIGITS, '0')}`,
   notes: 'note/',
@@ -96,7 +98,7 @@ const operations: Readonly<Record<string, (ctx: Context, payload: never, clock: 
 
   /** The last notebook of the path writes first. When a call is refused, no notebook before it in the path has written. */
   async relay(ctx, { op, reads, path: [next, ...path] }: Relay) {
-    if (next !== undefined) await ctx.call(notebook(next), 'relay', { op, reads, path });
+    if (next !== undefined) await ctx.call(notebook(next), 'relay', { op, reads, path }, { timeoutMicros: RELAY_MICROS });
     await write(ctx, { op, reads });
     return null;
   },

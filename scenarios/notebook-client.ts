@@ -2,6 +2,7 @@
 import type { KelpieErrorCode } from '../src/kelpie/errors.js';
 import type { ActorRef } from '../src/kelpie/ids.js';
 import type { Json } from '../src/kelpie/json.js';
+import { CALL_DEPTH_MAX } from '../src/kelpie/limits.js';
 import type { Micros, Random } from '../src/ports.js';
 import { hasFormOf, isExactly, mustFail } from './answer-checks.js';
 import { type HistoryEntry, MIGRATION_REFUSALS, combineOutcomes, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
@@ -20,6 +21,8 @@ export type NotebookOperation = BaseOperation &
     | { readonly kind: 'ponder'; readonly book: string; readonly micros: Micros }
     /** One request, sent several times at once. */
     | { readonly kind: 'repeat'; readonly book: string; readonly times: number }
+    /** One request, sent again this long after its answer. */
+    | { readonly kind: 'resend'; readonly book: string; readonly micros: Micros }
     /** Different requests at once. */
     | { readonly kind: 'burst'; readonly book: string; readonly times: number; readonly reads: number }
     /** One note in each of these notebooks, all at once. */
@@ -47,8 +50,10 @@ const SPOILT: Readonly<Record<Spoil['how'], KelpieErrorCode>> = { refuse: 'inval
 
 export class NotebookClient implements WorkloadClient<NotebookOperation> {
   readonly #context: ClientContext;
+  readonly #callDepth: number;
 
-  constructor(context: ClientContext) {
+  constructor(context: ClientContext, callDepth = CALL_DEPTH_MAX) {
+    this.#callDepth = callDepth;
     this.#context = context;
   }
 
@@ -81,12 +86,19 @@ export class NotebookClient implements WorkloadClient<NotebookOperation> {
       case 'round':
         await Promise.all(operation.books.map((book, i) => this.#write(book, `${op}.${i + 1}`, 0, deadlineMicros)));
         return;
-      case 'repeat': {
+      case 'repeat':
+      case 'resend': {
         const { book } = operation;
         const entry = { op, kind: 'write', args: { book }, writes: [book], answer: isExactly(null) };
         const send = (): Promise<Outcome<Json>> =>
           client.invoke(bookRef(book), 'write', { op, reads: 0 }, { requestId: op, deadlineMicros });
-        await history.record(entry, async () => combineOutcomes(await Promise.all(Array.from({ length: operation.times }, send))));
+        await history.record(entry, async () =>
+          combineOutcomes(
+            operation.kind === 'repeat'
+              ? await Promise.all(Array.from({ length: operation.times }, send))
+              : [await send(), await this.#context.platform.clock.sleep(operation.micros).then(send)],
+          ),
+        );
         return;
       }
       case 'spoil': {
@@ -103,16 +115,16 @@ export class NotebookClient implements WorkloadClient<NotebookOperation> {
         const [first = '', ...path] = operation.path;
         // The last notebook on the path writes first.
         const writes = [...new Set(operation.path)].map((id) => notebook(id).key).reverse();
-        const refusals = writes.length < operation.path.length ? { refusals: ['reentrant'] } : {};
-        await history.record(
-          { op, kind: 'relay', args: { path: operation.path }, writes, ...refusals, answer: isExactly(null) },
-          async () => {
-            const outcome = await client.invoke(notebook(first), 'relay', { op, reads: 0, path }, { deadlineMicros });
-            // `reentrant`: the chain reached a notebook that is waiting in it, before any notebook wrote. After other errors some may have
-            // written.
-            return outcome.kind === 'error' && outcome.error.code !== 'reentrant' ? { ...outcome, kind: 'unknown' } : outcome;
-          },
-        );
+        const refusals = [
+          ...(writes.length < operation.path.length ? ['reentrant'] : []),
+          ...(path.length > this.#callDepth ? ['too-large'] : []),
+        ];
+        await history.record({ op, kind: 'relay', args: { path: operation.path }, writes, refusals, answer: isExactly(null) }, async () => {
+          const outcome = await client.invoke(notebook(first), 'relay', { op, reads: 0, path }, { deadlineMicros });
+          // `reentrant`: the chain reached a notebook that is waiting in it, before any notebook wrote. After other errors some may have
+          // written.
+          return outcome.kind === 'error' && outcome.error.code !== 'reentrant' ? { ...outcome, kind: 'unknown' } : outcome;
+        });
         return;
       }
       case 'migrate': {

@@ -23,7 +23,7 @@ export interface NotebookScenarioOptions<Sizes extends Workload>
   /** The nodes have room for all notebooks, so the last reads need not wait for each other. */
   readonly readAtOnce?: true;
   /** What nodes run besides notebooks, and their settings. */
-  program?(platform: Platform, stage: { readonly workload: Sizes; readonly parts: KelpieParts }): Omit<KelpieProgram, 'actors'>;
+  program?(platform: Platform, stage: { readonly workload: Sizes; readonly parts: KelpieParts }): Partial<KelpieProgram>;
 }
 
 export function notebookScenario<Sizes extends Workload>(design: NotebookScenarioOptions<Sizes>): Scenario<KelpieParts> {
@@ -33,8 +33,8 @@ export function notebookScenario<Sizes extends Workload>(design: NotebookScenari
     ...rest,
     // Notebooks have no money to conserve.
     invariants: allInvariantsExcept('conservation'),
-    program: (platform, stage) => ({ ...program?.(platform, stage), actors: notebookActors(platform.clock) }),
-    openClient: (context) => new NotebookClient(context),
+    program: (platform, stage) => ({ actors: notebookActors(platform.clock), ...program?.(platform, stage) }),
+    openClient: (context, { callDepth }) => new NotebookClient(context, callDepth),
     ...(writtenInSetUp === undefined
       ? {}
       : {

@@ -2,12 +2,14 @@
  * Nodes are replaced for good by nodes with new names, as deployments with generated names do: one after the other in an upgrade, or all at
  * once after they were lost. The new nodes must become the cluster, and the actors of the old ones must answer again.
  */
+import type { ActorType } from '../src/kelpie/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { Micros, NodeId, Platform } from '../src/ports.js';
 import type { HostHandle, Hosts } from '../src/sim/hosts.js';
 import { memberGoals, seen } from './coverage-goals.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, numbered, pickHot } from './draw-operations.js';
+import { notebookActors } from './notebook-actors.js';
 import { drawNoteOrRead, type NotebookOperation } from './notebook-client.js';
 import { notebookScenario } from './notebook-scenario.js';
 import { performOnSchedule } from './kelpie-system.js';
@@ -58,6 +60,13 @@ class Fleet {
   }
 }
 
+/** What the code of the new nodes has changed. */
+const NEXT_VERSION: Partial<ActorType> = {
+  version: 1,
+  migrate: (state) => ({ ...(state as object), upgraded: true }),
+  idleMicros: 3 * SECOND,
+};
+
 const fleets = new WeakMap<Hosts, Fleet>();
 const REPLACEMENTS_MAX = 2;
 
@@ -76,7 +85,11 @@ const notebooks = notebookScenario({
   targetActor: 'notebook:b1',
   books: BOOKS,
   writtenInSetUp: true,
-  program: (_, { workload }) => ({ services: [new Membership({ seeds: serverIds(workload) })] }),
+  program({ node, clock }, { workload }) {
+    const seeds = serverIds(workload);
+    const actors = notebookActors(clock).map((type) => (seeds.includes(node) ? type : { ...type, ...NEXT_VERSION }));
+    return { actors, services: [new Membership({ seeds })] };
+  },
   // As by a registry of services.
   nodesKnownTo: (_client, _workload, hosts) => () => fleets.get(hosts)?.names ?? [],
   draw(random, chaosMicros) {

@@ -22,6 +22,8 @@ type Design = Pick<Options, 'id' | 'summary' | 'sometimes' | 'offers' | 'faultFa
   readonly boxes: readonly string[];
 };
 
+export const sandboxNode = (pool: SandboxWorkload['pool']): SandboxNode => new SandboxNode({ ...POOL_TIMES, ...pool });
+
 export const sandboxScenario = ({ boxes, knobs, ...design }: Design): Scenario<KelpieParts> =>
   kelpieScenario<SandboxWorkload, SandboxOperation, SandboxClient>({
     invariants: allInvariantsExcept('conservation'),
@@ -31,7 +33,7 @@ export const sandboxScenario = ({ boxes, knobs, ...design }: Design): Scenario<K
     ...design,
     knobs: { idleMicros: { min: 50_000, max: 20 * SECOND, normal: 3 * SECOND }, ...knobs },
     program(_, { workload }) {
-      const sandboxes = new SandboxNode({ ...POOL_TIMES, ...workload.pool });
+      const sandboxes = sandboxNode(workload.pool);
       return { actors: sandboxes.actors, services: [new Migrations(), sandboxes] };
     },
     openClient: (context) => new SandboxClient(context),

@@ -58,6 +58,16 @@ export interface SmallCase {
   readonly seed: number;
 }
 
+/** What storms should try of a system. Their reports name the rest. */
+export interface Means {
+  /** Each should be a knob that some run draws with another value than the normal one. */
+  readonly settings: readonly string[];
+  /** The types of events that show each subsystem at work. Every family of faults should be active at one of them. */
+  readonly subsystems: Readonly<Record<string, readonly string[]>>;
+  /** Each is used by a run that counts `api.NAME`. */
+  readonly api: readonly string[];
+}
+
 /** The part of a scenario that runs a case. */
 export interface RunnableScenario<Parts = unknown> {
   readonly id: string;
@@ -103,6 +113,8 @@ export interface RunnableScenario<Parts = unknown> {
   /** Reads everything back after healing, on a client's platform, for the final checks. */
   verify?(platform: Platform, stage: Stage<Parts>): Promise<void>;
   convergence?(): Convergence;
+  /** For a system with a safeguard switched off. The run ends, and passes, at the first event from which only that safeguard would help. */
+  readonly endsAt?: () => GoalPredicate;
   /** Called after every step of the run. What it throws fails the run. */
   settled?(stage: Stage<Parts>): void;
 }
@@ -120,6 +132,9 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly faultFactor?: number;
   /** Limits and time-outs of the program, drawn by the seed. */
   readonly knobs?: Readonly<Record<string, KnobRange>>;
+  readonly means?: Means;
+  /** Modules of specs that do not describe this system, because it lacks a safeguard. */
+  readonly withoutSpecs?: readonly string[];
   /** Buggify points of the program under test, each with what happens there. */
   readonly buggify?: Readonly<Record<string, string>>;
   /** Draws sizes and operations. Servers are `n1`..., clients are `c1`... */

@@ -16,7 +16,8 @@ import type { Budget, Capability } from '../src/sim/seams.js';
 import { ClusterConvergence } from './cluster-convergence.js';
 import { all, hasFormOf, isExactly, isSorted } from './answer-checks.js';
 import { type HistoryEntry, History, combineOutcomes, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
-import { kelpieTopicOf, performOnSchedule } from './kelpie-system.js';
+import { KELPIE_MEANS } from './kelpie-means.js';
+import { DRIFT_PARTS_PER_MILLION_MAX, kelpieTopicOf, performOnSchedule, SKEW_MICROS_MAX } from './kelpie-system.js';
 import { type Scenario, type Stage, serverIds } from './scenario.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, numbered } from './draw-operations.js';
 
@@ -188,7 +189,7 @@ class StorageClient {
 }
 
 /** Without `network`: these scenarios test disks. */
-const OFFERS: readonly Capability[] = ['disk', 'process', 'schedule', 'database'];
+const OFFERS: readonly Capability[] = ['disk', 'process', 'clock', 'schedule', 'database'];
 const FAULT_FACTOR = 3;
 
 export function storageScenario(
@@ -203,6 +204,7 @@ export function storageScenario(
   return {
     ...rest,
     offers: OFFERS,
+    means: KELPIE_MEANS,
     faultFactor: FAULT_FACTOR,
     parts: correctParts,
     convergenceMicros: CONVERGENCE_MICROS,
@@ -214,8 +216,8 @@ export function storageScenario(
       clients: numbered('c', workload.clients),
       downMax: workload.nodes,
       lyingDisksMax: (workload as StorageWorkload).lyingDisks ? workload.nodes : 0,
-      clockSkewMicrosMax: 0,
-      clockDriftPpmMax: 0,
+      clockSkewMicrosMax: SKEW_MICROS_MAX,
+      clockDriftPpmMax: DRIFT_PARTS_PER_MILLION_MAX,
       chaosMicros,
     }),
     serve: (platform, stage) => serveStorage(platform, storage(platform, { ...stage, workload: stage.workload as StorageWorkload })),

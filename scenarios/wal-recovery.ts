@@ -4,6 +4,7 @@
  * die again during recovery. The disks do not lie, because the log is the only copy. Segments are small, so that the log is often rotated
  * and cleaned up.
  */
+import type { NodeEvent } from '../src/kelpie-events.js';
 import { KelpieError } from '../src/kelpie/errors.js';
 import { fromUtf8, utf8 } from '../src/kelpie/json.js';
 import { span } from '../src/kelpie/keys.js';
@@ -138,14 +139,14 @@ export const walRecovery: Scenario<KelpieParts> = storageScenario({
   knobs: {
     segmentBytes: { min: 200, max: 4_000, normal: 800 },
     bytesMax: { min: 10_000, max: 100_000, normal: 50_000 },
-    // Constant. It is a knob because `work-succeeds` must know how long a full log may refuse requests.
-    walKeptMicros: { min: KEPT_MICROS, max: KEPT_MICROS, normal: KEPT_MICROS },
+    walKeptMicros: { min: KEPT_MICROS, max: KEPT_MICROS + 4 * SECOND, normal: KEPT_MICROS },
   },
   chaosMicros: [3 * SECOND, 8 * SECOND, 16 * SECOND, 30 * SECOND],
   lyingDisks: false,
   order: 'by-name',
   storage(platform, { knobs, parts }) {
     const { walKeptMicros: keptMicros = KEPT_MICROS, ...options } = knobs;
+    platform.tracer.emit({ type: 'node.settings', settings: knobs } satisfies NodeEvent);
     return new LoggedStorage(platform, parts, { ...options, keptMicros });
   },
 });

@@ -54,7 +54,8 @@ export async function simulateCase(
   const bug = catalogue.bugs.find(({ id }) => id === run.bug);
   if (run.bug !== undefined && bug === undefined) return `there is no known bug '${run.bug}'`;
   const isSpecified = catalogue.specified?.has(scenario.id) ?? true;
-  const trackers = judged && isSpecified ? await trackersOf(catalogue.mappings ?? []) : [];
+  const all = judged && isSpecified ? await trackersOf(catalogue.mappings ?? []) : [];
+  const trackers = all.filter(({ mapping }) => scenario.withoutSpecs?.includes(mapping.module) !== true);
   const once = async (invariantBatch: number): Promise<SimulatedCase> => {
     const conformance = new Conformance(trackers);
     const simulated = await simulate(run, {
