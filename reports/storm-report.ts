@@ -10,7 +10,7 @@ export interface FailureGroup {
   readonly signature: string;
   readonly verdict: Verdict;
   readonly count: number;
-  /** The first failing seeds, in the order of the storm. */
+  /** The first failing seeds, in the order of the storm. Guided runs have no seed that repeats them, and are only counted. */
   readonly seeds: readonly Seed[];
   /** The failing run with the fewest events. */
   readonly smallest: { readonly seed: Seed; readonly events: number; readonly traceHash: string };
@@ -59,6 +59,15 @@ export interface NewBehaviourEstimate extends NewBehaviour {
   readonly kinds: Readonly<Record<string, NewBehaviour>>;
 }
 
+/** What no run has tried. It does not fail a storm. */
+export interface Untried {
+  /** Settings that had their normal value in every run. */
+  readonly knobs: readonly string[];
+  /** No fault of the family was active while the subsystem worked. */
+  readonly pairs: readonly { readonly family: string; readonly subsystem: string }[];
+  readonly api: readonly string[];
+}
+
 export interface StormReport {
   readonly scenarios: readonly { readonly id: string; readonly seeds: number; readonly failed: number }[];
   readonly profile: Profile;
@@ -82,6 +91,10 @@ export interface StormReport {
   /** For each coverage goal, how many runs reached it. */
   readonly sometimes: Readonly<Record<string, number>>;
   readonly neverReached: readonly string[];
+  /** Absent for scenarios without knobs and means, and for results of version 0.1.0. */
+  readonly untried?: Untried;
+  /** Runs whose case was a changed copy of an earlier one. Absent without `--guided`. */
+  readonly guidedRuns?: number;
   /** Whether missing coverage (`inert`, `withoutEffect`, `neverReached`) fails this storm, and by which rule. */
   readonly coverage: {
     readonly decides: boolean;

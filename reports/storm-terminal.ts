@@ -1,7 +1,7 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk } from 'chalk';
 import type { StormReporter } from './reporter.js';
-import type { FailureGroup, NewBehaviour, SpecFigures, StormReport } from './storm-report.js';
+import type { FailureGroup, NewBehaviour, SpecFigures, StormReport, Untried } from './storm-report.js';
 import { counted, folded, grouped, percent, printable } from './text.js';
 
 const LABEL_WIDTH = 15;
@@ -35,10 +35,12 @@ function groupLines(
   loud: (text: string) => string,
 ): string[] {
   const named = seeds.slice(0, SEEDS_MAX).join(', ');
-  const more = count > SEEDS_MAX ? `, and ${grouped(count - Math.min(SEEDS_MAX, seeds.length))} more` : '';
+  const more = count > Math.min(SEEDS_MAX, seeds.length) ? `, and ${grouped(count - Math.min(SEEDS_MAX, seeds.length))} more` : '';
   return [
     `${nth}. ${loud(printable(signature))}`,
-    `   ${scenario}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
+    seeds.length === 0
+      ? `   ${scenario}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
+      : `   ${scenario}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
     `   ${reproduce}`,
   ];
 }
@@ -63,6 +65,9 @@ function figures(storm: StormReport): (readonly [string, string])[] {
       'seeds',
       `from ${storm.from}, profile ${storm.profile}${storm.bug === null ? '' : `, bug ${storm.bug}`}${shard.of === 1 ? '' : `, shard ${shard.index} of ${shard.of}`}`,
     ],
+    ...(storm.guidedRuns === undefined
+      ? []
+      : [['guided', `${counted(storm.guidedRuns, 'run')} changed a case that had shown rare behaviour`] as const]),
     ['took', `${(storm.wallMs / 1_000).toFixed(1)} s, ${storm.seedsPerSecond} seeds per second`],
     ...(storm.machines === undefined
       ? []
@@ -83,6 +88,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
       : [['reached', `${goals.length - storm.neverReached.length} of ${counted(goals.length, 'coverage goal')}`] as const]),
     ...notCovered('never reached', storm.neverReached, storm.coverage.decides),
     ...(storm.inert.length + storm.neverReached.length === 0 ? [] : [['rule', storm.coverage.rule] as const]),
+    ...(storm.untried === undefined ? [] : untriedLines(storm.untried)),
     ...(determinismChecks.checked === 0
       ? []
       : [
@@ -95,6 +101,13 @@ function figures(storm: StormReport): (readonly [string, string])[] {
     ['next seed', `shows new behaviour with a chance of about ${percent(estimate.probability)}`],
     ...Object.entries(estimate.kinds).map(([kind, one]) => ['', newText(kind, one)] as const),
   ];
+}
+
+function untriedLines({ knobs, pairs, api }: Untried): (readonly [string, string])[] {
+  if (knobs.length + pairs.length + api.length === 0)
+    return [['not tried', 'nothing: no knob, no faults on a subsystem, no part of the API']];
+  const unmet = pairs.map(({ family, subsystem }) => `${family} faults on ${subsystem}`);
+  return [...notCovered('never drawn', knobs, false), ...notCovered('never met', unmet, false), ...notCovered('never used', api, false)];
 }
 
 /** All names when they fail the storm, because each needs a fix. Otherwise a few, because more seeds reach more. */

@@ -29,7 +29,7 @@ const STRATEGY = z.discriminatedUnion('kind', [
 
 const OPERATION = z.object({ client: COUNT, atMicros: MICROS, kind: z.string() }).catchall(z.json());
 
-const CASE = z.strictObject({
+export const CASE_SCHEMA = z.strictObject({
   version: z.literal(1),
   seed: SEED_SCHEMA,
   scenario: z.string(),
@@ -69,7 +69,7 @@ const CASE = z.strictObject({
 const CASE_FILE = z.strictObject({
   format: z.literal(FORMAT),
   version: z.literal(VERSION),
-  case: CASE,
+  case: CASE_SCHEMA,
   expected: z.strictObject({
     verdict: z.enum(VERDICTS),
     invariant: z

@@ -5,6 +5,7 @@ import { stormTerminal } from '../../reports/storm-terminal.js';
 import { EXIT } from '../../src/run.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
 import { COLOUR_FLAG, JSON_FLAG, once, wantsColour } from './flags.js';
+import { guidedCommandOf } from '../campaigns/guided/guided-failures.js';
 import { runCommandOf } from '../campaigns/storm/plan.js';
 import { readStorms } from '../campaigns/storm/stored-storm.js';
 import { isBad } from '../campaigns/storm/tally.js';
@@ -52,7 +53,7 @@ async function report({ folders, out, scenario, json, color }: ReportArguments):
     stopped,
     wallMs,
     runs,
-    commandOf: (id, seed) => runCommandOf(plan, flagOf(id), seed),
+    commandOf: (id, seed, isGuided) => (isGuided ? guidedCommandOf(folders[0] ?? '', id, seed) : runCommandOf(plan, flagOf(id), seed)),
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });

@@ -21,7 +21,9 @@ import type { SharedStorm } from '../campaigns/shared-storm/shared-storm.js';
 import { handIn, Shrinkers, stoppedOf } from '../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../campaigns/storm/batches.js';
 import { Gathered } from '../campaigns/storm/gathered.js';
-import { type Plan, runAt, runCommandOf, runsOf } from '../campaigns/storm/plan.js';
+import { GuidedBatches } from '../campaigns/guided/guided-batches.js';
+import { guidedCommandOf, saveGuidedFailures } from '../campaigns/guided/guided-failures.js';
+import { GUIDED_MAX, type Plan, runAt, runCommandOf, runsOf } from '../campaigns/storm/plan.js';
 import { FaultEffectsPool } from '../campaigns/storm/fault-effects-pool.js';
 import { potencies, type FaultEffect, FAULT_EFFECT_SCHEMA } from '../campaigns/storm/fault-effects.js';
 import { progressView } from '../campaigns/storm/progress-view.js';
@@ -83,6 +85,11 @@ const STORM_FLAGS = {
     type: 'boolean',
     default: false,
     describe: `Do every run twice, in place of one in ${CHECKED_ONE_IN}; both must be equal`,
+  },
+  guided: {
+    type: 'string',
+    describe: 'Per cent of the runs that change a case which has shown rare behaviour, instead of drawing a new one; needs --out',
+    coerce: once('guided'),
   },
   profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm when left out`, coerce: once('profile') },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
@@ -152,7 +159,8 @@ async function stormOn(
   const failFast = args['fail-fast'];
   const view = progressView(runsOf(plan), before, process.stderr, args.json);
   const showing = setInterval(() => view.update(tally.runs, tally.failed), SHOW_EVERY_MS);
-  const reproduce = (scenario: string, seed: Seed): string => runCommandOf(plan, project.flagOf(scenario), seed);
+  const reproduce = (scenario: string, seed: Seed, isGuided: boolean): string =>
+    isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagOf(scenario), seed);
   const begunMs = performance.now();
   const ends = shared === undefined ? signal : AbortSignal.any([signal, shared.lost]);
   const pool = new WatchedPool({ workers, signal: ends });
@@ -168,8 +176,10 @@ async function stormOn(
       done,
       // With --fail-fast, a failure on another machine ends the storm here too.
       ...(shared === undefined ? {} : { source: { take: (mayBegin) => shared.take(() => mayBegin() && !(failFast && tally.failed > 0)) } }),
+      ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, gathered, batchSize(failFast)) }),
       ...(budgetMs === undefined ? {} : { budgetMs }),
       async onResults(results, visits) {
+        if (plan.guided !== undefined) await saveGuidedFailures(args.out ?? '', results, project);
         // Before they go to the Redis, so that losing it loses no results.
         gathered.add(results, visits);
         view.update(tally.runs, tally.failed);
@@ -302,6 +312,13 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
     throw new UsageError('--queue deals the seeds out, and --shard names those of one machine; leave one of the two out');
   if (args.queue === undefined && args['queue-name'] !== undefined)
     throw new UsageError('--queue-name names a storm that is shared; name the Redis that shares it by --queue');
+  const guided = args.guided === undefined ? 0 : wholeNumber('guided', args.guided, 0, GUIDED_MAX);
+  if (guided > 0 && args.out === undefined)
+    throw new UsageError('--guided runs cases that no seed repeats; name a folder for those that fail with --out');
+  if (guided > 0 && (args.queue !== undefined || args.shard !== undefined))
+    throw new UsageError(
+      '--guided learns from all runs so far, and --queue and --shard divide them; give each machine a --from of its own',
+    );
   const plan: Plan = {
     scenarios: [...new Set(scenarios.map(({ id }) => id))],
     profile: args.profile === undefined ? profileOf(scenarios) : oneOf('profile', PROFILES, args.profile),
@@ -309,6 +326,7 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
     from: args['from-git'] ? await headCommit() : args.from === undefined ? 0 : parseSeed(args.from),
     seeds: args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX),
     shard: args.shard === undefined ? { index: 1, of: 1 } : shardOf(args.shard),
+    ...(guided === 0 ? {} : { guided }),
     ...(workers.catalogueUrl === undefined
       ? {}
       : { modules: scenarios.map(({ id }) => flagOf(id)), ownFaults: args.profile === undefined }),

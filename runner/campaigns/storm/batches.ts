@@ -1,8 +1,11 @@
 /** Where a storm gets its batches from: its own count, or a queue that it shares with other machines. */
+import type { Case } from '../../../src/run.js';
 
 export interface Batch {
   /** Positions in the plan. */
   readonly positions: readonly number[];
+  /** Cases that replace the drawn ones, by position. */
+  readonly cases?: ReadonlyMap<number, Case> | undefined;
   /** Called when all runs are done and `onResults` has their results. */
   end(): Promise<void>;
   /** Called when the batch was not finished, so that another machine can take it. Never rejects. */

@@ -7,7 +7,7 @@ import { runCase } from '../../runs/run-case.js';
 import { DeterminismCheck } from '../determinism/determinism-check.js';
 import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
 import { type Batch, batchSize, type BatchSource, CountedBatches } from './batches.js';
-import { caseAt, type Plan, runsOf } from './plan.js';
+import { caseAt, type Plan, runAt, runsOf } from './plan.js';
 import { afterCheck, resultOf, type SeedResult } from './seed-result.js';
 import type { StormOptions, Stopped } from './storm.js';
 import type { BatchAnswer, BatchOrder } from './storm-worker.js';
@@ -67,7 +67,7 @@ class PlanRunner {
     let finishing: Promise<void> = Promise.resolve();
     try {
       for (let batch = await this.#take(); batch !== undefined; batch = await this.#take()) {
-        const [ran, before] = await Promise.allSettled([this.#runBatch(batch.positions), finishing]);
+        const [ran, before] = await Promise.allSettled([this.#runBatch(batch), finishing]);
         if (ran.status === 'rejected' || before.status === 'rejected') {
           await batch.giveBack();
           throw ran.status === 'rejected' ? ran.reason : (before as PromiseRejectedResult).reason;
@@ -98,14 +98,14 @@ class PlanRunner {
     });
   }
 
-  async #runBatch(batch: readonly number[]): Promise<Ran> {
-    let left = batch;
+  async #runBatch({ positions, cases }: Batch): Promise<Ran> {
+    let left = positions;
     const ranAlone: SeedResult[] = [];
     while (left.length > 0) {
-      const outcome = await this.#attempt(left);
+      const outcome = await this.#attempt(left, cases);
       if (outcome.kind === 'answered') return { results: [...ranAlone, ...outcome.answer.results], visits: outcome.answer.visits };
       const culprit = left[outcome.nth] as number; // `nth` counts the runs of this batch
-      const { run } = await runCase(caseAt(this.#plan, culprit, this.#options.catalogue), {
+      const { run } = await runCase(cases?.get(culprit) ?? caseAt(this.#plan, culprit, this.#options.catalogue), {
         hangTimeoutMs: this.#pool.hangTimeoutMs,
         heapMbMax: this.#pool.heapMbMax,
         catalogueUrl: this.#catalogueUrl,
@@ -119,7 +119,7 @@ class PlanRunner {
 
   async #finish(batch: Batch, ran: Ran): Promise<void> {
     try {
-      const results = await Promise.all(ran.results.map((result) => this.#checked(result)));
+      const results = await Promise.all(ran.results.map((result) => this.#checked(this.#withCase(result, batch))));
       if (this.#options.failFast === true && results.some(({ verdict }) => verdict !== 'pass')) this.#stopped ??= 'fail-fast';
       await this.#options.onResults(results, ran.visits);
     } catch (error) {
@@ -129,18 +129,24 @@ class PlanRunner {
     await batch.end();
   }
 
+  #withCase(result: SeedResult, { cases }: Batch): SeedResult {
+    const own = cases?.get(result.position);
+    return own === undefined ? result : { ...result, seed: runAt(this.#plan, result.position).seed, case: own };
+  }
+
   /** Checks the determinism of every n-th position. A run that did not finish has no trace hash to compare. */
   async #checked(result: SeedResult): Promise<SeedResult> {
     const { checkedOneIn, catalogue } = this.#options;
     if (checkedOneIn === undefined || result.position % checkedOneIn !== 0 || result.traceHash === '') return result;
-    return afterCheck(result, await this.#determinismCheck.check(caseAt(this.#plan, result.position, catalogue), result));
+    return afterCheck(result, await this.#determinismCheck.check(result.case ?? caseAt(this.#plan, result.position, catalogue), result));
   }
 
   /** When the worker was lost, the answer says during which run. */
-  async #attempt(positions: readonly number[]): Promise<Attempt<Extract<BatchAnswer, { kind: 'done' }>>> {
+  async #attempt(positions: readonly number[], cases: Batch['cases']): Promise<Attempt<Extract<BatchAnswer, { kind: 'done' }>>> {
     const attempt = await this.#pool.run<BatchOrder, BatchAnswer>(WORKER, {
       plan: this.#plan,
       positions,
+      cases,
       catalogueUrl: this.#catalogueUrl.href,
     });
     if (attempt.kind === 'died') return attempt;

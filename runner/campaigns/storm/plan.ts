@@ -20,9 +20,13 @@ export interface Plan {
   readonly modules?: readonly string[] | undefined;
   /** Each scenario says itself which faults its seeds draw. */
   readonly ownFaults?: boolean | undefined;
+  /** Per cent of the runs that change an earlier case instead of drawing one. */
+  readonly guided?: number | undefined;
 }
 
 export const SEED_SCHEMA = z.union([z.int().min(0), z.string().regex(/^[0-9a-f]{40}$/)]);
+
+export const GUIDED_MAX = 90;
 
 export const PLAN_SCHEMA = z.strictObject({
   scenarios: z.array(z.string()).min(1),
@@ -33,6 +37,7 @@ export const PLAN_SCHEMA = z.strictObject({
   shard: z.strictObject({ index: z.int().min(1), of: z.int().min(1) }),
   modules: z.array(z.string()).optional(),
   ownFaults: z.boolean().optional(),
+  guided: z.int().min(1).max(GUIDED_MAX).optional(),
 });
 
 /** The first setting that differs between two plans, as JSON: `there` in the stored plan, `here` in the other one. */
@@ -40,8 +45,8 @@ export function settingThatDiffers(
   stored: Plan,
   asked: Plan,
 ): { readonly name: keyof Plan; readonly there: string; readonly here: string } | undefined {
-  for (const name of Object.keys(asked) as (keyof Plan)[]) {
-    const [there, here] = [JSON.stringify(stored[name]), JSON.stringify(asked[name])];
+  for (const name of [...Object.keys(asked), 'guided'] as (keyof Plan)[]) {
+    const [there, here] = [JSON.stringify(stored[name] ?? null), JSON.stringify(asked[name] ?? null)];
     if (there !== here) return { name, there, here };
   }
   return undefined;

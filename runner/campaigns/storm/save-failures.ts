@@ -38,7 +38,7 @@ export interface SaveOptions {
   /** The module of a scenario; undefined for Kelpie's own. */
   readonly moduleOf?: (scenario: string) => string | undefined;
   readonly hangTimeoutMs?: number;
-  readonly commandOf: (scenario: string, seed: Seed) => string;
+  readonly commandOf: (scenario: string, seed: Seed, isGuided: boolean) => string;
   /** Threads for shrinking; nothing is shrunk when absent. */
   readonly shrinkWorkers?: number;
   /** Whether this machine shrinks the failure; in a shared storm another one may do it. Always true when absent. */
@@ -59,8 +59,8 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   let minimised = 0;
   for (const [index, example] of examples.slice(0, SAVED_MAX).entries()) {
     const signature = example.signature ?? example.verdict;
-    const run = caseAt(plan, example.position, options.catalogue);
-    const reproduce = options.commandOf(example.scenario, example.seed);
+    const run = example.case ?? caseAt(plan, example.position, options.catalogue);
+    const reproduce = options.commandOf(example.scenario, example.seed, example.case !== undefined);
     const stem = join(folder, `${String(index + 1).padStart(2, '0')}-${slug(signature)}`);
     const moduleOf = options.moduleOf ?? (() => undefined);
     const saved: SavedCase = {

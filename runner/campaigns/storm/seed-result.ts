@@ -1,7 +1,8 @@
 /** The result of one run of a storm. It is small, because a storm keeps and stores one for every run. */
 import { z } from 'zod';
 import { FORMER_INVARIANT_IDS } from '../../../src/deprecated/fields.js';
-import { type Run, type Seed, VERDICTS, type Verdict } from '../../../src/run.js';
+import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/run.js';
+import { CASE_SCHEMA } from '../../cases/case-file.js';
 import { SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
 import { signatureOf } from '../../runs/signature.js';
@@ -25,6 +26,10 @@ export interface SeedResult {
   readonly reached: readonly string[];
   /** Result of the determinism check: null without one, empty when both runs were equal, else a report of the difference. */
   readonly twin: string | null;
+  /** See `means.ts`. Absent for a run that ended its worker. */
+  readonly tried?: readonly string[] | undefined;
+  /** The whole case of a guided run. `seed` has only drawn how it differs from an earlier one. */
+  readonly case?: Case | undefined;
 }
 
 export const SEED_RESULT_SCHEMA = z.strictObject({
@@ -43,6 +48,8 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   fired: z.array(z.string()),
   reached: z.array(z.string()),
   twin: z.string().nullable(),
+  tried: z.array(z.string()).optional(),
+  case: CASE_SCHEMA.transform((run) => run as Case).optional(),
 });
 
 export function resultOf(run: Run, position: number): SeedResult {

@@ -1,5 +1,7 @@
 /** Thread of a storm: runs batches, and returns a short result for each run. */
-import type { Catalogue } from '../../cases/catalogue.js';
+import type { Batch } from './batches.js';
+import { MeansWatch } from './means.js';
+import { type Catalogue, find } from '../../cases/catalogue.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';
@@ -11,6 +13,7 @@ export interface BatchOrder {
   readonly plan: Plan;
   /** Positions in the plan. */
   readonly positions: readonly number[];
+  readonly cases?: Batch['cases'];
   readonly batchProgress: BatchProgressBuffers;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: string;
@@ -34,11 +37,13 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   const onProgress = progressReporter(batchProgress.progress);
   for (const [nth, position] of order.positions.entries()) {
     batchProgress.begin(nth);
-    const simulated = await simulateCase(caseAt(order.plan, position, catalogue), catalogue, { onProgress, keepAlive, batched: !failed });
+    const run = order.cases?.get(position) ?? caseAt(order.plan, position, catalogue);
+    const means = new MeansWatch(find('scenario', catalogue.scenarios, run.scenario));
+    const simulated = await simulateCase(run, catalogue, { onProgress, keepAlive, batched: !failed, listeners: [means.listener] });
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
     failed = simulated.run.verdict !== 'pass';
     visits.addRun(position, simulated.conformance.coverage());
-    results.push(resultOf(simulated.run, position));
+    results.push({ ...resultOf(simulated.run, position), tried: means.tried(simulated.run) });
   }
   return { kind: 'done', results, visits: visits.visits() };
 }

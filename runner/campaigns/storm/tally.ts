@@ -5,6 +5,7 @@
 import type { FailureGroup, FaultFigures, StormReport } from '../../../reports/storm-report.js';
 import type { Catalogue } from '../../cases/catalogue.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
+import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
 import { type Plan, runsOf } from './plan.js';
 import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type FaultEffect } from './fault-effects.js';
@@ -31,7 +32,7 @@ export interface Session {
   readonly wallMs: number;
   readonly runs: number;
   /** The command that runs a seed again. */
-  readonly commandOf: (scenario: string, seed: SeedResult['seed']) => string;
+  readonly commandOf: (scenario: string, seed: SeedResult['seed'], isGuided: boolean) => string;
   /** Absent when the storm was not shared. */
   readonly machines?: StormReport['machines'];
   /** Absent when that was not tried. */
@@ -46,6 +47,8 @@ export class Tally {
   readonly #reached = new Map<string, number>();
   /** The first runs in which each fault fired, by position. */
   readonly #firedAt = new Map<string, readonly FiredRun[]>();
+  readonly #tried = new Set<string>();
+  #guidedRuns = 0;
   readonly #determinismChecks = { checked: 0, differed: 0 };
   readonly #visits = new VisitCounts();
   readonly #goals = new Sightings();
@@ -66,10 +69,14 @@ export class Tally {
     for (const id of result.drawn) count(this.#drawn, id);
     for (const id of result.fired) {
       count(this.#fired, id);
+      // The check of its effect draws the case again.
+      if (result.case !== undefined) continue;
       const runs = [...(this.#firedAt.get(id) ?? []), { position: result.position, events: result.events }];
       this.#firedAt.set(id, runs.sort((a, b) => a.position - b.position).slice(0, RUNS_WITHOUT_FAULT_MAX));
     }
     for (const name of result.reached) count(this.#reached, name);
+    for (const name of result.tried ?? []) this.#tried.add(name);
+    if (result.case !== undefined) this.#guidedRuns++;
     this.#see(result);
     if (result.twin !== null) this.#determinismChecks.checked++;
     if (result.verdict === 'nondeterminism') this.#determinismChecks.differed++;
@@ -88,6 +95,11 @@ export class Tally {
     return this.#visits.add(visits);
   }
 
+  /** Positions of the runs that reached a state of a spec, a coverage goal, or a goal under a fault, which no other run has. */
+  rareRuns(): { readonly states: ReadonlySet<number>; readonly goals: ReadonlySet<number> } {
+    return { states: this.#visits.states().runs, goals: this.#faultsWithGoals.species().runs };
+  }
+
   /** The smallest failure of each group, in the order of the report. */
   examples(): readonly SeedResult[] {
     return this.#ordered().map(({ smallest }) => smallest);
@@ -100,7 +112,9 @@ export class Tally {
       seedsDrawn: this.#drawn.get(id) ?? 0,
       seedsFired: this.#fired.get(id) ?? 0,
     }));
-    const goals = catalogue.scenarios.filter(({ id }) => plan.scenarios.includes(id)).flatMap((one) => Object.keys(one.sometimes ?? {}));
+    const scenarios = catalogue.scenarios.filter(({ id }) => plan.scenarios.includes(id));
+    const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
+    const goals = scenarios.flatMap((one) => Object.keys(one.sometimes ?? {}));
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
     return {
       scenarios: [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed })),
@@ -119,6 +133,8 @@ export class Tally {
       withoutEffect: faultEffects?.filter(({ hadEffect }) => !hadEffect).map(({ id }) => id) ?? null,
       sometimes,
       neverReached: Object.keys(sometimes).filter((name) => sometimes[name] === 0),
+      ...(untried === undefined ? {} : { untried }),
+      ...(plan.guided === undefined ? {} : { guidedRuns: this.#guidedRuns }),
       coverage: this.coverage(plan, catalogue),
       determinismChecks: { ...this.#determinismChecks },
       spec: this.#visits.figures(),
@@ -158,8 +174,9 @@ export class Tally {
   }
 
   /** Whether missing coverage fails a storm of this plan, and why. */
-  coverage({ profile, bug, scenarios, ownFaults }: Plan, catalogue: Pick<Catalogue, 'scenarios'>): StormReport['coverage'] {
-    const seeds = Math.min(...scenarios.map((id) => this.#scenarios.get(id)?.seeds ?? 0));
+  coverage({ profile, bug, scenarios, ownFaults, guided = 0 }: Plan, catalogue: Pick<Catalogue, 'scenarios'>): StormReport['coverage'] {
+    const runs = Math.min(...scenarios.map((id) => this.#scenarios.get(id)?.seeds ?? 0));
+    const seeds = Math.ceil((runs * (100 - guided)) / 100);
     const names = 'faults that never fire or have no effect, and coverage goals never reached,';
     if (profile !== 'swarm' && ownFaults !== true)
       return {
@@ -197,7 +214,9 @@ export const isBad = ({ failed, coverage, inert, withoutEffect, neverReached }: 
   failed > 0 ||
   (coverage.decides && neverReached.length + (coverage.goalsOnly === true ? 0 : inert.length + (withoutEffect?.length ?? 0)) > 0);
 
-const smaller = (a: SeedResult, b: SeedResult): number => a.events - b.events || a.position - b.position;
+/** A drawn case comes first, because its seed is enough to repeat it. */
+const smaller = (a: SeedResult, b: SeedResult): number =>
+  Number(a.case !== undefined) - Number(b.case !== undefined) || a.events - b.events || a.position - b.position;
 
 function failureGroup({ count: all, first, smallest }: Group, commandOf: Session['commandOf']): FailureGroup {
   const { scenario, signature, verdict, seed, events, traceHash } = smallest;
@@ -206,9 +225,9 @@ function failureGroup({ count: all, first, smallest }: Group, commandOf: Session
     signature: signature ?? verdict,
     verdict,
     count: all,
-    seeds: first.map((result) => result.seed),
+    seeds: first.flatMap((result) => (result.case === undefined ? [result.seed] : [])),
     smallest: { seed, events, traceHash },
-    reproduce: commandOf(scenario, seed),
+    reproduce: commandOf(scenario, seed, smallest.case !== undefined),
   };
 }
 

@@ -1,0 +1,33 @@
+/** No seed repeats a guided run. So the case of one that fails is saved whole as soon as its result is known. */
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Seed } from '../../../src/run.js';
+import { writeCaseFile } from '../../cases/case-file.js';
+import { moduleFor, type Project } from '../../cases/project.js';
+import { expectedOf } from '../../runs/case-verdict.js';
+import type { SeedResult } from '../storm/seed-result.js';
+
+const pathOf = (folder: string, scenario: string, seed: Seed): string =>
+  join(folder, 'guided', `${encodeURIComponent(scenario)}-${seed}.json`);
+
+export const guidedCommandOf = (folder: string, scenario: string, seed: Seed): string =>
+  `npx kelpie-dst replay ${pathOf(folder, scenario, seed)}`;
+
+export async function saveGuidedFailures(
+  folder: string,
+  results: readonly SeedResult[],
+  project: Pick<Project, 'moduleOf'>,
+): Promise<void> {
+  for (const { case: run, signature, ...result } of results) {
+    if (run === undefined || signature === null) continue;
+    const path = pathOf(folder, result.scenario, result.seed);
+    await mkdir(dirname(path), { recursive: true });
+    const reproduce = guidedCommandOf(folder, result.scenario, result.seed);
+    await writeCaseFile(path, {
+      case: run,
+      expected: expectedOf({ ...result, signature }),
+      reproduce,
+      ...moduleFor(path, project, run.scenario),
+    });
+  }
+}
