@@ -13,6 +13,7 @@ const CRITICAL: Readonly<Record<string, readonly string[]>> = {
     'src/kelpie/registry-reads.ts',
   ],
   dispatcher: ['src/kelpie/dispatcher.ts', 'src/kelpie/routed-call.ts', 'src/kelpie/owner-cache.ts'],
+  migration: ['src/kelpie/migration/migrations.ts', 'src/kelpie/migration/move.ts', 'src/kelpie/migration/migration-parts.ts'],
 };
 
 export const SUBJECTS = Object.keys(CRITICAL);
@@ -32,6 +33,7 @@ export function criticalFiles(subjects: readonly string[] = SUBJECTS): readonly 
 }
 
 const WAL_TESTS = ['src/kelpie/wal/'];
+const MIGRATION_TESTS = ['src/kelpie/migration/'];
 const COMMIT_TESTS = ['commit', 'execution', 'kv', 'limits', 'corrupted', 'sealed', 'node'].map((name) => `src/kelpie/${name}.test.ts`);
 const LEASE_TESTS = ['lease-judge', 'lease-renewal', 'limits', 'registry', 'placement', 'dispatcher', 'node'].map(
   (name) => `src/kelpie/${name}.test.ts`,
@@ -55,6 +57,9 @@ const TESTS: Readonly<Record<string, readonly string[]>> = {
   'src/kelpie/dispatcher.ts': DISPATCHER_TESTS,
   'src/kelpie/routed-call.ts': DISPATCHER_TESTS,
   'src/kelpie/owner-cache.ts': ['src/kelpie/owner-cache.test.ts'],
+  'src/kelpie/migration/migrations.ts': MIGRATION_TESTS,
+  'src/kelpie/migration/move.ts': MIGRATION_TESTS,
+  'src/kelpie/migration/migration-parts.ts': MIGRATION_TESTS,
 };
 
 /** Paths with which the tests of a file begin. Throws UsageError for a file that is not mutated. */
