@@ -5,6 +5,7 @@
 import type { BenchRow } from './bench.js';
 import { conformance } from './conformance.js';
 import { databaseBench } from './database.js';
+import { guided } from './guided.js';
 import { activation, failover, fullRun, invocations } from './kelpie.js';
 import { linearizability } from './linearizability.js';
 import { fewActors, manyActors } from './many-actors.js';
@@ -28,9 +29,10 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'process-start': processStarts,
   conformance,
   linearizability,
+  guided,
 };
 
-const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors']);
+const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'guided']);
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in benches));

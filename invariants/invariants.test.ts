@@ -10,6 +10,7 @@ import { answers } from './fixtures/answers.js';
 import { audits } from './fixtures/audits.js';
 import { clients } from './fixtures/clients.js';
 import { clusterMembership } from './fixtures/cluster-membership.js';
+import { emitted } from './fixtures/events.js';
 import type { Examples, Line } from './fixtures/example.js';
 import { fdbTransaction } from './fixtures/fdb-transaction.js';
 import { histories } from './fixtures/histories.js';
@@ -21,6 +22,7 @@ import { quantities } from './fixtures/quantities.js';
 import { registry } from './fixtures/registry.js';
 import { reminders } from './fixtures/reminders.js';
 import { sandboxes } from './fixtures/sandboxes.js';
+import { settings } from './fixtures/settings.js';
 import { singleActivation } from './fixtures/single-activation.js';
 import { success } from './fixtures/success.js';
 import { checkpoint, wal } from './fixtures/wal.js';
@@ -47,6 +49,7 @@ const EXAMPLES: Examples = {
   ...registry,
   ...reminders,
   ...sandboxes,
+  ...settings,
   ...singleActivation,
   ...success,
   ...wal,
@@ -60,7 +63,9 @@ const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
   'calls-end-in-time',
   'capacity-bounds',
   'configuration-atomicity',
+  'counts-match-settings',
   'failover-waits-cheaply',
+  'memory-returns',
   'no-lost-wake-up',
   'registry-placement-consistency',
   'reminders-are-not-lost',
@@ -155,4 +160,17 @@ describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))
       ),
     ).toBeUndefined();
   });
+});
+
+it.each([
+  ['transaction-atomicity', emitted('kv.read', { key: 'first', value: null })],
+  ['no-partial-state', emitted('kv.list', { begin: '', end: null, keys: ['second'] })],
+])('%s names the commit of the missing write, and not a later one', (id, read) => {
+  const written = (key: string) => [
+    emitted('kv.write', { key }),
+    emitted('commit.start', { commit: key }),
+    emitted('commit.done', { commit: key }),
+  ];
+  const lines = [emitted('activate.load', { state: null }), ...written('first'), ...written('second'), read];
+  expect(judge(invariants.find((one) => one.id === id) as Invariant, lines)).toMatchObject({ witnesses: [3] });
 });

@@ -43,7 +43,7 @@ export const noPartialState: Invariant<EventBody> = {
           `the list of ${actor} from '${begin}' shows exactly the keys of all commits and of this invocation (${expected.length})`,
           `missing keys: ${listed(missing)}; unexpected keys: ${listed(extra)}`,
           undefined,
-          [store.latestCommit(actor)],
+          [store.latestCommit(actor, missing[0] ?? extra[0])],
         );
       },
       finish: () => (store.incomplete ? 'unknown' : undefined),

@@ -10,6 +10,9 @@ import { type ViolationDetails, violationAt, type Checker, type Invariant } from
 
 type Audit = Extract<AuditEvent, { type: 'audit.actor' }>;
 
+/** `key` is null for the state. */
+type Difference = readonly [expected: string, seen: string, key: string | null];
+
 interface LatestCommits {
   /** Number of the latest commit that started. */
   begun: number;
@@ -78,13 +81,13 @@ class StoreHoldsCommitsChecker implements Checker {
     const contents = this.#contents.settled(actor);
     if (contents === undefined || contents.some((content) => differenceOf(content, audit) === undefined)) return undefined;
     const [newest] = contents.slice(-1);
-    const [expected, seen] = (newest === undefined ? undefined : differenceOf(newest, audit)) ?? ['', ''];
+    const [expected, seen, key] = (newest === undefined ? undefined : differenceOf(newest, audit)) ?? ['', ''];
     return violationAt(
       event,
       `after ${counted(stateVersion, 'commit')} of ${actor} the database holds ${expected}`,
       `it holds ${seen}`,
       undefined,
-      [this.#contents.latestCommit(actor)],
+      [this.#contents.latestCommit(actor, key)],
     );
   }
 
@@ -109,14 +112,15 @@ class StoreHoldsCommitsChecker implements Checker {
 }
 
 /** The first difference between the expected content and the database. Undefined if there is none. */
-function differenceOf({ state, keys }: Content, audit: Audit): readonly [expected: string, seen: string] | undefined {
+function differenceOf({ state, keys }: Content, audit: Audit): Difference | undefined {
   const shown = (what: string, checksum: number | null): string =>
     checksum === null ? `no ${what}` : `a ${what} with checksum ${checksum}`;
-  if (state !== audit.state) return [shown('state', state), shown('state', audit.state)];
+  if (state !== audit.state) return [shown('state', state), shown('state', audit.state), null];
   const stored = new Map(audit.values.map(({ key, value }) => [key, value]));
-  const valuesOf = (key: string, expected: number | null, seen: number | null): readonly [string, string] => [
+  const valuesOf = (key: string, expected: number | null, seen: number | null): Difference => [
     `${shown('value', expected)} under key ${key}`,
     `${shown('value', seen)} under key ${key}`,
+    key,
   ];
   for (const [key, value] of keys) if ((stored.get(key) ?? null) !== value) return valuesOf(key, value, stored.get(key) ?? null);
   for (const [key, value] of stored) if (!keys.has(key)) return valuesOf(key, null, value);

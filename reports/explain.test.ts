@@ -54,3 +54,11 @@ test('a run without a trace has a headline only', () => {
   const run = { verdict: 'hang', reason: 'no progress for 10 s\nmore', violations: [], pending: [] } as unknown as Run;
   expect(explain(run, [])).toEqual({ headline: 'no progress for 10 s', events: [], related: [] });
 });
+
+test('a refusal has the text of the error that the runtime wrapped', async () => {
+  const drawn = draw(1, find('scenario', catalogue.scenarios, 'actor-lifecycle'), { faults: catalogue.faults, profile: 'none' });
+  const operations = [{ op: 'c1-0', client: 1, atMicros: 0, deadlineMicros: 4_000_000, kind: 'spoil', book: 'diary:d1', how: 'panic' }];
+  const simulated = await simulateCase({ ...drawn, workload: { ...drawn.workload, operations } }, catalogue, { record: true });
+  const lines = typeof simulated === 'string' ? [] : simulated.trace.map(plainWords);
+  expect(lines).toContainEqual(expect.stringMatching(/^gets a refusal: actor-error \(.*diary:d1 did not expect c1-0\)$/));
+});

@@ -29,6 +29,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'agent-loop': ['tool called', 'idempotency key of a message under way'],
   backpressure: ['call refused as overloaded', 'call accepted as the last that may wait'],
   'checkpoint-restore': [],
+  'cluster-sandboxes': [],
   'crowded-node': ['many actors claimed in one transaction'],
   forwarding: [
     'call forwarded',
@@ -70,6 +71,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
     'reminder cancelled before it fired',
   ],
   'replaced-nodes': ['cluster taken over from members that are gone', 'member left in order'],
+  retention: ['expired outcomes deleted', 'keys of a deleted agent forgotten', 'journal cleaned up'],
   'sandbox-pools': ['sandbox used again by its actor', 'sandbox ended for another actor'],
   'shutdown-restart': [],
   'single-activation-race': ['claim lost to another node', 'call forwarded'],
@@ -78,6 +80,9 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'split-brain': [],
   teleport: ['actor moved', 'sandbox ended for a teleport'],
   'wal-recovery': [],
+  'without-conflicts': [],
+  'without-fence': [],
+  'without-lease-check': [],
   'zombie-owner': [],
 };
 
@@ -109,7 +114,7 @@ describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s
     'passes its first seeds reproducibly, judges every invariant and reaches the common goals',
     async () => {
       const runs: Run[] = [];
-      for (const seed of seeds(id === 'kelpie-cluster' ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
+      for (const seed of seeds(id.includes('cluster') ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
         const run = await runOf(drawn(seed, scenario), scenario);
         const { verdict, reason, violations, pending, traceHash } = run;
         expect({ seed, verdict, reason, violations, pending }).toEqual({ seed, verdict: 'pass', violations: [], pending: [] });

@@ -36,6 +36,8 @@ interface ActorRecord {
   readonly buffers: Map<number, Buffer>;
   /** Index of the latest event about a commit; -1 for none. */
   latest: number;
+  /** The same for each key that was written since the keys were last cleared, and under null for the state. */
+  readonly writtenBy: Map<string | null, number>;
   /** Token of the newest activation. Reads and writes of older ones are ignored, because the fence rejects their commits. */
   token: number;
 }
@@ -79,6 +81,8 @@ const applied = (content: Content, { state, buffer }: PendingCommit): Content =>
 export interface StoreRead {
   /** Names the value in messages. */
   readonly what: string;
+  /** Null for the state. */
+  readonly key: string | null;
   readonly seen: number | null;
   valueOf(content: Content): number | null;
 }
@@ -130,13 +134,13 @@ export class StoreContents {
         if (body.token < actor.token) return undefined;
         actor.token = body.token;
         settle(actor);
-        return { actor: body.actor, what: `the state of ${body.actor}`, seen: body.state, valueOf: ({ state }) => state };
+        return { actor: body.actor, what: `the state of ${body.actor}`, key: null, seen: body.state, valueOf: ({ state }) => state };
       }
       case 'kv.read': {
         const { actor, key, value } = body;
         if (!this.isCurrent(actor, body.token)) return undefined;
         settle(this.#actor(actor));
-        return { actor, what: `key ${key} of ${actor}`, seen: value, valueOf: ({ keys }) => keys.get(key) ?? null };
+        return { actor, what: `key ${key} of ${actor}`, key, seen: value, valueOf: ({ keys }) => keys.get(key) ?? null };
       }
       default:
         return undefined;
@@ -148,9 +152,10 @@ export class StoreContents {
     return this.#actor(actor).token === token;
   }
 
-  /** Index of the event of the latest commit that took effect; -1 for none. */
-  latestCommit(actor: string): number {
-    return this.#actor(actor).latest;
+  /** Index of the event of the latest commit that took effect, or of the one that wrote this key (null: the state); -1 for none. */
+  latestCommit(actor: string, key?: string | null): number {
+    const { writtenBy, latest } = this.#actor(actor);
+    return (key === undefined ? undefined : writtenBy.get(key)) ?? latest;
   }
 
   /** The possible contents; undefined if there are too many. */
@@ -184,16 +189,27 @@ export class StoreContents {
   }
 
   #actor(name: string): ActorRecord {
-    return getOrInsert(this.#actors, name, () => ({ contents: [EMPTY], pending: [], buffers: new Map(), latest: -1, token: 0 }));
+    return getOrInsert(this.#actors, name, () => ({
+      contents: [EMPTY],
+      pending: [],
+      buffers: new Map(),
+      latest: -1,
+      writtenBy: new Map(),
+      token: 0,
+    }));
   }
 
   #decided(event: TraceEvent, name: string, commit: string, tookEffect: boolean): undefined {
     const actor = this.#actor(name);
     const decided = actor.pending.find((one) => one.commit === commit);
     if (decided === undefined) return;
-    if (tookEffect) actor.latest = event.index;
     actor.pending = actor.pending.filter((one) => one !== decided);
-    if (tookEffect) actor.contents = actor.contents?.map((content) => applied(content, decided));
+    if (!tookEffect) return;
+    actor.contents = actor.contents?.map((content) => applied(content, decided));
+    actor.latest = event.index;
+    if (decided.buffer.cleared) actor.writtenBy.clear();
+    for (const key of decided.buffer.writes.keys()) actor.writtenBy.set(key, event.index);
+    if (decided.state !== 'unchanged') actor.writtenBy.set(null, event.index);
   }
 }
 

@@ -5,8 +5,8 @@ import { draw } from '../cases/draw.js';
 import { simulateCase } from '../runs/simulate-case.js';
 import { specStateOf } from './spec-state.js';
 
-async function recorded(bug?: string) {
-  const scenario = find('scenario', catalogue.scenarios, 'kv-state-atomicity');
+async function recorded(bug?: string, id = 'kv-state-atomicity') {
+  const scenario = find('scenario', catalogue.scenarios, id);
   const run = draw(1, scenario, { faults: catalogue.faults, profile: 'none', ...(bug === undefined ? {} : { bug }) });
   const simulated = await simulateCase(run, catalogue, { record: true });
   if (typeof simulated === 'string') throw new Error(simulated);
@@ -26,4 +26,15 @@ test('a violated invariant of a spec comes with the state of its latest instance
   expect(specState?.variables.find(({ name }) => name === 'phase')).toEqual({ name: 'phase', values: ['"Committing"'], count: 1 });
   expect(await specStateOf({ run, trace: [] }, catalogue)).toEqual({});
   expect(await specStateOf({ run: { ...run, violations: [] }, trace }, catalogue)).toEqual({});
+});
+
+test('the state belongs to the actor that broke, whichever actor took the last step', async () => {
+  const { run, trace } = await recorded(undefined, 'placement');
+  const audits = trace.filter(({ body }) => body.type === 'audit.actor');
+  expect(audits.length).toBeGreaterThan(1);
+  for (const { index, body } of audits) {
+    const violations = [{ spec: 'KelpieActorState!NoPartialState', event: index, nodes: [] } as never];
+    const { specState } = await specStateOf({ run: { ...run, violations }, trace }, catalogue);
+    expect(specState?.instance).toContain((body as unknown as { actor: string }).actor);
+  }
 });

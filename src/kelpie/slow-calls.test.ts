@@ -60,3 +60,14 @@ describe('a call that takes longer than a node may be silent', () => {
     expect(result.result).toEqual({ answer: 'node-unavailable', seconds: 3 });
   });
 });
+
+test('a call from outside ends at invocationMicros, although its client would wait longer', async () => {
+  const { eventLog } = await lab({
+    config: { invocationMicros: 2 * SECOND },
+    operations: { hang: () => new Promise(() => {}) },
+    script: ({ call }) => call('a', 'hang', null, { deadlineMicros: 10 * SECOND }),
+  });
+  const [accepted, answered] = [eventsOf(eventLog, 'request.accept')[0], eventsOf(eventLog, 'request.answer')[0]];
+  expect(answered?.body.outcome).toBe('timeout');
+  expect(((answered?.at ?? 0) - (accepted?.at ?? 0)) / SECOND).toBeCloseTo(2, 1);
+});

@@ -119,6 +119,23 @@ describe('a migration', () => {
     expect(result).toBe(commits);
   });
 
+  test('puts no call on trial that reaches the target before the order to start', async () => {
+    const actor = actorRef('counter', 'a');
+    const { result } = await play(
+      async ({ client, eventLog }) => {
+        await client.invoke(actor, 'add', null);
+        const to = otherThan(holderOf(eventLog, actor));
+        await client.migrate(actor, to);
+        await client.invoke(actor, 'get', null);
+        const before = eventLog.length;
+        await client.invoke(actor, 'add', null, { requestId: 'mine' });
+        return eventLog.slice(before).filter(({ node, body }) => node === to && (body.type as string) === 'database').length;
+      },
+      { ...correctParts, migrate: (steps) => migrate({ ...steps, start: async () => {} }) },
+    );
+    expect(result).toBe(1);
+  });
+
   test('moves the actor with its state, under the token that the move has written', async () => {
     const actor = actorRef('counter', 'a');
     const { result, eventLog } = await play(async ({ client, eventLog: sofar }) => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';
-import type { Apply } from './wal.js';
+import { type Apply, Wal } from './wal.js';
 
 describe('a write-ahead log', () => {
   it.each([
@@ -41,6 +41,26 @@ describe('a write-ahead log', () => {
       await wal.cleanup();
       expect((await wal.execute(request('next'), echo)).status).toBe('complete');
     });
+  });
+
+  it.each([3_600_000_000, -3_600_000_000])('keeps an entry for its time, although the wall clock jumps by %d us', async (jump) => {
+    const kept: boolean[] = [];
+    await new World().run(async ({ disk, clock, tracer }) => {
+      let offset = 0;
+      const jumping = { ...clock, monotonicMicros: () => clock.monotonicMicros(), wallMicros: () => clock.wallMicros() + offset };
+      const open = () => Wal.open(disk, jumping, tracer, { segmentBytes: 1, keptMicros: 1_000_000 });
+      const first = await open();
+      await first.execute(request('a'), echo);
+      await first.close();
+      offset = jump;
+      const wal = await open();
+      for (const micros of [0, 1_000_000]) {
+        await clock.sleep(micros);
+        await wal.cleanup();
+        kept.push(wal.find('a') !== undefined);
+      }
+    }, 'process');
+    expect(kept).toEqual([true, false]);
   });
 
   it('counts waiting records towards its size', async () => {

@@ -1,0 +1,101 @@
+/** Defects of the kinds that give right answers, or that a safeguard hides, are planted in real runs. */
+import { describe, expect, test } from 'vitest';
+import { faults } from '../faults/index.js';
+import { find } from '../runner/cases/catalogue.js';
+import { draw, type DrawOptions } from '../runner/cases/draw.js';
+import { readFence } from '../src/kelpie/commit.js';
+import { CountingAdmission, CountingIntake } from '../src/kelpie/intake.js';
+import type { KelpieParts } from '../src/kelpie/parts.js';
+import type { Violation } from '../src/run.js';
+import { simulate } from '../src/sim/simulate.js';
+import { scenarios } from './index.js';
+import type { Scenario } from './scenario.js';
+
+const SEEDS_MAX = 60;
+const NONE = { profile: 'none' } as const;
+const named = (id: string) => find('scenario', scenarios, id) as Scenario<KelpieParts>;
+const only = (...ids: string[]) => ({ only: ids });
+
+async function firstViolation(scenario: Scenario<KelpieParts>, options: Partial<DrawOptions>): Promise<Violation | undefined> {
+  for (let seed = 0; seed < SEEDS_MAX; seed++) {
+    const { run } = await simulate(draw(seed, scenario, { faults, ...options }), { scenario, faults });
+    if (run.violations.length > 0) return run.violations[0];
+  }
+  return undefined;
+}
+
+const withParts = (id: string, parts: Partial<KelpieParts>) => ({ ...named(id), parts: { ...named(id).parts, ...parts } });
+
+/** Its nodes report another value than they obey. */
+function ignoring(id: string, setting: string, factor: number): Scenario<KelpieParts> {
+  const scenario = named(id);
+  return {
+    ...scenario,
+    serve(platform, stage) {
+      const emit = (event: { type: string; settings?: Record<string, number> }): void => {
+        const value = event.settings?.[setting];
+        platform.tracer.emit(value === undefined ? event : { ...event, settings: { ...event.settings, [setting]: value * factor } });
+      };
+      return scenario.serve(Object.create(platform, { tracer: { value: { ...platform.tracer, emit } } }), stage);
+    },
+  };
+}
+
+test.each([
+  ['invocationMicros', 1 / 4, 'slow-calls', NONE],
+  ['forwardMicros', 1 / 4, 'forwarding', only('crash/kill', 'network/isolate')],
+  ['storeMicros', 1 / 4, 'placement', only('database/stuck-commits')],
+  ['idleMicros', 1 / 2, 'idle-deactivation', NONE],
+  ['migrationStepMicros', 1 / 2, 'migration', only('network/loss')],
+  ['agents.peerMicros', 1 / 2, 'agent-loop', {}],
+  ['drainMicros', 4, 'shutdown-restart', {}],
+  ['suspectMicros', 4, 'placement', only('network/isolate', 'crash/kill')],
+  ['heartbeatMicros', 2, 'heartbeat-failover', only('crash/kill')],
+  ['heartbeatsMissedSuspect', 2, 'heartbeat-failover', only('crash/kill')],
+  ['outcomeKeptMicros', 2, 'retention', NONE],
+  ['agents.keptMicros', 2, 'retention', NONE],
+  ['agents.journalKeptMicros', 2, 'retention', NONE],
+  ['agents.takeOverMicros', 2, 'retention', only('crash/late-return', 'crash/kill-after-write')],
+  ['agents.peerTries', 1 / 4, 'agent-loop', {}],
+  ['mailbox', 1 / 2, 'backpressure', NONE],
+  ['mailbox', 2, 'backpressure', NONE],
+  ['leaseRenewMicros', 4, 'lease-handover', NONE],
+  ['nodeListMicros', 1 / 4, 'placement', NONE],
+  ['reminderPollMicros', 1 / 8, 'reminders', NONE],
+])('a node that ignores %s, by a factor of %d, fails %s', async (setting, factor, id, options) => {
+  expect((await firstViolation(ignoring(id, setting, factor), options))?.seen).toContain(`it ignores ${setting}`);
+});
+
+describe('a node that leaves something behind', () => {
+  test('with each call fails at the end of the run', async () => {
+    const admission = () => Object.assign(new CountingAdmission(1_000), { leave() {} });
+    expect(await firstViolation(withParts('placement', { admission }), NONE)).toMatchObject({ invariant: 'memory-returns' });
+  });
+
+  test('and so loses places fails at its first needless refusal', async () => {
+    const scenario = withParts('backpressure', { intake: ({ mailbox }) => new CountingIntake(mailbox - 1) });
+    expect(await firstViolation(scenario, NONE)).toMatchObject({ invariant: 'counts-match-settings' });
+  });
+});
+
+describe('a broken safeguard shows when another one is off', () => {
+  const pauses = only('cluster/lease-expiry-in-pause');
+
+  test('a fence that refuses nothing, without the check of the lease', async () => {
+    const fence: KelpieParts['fence'] = (transaction, held) => readFence(transaction, held).then(() => undefined);
+    expect(await firstViolation(withParts('without-lease-check', { fence }), pauses)).toBeDefined();
+  });
+
+  test('a fence that causes no conflict, without the other conflicts', async () => {
+    const fence: KelpieParts['fence'] = (transaction, held) => readFence(transaction.snapshot, held);
+    expect(
+      await firstViolation(withParts('without-conflicts', { fence }), only('database/stuck-commits', 'crash/kill-in-transaction')),
+    ).toBeDefined();
+  });
+
+  test('a lease that never ends lets a deposed node write, without the fence', async () => {
+    const scenario = withParts('without-fence', { leaseTerm: named('without-lease-check').parts.leaseTerm });
+    const invariants = scenario.invariants.filter(({ id }) => id === 'no-zombie-write');
+    expect(await firstViolation({ ...scenario, invariants }, pauses)).toBeDefined();
+  });
+});
