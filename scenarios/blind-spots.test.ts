@@ -88,9 +88,7 @@ describe('a broken safeguard shows when another one is off', () => {
 
   test('a fence that causes no conflict, without the other conflicts', async () => {
     const fence: KelpieParts['fence'] = (transaction, held) => readFence(transaction.snapshot, held);
-    expect(
-      await firstViolation(withParts('without-conflicts', { fence }), only('database/stuck-commits', 'crash/kill-in-transaction')),
-    ).toBeDefined();
+    expect(await firstViolation(withParts('without-conflicts', { fence }), only())).toBeDefined();
   });
 
   test('a lease that never ends lets a deposed node write, without the fence', async () => {

@@ -11,6 +11,7 @@ export const BUGGIFY_POINTS = {
   'claim/wait': 'claims wait for a moment, so that later ones join their transaction',
   'commit/conflict': 'an invocation is rolled back and runs again, as after a conflict',
   'commit/doubt': 'a commit that was applied is treated as one with an unknown result',
+  'commit/late': 'a commit pauses for two renewal periods after its last look at the lease, so that the owner may change under it',
   'commit/wait': 'a commit pauses before it is sent',
   'dispatch/forget-route': 'a call ignores the remembered owner and asks the registry',
   'dispatch/elsewhere': 'an actor without an owner is placed on another node instead of this one',

@@ -4,6 +4,7 @@
  * conflict with commits.
  */
 import { type Bytes, DatabaseError, type Micros, type ReadTransaction, type Transaction } from '../ports.js';
+import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';
 import { KelpieError } from './errors.js';
 import type { ActorRef, CommitId, RequestId } from './ids.js';
@@ -145,6 +146,7 @@ export const commitWrites: CommitWrites = async (runtime, transaction, plan) => 
     transaction.set(held.keys.head, headRecord.encode(after));
     // The lease may have ended during the reads. Then nothing may be written, even where the fence still passes.
     if (!mayServe(runtime, held)) return { kind: 'fenced', newestToken: held.token };
+    if (buggified(runtime.platform, 'commit/late')) await runtime.platform.clock.sleep(2 * runtime.config.leaseRenewMicros);
     sent = true;
     await transaction.commit();
     return { kind: 'done', version: transaction.committedVersion() };

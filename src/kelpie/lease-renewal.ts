@@ -87,6 +87,7 @@ interface Holding {
   deadline: Deadline;
   /** When the lease should be renewed, on the monotonic clock. */
   renewAtMicros: Micros;
+  renewal: Promise<void> | undefined;
 }
 
 /** Renewals under way at once. They write different leases, so they do not conflict. */
@@ -111,7 +112,7 @@ export class HeldLeases {
 
   constructor(runtime: Runtime<RenewalParts>) {
     this.#runtime = runtime;
-    this.trials = new Trials(runtime, (held) => mayServe(runtime, held));
+    this.trials = new Trials(runtime, { mayServe: (held) => mayServe(runtime, held), renewal: (held) => this.#held.get(held)?.renewal });
   }
 
   get size(): number {
@@ -121,7 +122,7 @@ export class HeldLeases {
   /** Renews the lease from now on. `ended` is called at most once, and not after `remove`. */
   add(held: HeldClaim, ended: (why: LeaseEnd) => void): void {
     const renewAtMicros = this.#now() + this.#mayWait(held);
-    this.#held.set(held, { ended, deadline: this.#watch(held), renewAtMicros });
+    this.#held.set(held, { ended, deadline: this.#watch(held), renewAtMicros, renewal: undefined });
     if (!this.#renewing) this.#schedule(renewAtMicros);
   }
 
@@ -214,7 +215,12 @@ export class HeldLeases {
       while (taken < due.length && !this.#closed) {
         const batch = due.slice(taken, taken + ACTORS_PER_TRANSACTION_MAX);
         taken += batch.length;
-        await this.#renew(batch.filter((held) => this.#held.has(held)));
+        const renewal = this.#renew(batch.filter((held) => this.#held.has(held)));
+        for (const held of batch) {
+          const holding = this.#held.get(held);
+          if (holding !== undefined) holding.renewal = renewal;
+        }
+        await renewal;
       }
     };
     await Promise.all(Array.from({ length: RENEWALS_MAX }, renewBatches));

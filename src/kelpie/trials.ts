@@ -34,17 +34,23 @@ export interface Trial {
   end(): Promise<void>;
 }
 
+export interface TrialLeases {
+  mayServe(held: HeldClaim): boolean;
+  /** The last renewal of this lease, which may be under way. */
+  renewal(held: HeldClaim): Promise<void> | undefined;
+}
+
 const NO_TRIAL: Trial = { refused: false, end: () => Promise.resolve() };
 
 export class Trials {
   readonly #runtime: Runtime<LeaseParts>;
-  readonly #mayServe: (held: HeldClaim) => boolean;
+  readonly #leases: TrialLeases;
   readonly #waiting = new Set<() => void>();
   #busy = false;
 
-  constructor(runtime: Runtime<LeaseParts>, mayServe: (held: HeldClaim) => boolean) {
+  constructor(runtime: Runtime<LeaseParts>, leases: TrialLeases) {
     this.#runtime = runtime;
-    this.#mayServe = mayServe;
+    this.#leases = leases;
     runtime.emitter.gauge('waiting trials', 'work', () => this.#waiting.size + Number(this.#busy));
   }
 
@@ -75,7 +81,7 @@ export class Trials {
 
   async #end(held: HeldClaim, request: RequestId, endMicros: Micros): Promise<void> {
     const wasBlocked = this.#runtime.platform.clock.monotonicMicros() > endMicros + LATE_MICROS;
-    if (this.#mayServe(held) || !wasBlocked) {
+    if (this.#leases.mayServe(held) || !wasBlocked) {
       await this.#change(held, (trials) => trials.filter(([name, token]) => name !== request || token !== held.token));
     }
     this.#next();
@@ -115,7 +121,10 @@ export class Trials {
    * Changes the trials that the lease names, also when another claim holds it by now: that says nothing about who may serve. The version of the
    * lease stays, because other nodes judge by it whether the holder lives.
    */
-  async #change({ actor, keys }: HeldClaim, change: (trials: NonNullable<Lease['trials']>) => NonNullable<Lease['trials']>): Promise<void> {
+  async #change(held: HeldClaim, change: (trials: NonNullable<Lease['trials']>) => NonNullable<Lease['trials']>): Promise<void> {
+    const { actor, keys } = held;
+    // Both write the lease. Trials in a row would make a renewal conflict until the lease is over, and that loss causes further trials.
+    await this.#leases.renewal(held);
     try {
       await inTransaction(this.#runtime, `trial of a call of ${actor.key}`, async (transaction) => {
         const lease = leaseRecord.decode(await transaction.get(keys.lease), actor.key);
