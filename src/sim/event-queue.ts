@@ -16,6 +16,10 @@ export class QueuedEvent {
   priority = -1;
   /** A fault has delayed it once. Faults do not judge it again, or they could delay it as long as they last. */
   delayed = false;
+  /** Of a timer: the reading of its owner's monotonic clock before which it must not fire. */
+  deadline: Micros | undefined = undefined;
+  /** Takes the place of a timer that came too early. */
+  successor: { cancel(): void } | undefined = undefined;
 
   constructor(
     /** Changes only while the event is in no queue. */
@@ -31,6 +35,7 @@ export class QueuedEvent {
 
   cancel(): void {
     this.canceller.cancel(this);
+    this.successor?.cancel();
   }
 }
 

@@ -103,7 +103,7 @@ export class FaultPlan implements Judge {
   }
 
   active(seam: Seam): boolean {
-    return this.#active.has(seam);
+    return this.#active.size > 0 && this.#active.has(seam);
   }
 
   ask<S extends Seam>(event: Seams[S][0] & { readonly seam: S }): Seams[S][1] | undefined {

@@ -26,6 +26,8 @@ export interface KernelOptions {
   readonly listeners?: readonly TraceListener[];
   /** Called with every event of the trace, packets included. When absent, nothing is recorded and only the hash costs time. */
   readonly recorder?: TraceListener;
+  /** Keeps `decisions` empty, which otherwise grows with the run. */
+  readonly forgetsDecisions?: boolean;
   /** Replaces the strategy in a search through all schedules. */
   readonly explorer?: Explorer;
   /** Called before each event, so that a watchdog knows where a run hangs. Returns a reason if the run must end. */
@@ -143,8 +145,10 @@ export class Kernel implements Host {
   }
 
   /** A timer of a program. It keeps its exact time, because timers of one process must fire in the order of their deadlines. */
-  timer(micros: Micros, owner: Process, callback: () => void): Timer {
-    return this.#schedule(this.#now + micros, owner, 'timer', callback);
+  timer(micros: Micros, owner: Process, callback: () => void, deadline?: Micros): Timer {
+    const event = this.#schedule(this.#now + micros, owner, 'timer', callback);
+    if (event instanceof QueuedEvent) event.deadline = deadline;
+    return event;
   }
 
   cancel(event: QueuedEvent): void {
@@ -389,9 +393,16 @@ export class Kernel implements Host {
         }
       }
       if (process === undefined) callback();
-      else this.#guarded(process, callback);
+      else if (!this.#waitsOn(event, process, callback)) this.#guarded(process, callback);
       return true;
     }
+  }
+
+  /** The clock may have been slowed down after a timer was set. */
+  #waitsOn(event: QueuedEvent, process: Process, callback: () => void): boolean {
+    const missing = event.deadline === undefined ? 0 : event.deadline - process.clock.monotonicMicros(this.#now);
+    if (missing > 0) event.successor = this.timer(process.clock.trueMicrosFor(missing), process, callback, event.deadline);
+    return missing > 0;
   }
 
   #guarded(process: Process, callback: () => void): void {
@@ -445,11 +456,14 @@ export class Kernel implements Host {
     const chosen = ready[index] as QueuedEvent; // #choose bounds it
     // Timers of one process fire in the order of their deadlines, and a process reads the messages that have reached it in their order.
     if (chosen.what === 'timer' || chosen.what === 'message') {
-      index = ready.findIndex((event) => event.what === chosen.what && event.owner === chosen.owner);
+      index = 0;
+      while (ready[index]?.what !== chosen.what || ready[index]?.owner !== chosen.owner) index++;
     }
-    this.decisions.push(index);
-    if (index === 0) return ready.shift();
-    return index === ready.length - 1 ? ready.pop() : ready.splice(index, 1)[0];
+    if (this.#options.forgetsDecisions !== true) this.decisions.push(index);
+    const taken = ready[index];
+    for (; index < ready.length - 1; index++) ready[index] = ready[index + 1] as QueuedEvent; // index + 1 < length
+    ready.pop();
+    return taken;
   }
 
   #choose(ready: readonly QueuedEvent[]): number {

@@ -159,7 +159,7 @@ export class Machine {
       wallMicros: () => this.clock.wallMicros(kernel.now()),
       monotonicMicros: () => this.clock.monotonicMicros(kernel.now()),
       after: (micros, callback) =>
-        process.idle === undefined ? this.#after(process, micros, callback) : this.#afterHeld(process, micros, callback),
+        process.idle === undefined ? handleOf(this.#after(process, micros, callback)) : this.#afterHeld(process, micros, callback),
       random: random.fork(`ambient/${process.incarnation}`),
       inRealTime: (work) => kernel.inRealTime(process, work),
       ...(environment === undefined
@@ -213,15 +213,7 @@ export class Machine {
         early = true;
       }
     }
-    let timer: Timer;
-    const fire = (): void => {
-      const missing = deadline - this.clock.monotonicMicros(kernel.now());
-      // The clock was slowed down after the timer was set, so the deadline has not been reached.
-      if (missing > 0 && !early) timer = kernel.timer(this.clock.trueMicrosFor(missing), process, fire);
-      else callback();
-    };
-    timer = kernel.timer(wait, process, fire);
-    return { cancel: () => timer.cancel() };
+    return kernel.timer(wait, process, callback, early ? undefined : deadline);
   }
 
   /** A timer that keeps the process running while it waits. */
@@ -300,7 +292,7 @@ export class Machine {
         wallMicros: () => this.clock.wallMicros(kernel.now()),
         monotonicMicros: () => this.clock.monotonicMicros(kernel.now()),
         sleep: (micros) => new Promise<void>((resolve) => void this.#after(process, micros, resolve)),
-        after: (micros, callback) => this.#after(process, micros, callback),
+        after: (micros, callback) => handleOf(this.#after(process, micros, callback)),
       },
       random: random.fork(`program/${process.incarnation}`),
       transport: network.attach(process),
@@ -336,3 +328,6 @@ export class Machine {
     return true;
   }
 }
+
+/** Shows a program nothing of the kernel, and `cancel` works without its object. */
+const handleOf = (timer: Timer): Timer => ({ cancel: () => timer.cancel() });

@@ -72,7 +72,8 @@ class Stream implements Random {
 
   fork(label: string): Random {
     // Without escaping, a slash inside a label could give two paths the same name.
-    return new Stream(`${this.#path}/${label.replaceAll('%', '%25').replaceAll('/', '%2F')}`, this.#words);
+    const escaped = label.includes('/') || label.includes('%') ? label.replaceAll('%', '%25').replaceAll('/', '%2F') : label;
+    return new Stream(`${this.#path}/${escaped}`, this.#words);
   }
 
   #word(): number {

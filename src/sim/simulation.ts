@@ -116,6 +116,7 @@ export class Simulation<Parts> {
       ...(isRedrawn === undefined ? {} : { isRedrawn }),
       quantumMicros: run.quantumMicros,
       limits: run.limits,
+      forgetsDecisions: options.record !== true,
       ...(options.drain === undefined ? {} : { drain: options.drain }),
       ...(options.onProgress === undefined ? {} : { onProgress: options.onProgress }),
       ...(options.explorer === undefined ? {} : { explorer: options.explorer }),
