@@ -5,7 +5,7 @@ import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { EXIT } from '../src/run.js';
 import { nearest } from './cases/nearest.js';
-import { STANDARD_INPUT } from './histories/history-sources.js';
+import { STANDARD_INPUT } from './histories/standard-input.js';
 import { remedyOf } from './files/write-whole.js';
 import { printError } from './output/print.js';
 import type { Command } from './commands/command.js';

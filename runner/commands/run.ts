@@ -17,7 +17,6 @@ import { freshSeed, parseSeed } from '../cases/seed.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
 import { errorOf } from '../files/write-whole.js';
 import { TraceFile } from '../runs/trace-file.js';
-import { FailureFile } from '../pages/failure-file.js';
 import { explainAlone, WHEN_MS } from '../campaigns/likelihood/explain-run.js';
 import { checkRun } from '../campaigns/determinism/check-run.js';
 import { UsageError } from '../../src/usage-error.js';
@@ -89,7 +88,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
-  const page = args.html === undefined ? undefined : await FailureFile.probe(args.html);
+  const page = args.html === undefined ? undefined : await (await import('../pages/failure-file.js')).FailureFile.probe(args.html);
   const reporter: RunReporter = args.json
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });

@@ -4,9 +4,7 @@ import { constants, gunzipSync } from 'node:zlib';
 import { decodeText } from '../../src/real/text-file.js';
 import { UsageError } from '../../src/usage-error.js';
 import { HISTORY_BYTES_MAX, type HistorySource } from './history-file.js';
-
-/** What `-` stands for. */
-export const STANDARD_INPUT = '/dev/stdin';
+import { STANDARD_INPUT } from './standard-input.js';
 
 /** Throws UsageError. */
 export async function sourcesOf(files: readonly string[]): Promise<readonly HistorySource[]> {

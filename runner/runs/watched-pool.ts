@@ -44,6 +44,15 @@ const keepHeapsSmall = (): void => {
   setFlagsFromString('--compact-on-every-full-gc');
 };
 
+/**
+ * Node 20 has no compiler between the baseline and the optimising one, which spends a third of a short storm on large inlined functions.
+ */
+function compileLess(): void {
+  if (!process.versions.node.startsWith('20.')) return;
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
+  setFlagsFromString('--always-sparkplug');
+}
+
 /** How often an order is tried whose thread does not begin a run in time. */
 const LOADS_MAX = 5;
 const neverBegan = `${LOADS_MAX} worker threads in turn did not begin a run within ${LOADING_MS_MAX / 1_000} s of wall time each; give them more processor time or use fewer with --workers, and check that loading the program ends`;
@@ -64,6 +73,7 @@ export class WatchedPool {
     this.heapMbMax = heapMbMax;
     this.#signal = signal;
     keepHeapsSmall();
+    compileLess();
     if (workers >= availableParallelism()) collectInOwnThread();
     // Each waiting order adds a listener.
     if (signal !== undefined) setMaxListeners(0, signal);

@@ -54,10 +54,11 @@ export class HangWatch {
    * before which the number is 0, is not watched.
    */
   readonly beat = (events: number): string | undefined => {
-    Atomics.add(this.#numbers, BEAT, 1);
+    // Only this thread writes the beat, and atomic operations would cost a tenth of a step.
+    this.#numbers[BEAT] = (this.#numbers[BEAT] ?? 0) + 1;
     if (this.#isTerminated) return this.#reason;
     const state = events === 0 ? IDLE : RUNNING;
-    if (Atomics.load(this.#numbers, STATE) !== state) Atomics.compareExchange(this.#numbers, STATE, state === IDLE ? RUNNING : IDLE, state);
+    if (this.#numbers[STATE] !== state) Atomics.compareExchange(this.#numbers, STATE, state === IDLE ? RUNNING : IDLE, state);
     return undefined;
   };
 

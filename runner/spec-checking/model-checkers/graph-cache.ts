@@ -8,7 +8,6 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { z } from 'zod';
 import { cacheFolder } from '../../files/cache-folder.js';
 import { writeWhole } from '../../files/write-whole.js';
 import { embeddedChecker } from './embedded.js';
@@ -18,22 +17,6 @@ import { StateGraph, type StoredGraph } from './state-graph.js';
 
 /** Must change with the format of the file, and with what a graph has for the same model. */
 const FORMAT = 3;
-
-/** Every thread reads all graphs at its start, so their numbers are checked without a copy. */
-const areNumbers = (list: unknown): boolean => Array.isArray(list) && list.every((item) => typeof item === 'number');
-const numbers = z.custom<number[]>(areNumbers);
-
-const storedGraph = z.object({
-  module: z.string(),
-  variables: z.array(z.string()),
-  values: z.array(z.unknown()),
-  states: z.custom<number[][]>((lists) => Array.isArray(lists) && lists.every(areNumbers)),
-  initial: numbers,
-  actions: z.array(z.object({ name: z.string(), args: z.array(z.unknown()), label: z.string() })),
-  offsets: numbers,
-  stepActions: numbers,
-  stepTargets: numbers,
-});
 
 export interface CacheOptions extends CheckOptions {
   /** Folder for the graphs that are explored here; in the cache of the user when absent. */
@@ -94,7 +77,7 @@ async function readText(model: Model, options: Pick<CacheOptions, 'folder' | 'pa
 function decode(text: string | undefined): StateGraph | undefined {
   if (text === undefined) return undefined;
   try {
-    return StateGraph.fromStored(storedGraph.parse(JSON.parse(text)) as StoredGraph);
+    return StateGraph.fromStored(JSON.parse(text) as StoredGraph);
   } catch {
     return undefined;
   }
