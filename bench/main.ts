@@ -5,6 +5,7 @@
 import type { BenchRow } from './bench.js';
 import { conformance } from './conformance.js';
 import { databaseBench } from './database.js';
+import { growth } from './growth.js';
 import { guided } from './guided.js';
 import { activation, failover, fullRun, invocations } from './kelpie.js';
 import { linearizability } from './linearizability.js';
@@ -29,6 +30,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'process-start': processStarts,
   conformance,
   linearizability,
+  growth,
   guided,
 };
 
