@@ -4,7 +4,7 @@
  */
 import { DatabaseError, databaseErrorCode, type Micros } from '../ports.js';
 import { ActorMemory, currentText, type LoadedActor, parseOutcome, type Rollback, sealState } from './actor-memory.js';
-import type { Actor, ActorContext, ActorType } from './actor.js';
+import type { Actor, ActorType } from './actor.js';
 import { buggified, mayWait } from './buggify.js';
 import type { Call } from './call.js';
 import type { HeldClaim } from './claims.js';
@@ -19,15 +19,10 @@ import type { Head } from './records.js';
 import type { Runtime } from './runtime.js';
 import { type Sealed, seal } from './sealed.js';
 import { inTransaction } from './store.js';
+import { type Execution, markUncertain, mayHaveOutcome, type Task } from './task.js';
 import { refusedAfterTrial, type Trial } from './trials.js';
 
-/** How a task ended. */
-export type Execution =
-  /** `commit` is null when nothing was written. `durable`: the outcome is stored with the request. */
-  | { readonly kind: 'done'; readonly result: Json; readonly commit: string | null; readonly durable: boolean }
-  | { readonly kind: 'failed'; readonly error: KelpieError }
-  /** The activation ended first and nothing was written. `called`: the actor's code had called other actors. */
-  | { readonly kind: 'ended'; readonly called: boolean };
+export type { Execution, Task };
 
 const ENDED: Execution = { kind: 'ended', called: false };
 
@@ -35,23 +30,6 @@ const ENDED: Execution = { kind: 'ended', called: false };
 interface Conflict {
   readonly kind: 'conflict';
   readonly error: DatabaseError;
-}
-
-/**
- * Whether an earlier attempt may have stored the outcome of the task. That of a reminder is stored with the reminder itself, which ends or
- * gets its next due time.
- */
-const mayHaveOutcome = ({ call }: Task): boolean => call?.mayRepeat === true && call.reminder === undefined;
-
-/** Code of the actor to run: a call, a due reminder, or one of its hooks. */
-export interface Task {
-  /** Null for a hook. */
-  readonly call: Call | null;
-  readonly operation: string;
-  /** Prefix of the request ids of its calls to other actors. */
-  readonly callPrefix: string;
-  readonly deadlineMicros: Micros;
-  readonly code: (ctx: ActorContext<unknown>) => unknown;
 }
 
 /** Decides whether an actor waits for the end of code that was stopped. Undefined when it need not wait. */
@@ -488,12 +466,6 @@ export class Executor {
     this.#leases.expire(this.#held);
     return ENDED;
   }
-}
-
-/** Marks a failure as uncertain if the code called other actors: their effects are not rolled back. */
-function markUncertain(done: Execution, called: boolean): Execution {
-  if (!called || done.kind === 'done') return done;
-  return done.kind === 'ended' ? { kind: 'ended', called } : { kind: 'failed', error: done.error.asUnsure() };
 }
 
 const isChunked = (sealed: Sealed | null | 'unchanged'): boolean => sealed !== null && sealed !== 'unchanged' && sealed.chunks.length > 0;

@@ -3,43 +3,18 @@
  * takes the next. So a plain variable always names the running process, and a run depends only on its case.
  */
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../ports.js';
-import type { Limits, Strategy } from '../run.js';
+import type { Limits } from '../run.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../trace.js';
 import { inPlaceDrain, macrotask } from './drain.js';
 import { EventQueue, QueuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
+import type { KernelOptions } from './kernel-options.js';
 import { Process } from './process.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
 import type { Judge } from './seams.js';
 
-export interface KernelOptions {
-  readonly random: Random;
-  readonly strategy: Strategy;
-  /** Whether the moment has passed after which chance is drawn anew. Never when absent. */
-  readonly isRedrawn?: () => boolean;
-  readonly quantumMicros: Micros;
-  readonly limits: Limits;
-  /** `fallback` uses a macrotask for each event, even where microtasks can be drained in place. */
-  readonly drain?: 'auto' | 'fallback';
-  /** Called with every event of the trace except packets. */
-  readonly listeners?: readonly TraceListener[];
-  /** Called with every event of the trace, packets included. When absent, nothing is recorded and only the hash costs time. */
-  readonly recorder?: TraceListener;
-  /** Keeps `decisions` empty, which otherwise grows with the run. */
-  readonly forgetsDecisions?: boolean;
-  /** Replaces the strategy in a search through all schedules. */
-  readonly explorer?: Explorer;
-  /** Called before each event, so that a watchdog knows where a run hangs. Returns a reason if the run must end. */
-  readonly onProgress?: (events: number, simMicros: Micros, node: NodeId) => string | undefined | void;
-  /** A program threw, or nothing handled a rejected promise of it. */
-  readonly onCrash: (process: Process, error: unknown) => void;
-  readonly onKill: (process: Process, reason: string) => void;
-  /** Runs a callback in its own macrotask; `setImmediate` when left out. */
-  readonly macrotask?: (callback: () => void) => void;
-  /** Called after each event, when all of its microtasks have run. */
-  readonly settled?: () => void;
-}
+export type { KernelOptions };
 
 /** How the event loop ended. */
 export type Ending =

@@ -3,7 +3,7 @@ import { UsageError } from '../../src/usage-error.js';
 
 const CRITICAL: Readonly<Record<string, readonly string[]>> = {
   wal: ['src/kelpie/wal/segment-format.ts', 'src/kelpie/wal/segment-files.ts', 'src/kelpie/wal/wal.ts'],
-  commit: ['src/kelpie/commit.ts', 'src/kelpie/execution.ts'],
+  commit: ['src/kelpie/commit.ts', 'src/kelpie/execution.ts', 'src/kelpie/task.ts'],
   lease: ['src/kelpie/lease-judge.ts', 'src/kelpie/lease-renewal.ts'],
   registry: [
     'src/kelpie/claims.ts',
@@ -47,6 +47,7 @@ const TESTS: Readonly<Record<string, readonly string[]>> = {
   'src/kelpie/wal/wal.ts': WAL_TESTS,
   'src/kelpie/commit.ts': COMMIT_TESTS,
   'src/kelpie/execution.ts': COMMIT_TESTS,
+  'src/kelpie/task.ts': COMMIT_TESTS,
   'src/kelpie/lease-judge.ts': LEASE_TESTS,
   'src/kelpie/lease-renewal.ts': LEASE_TESTS,
   'src/kelpie/claims.ts': LEASE_TESTS,
