@@ -63,8 +63,8 @@ export interface NewBehaviourEstimate extends NewBehaviour {
 export interface Untried {
   /** Settings that had their normal value in every run. */
   readonly knobs: readonly string[];
-  /** No fault of the family was active while the subsystem worked. */
-  readonly pairs: readonly { readonly family: string; readonly subsystem: string }[];
+  /** By family of faults: the subsystems that never worked while such a fault was active. Families without any are left out. */
+  readonly pairs: Readonly<Record<string, readonly string[]>>;
   readonly api: readonly string[];
 }
 

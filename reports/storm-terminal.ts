@@ -104,9 +104,9 @@ function figures(storm: StormReport): (readonly [string, string])[] {
 }
 
 function untriedLines({ knobs, pairs, api }: Untried): (readonly [string, string])[] {
-  if (knobs.length + pairs.length + api.length === 0)
+  const unmet = Object.entries(pairs).flatMap(([family, subsystems]) => subsystems.map((name) => `${family} faults on ${name}`));
+  if (knobs.length + unmet.length + api.length === 0)
     return [['not tried', 'nothing: no knob, no faults on a subsystem, no part of the API']];
-  const unmet = pairs.map(({ family, subsystem }) => `${family} faults on ${subsystem}`);
   return [...notCovered('never drawn', knobs, false), ...notCovered('never met', unmet, false), ...notCovered('never used', api, false)];
 }
 

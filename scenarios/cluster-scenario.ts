@@ -16,7 +16,7 @@ import { AlarmClient } from './alarm-client.js';
 import { bankActors, ledger as ledgerRef } from './bank.js';
 import { BankClient } from './bank-client.js';
 import { ClusterConvergence } from './cluster-convergence.js';
-import { type ClusterOperation, type ClusterWorkload, drawClusterWorkload, smallClusterWorkload } from './cluster-workload.js';
+import { type ClusterOperation, type ClusterWorkload, drawClusterWorkload } from './cluster-workload.js';
 import { isExactly } from './answer-checks.js';
 import { type History, MIGRATION_REFUSALS } from './history.js';
 import {
@@ -81,7 +81,6 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
   convergenceMicros: 180 * SECOND,
   chaosMicros: CHAOS_MICROS,
   draw: drawClusterWorkload,
-  small: smallClusterWorkload,
 
   topicOf: kelpieTopicOf,
   budget: kelpieBudget,

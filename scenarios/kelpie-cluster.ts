@@ -5,6 +5,7 @@
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { CLUSTER } from './cluster-scenario.js';
+import { smallClusterWorkload } from './cluster-workload.js';
 import {
   activationGoals,
   agentLifecycleGoals,
@@ -39,6 +40,7 @@ export const kelpieCluster: Scenario<KelpieParts> = {
   ...CLUSTER,
   id: 'kelpie-cluster',
   summary: 'A cluster runs a bank and AI agents, and must lose no money and no acknowledged write',
+  small: smallClusterWorkload,
   sometimes: {
     ...registryGoals,
     ...reachable(leaseGoals, 'commit of a deposed holder refused'),

@@ -55,7 +55,7 @@ describe.each(['replay', 'shrink'])('%s ends with exit code 2 and explains a cas
     [
       'with an unknown buggify point',
       { ...drawn, choices: { 'commit/wai': 4 } },
-      "the case enables buggify point 'commit/wai', which scenario 'kelpie-cluster' does not have; did you mean 'commit/wait'?",
+      "the case enables buggify point 'commit/wai', which scenario 'kelpie-cluster' does not have; did you mean 'commit/wait' or 'commit/late'?",
     ],
   ])('%s', (_, run, says) => {
     const saved: CaseFile = {

@@ -31,8 +31,7 @@ test('a run has tried the knobs that it turned, the API that it counted, and wha
   expect(tried).toEqual(['knob turned', 'api get', 'disk log']);
   const untried = untriedOf([scenario], new Set(tried));
   expect(untried).toMatchObject({ knobs: ['left', 'no knob'], api: ['clear'] });
-  expect(untried?.pairs).toHaveLength(2 * FAMILIES.length - 1);
-  expect(untried?.pairs).not.toContainEqual({ family: 'disk', subsystem: 'log' });
+  expect(untried?.pairs).toEqual({ ...Object.fromEntries(FAMILIES.map((family) => [family, ['cache', 'log']])), disk: ['cache'] });
 });
 
 test('a scenario without knobs and means has nothing to report', () => {

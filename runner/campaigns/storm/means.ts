@@ -58,11 +58,10 @@ export function untriedOf(scenarios: readonly Described[], tried: ReadonlySet<st
   const knobs = all((scenario) => [...Object.keys(scenario.knobs ?? {}), ...(scenario.means?.settings ?? [])]);
   if (knobs.length === 0 && scenarios.every(({ means }) => means === undefined)) return undefined;
   const subsystems = all(({ means }) => Object.keys(means?.subsystems ?? {}));
+  const unmet = FAMILIES.map((family) => [family, subsystems.filter((name) => !tried.has(`${family} ${name}`))] as const);
   return {
     knobs: knobs.filter((name) => !tried.has(`knob ${name}`)),
-    pairs: FAMILIES.flatMap((family) =>
-      subsystems.flatMap((subsystem) => (tried.has(`${family} ${subsystem}`) ? [] : [{ family, subsystem }])),
-    ),
+    pairs: Object.fromEntries(unmet.filter(([, names]) => names.length > 0)),
     api: all(({ means }) => means?.api ?? []).filter((name) => !tried.has(`api ${name}`)),
   };
 }
