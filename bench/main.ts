@@ -34,7 +34,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   guided,
 };
 
-const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'guided']);
+const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'growth', 'guided']);
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in benches));

@@ -103,7 +103,7 @@ describe('a case from a file', () => {
     [
       'an unknown buggify point',
       { ...drawn, choices: { 'commit/wai': 4 } },
-      "the case enables buggify point 'commit/wai', which scenario 'kelpie-cluster' does not have; did you mean 'commit/wait'?",
+      "the case enables buggify point 'commit/wai', which scenario 'kelpie-cluster' does not have; did you mean 'commit/wait' or 'commit/late'?",
     ],
     [
       'an operation on an unknown server',
