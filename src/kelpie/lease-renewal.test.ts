@@ -4,6 +4,7 @@ import type { HeldClaim } from './claims.js';
 import { kelpieConfig } from './config.js';
 import { Deadlines } from './deadlines.js';
 import { Emitter } from './emitter.js';
+import { Emitter } from './emitter.js';
 import { lab, labActor } from './fixtures/lab.js';
 import { ActorKeys } from './keys.js';
 import { HeldLeases, type RenewalParts, type RenewLeases } from './lease-renewal.js';
@@ -134,7 +135,8 @@ test('many leases are renewed in several transactions within the limit of each',
         batches.push(claims.map(({ actor }) => actor.key));
         return claims.map(() => ({ kind: 'renewed' }));
       };
-      const runtime = { platform, config, parts: { ...correctParts, renew }, deadlines: new Deadlines(platform.clock) };
+      const emitter = new Emitter(platform.tracer);
+      const runtime = { platform, config, emitter, parts: { ...correctParts, renew }, deadlines: new Deadlines(platform.clock) };
       const leases = new HeldLeases(runtime as unknown as Runtime<RenewalParts>);
       for (const name of names) {
         const actor = labActor(name.slice('lab:'.length));
