@@ -4,7 +4,6 @@ import type { HeldClaim } from './claims.js';
 import { kelpieConfig } from './config.js';
 import { Deadlines } from './deadlines.js';
 import { Emitter } from './emitter.js';
-import { Emitter } from './emitter.js';
 import { lab, labActor } from './fixtures/lab.js';
 import { ActorKeys } from './keys.js';
 import { HeldLeases, type RenewalParts, type RenewLeases } from './lease-renewal.js';
