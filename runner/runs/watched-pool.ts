@@ -45,7 +45,7 @@ const keepHeapsSmall = (): void => {
 };
 
 /**
- * Node 20 has no compiler between the baseline and the optimising one, which spends a third of a short storm on large inlined functions.
+ * Node 20 has no compiler between the baseline and the optimising one, which spends much of a short storm on large inlined functions.
  */
 function compileLess(): void {
   if (!process.versions.node.startsWith('20.')) return;

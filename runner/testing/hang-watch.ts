@@ -54,7 +54,7 @@ export class HangWatch {
    * before which the number is 0, is not watched.
    */
   readonly beat = (events: number): string | undefined => {
-    // Only this thread writes the beat, and atomic operations would cost a tenth of a step.
+    // Only this thread writes the beat, and atomic operations are slow.
     this.#numbers[BEAT] = (this.#numbers[BEAT] ?? 0) + 1;
     if (this.#isTerminated) return this.#reason;
     const state = events === 0 ? IDLE : RUNNING;
