@@ -58,7 +58,7 @@ function programArgs(program: string, ...args: readonly string[]): readonly stri
 }
 
 describe('the embedded store with several processes', () => {
-  test('loses no acknowledged write of killed processes, and keeps no partial one', { timeout: 30_000 }, async () => {
+  test('loses no acknowledged write of killed processes, and keeps no partial one', async () => {
     const transfers = `
       const [name] = args;
       for (let i = 0; ; i++) {
@@ -86,14 +86,14 @@ describe('the embedded store with several processes', () => {
     for (let kill = 0; kill < 8; kill++) {
       const at = random.int(running.length);
       const victim = running[at];
-      await victim?.child.line('its first commit', () => true);
+      await victim?.child.line('its first commit', () => true, 60_000);
       await clock.sleep(random.int(150_000));
       victim?.child.kill('SIGKILL');
       running[at] = begin();
       all.push(running[at]);
     }
     for (const { child } of running) {
-      await child.line('the first commit after the kills', () => true);
+      await child.line('twenty commits', (line) => line === '19', 60_000);
       child.kill('SIGKILL');
     }
     await Promise.all(all.map(({ child }) => child.ended));
@@ -117,6 +117,31 @@ describe('the embedded store with several processes', () => {
     }
     expect(acknowledged).toBeGreaterThan(50);
     expect(done.size).toBeLessThanOrEqual(acknowledged + all.length);
+  });
+
+  test('a process opens the store again while its first handle is committing', async () => {
+    const child = start(`
+      for (let i = 0; i < 20; i++) {
+        const tx = database.transaction();
+        tx.set(bytes('opened'), bytes(String(i)));
+        const committed = tx.commit();
+        for (let turn = 0; turn < i % 3; turn++) await new Promise(setImmediate);
+        for (let hop = 0; hop < 10; hop++) await null;
+        // Meanwhile the writing thread takes the lock, and waits for this one.
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+        const again = openEmbeddedDatabase({ directory: directory + '/.', clock: new RealClock(), random });
+        await committed;
+        console.log(text(await again.transaction().get(bytes('opened'))));
+        await again.close();
+      }
+      await database.close();
+    `);
+    try {
+      await child.line('the last value', (line) => line === '19');
+    } finally {
+      child.kill('SIGKILL');
+    }
+    expect(child.lines).toEqual(Array.from({ length: 20 }, (_, i) => String(i)));
   });
 
   test('a commit in one process fires a watch in another, whose next transaction reads it', async () => {

@@ -7,8 +7,7 @@
  * A process that dies with the lock releases it (robust mutex). A process that is stopped with it (SIGSTOP) blocks the commits of all
  * others until it continues. The file is mapped into memory, so it must be on a local file system.
  */
-import { join } from 'node:path';
-import { open, type RootDatabase } from 'lmdb';
+import type { RootDatabase } from 'lmdb';
 import {
   type Bytes,
   type Clock,
@@ -23,10 +22,9 @@ import {
 import { type Deferred, deferred } from './deferred.js';
 import { applyOperation } from './embedded/atomics.js';
 import { ConflictWindow, coarsened, decodeEntry, encodeEntry, wallMicrosOf, type WrittenKeys } from './embedded/commit-log.js';
-import { refuseDamagedFile } from './embedded/file-header.js';
+import { type OpenStore, openStore, PAGE_BYTES } from './embedded/open-store.js';
 import { borrow, type ByteStore, Records, sealed, unsealed } from './embedded/records.js';
-import { withNewNames } from './embedded/new-names.js';
-import { READERS_MAX, Snapshots, tooOld, VERSION_LIFE_MICROS } from './embedded/snapshots.js';
+import { Snapshots, tooOld, VERSION_LIFE_MICROS } from './embedded/snapshots.js';
 import { EmbeddedTransaction } from './embedded/transaction.js';
 import type { CommitOutcome, CommitRequest, PendingWatch, TransactionStore } from './embedded/transaction-store.js';
 import { Watches } from './embedded/watches.js';
@@ -44,11 +42,7 @@ export interface EmbeddedDatabaseOptions {
 }
 
 const BYTES_MAX = 16 * 1024 ** 3;
-/** Address space per byte of `bytesMax`: for half-full pages, old versions and the log. LMDB maps the file again when it needs more. */
-const MAP_FACTOR = 4;
 const WATCH_POLL_MICROS: Micros = 10_000;
-/** The largest page size at which LMDB allows the longest keys of its binding. */
-const PAGE_BYTES = 8_192;
 const FORMAT = 1;
 const COMMITS_A_BATCH = 256;
 const COMMITS_WAITING_MAX = 10_000;
@@ -70,32 +64,17 @@ export function openEmbeddedDatabase(options: EmbeddedDatabaseOptions): Database
   if (!Number.isSafeInteger(bytesMax) || bytesMax < 64 * PAGE_BYTES) {
     throw new DatabaseError(code.invalidOptionValue, `bytesMax must be an integer of at least ${64 * PAGE_BYTES}, is ${bytesMax}`);
   }
-  let root: RootDatabase;
+  let files: OpenStore;
   try {
-    root = withNewNames(directory, () => {
-      refuseDamagedFile(join(directory, 'data.mdb'), PAGE_BYTES);
-      return open({
-        path: directory,
-        noSubdir: false,
-        pageSize: PAGE_BYTES,
-        mapSize: MAP_FACTOR * bytesMax,
-        maxReaders: READERS_MAX,
-        maxDbs: 3,
-        // Otherwise a commit is visible before it is durable, and a power failure could undo what was answered.
-        overlappingSync: false,
-        // This file makes its own batches. Those of the binding leave an unhandled rejection when the disk fails, which would end the
-        // process.
-        eventTurnBatching: false,
-      });
-    });
+    files = openStore(directory, bytesMax);
   } catch (error) {
     if (error instanceof DatabaseError) throw error;
     throw new DatabaseError(code.ioError, `cannot open the store in ${directory}: ${reasonOf(error)}`);
   }
   try {
-    return new EmbeddedDatabase(root, options);
+    return new EmbeddedDatabase(files, options);
   } catch (error) {
-    void root.close();
+    void files.close();
     throw error;
   }
 }
@@ -111,6 +90,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
   readonly random: Random;
   readonly records: Records;
   readonly #root: RootDatabase;
+  readonly #closeFiles: OpenStore['close'];
   readonly #meta: ByteStore;
   readonly #log: ByteStore;
   readonly #snapshots: Snapshots;
@@ -122,15 +102,15 @@ class EmbeddedDatabase implements Database, TransactionStore {
   #staleReadersCheckedAt: Micros;
   #closed: Promise<void> | undefined;
 
-  constructor(root: RootDatabase, options: EmbeddedDatabaseOptions) {
+  constructor({ root, meta, log, data, close }: OpenStore, options: EmbeddedDatabaseOptions) {
     this.clock = options.clock;
     this.random = options.random;
     this.#root = root;
     this.#bytesMax = options.bytesMax ?? BYTES_MAX;
-    const store = (name: string): ByteStore => root.openDB<Buffer, Buffer>({ name, keyEncoding: 'binary', encoding: 'binary' });
-    this.#meta = store('meta');
-    this.#log = store('log');
-    this.records = new Records(store('data'));
+    this.#closeFiles = close;
+    this.#meta = meta;
+    this.#log = log;
+    this.records = new Records(data);
     this.#staleReadersCheckedAt = this.clock.monotonicMicros();
     const format = this.#number(formatKey);
     if (format === undefined) this.#root.transactionSync(() => this.#setNumber(formatKey, FORMAT));
@@ -205,7 +185,7 @@ class EmbeddedDatabase implements Database, TransactionStore {
     this.#watches.close();
     await this.#committing;
     this.#snapshots.close();
-    await this.#root.close();
+    await this.#closeFiles();
   }
 
   async #commitAll(): Promise<void> {
