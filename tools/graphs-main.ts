@@ -6,7 +6,8 @@ import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeWhole } from '../runner/files/write-whole.js';
 import { embeddedChecker } from '../runner/spec-checking/model-checkers/embedded.js';
-import { encodeGraph, graphFile, hasGraph, packagedGraphs } from '../runner/spec-checking/model-checkers/graph-cache.js';
+import { encodeGraph } from '../runner/spec-checking/model-checkers/graph-file.js';
+import { graphFile, hasGraph, packagedGraphs } from '../runner/spec-checking/model-checkers/graph-cache.js';
 import { readSpecs } from '../runner/spec-checking/model-checkers/spec-catalogue.js';
 
 const folder = packagedGraphs();
@@ -17,7 +18,7 @@ for (const model of models) {
   if (await hasGraph(model, { folder, packaged: folder })) continue;
   const graph = await embeddedChecker.graph(model);
   await writeWhole(join(folder, graphFile(model)), encodeGraph(graph));
-  console.log(`${model.module}: ${graph.states.length} states, ${graph.steps} steps`);
+  console.log(`${model.module}: ${graph.size} states, ${graph.steps} steps`);
 }
 const current = new Set(models.map(graphFile));
 for (const file of await readdir(folder)) if (!current.has(file)) await rm(join(folder, file));

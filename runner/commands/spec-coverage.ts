@@ -114,12 +114,12 @@ async function coverageOf({ module, good }: Spec, visits: VisitCounts): Promise<
   return {
     module,
     statesVisited: figures?.statesVisited ?? 0,
-    statesReachable: graph.states.length,
+    statesReachable: graph.size,
     transitionsVisited: figures?.transitionsVisited ?? 0,
     transitionsReachable: graph.steps,
     statesCertain: figures?.statesCertain ?? 0,
     unreached: {
-      states: never.states.map((id) => graph.states[id] ?? {}),
+      states: never.states.map((id) => graph.state(id)),
       actions: byAction(graph, never.transitions),
       values: leastVisited(graph.states, never.states),
     },

@@ -78,7 +78,7 @@ export async function loadSpec<Body extends ProgramEvent = ProgramEvent>({
     });
   return {
     module,
-    states: tracker.graph.states.length,
+    states: tracker.graph.size,
     run: () =>
       new OwnRun(new Conformance([tracker]), new InstanceRecorder(complete), (recorder) => {
         const instances = recorder.instances();

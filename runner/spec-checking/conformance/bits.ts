@@ -34,29 +34,31 @@ export class Bits {
 
   /** Adds every member of another set with the same size. */
   union(other: Bits): void {
-    for (let at = 0; at < this.#words.length; at++) this.#words[at] = (this.#words[at] ?? 0) | (other.#words[at] ?? 0);
+    const own = this.#words;
+    const added = other.#words;
+    for (let at = 0; at < own.length; at++) own[at] = (own[at] ?? 0) | (added[at] ?? 0);
   }
 
   count(): number {
     let count = 0;
     for (const word of this.#words) {
-      let left = word;
-      while (left !== 0) {
-        left &= left - 1;
-        count++;
-      }
+      // Sums of two bits, then of four, then of the bytes.
+      const twos = word - ((word >>> 1) & 0x55555555);
+      const fours = (twos & 0x33333333) + ((twos >>> 2) & 0x33333333);
+      count += Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
     }
     return count;
   }
 
   /** The members in ascending order. */
   ids(): number[] {
-    const ids: number[] = [];
+    const ids = Array<number>(this.count());
+    let length = 0;
     for (let at = 0; at < this.#words.length; at++) {
       let left = this.#words[at] ?? 0;
       while (left !== 0) {
         const lowest = 31 - Math.clz32(left & -left);
-        ids.push(at * 32 + lowest);
+        ids[length++] = at * 32 + lowest;
         left &= left - 1;
       }
     }

@@ -166,9 +166,9 @@ class Part implements Instances {
 
   #addUp(): Coverage {
     const { graph } = this.tracker;
-    const states = new Bits(graph.states.length);
+    const states = new Bits(graph.size);
     const steps = new Bits(graph.steps);
-    const certain = new Bits(graph.states.length);
+    const certain = new Bits(graph.size);
     for (const answer of this.#answers) {
       addIds(states, answer.states);
       addIds(steps, answer.steps);

@@ -11,7 +11,7 @@ export interface HiddenSteps {
 
 /** `hidden` is 1 for each hidden action. */
 export function hiddenSteps(graph: StateGraph, hidden: Uint8Array, by: 'source' | 'target'): HiddenSteps {
-  const count = graph.states.length;
+  const count = graph.size;
   const each = (visit: (state: number, step: number, other: number) => void): void => {
     for (let source = 0; source < count; source++) {
       for (let step = graph.firstStep(source); step < graph.endStep(source); step++) {

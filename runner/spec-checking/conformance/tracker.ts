@@ -60,8 +60,9 @@ export class Tracker {
   readonly graph: StateGraph;
   readonly #bytesMax: number;
   readonly #hidden: Uint8Array;
-  readonly #from: HiddenSteps;
-  readonly #into: HiddenSteps;
+  /** Listed at the first search, because most scenarios use few of the specs. */
+  #from: HiddenSteps | undefined;
+  #into: HiddenSteps | undefined;
   /** Marks of each state. A mark is set when it equals the number of the current search, so marks need no clearing. */
   readonly #reached: Uint32Array;
   readonly #explains: Uint32Array;
@@ -93,7 +94,7 @@ export class Tracker {
     this.#bytesMax = bytesMax;
     const hiddenNames = new Set(mapping.hidden);
     this.#hidden = Uint8Array.from(graph.actions, ({ name }) => (hiddenNames.has(name) ? 1 : 0));
-    const count = graph.states.length;
+    const count = graph.size;
     this.#reached = new Uint32Array(count);
     this.#explains = new Uint32Array(count);
     this.#isTarget = new Uint32Array(count);
@@ -101,8 +102,6 @@ export class Tracker {
     this.#targets = new NumberList(count);
     this.#visitedStates = new NumberList(count);
     this.#visitedSteps = new NumberList(graph.steps);
-    this.#from = hiddenSteps(graph, this.#hidden, 'source');
-    this.#into = hiddenSteps(graph, this.#hidden, 'target');
   }
 
   get module(): string {
@@ -177,6 +176,7 @@ export class Tracker {
         visitedStates.push(state);
       }
     }
+    this.#into ??= hiddenSteps(graph, this.#hidden, 'target');
     const { offsets, steps, others: sources } = this.#into;
     // Adds the states that reach these by hidden steps. The list grows during this loop.
     for (let at = 0; at < visitedStates.length; at++) {
@@ -193,7 +193,7 @@ export class Tracker {
     for (const target of targets.view()) if (this.#explains[target] !== search) visitedStates.push(target);
     const answer: Answer = {
       next: targets.length === 0 ? undefined : this.#intern(targets.view().sort()),
-      states: this.#idsOf(graph.states.length, visitedStates.view()),
+      states: this.#idsOf(graph.size, visitedStates.view()),
       steps: this.#idsOf(graph.steps, visitedSteps.view()),
       run: 0,
     };
@@ -204,12 +204,13 @@ export class Tracker {
 
   #isStill({ still, stillAt }: Meaning, state: number): boolean {
     if (still === undefined) return false;
-    if (stillAt[state] === 0) stillAt[state] = still(this.graph.states[state] ?? {}) ? 2 : 1;
+    if (stillAt[state] === 0) stillAt[state] = still(this.graph.state(state)) ? 2 : 1;
     return stillAt[state] === 2;
   }
 
   /** Fills the queue with these states and all that hidden steps reach. */
   #close(states: Uint32Array): void {
+    this.#from ??= hiddenSteps(this.graph, this.#hidden, 'source');
     const { offsets, others: targets } = this.#from;
     const queue = this.#queue;
     // Before the numbers of searches overflow, all marks are cleared.
@@ -255,7 +256,7 @@ export class Tracker {
     });
     // Without duplicates, because the list of visited steps has room for each step once.
     const actions = [...new Set(ids)];
-    const meaning: Meaning = { text, actions, still, stillAt: new Uint8Array(still === undefined ? 0 : this.graph.states.length) };
+    const meaning: Meaning = { text, actions, still, stillAt: new Uint8Array(still === undefined ? 0 : this.graph.size) };
     this.#bytes += BYTES_PER_ENTRY + meaning.stillAt.byteLength;
     this.#meanings.set(key, meaning);
     return meaning;

@@ -7,16 +7,15 @@ import { createHash } from 'node:crypto';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { gunzipSync, gzipSync } from 'node:zlib';
 import { cacheFolder } from '../../files/cache-folder.js';
 import { writeWhole } from '../../files/write-whole.js';
-import { embeddedChecker } from './embedded.js';
+import { decodeGraph, encodeGraph } from './graph-file.js';
 import type { CheckOptions, Model, ModelChecker } from './model-checker.js';
 import { packageRoot } from './package-root.js';
-import { StateGraph, type StoredGraph } from './state-graph.js';
+import type { StateGraph } from './state-graph.js';
 
 /** Must change with the format of the file, and with what a graph has for the same model. */
-const FORMAT = 3;
+const FORMAT = 4;
 
 export interface CacheOptions extends CheckOptions {
   /** Folder for the graphs that are explored here; in the cache of the user when absent. */
@@ -39,20 +38,18 @@ export function graphDigest({ module, source, config, others = [] }: Model): str
     .digest('hex');
 }
 
-export const graphFile = (model: Model): string => `${graphDigest(model)}.json.gz`;
-
-export const encodeGraph = (graph: StateGraph): Buffer => gzipSync(JSON.stringify(graph.toStored()), { level: 9 });
+export const graphFile = (model: Model): string => `${graphDigest(model)}.gz`;
 
 /** Whether there is a graph that can be read. Otherwise, `cachedGraph` explores it. */
 export async function hasGraph(model: Model, options: Pick<CacheOptions, 'folder' | 'packaged'> = {}): Promise<boolean> {
-  return (await readText(model, options)) !== undefined;
+  return (await readGraph(model, options)) !== undefined;
 }
 
 /** Reads the graph, or explores and keeps it. Rejects when `ModelChecker.graph` does. */
 export async function cachedGraph(model: Model, options: CacheOptions = {}): Promise<StateGraph> {
-  const stored = decode(await readText(model, options));
+  const stored = await readGraph(model, options);
   if (stored !== undefined) return stored;
-  const { checker = embeddedChecker } = options;
+  const checker = options.checker ?? (await import('./embedded.js')).embeddedChecker;
   const graph = await checker.graph(model, options);
   await keep(model, encodeGraph(graph), options);
   return graph;
@@ -60,27 +57,18 @@ export async function cachedGraph(model: Model, options: CacheOptions = {}): Pro
 
 const ownFolder = ({ folder }: Pick<CacheOptions, 'folder'>): string => folder ?? join(cacheFolder(), 'graphs');
 
-/** The first readable copy, as JSON. gzip has a checksum, which detects damaged files. */
-async function readText(model: Model, options: Pick<CacheOptions, 'folder' | 'packaged'>): Promise<string | undefined> {
+/** The first readable copy. */
+async function readGraph(model: Model, options: Pick<CacheOptions, 'folder' | 'packaged'>): Promise<StateGraph | undefined> {
   const file = graphFile(model);
   for (const folder of [options.packaged ?? packagedGraphs(), ownFolder(options)]) {
     try {
-      return gunzipSync(await readFile(join(folder, file))).toString('utf8');
+      return decodeGraph(await readFile(join(folder, file)));
     } catch {
       // Missing or damaged: the next one.
     }
   }
   const shared = getEnvironmentData(file);
-  return shared instanceof SharedArrayBuffer ? gunzipSync(new Uint8Array(shared)).toString('utf8') : undefined;
-}
-
-function decode(text: string | undefined): StateGraph | undefined {
-  if (text === undefined) return undefined;
-  try {
-    return StateGraph.fromStored(JSON.parse(text) as StoredGraph);
-  } catch {
-    return undefined;
-  }
+  return shared instanceof SharedArrayBuffer ? decodeGraph(new Uint8Array(shared)) : undefined;
 }
 
 async function keep(model: Model, bytes: Buffer, options: CacheOptions): Promise<void> {

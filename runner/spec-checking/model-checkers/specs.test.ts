@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { embeddedChecker } from './embedded.js';
 import { cachedGraph, packagedGraphs } from './graph-cache.js';
+import { encodeGraph } from './graph-file.js';
 import type { ModelChecker } from './model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from './spec-catalogue.js';
 import { findTlc, tlcChecker, tlcVersion } from './tlc.js';
@@ -153,16 +154,14 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
       // The graph exists only if every invariant holds and there is no deadlock.
       const [graph, byTlc] = await Promise.all([embeddedChecker.graph(good.model), tlc.checker?.check(good.model)]);
       const packaged = await cachedGraph(good.model, { folder: packagedGraphs(), checker: noExploration });
-      expect(JSON.stringify(packaged.toStored()) === JSON.stringify(graph.toStored()), 'specs/graphs/ is old; run npm run graphs').toBe(
-        true,
-      );
-      expect(graph.states.length).toBeGreaterThanOrEqual(STATES_MIN);
-      expect(graph.states.length).toBeLessThanOrEqual(STATES_MAX);
+      expect(encodeGraph(packaged).equals(encodeGraph(graph)), 'specs/graphs/ is old; run npm run graphs').toBe(true);
+      expect(graph.size).toBeGreaterThanOrEqual(STATES_MIN);
+      expect(graph.size).toBeLessThanOrEqual(STATES_MAX);
       const taken = new Set<string | undefined>();
       for (let step = 0; step < graph.steps; step++) taken.add(graph.actions[graph.actionOf(step)]?.name);
       expect(taken).toEqual(new Set(graph.actions.map(({ name }) => name)));
       if (byTlc !== undefined) {
-        expect(byTlc).toMatchObject({ verdict: 'holds', distinctStates: graph.states.length, depth: graph.depth });
+        expect(byTlc).toMatchObject({ verdict: 'holds', distinctStates: graph.size, depth: graph.depth });
       }
     },
     TIMEOUT_MS,

@@ -1,6 +1,7 @@
 /** Compares the graph with the list of steps that it was built from. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { decodeGraph, encodeGraph } from './graph-file.js';
 import type { ActionCall } from './model-checker.js';
 import { type RawGraph, StateGraph } from './state-graph.js';
 
@@ -47,8 +48,11 @@ describe('a small graph', () => {
   });
 
   test('can be stored and read again', () => {
-    const stored = JSON.parse(JSON.stringify(graph.toStored())) as ReturnType<StateGraph['toStored']>;
-    expect(StateGraph.fromStored(stored).toStored()).toEqual(graph.toStored());
+    // Names of every length modulo four, in bytes, need another padding.
+    for (const module of ['M', 'Mo', 'Mö', 'Möd']) {
+      const stored = { ...graph.toStored(), module };
+      expect(decodeGraph(encodeGraph(StateGraph.fromStored(stored))).toStored()).toEqual(stored);
+    }
   });
 
   test('states of a stored graph share equal values', () => {
@@ -59,14 +63,16 @@ describe('a small graph', () => {
       actions: [],
       steps: [],
     });
-    const { states } = StateGraph.fromStored(JSON.parse(JSON.stringify(twice.toStored())) as ReturnType<StateGraph['toStored']>);
+    const { states } = decodeGraph(encodeGraph(twice));
     expect(states).toEqual([0, 1].map((x) => ({ x, why: { of: [1, 2] } })));
     expect(states[1]?.why).toBe(states[0]?.why);
   });
 
   test('rejects a stored state with a missing value', () => {
     const { values, ...stored } = graph.toStored();
-    expect(() => StateGraph.fromStored({ ...stored, values: values.slice(1) })).toThrow(`a state refers to value ${values.length - 1}`);
+    expect(() => StateGraph.fromStored({ ...stored, values: values.slice(1) }).states).toThrow(
+      `a state refers to value ${values.length - 1}`,
+    );
   });
 
   test('rejects a stored state with too few values', () => {

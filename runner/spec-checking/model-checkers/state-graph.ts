@@ -16,57 +16,53 @@ export interface RawGraph {
   readonly steps: readonly (readonly [number, number, number])[];
 }
 
-/** The graph as plain JSON. */
+/** The graph as tables of numbers, which load fast and give the garbage collector nothing to do. */
 export interface StoredGraph {
   readonly module: string;
   readonly variables: readonly string[];
   /** All different values of the variables. */
   readonly values: readonly TlaValue[];
-  /** Indexes of values, in the order of `variables`. */
-  readonly states: readonly (readonly number[])[];
   readonly initial: readonly number[];
   readonly actions: readonly ActionCall[];
+  /** For one state after the other: indexes of values, in the order of `variables`. */
+  readonly states: Uint32Array;
   /** Steps of state `s` are those from `offsets[s]` to before `offsets[s + 1]`. */
-  readonly offsets: readonly number[];
-  readonly stepActions: readonly number[];
-  readonly stepTargets: readonly number[];
+  readonly offsets: Uint32Array;
+  readonly stepActions: Uint32Array;
+  readonly stepTargets: Uint32Array;
 }
 
 const NO_STEPS: readonly number[] = [];
 
 export class StateGraph {
   readonly module: string;
-  readonly states: readonly TlaState[];
+  /** Number of states. */
+  readonly size: number;
   readonly initial: readonly number[];
   /** Sorted by label. Some may never happen. */
   readonly actions: readonly ActionCall[];
-  readonly #variables: readonly string[];
+  readonly #stored: StoredGraph;
   readonly #offsets: Uint32Array;
-  readonly #stepActions: Uint16Array;
+  readonly #stepActions: Uint32Array;
   readonly #stepTargets: Uint32Array;
   readonly #actionIds: ReadonlyMap<string, number>;
+  /** A copy of it is several times cheaper than an object that gets its fields one by one. */
+  readonly #blank: TlaState;
+  #states: readonly TlaState[] | undefined;
   #stateIds: ReadonlyMap<string, number> | undefined;
   #depth: number | undefined;
 
-  private constructor(parts: {
-    readonly module: string;
-    readonly variables: readonly string[];
-    readonly states: readonly TlaState[];
-    readonly initial: readonly number[];
-    readonly actions: readonly ActionCall[];
-    readonly offsets: readonly number[];
-    readonly stepActions: readonly number[];
-    readonly stepTargets: readonly number[];
-  }) {
-    this.module = parts.module;
-    this.#variables = parts.variables;
-    this.states = parts.states;
-    this.initial = parts.initial;
-    this.actions = parts.actions;
-    this.#offsets = new Uint32Array(parts.offsets);
-    this.#stepActions = new Uint16Array(parts.stepActions);
-    this.#stepTargets = new Uint32Array(parts.stepTargets);
-    this.#actionIds = new Map(parts.actions.map(({ label }, id) => [label, id]));
+  private constructor(stored: StoredGraph) {
+    this.module = stored.module;
+    this.size = stored.offsets.length - 1;
+    this.initial = stored.initial;
+    this.actions = stored.actions;
+    this.#stored = stored;
+    this.#offsets = stored.offsets;
+    this.#stepActions = stored.stepActions;
+    this.#stepTargets = stored.stepTargets;
+    this.#actionIds = new Map(stored.actions.map(({ label }, id) => [label, id]));
+    this.#blank = Object.fromEntries(stored.variables.map((name) => [name, 0]));
   }
 
   static build(raw: RawGraph): StateGraph {
@@ -94,54 +90,43 @@ export class StateGraph {
     return new StateGraph({
       module: raw.module,
       variables,
-      states: order,
+      ...withSharedValues(order, variables),
       initial: raw.initial.map((id) => newIds[id] ?? 0).sort((a, b) => a - b),
       actions: actions.order,
-      offsets,
-      stepActions,
-      stepTargets,
+      offsets: new Uint32Array(offsets),
+      stepActions: new Uint32Array(stepActions),
+      stepTargets: new Uint32Array(stepTargets),
     });
   }
 
   static fromStored(stored: StoredGraph): StateGraph {
-    const { variables, values } = stored;
-    // A copy with all fields is several times cheaper than an object that gets them one by one.
-    const blank: TlaState = Object.fromEntries(variables.map((name) => [name, 0]));
-    return new StateGraph({
-      ...stored,
-      // Thousands of states share a few values. Copies of them would be most of the memory of a thread.
-      states: stored.states.map((indexes) => {
-        if (indexes.length !== variables.length)
-          throw new RangeError(`the stored state graph is damaged: a state has ${indexes.length} values for ${variables.length} variables`);
-        const state = { ...blank };
-        variables.forEach((name, at) => {
-          state[name] = valueAt(values, indexes[at]);
-        });
-        return state;
-      }),
-    });
+    const graph = new StateGraph(stored);
+    const { states, variables } = stored;
+    if (states.length !== graph.size * variables.length) {
+      throw new RangeError(
+        `the stored state graph is damaged: a state has ${states.length / graph.size} values for ${variables.length} variables`,
+      );
+    }
+    return graph;
   }
 
   toStored(): StoredGraph {
-    const values: TlaValue[] = [];
-    const indexes = new Map<string, number>();
-    const indexOf = (value: TlaValue): number => {
-      const text = valueText(value);
-      const index = indexes.get(text) ?? values.push(value) - 1;
-      indexes.set(text, index);
-      return index;
-    };
-    return {
-      module: this.module,
-      variables: this.#variables,
-      states: this.states.map((state) => this.#variables.map((name) => indexOf(valueOf(state, name)))),
-      values,
-      initial: this.initial,
-      actions: this.actions,
-      offsets: [...this.#offsets],
-      stepActions: [...this.#stepActions],
-      stepTargets: [...this.#stepTargets],
-    };
+    return this.#stored;
+  }
+
+  /** A new object with the values of this state. */
+  state(id: number): TlaState {
+    const { variables, values, states } = this.#stored;
+    const state = { ...this.#blank };
+    let at = id * variables.length;
+    for (const name of variables) state[name] = valueAt(values, states[at++]);
+    return state;
+  }
+
+  /** All states. The first use builds them. */
+  get states(): readonly TlaState[] {
+    this.#states ??= Array.from({ length: this.size }, (_, id) => this.state(id));
+    return this.#states;
   }
 
   /** Number of steps. */
@@ -207,7 +192,7 @@ export class StateGraph {
   /** The state in which this step begins. */
   sourceOf(step: number): number {
     let low = 0;
-    let high = this.states.length;
+    let high = this.size;
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
       if (this.firstStep(middle) <= step) low = middle;
@@ -223,7 +208,7 @@ export class StateGraph {
   }
 
   #search(): number {
-    const seen = new Uint8Array(this.states.length);
+    const seen = new Uint8Array(this.size);
     let depth = 0;
     let level: number[] = [];
     const visit = (state: number): void => {
@@ -240,6 +225,19 @@ export class StateGraph {
     }
     return depth;
   }
+}
+
+/** Thousands of states share a few values. */
+function withSharedValues(states: readonly TlaState[], variables: readonly string[]): Pick<StoredGraph, 'values' | 'states'> {
+  const values: TlaValue[] = [];
+  const indexes = new Map<string, number>();
+  const indexOf = (value: TlaValue): number => {
+    const text = valueText(value);
+    const index = indexes.get(text) ?? values.push(value) - 1;
+    indexes.set(text, index);
+    return index;
+  };
+  return { values, states: new Uint32Array(states.flatMap((state) => variables.map((name) => indexOf(valueOf(state, name))))) };
 }
 
 function valueOf(state: TlaState, name: string): TlaValue {

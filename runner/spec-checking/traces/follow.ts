@@ -57,7 +57,7 @@ function pathTo(
   /** The step that reached each state; -1 for the first states. */
   const cameBy = new Map<number, number>([...from].map((state) => [state, -1]));
   for (const state of cameBy.keys()) {
-    const isStill = state === target && observation.still?.(graph.states[state] ?? {}) === true;
+    const isStill = state === target && observation.still?.(graph.state(state)) === true;
     if (isStill || actions.some((action) => graph.stepsOf(state, action).some((step) => graph.targetOf(step) === target))) {
       return backFrom(state, cameBy, graph);
     }

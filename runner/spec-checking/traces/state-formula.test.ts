@@ -71,7 +71,7 @@ describe('for the states of the write-ahead log', { timeout: TIMEOUT_MS }, () =>
     const asked = formulas.of(predicate);
     const end = model.source.lastIndexOf('\n====');
     // If the formula holds in all states where the predicate is true, and its negation in all others, both are equal.
-    const counts = { yes: graph.states.filter((state) => predicate(state)).length, all: graph.states.length };
+    const counts = { yes: graph.states.filter((state) => predicate(state)).length, all: graph.size };
     expect(counts.yes).toBeGreaterThan(0);
     expect(counts.yes).toBeLessThan(counts.all);
     const stopped: Model = {
