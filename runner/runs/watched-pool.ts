@@ -3,10 +3,9 @@
  * worker, this is reported instead of an answer, and the worker is replaced.
  */
 import { setMaxListeners } from 'node:events';
-import { availableParallelism } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
 import { Tinypool } from 'tinypool';
 import { HANG_TIMEOUT_MS, HEAP_MB_MAX, LOADING_MS_MAX } from './run-case.js';
+import { tuneEngine, YOUNG_MB } from './engine-flags.js';
 import { watchBatch } from './batch-watchdog.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
 import { printError } from '../output/print.js';
@@ -23,35 +22,6 @@ export interface WatchedPoolOptions {
 
 /** `died`: the order hung or ended its worker in the `nth` of its runs, from 0. */
 export type Attempt<Answer> = { readonly kind: 'answered'; readonly answer: Answer } | { readonly kind: 'died'; readonly nth: number };
-
-/** Space for the short-lived objects of a run. Less makes storms slower. */
-const YOUNG_MB = 96;
-
-/**
- * V8 collects young garbage with helper threads, one for each processor. If all processors run threads of the pool already, the helpers
- * only wait for each other and make storms slower.
- */
-const collectInOwnThread = (): void => setFlagsFromString('--no-parallel-scavenge');
-
-/**
- * A thread needs little memory between runs, but V8 lets its heap grow to four times that before a full collection, so a storm would grow
- * considerably in its first minutes. Collecting earlier costs a little time. Forcing a collection between runs costs much more: no object
- * of a run exists then, so V8 deletes the code that it compiled for their shapes.
- */
-const keepHeapsSmall = (): void => {
-  setFlagsFromString('--heap-growing-percent=60');
-  // Otherwise pages with few live objects stay allocated. This costs no measurable time.
-  setFlagsFromString('--compact-on-every-full-gc');
-};
-
-/**
- * Node 20 has no compiler between the baseline and the optimising one, which spends much of a short storm on large inlined functions.
- */
-function compileLess(): void {
-  if (!process.versions.node.startsWith('20.')) return;
-  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
-  setFlagsFromString('--always-sparkplug');
-}
 
 /** How often an order is tried whose thread does not begin a run in time. */
 const LOADS_MAX = 5;
@@ -72,9 +42,7 @@ export class WatchedPool {
     this.hangTimeoutMs = hangTimeoutMs;
     this.heapMbMax = heapMbMax;
     this.#signal = signal;
-    keepHeapsSmall();
-    compileLess();
-    if (workers >= availableParallelism()) collectInOwnThread();
+    tuneEngine(workers);
     // Each waiting order adds a listener.
     if (signal !== undefined) setMaxListeners(0, signal);
     this.#pool = new Tinypool({

@@ -141,7 +141,12 @@ class Forked {
     };
     this.#child = fork(new URL('second-process.js', import.meta.url), [JSON.stringify(settings)], {
       // A storm checks one run in twenty. That is too few for the time that V8 takes to optimise with its default limits.
-      execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MB_MAX}`, '--max-inlined-bytecode-size-cumulative=200'],
+      execArgv: [
+        '--expose-gc',
+        `--max-old-space-size=${HEAP_MB_MAX}`,
+        '--max-inlined-bytecode-size-cumulative=200',
+        '--no-parallel-scavenge',
+      ],
       env: different ? { ...process.env, TZ: otherZone(), LANG: LOCALE, LC_ALL: LOCALE } : process.env,
       // With --json, stdout must have only the document, and not what programs under test print.
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

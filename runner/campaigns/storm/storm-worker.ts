@@ -1,4 +1,5 @@
 /** Thread of a storm: runs batches, and returns a short result for each run. */
+import { keepStandIns } from '../../../src/sim/guard.js';
 import type { Batch } from './batches.js';
 import { MeansWatch } from './means.js';
 import { type Catalogue, find } from '../../cases/catalogue.js';
@@ -32,6 +33,8 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   const batchProgress = startOrder(order.batchProgress);
   const catalogue: Catalogue | string = await loadCatalogue(order.catalogueUrl);
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
+  // Saves replacing some hundred globals for each run.
+  keepStandIns();
   const results: SeedResult[] = [];
   const visits = new VisitCounts();
   const onProgress = progressReporter(batchProgress.progress);

@@ -1,0 +1,33 @@
+/** Sets V8 up for threads that build and discard one simulated world after the other. No flag changes what a program does. */
+import { availableParallelism } from 'node:os';
+import { setFlagsFromString } from 'node:v8';
+
+/** Space for young objects. Each collection copies the current world, so it pays to hold the garbage of several runs. */
+export const YOUNG_MB = 192;
+
+const COLLECTOR = [
+  // V8 would allocate what lives as long as a run among the old objects, where it keeps its whole world alive after the run.
+  '--no-allocation-site-pretenuring',
+  // V8 would let a heap grow to four times what it needs. A forced collection between runs is no remedy: no object of a run exists then, so
+  // V8 deletes the code that it compiled for their shapes.
+  '--heap-growing-percent=100',
+  // For the same reason, shapes must outlive the runs that have no use for them.
+  '--retain-maps-for-n-gc=20',
+];
+
+/** Node 20 has no compiler between the baseline and the optimising one, which takes much of a short storm. */
+const COMPILER_OF_NODE_20 = [
+  '--always-sparkplug',
+  '--max-inlined-bytecode-size-cumulative=200',
+  '--no-turbo-loop-peeling',
+  '--no-flush-bytecode',
+  // Checkers read the same fields of many types of events.
+  '--max-valid-polymorphic-map-count=10',
+];
+
+/** Call it before the threads start. */
+export function tuneEngine(workers: number): void {
+  for (const flag of [...COLLECTOR, ...(process.versions.node.startsWith('20.') ? COMPILER_OF_NODE_20 : [])]) setFlagsFromString(flag);
+  // If all processors run threads of the pool, the helpers of the collector only wait for each other.
+  if (workers >= availableParallelism()) setFlagsFromString('--no-parallel-scavenge');
+}
