@@ -4,6 +4,12 @@ import { defineConfig } from 'vitest/config';
 const COMMAND_TESTS = ['{runner,docs}/**/*.command.test.ts'];
 /** They use the built package, as a user's project does. */
 const EXAMPLE_TESTS = ['examples/**/*.test.ts'];
+/** Tests of pure code leave nothing behind. They share their processes, which then load and compile the simulator once. */
+const PURE_TESTS = [
+  '{faults,invariants,scenarios,specs}/**/*.test.ts',
+  'src/{kelpie,database-client}/**/*.test.ts',
+  'src/sim/{database,disk}/**/*.test.ts',
+];
 
 export default defineConfig({
   test: {
@@ -15,9 +21,14 @@ export default defineConfig({
     testTimeout: 120_000,
     reporters: ['default', './tools/closing-line.ts'],
     projects: [
+      { extends: true, test: { name: 'pure', include: PURE_TESTS, isolate: false } },
       {
         extends: true,
-        test: { name: 'parts', include: ['**/*.test.ts'], exclude: ['**/node_modules/**', 'dist/**', ...COMMAND_TESTS, ...EXAMPLE_TESTS] },
+        test: {
+          name: 'parts',
+          include: ['**/*.test.ts'],
+          exclude: ['**/node_modules/**', 'dist/**', ...COMMAND_TESTS, ...EXAMPLE_TESTS, ...PURE_TESTS],
+        },
       },
       {
         extends: true,

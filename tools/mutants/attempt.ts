@@ -43,7 +43,7 @@ export async function attempt(nth: number): Promise<Attempt> {
   const run = caseOf(nth);
   const named = { scenario: run.scenario, seed: String(run.seed) };
   try {
-    const simulated = await simulateCase(run, catalogue, {});
+    const simulated = await simulateCase(run, catalogue, { batched: true });
     if (typeof simulated === 'string') return { ...named, failed: 'refused', detail: simulated, traceHash: '' };
     const { verdict, violations, reason = '', pending, traceHash } = simulated.run;
     const [violation] = violations;

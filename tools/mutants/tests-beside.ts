@@ -61,7 +61,7 @@ export class TestsBeside {
   async #failing(tests: readonly string[]): Promise<string | undefined> {
     const report = join(this.#folder, 'report.json');
     rmSync(report, { force: true });
-    const flags = ['--project', 'parts', '--bail', '1', '--maxWorkers', '1', '--testTimeout', String(TEST_MS_MAX)];
+    const flags = ['--bail', '1', '--maxWorkers', '1', '--testTimeout', String(TEST_MS_MAX)];
     const reporter = ['--reporter', 'json', '--outputFile', report];
     const ended = await inGroup([vitest, 'run', ...flags, ...reporter, ...tests], this.#folder);
     if (ended === 'too late') return 'hang';
