@@ -39,46 +39,59 @@ export class QueuedEvent {
   }
 }
 
-const before = (a: QueuedEvent, b: QueuedEvent): boolean => a.at < b.at || (a.at === b.at && a.sequence < b.sequence);
+/** Numbers of a heap entry: the time of its event, the sequence number, and the index in `#events`. */
+const WIDTH = 3;
+const ENTRIES_AT_FIRST = 128;
 
 export class EventQueue {
-  #heap: QueuedEvent[] = [];
+  /** Moving numbers is cheaper than moving references, which the garbage collector must track. */
+  #heap = new Float64Array(WIDTH * ENTRIES_AT_FIRST);
+  #length = 0;
+  #events: (QueuedEvent | undefined)[] = [];
+  /** Unused indexes of `#events`. */
+  #free: number[] = [];
   #cancelled = 0;
 
   /** Number of events in the heap, including cancelled ones. */
   get length(): number {
-    return this.#heap.length;
+    return this.#length;
   }
 
   push(event: QueuedEvent): void {
+    if (WIDTH * this.#length === this.#heap.length) this.#grow();
     const heap = this.#heap;
-    let at = heap.length;
-    heap.push(event);
-    while (at > 0) {
-      const parent = (at - 1) >> 2;
-      const other = heap[parent] as QueuedEvent; // parent < at < length
-      if (!before(event, other)) break;
-      heap[at] = other;
-      at = parent;
+    const { at, sequence } = event;
+    const slot = this.#free.pop() ?? this.#events.length;
+    this.#events[slot] = event;
+    let entry = this.#length++;
+    while (entry > 0) {
+      const parent = (entry - 1) >> 2;
+      if (isBefore(heap, WIDTH * parent, at, sequence)) break;
+      move(heap, WIDTH * parent, WIDTH * entry);
+      entry = parent;
     }
-    heap[at] = event;
+    heap[WIDTH * entry] = at;
+    heap[WIDTH * entry + 1] = sequence;
+    heap[WIDTH * entry + 2] = slot;
   }
 
   /** Whether any event is like this, in no order. */
   some(matches: (event: QueuedEvent) => boolean): boolean {
-    return this.#heap.some(matches);
+    return this.#events.some((event) => event !== undefined && matches(event));
   }
 
-  peek(): QueuedEvent | undefined {
-    return this.#heap[0];
+  /** Whether the first event has this time. */
+  beginsAt(at: Micros): boolean {
+    return this.#length > 0 && this.#heap[0] === at;
   }
 
   pop(): QueuedEvent | undefined {
-    const heap = this.#heap;
-    const first = heap[0];
-    const last = heap.pop();
-    if (first === undefined || last === undefined) return undefined;
-    if (heap.length > 0) this.#sink(last, 0);
+    if (this.#length === 0) return undefined;
+    const slot = (this.#heap[2] as number) | 0;
+    const first = this.#events[slot] as QueuedEvent; // every entry has its event
+    this.#events[slot] = undefined;
+    this.#free.push(slot);
+    sink(this.#heap, WIDTH * --this.#length);
     if (first.callback === undefined) this.#cancelled--;
     return first;
   }
@@ -87,37 +100,53 @@ export class EventQueue {
   cancel(event: QueuedEvent): void {
     event.callback = undefined;
     this.#cancelled++;
-    if (this.#cancelled > 64 && this.#cancelled * 2 > this.#heap.length) this.#sweep();
+    if (this.#cancelled > 64 && this.#cancelled * 2 > this.#length) this.#sweep();
   }
 
-  #sink(event: QueuedEvent, from: number): void {
-    const heap = this.#heap;
-    const length = heap.length;
-    let at = from;
-    for (;;) {
-      const first = 4 * at + 1;
-      if (first >= length) break;
-      const end = Math.min(first + 4, length);
-      let child = first;
-      let smallest = heap[first] as QueuedEvent; // first < length
-      for (let next = first + 1; next < end; next++) {
-        const other = heap[next] as QueuedEvent; // next < length
-        if (before(other, smallest)) {
-          child = next;
-          smallest = other;
-        }
-      }
-      if (!before(smallest, event)) break;
-      heap[at] = smallest;
-      at = child;
-    }
-    heap[at] = event;
+  #grow(): void {
+    const larger = new Float64Array(2 * this.#heap.length);
+    larger.set(this.#heap);
+    this.#heap = larger;
   }
 
   #sweep(): void {
-    const heap = this.#heap.filter((event) => event.callback !== undefined);
-    this.#heap = heap;
+    const events = this.#events;
+    this.#events = [];
+    this.#free = [];
+    this.#length = 0;
     this.#cancelled = 0;
-    for (let at = (heap.length - 2) >> 2; at >= 0; at--) this.#sink(heap[at] as QueuedEvent, at); // at < length
+    for (const event of events) if (event?.callback !== undefined) this.push(event);
+  }
+}
+
+// These take offsets of entries, all of which are inside the heap.
+
+function isBefore(heap: Float64Array, offset: number, at: Micros, sequence: number): boolean {
+  const own = heap[offset] as number;
+  return own < at || (own === at && (heap[offset + 1] as number) < sequence);
+}
+
+function move(heap: Float64Array, from: number, to: number): void {
+  heap[to] = heap[from] as number;
+  heap[to + 1] = heap[from + 1] as number;
+  heap[to + 2] = heap[from + 2] as number;
+}
+
+/** Replaces the first entry by the one at `last`, where the heap now ends. */
+function sink(heap: Float64Array, last: number): void {
+  for (let hole = 0; ; ) {
+    let least = last;
+    let at = heap[last] as number;
+    let sequence = heap[last + 1] as number;
+    const first = 4 * hole + WIDTH;
+    for (let child = first, end = Math.min(first + 4 * WIDTH, last); child < end; child += WIDTH) {
+      if (!isBefore(heap, child, at, sequence)) continue;
+      least = child;
+      at = heap[child] as number;
+      sequence = heap[child + 1] as number;
+    }
+    move(heap, least, hole);
+    if (least === last) return;
+    hole = least;
   }
 }

@@ -420,11 +420,11 @@ export class Kernel implements Host {
         return undefined;
       }
       this.#now = first.at;
-      if (this.#queue.peek()?.at !== first.at) return first;
+      if (!this.#queue.beginsAt(first.at)) return first;
       ready.push(first);
     }
     // Resumed and zero-delay events join those of the same time that are still in the queue.
-    while (this.#queue.peek()?.at === this.#now) ready.push(this.#queue.pop() as QueuedEvent); // peek saw it
+    while (this.#queue.beginsAt(this.#now)) ready.push(this.#queue.pop() as QueuedEvent); // it is not empty
     if (ready.length > 1) this.#dropSettled(ready);
     if (ready.length <= 1) return ready.pop() ?? this.#take();
     let index = this.#choose(ready);
