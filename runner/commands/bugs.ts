@@ -59,7 +59,7 @@ const BUGS_FLAGS = {
     type: 'string',
     array: true,
     requiresArg: true,
-    describe: "Scenario to run; can be repeated; all of 'list scenarios' by default",
+    describe: "Scenario to run; can be repeated; by default those that a bug names, or all of 'list scenarios'",
   },
   workers: WORKERS_FLAG,
   out: { type: 'string', describe: 'Write the table to this Markdown file', coerce: once('out') },
@@ -95,6 +95,9 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   const asked = bugsOf(args);
   const names = args.scenario ?? catalogue.scenarios.map(({ id }) => id);
   const scenarios = [...new Set(names)].map((id) => find('scenario', catalogue.scenarios, id).id);
+  const narrowed = new Map(
+    args.scenario === undefined ? asked.flatMap((bug) => (bug.scenarios === undefined ? [] : [[bug.id, bug.scenarios]])) : [],
+  );
   const workers = workersOf(args.workers);
   await exploreFirst(signal, catalogue);
   const pool = new WatchedPool({ workers, signal });
@@ -123,7 +126,10 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
       for (let at = next++; at < asked.length; at = next++) {
         const bug = asked[at];
         if (bug === undefined) return;
-        waiting.set(at, detectionOf(bug, await hunt(bug.id, options), await specCheckOf(bug)));
+        waiting.set(
+          at,
+          detectionOf(bug, await hunt(bug.id, { ...options, scenarios: narrowed.get(bug.id) ?? scenarios }), await specCheckOf(bug)),
+        );
         for (let row = waiting.get(rows.length); row !== undefined; row = waiting.get(rows.length)) {
           rows.push(row);
           print(detectionLine(row));
@@ -140,7 +146,11 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   if (args.json) printJson(jsonDocument(rows));
   if (args.out !== undefined) {
     const bases = Array.from({ length: options.storms }, (_, storm) => baseOf(options.from, storm));
-    await writeResult(args.out, 'page', detectionPage(rows, { ...options, bases, untried: asked.slice(rows.length).map(({ id }) => id) }));
+    await writeResult(
+      args.out,
+      'page',
+      detectionPage(rows, { ...options, bases, narrowed, untried: asked.slice(rows.length).map(({ id }) => id) }),
+    );
   }
   const missed = rows.filter(({ found }) => !found);
   const disagreed = rows.filter(({ agrees }) => agrees === false);

@@ -10,6 +10,8 @@ export interface KnownBug {
   readonly summary: string;
   /** A spec and its configuration in which a model checker finds the same bug. */
   readonly spec?: { readonly module: string; readonly config: string };
+  /** For a bug that takes many seeds: the scenarios that are about its part. `bugs` then spends no time on the others. */
+  readonly scenarios?: readonly string[];
   /** All parts of the program, some of them wrong. */
   parts(correct: unknown): unknown;
 }

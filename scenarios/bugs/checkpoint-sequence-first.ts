@@ -16,5 +16,6 @@ export const checkpointSequenceFirst = kelpieBug({
   id: 'checkpoint-sequence-first',
   summary: 'A checkpoint gets its sequence number before its data is written',
   spec: { module: 'KelpieCheckpoint', config: 'SequenceFirst' },
+  scenarios: ['agent-calls', 'agent-loop', 'checkpoint-restore'],
   parts: ({ checkpoint }) => ({ checkpoint: { ...checkpoint, publish: reserveNumberFirst(checkpoint.publish) } }),
 });

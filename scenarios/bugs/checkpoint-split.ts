@@ -21,5 +21,6 @@ export const checkpointSplit = kelpieBug({
   id: 'checkpoint-split',
   summary: 'A checkpoint file gets its final name before its data is durable',
   spec: { module: 'KelpieCheckpoint', config: 'SplitCheckpoint' },
+  scenarios: ['agent-calls', 'agent-loop', 'checkpoint-restore'],
   parts: ({ checkpoint }) => ({ checkpoint: { ...checkpoint, publish: renameThenSync } }),
 });

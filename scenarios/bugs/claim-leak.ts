@@ -7,5 +7,6 @@ export const claimLeak = kelpieBug({
   id: 'claim-leak',
   summary: 'A failed activation keeps its claim on the actor',
   spec: { module: 'KelpieSingleActivation', config: 'ClaimLeak' },
+  scenarios: ['actor-lifecycle', 'agent-crud', 'idle-deactivation', 'kv-state-atomicity', 'lease-handover', 'migration', 'placement'],
   parts: () => ({ releaseFailed: () => {} }),
 });

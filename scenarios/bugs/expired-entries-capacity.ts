@@ -4,5 +4,6 @@ import { kelpieBug } from './bug.js';
 export const expiredEntriesCapacity = kelpieBug({
   id: 'expired-entries-capacity',
   summary: 'Expired entries still count against the capacity of the working memory',
+  scenarios: ['memory-tiers'],
   parts: ({ memory }) => ({ memory: { ...memory, reclaim: () => Promise.resolve(0) } }),
 });

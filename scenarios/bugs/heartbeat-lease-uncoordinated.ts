@@ -7,5 +7,6 @@ export const heartbeatLeaseUncoordinated = kelpieBug({
   id: 'heartbeat-lease-uncoordinated',
   summary: 'Actors of a node that misses heartbeats are released while its leases are valid',
   spec: { module: 'KelpieLease', config: 'SplitRenewal' },
+  scenarios: ['heartbeat-failover', 'membership-churn', 'split-brain'],
   parts: () => ({ mayReplace: () => 0 }),
 });

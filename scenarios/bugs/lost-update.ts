@@ -9,5 +9,6 @@ export const lostUpdate = kelpieBug({
   id: 'lost-update',
   summary: 'Commits ignore concurrent changes to what they have read',
   spec: { module: 'KelpieFDBTransaction', config: 'NoConflictCheck' },
+  scenarios: ['lease-handover', 'without-conflicts', 'without-lease-check', 'zombie-owner'],
   parts: ({ commit }) => ({ readValue: (transaction, key) => transaction.snapshot.get(key), commit: withoutConflictChecks(commit) }),
 });

@@ -9,5 +9,6 @@ export const noFencing = kelpieBug({
   id: 'no-fencing',
   summary: 'Commits of a node that has lost the actor take effect',
   spec: { module: 'KelpieSingleActivation', config: 'NoFencing' },
+  scenarios: ['lease-handover', 'without-conflicts', 'without-lease-check', 'zombie-owner'],
   parts: ({ commit }) => ({ fence: () => Promise.resolve(undefined), commit: withoutConflictChecks(commit) }),
 });

@@ -17,5 +17,6 @@ export const racyHeartbeat = kelpieBug({
   id: 'racy-heartbeat',
   summary: 'A late heartbeat marks a failed node as active again',
   spec: { module: 'KelpieRegistry', config: 'RacyHeartbeat' },
+  scenarios: ['heartbeat-failover', 'membership-churn', 'split-brain'],
   parts: () => ({ onLateHeartbeat: revive }),
 });

@@ -5,5 +5,6 @@ export const walNoReplay = kelpieBug({
   id: 'wal-no-replay',
   summary: 'Pending log entries are not replayed after a restart',
   spec: { module: 'KelpieWAL', config: 'NoReplay' },
+  scenarios: ['agent-calls', 'agent-loop', 'wal-recovery'],
   parts: ({ wal }) => ({ wal: { ...wal, replay: () => Promise.resolve() } }),
 });

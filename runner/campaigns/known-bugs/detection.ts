@@ -104,6 +104,8 @@ export const detectionLine = (row: Detection): string =>
   ]);
 
 export interface DetectionSetting {
+  /** The scenarios of the bugs that did not run in all of them. */
+  readonly narrowed?: ReadonlyMap<string, readonly string[]>;
   readonly scenarios: readonly string[];
   readonly storms: number;
   readonly seeds: number;
@@ -116,7 +118,10 @@ export interface DetectionSetting {
 const quoted = (ids: readonly string[]): string => ids.map((id) => `\`${id}\``).join(', ');
 
 /** The page. */
-export function detectionPage(rows: readonly Detection[], { scenarios, storms, seeds, bases, untried }: DetectionSetting): string {
+export function detectionPage(
+  rows: readonly Detection[],
+  { scenarios, storms, seeds, bases, narrowed, untried }: DetectionSetting,
+): string {
   const found = rows.filter((row) => row.found);
   const missed = rows.filter((row) => !row.found);
   return [
@@ -155,7 +160,18 @@ export function detectionPage(rows: readonly Detection[], { scenarios, storms, s
         .trim(),
     ),
     '',
+    ...narrowedLines([...(narrowed ?? [])]),
   ].join('\n');
+}
+
+function narrowedLines(narrowed: readonly (readonly [bug: string, scenarios: readonly string[]])[]): string[] {
+  if (narrowed.length === 0) return [];
+  return [
+    'These bugs ran only in the scenarios about their part. A storm of all scenarios takes more runs for them, and at most as many seeds.',
+    '',
+    ...narrowed.map(([bug, scenarios]) => `- \`${bug}\`: ${scenarios.join(', ')}`),
+    '',
+  ];
 }
 
 /** Reads from such a page the median number of runs for each bug that was found. */
