@@ -3,12 +3,13 @@
  * `kelpie-dst.config` names.
  */
 import { existsSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import type { Scenario } from '../../scenarios/scenario.js';
 import { projectFolder } from '../../src/node/project-folder.js';
 import { UsageError } from '../../src/usage-error.js';
 import { bundle, isModulePath } from './bundle.js';
 import { type Catalogue, DEFAULT_SCENARIO, find } from './catalogue.js';
+import { configFile } from './config-file.js';
 import { bundleProgram } from './program-bundle.js';
 import type { Config, ProjectModules } from './project-parts.js';
 import { whileCatchingOutput } from '../output/program-output.js';
@@ -23,16 +24,6 @@ export interface Project {
   flagOf(id: string): string;
   /** The module of a scenario, relative to the current folder. Undefined for Kelpie's own. */
   moduleOf(id: string): string | undefined;
-}
-
-const CONFIG_NAMES = ['ts', 'mts', 'js', 'mjs'].map((ending) => `kelpie-dst.config.${ending}`);
-
-/** The config file of the project in which the command runs: the nearest folder with a package.json. */
-function configFile(): string | undefined {
-  for (let folder = process.cwd(); ; folder = dirname(folder)) {
-    const found = CONFIG_NAMES.map((name) => join(folder, name)).find((path) => existsSync(path));
-    if (found !== undefined || existsSync(join(folder, 'package.json')) || dirname(folder) === folder) return found;
-  }
 }
 
 const shown = (path: string): string => {

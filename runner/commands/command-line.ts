@@ -1,30 +1,23 @@
-#!/usr/bin/env node
-/** The command line. Each subcommand is a file in `commands/`. This file has what they share: error messages and exit codes. */
+/** Reads the command line and runs it. Each subcommand is a file in this folder. This file has what they share: error messages and exit codes. */
 import { readFileSync } from 'node:fs';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
-import { EXIT } from '../src/run.js';
-import { nearest } from './cases/nearest.js';
-import { STANDARD_INPUT } from './histories/standard-input.js';
-import { remedyOf } from './files/write-whole.js';
-import { printError } from './output/print.js';
-import type { Command } from './commands/command.js';
-import { COMMANDS } from './commands/commands.js';
-import { Interrupted } from './commands/interrupt.js';
-import { UsageError } from '../src/usage-error.js';
+import { EXIT } from '../../src/run.js';
+import { nearest } from '../cases/nearest.js';
+import { STANDARD_INPUT } from '../histories/standard-input.js';
+import { remedyOf } from '../files/write-whole.js';
+import { printError } from '../output/print.js';
+import type { Command } from './command.js';
+import { COMMANDS } from './commands.js';
+import { Interrupted } from './interrupt.js';
+import { UsageError } from '../../src/usage-error.js';
 
 const WIDTH = 110;
 const given = hideBin(process.argv);
 const [asked = ''] = given;
 /** Those that are among the arguments. A flag may stand before the name of the command. */
 const loaded = new Map<string, Command>();
-const manifest = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { readonly version: string };
-
-// A pipe that closes early, such as `| head`, is no error.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error;
-  process.exit();
-});
+const manifest = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as { readonly version: string };
 
 try {
   for (const name of given) {

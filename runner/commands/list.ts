@@ -82,11 +82,20 @@ export const listCommand: Command<ListArguments> = {
       .options(LIST_FLAGS)
       .example('$0 list faults', 'every fault that a seed may draw, one a line'),
   handler: async (args) => {
-    const rows = await rowsOf(args.catalogue);
-    if (args.json) printJson(jsonDocument(rows));
-    else printText(table(rows, COLUMNS[args.catalogue] ?? COLUMNS_DEFAULT));
+    const print = args.json ? printJson : printText;
+    print(textOf(await rowsOf(args.catalogue), args));
   },
 };
+
+const textOf = (rows: readonly Row[], { catalogue, json }: ListArguments): string =>
+  json ? jsonDocument(rows) : table(rows, COLUMNS[catalogue] ?? COLUMNS_DEFAULT);
+
+/** The arguments and the output of each listing. */
+export const listingsOf = (parts: Catalogue): (readonly [readonly string[], string])[] =>
+  Object.entries(CATALOGUES).flatMap(([catalogue, rows]) => [
+    [['list', catalogue], textOf(rows(parts), { catalogue, json: false })],
+    [['list', catalogue, '--json'], textOf(rows(parts), { catalogue, json: true })],
+  ]);
 
 async function rowsOf(name: string): Promise<readonly Row[]> {
   const rows = Object.hasOwn(CATALOGUES, name) ? CATALOGUES[name] : undefined;
