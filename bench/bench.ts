@@ -43,3 +43,11 @@ export async function perSecond(count: number, work: () => void | Promise<void>)
   await work();
   return (count * 1e9) / Number(process.hrtime.bigint() - begin);
 }
+
+/** Processor time of `work`, over all threads. Waiting for a core does not count. */
+export async function processorMs(work: () => Promise<unknown>): Promise<number> {
+  const begun = process.cpuUsage();
+  await work();
+  const { user, system } = process.cpuUsage(begun);
+  return (user + system) / 1_000;
+}

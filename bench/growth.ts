@@ -7,7 +7,7 @@ import { type Scenario, serverIds } from '../scenarios/scenario.js';
 import { defineScenario } from '../src/definitions.js';
 import type { Case } from '../src/run.js';
 import { simulate } from '../src/sim/simulate.js';
-import { type BenchRow, sideBySide } from './bench.js';
+import { type BenchRow, processorMs, sideBySide } from './bench.js';
 
 const ROUNDS = 3;
 const FEW_HOSTS = 3;
@@ -17,13 +17,6 @@ const PAUSE_MICROS = 10_000;
 const NEIGHBOURS = 2;
 const TIMES = 10;
 const SEEDS = 4;
-
-async function processorMs(work: () => Promise<unknown>): Promise<number> {
-  const begun = process.cpuUsage();
-  await work();
-  const { user, system } = process.cpuUsage(begun);
-  return (user + system) / 1_000;
-}
 
 async function eventsPerSecond(nodes: number): Promise<number> {
   const scenario = defineScenario({

@@ -25,7 +25,7 @@ import { openTcpTransport } from '../src/real/tcp-transport.js';
 import type { Case } from '../src/run.js';
 import type { RunnableScenario } from '../scenarios/scenario.js';
 import { simulate } from '../src/sim/simulate.js';
-import { type BenchRow, median, perSecond, sideBySide } from './bench.js';
+import { type BenchRow, median, perSecond, processorMs, sideBySide } from './bench.js';
 
 const SECOND: Micros = 1_000_000;
 const ROUNDS = 3;
@@ -277,10 +277,9 @@ const FULL_NODES = 5;
  * for a core must not count: there is no reference that would be slowed down too.
  */
 async function perProcessorSecond(work: () => Promise<number>): Promise<number> {
-  const begin = process.cpuUsage();
-  const done = await work();
-  const { user, system } = process.cpuUsage(begin);
-  return (done * 1e6) / (user + system);
+  let done = 0;
+  const ms = await processorMs(async () => (done = await work()));
+  return (1_000 * done) / ms;
 }
 
 async function medianOf(rounds: number, figure: () => Promise<number>): Promise<number> {

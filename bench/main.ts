@@ -2,7 +2,9 @@
  * `npm run bench [-- NAME...]` prints each result and its reference. A result that misses its goal is marked and does not fail the command.
  * Long benchmarks run only by name.
  */
+import { UsageError } from '../src/usage-error.js';
 import type { BenchRow } from './bench.js';
+import { start, storms } from './commands.js';
 import { conformance } from './conformance.js';
 import { databaseBench } from './database.js';
 import { growth } from './growth.js';
@@ -30,16 +32,24 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'process-start': processStarts,
   conformance,
   linearizability,
+  start,
+  storms,
   growth,
   guided,
 };
 
-const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'growth', 'guided']);
+const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'storms', 'growth', 'guided']);
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in benches));
 if (unknown.length > 0) {
   console.error(`no benchmark is called ${unknown.join(', ')}; choose from ${Object.keys(benches).join(', ')}`);
+  process.exit(2);
+}
+
+function refuse(error: unknown): never {
+  if (!(error instanceof UsageError)) throw error;
+  console.error(error.message);
   process.exit(2);
 }
 
@@ -53,7 +63,7 @@ const row = (...cells: readonly string[]): string =>
 console.log(row('benchmark', 'result', 'unit', 'compared with', 'reference', 'ratio', 'goal'));
 for (const [name, bench] of Object.entries(benches)) {
   if (wanted.length > 0 ? !wanted.includes(name) : ONLY_BY_NAME.has(name)) continue;
-  for (const result of [await bench()].flat()) {
+  for (const result of [await bench().catch(refuse)].flat()) {
     const ratio = result.ours / result.theirs;
     const less = result.lessIsBetter === true;
     const reached = less ? ratio <= result.goal : ratio >= result.goal;

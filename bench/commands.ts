@@ -1,0 +1,54 @@
+/** The processor time of whole commands, with all their threads and child processes. */
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
+import { UsageError } from '../src/usage-error.js';
+import { type BenchRow, median } from './bench.js';
+
+const CLI = join('dist', 'runner', 'cli.js');
+const STARTS = 5;
+const START_MS_MAX = { '--help': 150, 'list faults': 150, 'run --scenario wal-recovery --seed 1': 400 };
+const PAIRS = 2;
+/** From 1000 seeds on, a storm has further runs for the effects of faults. */
+const SEEDS = 500;
+
+/** Node does not report the time of its children, but a shell does. */
+function commandMs(checkout: string, command: string): number {
+  const { status, stdout, stderr } = spawnSync('sh', ['-c', '"$@" >&2 && times', 'sh', process.execPath, CLI, ...command.split(' ')], {
+    cwd: checkout,
+    encoding: 'utf8',
+  });
+  if (status !== 0) throw new Error(`${command} failed in ${checkout}:\n${stderr}`);
+  return [...stdout.matchAll(/(\d+)m([\d.]+)s/g)].reduce(
+    (ms, [, minutes, seconds]) => ms + 60_000 * Number(minutes) + 1_000 * Number(seconds),
+    0,
+  );
+}
+
+export async function start(): Promise<readonly BenchRow[]> {
+  return Object.entries(START_MS_MAX).map(([command, theirs]) => ({
+    bench: `start: ${command.split(' ')[0]}`,
+    ours: median(Array.from({ length: STARTS }, () => commandMs(packageRoot(), command))),
+    unit: 'ms',
+    against: 'fixed goal',
+    theirs,
+    goal: 1,
+    lessIsBetter: true,
+  }));
+}
+
+/** Default storms here and in the built checkout that `KELPIE_BEFORE` names, in turn and with the same seeds. */
+export async function storms(): Promise<readonly BenchRow[]> {
+  const before = process.env['KELPIE_BEFORE'];
+  if (before === undefined || !existsSync(join(before, CLI))) {
+    throw new UsageError(`KELPIE_BEFORE is ${before ?? 'not set'}; set it to the folder of another checkout, after npm ci there`);
+  }
+  // An older checkout explores its specs at the first run.
+  commandMs(before, 'run --seed 0');
+  return Array.from({ length: PAIRS }, (_, pair) => {
+    const seedMs = (checkout: string): number => commandMs(checkout, `storm --workers 1 --seeds ${SEEDS} --from ${pair * SEEDS}`) / SEEDS;
+    const times = { ours: seedMs(packageRoot()), theirs: seedMs(before) };
+    return { bench: 'storms', unit: 'ms a seed', against: 'the other checkout', goal: 0.5, lessIsBetter: true, ...times };
+  });
+}
