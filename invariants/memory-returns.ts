@@ -3,6 +3,7 @@
  * of its collections when all clients are done, and again until its own work has ended too.
  */
 import { bodyOf, type CollectionSize, type EventBody } from '../src/kelpie-events.js';
+import type { Micros } from '../src/ports.js';
 import type { TraceEvent } from '../src/trace.js';
 import { incarnationOf } from './bookkeeping/event-keys.js';
 import { type Invariant, violationAt } from './invariant.js';
@@ -12,6 +13,9 @@ const REASONS = {
   actor: 'the run has no more actors',
   peer: 'the run has no more processes',
 } as const satisfies Record<CollectionSize['per'], string>;
+
+/** Agents work on messages after their clients have left. Each step makes further work for at most this long. */
+const STEP_MICROS: Micros = 35_000_000;
 
 interface Excess {
   readonly event: TraceEvent;
@@ -23,10 +27,11 @@ export const memoryReturns: Invariant<EventBody> = {
   id: 'memory-returns',
   statement: 'After healing, the collections in the memory of a node return to their base line: none grows with the number of calls.',
   kind: 'eventually',
-  eventTypes: ['boot', 'request.accept', 'node.sizes', 'kill', 'exit'],
+  eventTypes: ['boot', 'request.accept', 'message.step', 'node.sizes', 'kill', 'exit'],
   start() {
     const actors = new Set<string>();
     let processes = 0;
+    let workUntil: Micros = 0;
     const excesses = new Map<string, Excess>();
     const baseLine = ({ per }: CollectionSize): number => ({ work: 0, actor: actors.size, peer: processes })[per];
     return {
@@ -34,6 +39,7 @@ export const memoryReturns: Invariant<EventBody> = {
         const body = bodyOf(event);
         if (body.type === 'boot') processes += 1;
         else if (body.type === 'request.accept') actors.add(body.actor);
+        else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;
         else if (body.type !== 'node.sizes') excesses.delete(incarnationOf(event));
         else {
           const before = excesses.get(incarnationOf(event))?.collections ?? body.collections;
@@ -43,7 +49,7 @@ export const memoryReturns: Invariant<EventBody> = {
       },
       finish() {
         for (const { event, collections } of excesses.values()) {
-          const [first] = collections;
+          const first = collections.find(({ per }) => per !== 'work' || event.at >= workUntil);
           if (first === undefined) continue;
           const expected = `${event.node} has at most ${baseLine(first)} ${first.name} in memory, since ${REASONS[first.per]}`;
           return violationAt(event, expected, `it keeps ${first.entries} ${first.name}`);

@@ -27,9 +27,10 @@ export const migrationAtomicity: Invariant<EventBody> = {
   statement: 'The registry and the lease name the same node at every moment of a migration: both move together or not at all.',
   kind: 'always',
   spec: 'KelpieMigration!MigrationAtomicity',
-  eventTypes: ['migrate.move', 'claim.read', 'lease.renew'],
+  eventTypes: ['migrate.move', 'migrate.redirect', 'claim.read', 'lease.renew'],
   start() {
     const moves = new Map<string, Move[]>();
+    const moved = new Set<string>();
     /** The latest observation of each kind, token and owner. The event of a move may come after them. */
     const observations = new Map<string, Map<string, Observed>>();
     const contradicts = ({ token, newToken, to, version }: Move, seen: Observed): boolean => {
@@ -68,7 +69,11 @@ export const migrationAtomicity: Invariant<EventBody> = {
               what: `${event.node} renews token ${body.token}`,
               event: event.index,
             });
+          case 'migrate.redirect':
+            if (moved.has(body.migration)) return undefined;
+            return violationAt(event, `${body.actor} belongs to ${body.to} when its migration ends`, 'its placement has not moved');
           case 'migrate.move': {
+            moved.add(body.migration);
             const { token, newToken, to, version } = body;
             const move: Move = { token, newToken, to, version, event: event.index };
             moves.set(body.actor, [...(moves.get(body.actor) ?? []), move]);

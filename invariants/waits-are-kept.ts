@@ -6,10 +6,19 @@ import type { Checker, Invariant, ViolationDetails } from './invariant.js';
 
 const idOf = (actor: string): string => actor.slice(actor.indexOf(':') + 1);
 
+interface Term {
+  readonly event: TraceEvent;
+  /** The event of the term before. An event may come long after its commit, but the next term begins only after it. */
+  readonly after: TraceEvent | undefined;
+  readonly leaseMicros: number;
+}
+
 class WaitsAreKeptChecker implements Checker {
   readonly #nodes = new NodeSettings();
   /** The first event about something, on any node. */
   readonly #first = new Map<string, TraceEvent>();
+  /** The latest term of each claim. */
+  readonly #terms = new Map<string, Term>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -40,6 +49,20 @@ class WaitsAreKeptChecker implements Checker {
         const times = nodes.of(event, 'heartbeatsMissedFailed') - nodes.of(event, 'heartbeatsMissedSuspect');
         const suspected = this.#first.get(`suspect ${body.member} ${body.nodeLife}`);
         return nodes.atLeast(suspected, event, 'waits for a suspected member', { setting: 'heartbeatMicros', times });
+      }
+      case 'claim.commit':
+      case 'lease.renew': {
+        const key = `${body.actor} ${body.token}`;
+        this.#terms.set(key, { event, after: this.#terms.get(key)?.event, leaseMicros: nodes.of(event, 'leaseMicros') });
+        return undefined;
+      }
+      case 'failover.free': {
+        const term = this.#terms.get(`${body.actor} ${body.token}`);
+        if (term === undefined) return undefined;
+        return nodes.atLeast(term.after, event, `leaves ${body.actor} to the failed ${body.member}`, {
+          setting: 'leaseMicros',
+          value: term.leaseMicros,
+        });
       }
       case 'commit.start': {
         if (body.epoch === undefined) return undefined;
@@ -80,7 +103,8 @@ class WaitsAreKeptChecker implements Checker {
 
 export const waitsAreKept: Invariant<EventBody> = {
   id: 'waits-are-kept',
-  statement: 'A node waits as long as its settings say before it forgets a request, fails a member, abandons a call or takes over a step.',
+  statement:
+    'A node waits as long as its settings say before it forgets a request, fails a member, frees its actors, abandons a call or takes over a step.',
   kind: 'always',
   eventTypes: [
     ...SETTINGS_TYPES,
@@ -93,6 +117,9 @@ export const waitsAreKept: Invariant<EventBody> = {
     'heartbeat.suspect',
     'primary.takeover',
     'failover.plan',
+    'claim.commit',
+    'lease.renew',
+    'failover.free',
     'commit.start',
     'agent.delete',
     'agent.forget',

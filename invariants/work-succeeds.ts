@@ -110,6 +110,10 @@ class WorkSucceedsChecker implements Checker {
         this.#lastServedAt = event.at;
         this.#serve(body.actor, undefined, event.at);
         return undefined;
+      case 'message.end':
+        // An agent has served this message, even if its client no longer waits.
+        this.#lastServedAt = event.at;
+        return undefined;
       case 'op.ok': {
         const { writes } = this.#open.get(body.op)?.invocation ?? { writes: [] };
         this.#open.delete(body.op);
@@ -197,6 +201,7 @@ export const workSucceeds: Invariant<EventBody> = {
     'invoke.end',
     'invoke.code-end',
     'invoke.overrun',
+    'message.end',
     'op.ok',
     'op.fail',
     'op.info',

@@ -81,6 +81,14 @@ describe('pending', () => {
     expect(after(['c1', called('r1', 'kv:a')], ['c1', answered]).pending()).toEqual([]);
   });
 
+  test.each([
+    [40, ['n2 has given up joining the healed cluster']],
+    [5, []],
+  ])('judges a node that gives up joining %i s after healing, and ends', (seconds, pending) => {
+    const waiting = Array<Emitted>(seconds).fill(['n1', joined]);
+    expect(after(['', { type: 'phase', phase: 'heal' }], ...waiting, ['n2', refused], ['n2', { type: 'exit' }]).pending()).toEqual(pending);
+  });
+
   test('names a running node that is not a member, and says whether it was refused', () => {
     const cluster = [
       ['n1', registered],

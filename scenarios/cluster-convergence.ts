@@ -1,6 +1,6 @@
 /**
  * Decides from the trace whether a healed cluster has converged. It has not while an operation has no answer, while an actor that is called
- * is active nowhere, or, in clusters with a membership service, while a running node is not a member.
+ * is active nowhere, or, in clusters with a membership service, while a node is not a member although it tries to join.
  */
 import type { NodeId } from '../src/ports.js';
 import type { KelpieEvent, OperationEvent } from '../src/kelpie-events.js';
@@ -13,6 +13,9 @@ interface Open {
 
 const MICROS_PER_SECOND = 1_000_000;
 
+/** Enough for a node to join a healed cluster, also where it has to take the cluster over. */
+const JOIN_MICROS = 30 * MICROS_PER_SECOND;
+
 export class ClusterConvergence {
   readonly #operations = new Map<string, Open>();
   /** The requests without an answer, by id. */
@@ -20,6 +23,9 @@ export class ClusterConvergence {
   readonly #holders = new Map<string, { readonly node: NodeId; readonly token: number }>();
   /** The running nodes and whether they are members of the cluster. */
   readonly #standings = new Map<NodeId, 'outside' | 'member' | 'refused'>();
+  /** Nodes that have ended because a healed cluster did not let them join. */
+  readonly #lockedOut = new Set<NodeId>();
+  #healedMicros = Number.POSITIVE_INFINITY;
   #hasMembership = false;
   /** The primary of the newest term, while its process lives. */
   #primary: { readonly node: NodeId; readonly term: number } | undefined;
@@ -65,6 +71,10 @@ export class ClusterConvergence {
         return;
       case 'member.join-fail':
         this.#standings.set(event.node, 'refused');
+        if (event.at >= this.#healedMicros + JOIN_MICROS) this.#lockedOut.add(event.node);
+        return;
+      case 'phase':
+        if (body.phase === 'heal') this.#healedMicros = event.at;
         return;
       // A primary that never got the answer to its election emits only `primary.view`.
       case 'primary.elect':
@@ -104,6 +114,7 @@ export class ClusterConvergence {
     return [
       ...operations,
       ...[...unheld].map(([actor, clients]) => `${actor} is called by ${[...clients].join(', ')} but active on no node`),
+      ...[...this.#lockedOut].map((node) => `${node} has given up joining the healed cluster`),
       ...outside.map(
         ([node, standing]) => `${node} runs but is not a member of the cluster${standing === 'refused' ? ': no member let it join' : ''}`,
       ),

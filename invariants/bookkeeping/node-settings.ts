@@ -14,6 +14,8 @@ export const SETTINGS_TYPES = ['boot', 'node.settings'] as const satisfies reado
 /** A time that follows from a setting: `times` its value, and `plus`. */
 export interface Bound {
   readonly setting: string;
+  /** Where the setting of another node counts. */
+  readonly value?: number;
   readonly times?: number;
   readonly plus?: Micros;
 }
@@ -60,8 +62,8 @@ export class NodeSettings {
     return isEarly ? broken(from, to, `${what} for at least ${micros} us`, bound) : undefined;
   }
 
-  #micros(event: TraceEvent, { setting, times = 1, plus = 0 }: Bound): Micros {
-    return Math.round(times * this.of(event, setting)) + plus;
+  #micros(event: TraceEvent, { setting, value = this.of(event, setting), times = 1, plus = 0 }: Bound): Micros {
+    return Math.round(times * value) + plus;
   }
 }
 

@@ -45,7 +45,7 @@ export function settingThatDiffers(
   stored: Plan,
   asked: Plan,
 ): { readonly name: keyof Plan; readonly there: string; readonly here: string } | undefined {
-  for (const name of [...Object.keys(asked), 'guided'] as (keyof Plan)[]) {
+  for (const name of Object.keys({ ...asked, ...stored }) as (keyof Plan)[]) {
     const [there, here] = [JSON.stringify(stored[name] ?? null), JSON.stringify(asked[name] ?? null)];
     if (there !== here) return { name, there, here };
   }
