@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../sim/random.js';
+import { lab, labActor } from './fixtures/lab.js';
 import { actorRef } from './ids.js';
 import { CountingAdmission, CountingIntake } from './intake.js';
 import { Lane } from './lane.js';
@@ -87,4 +88,17 @@ test('a lane runs tasks one at a time, in order, also after a failed one', async
   const results = await Promise.allSettled([task('a'), task('b', true), task('c')]);
   expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
   expect(seen).toEqual(['a begins', 'a ends', 'b begins', 'b ends', 'c begins', 'c ends']);
+});
+
+test('actors that an actor calls are placed like those that a client calls', async () => {
+  const ids = Array.from({ length: 12 }, (_, nth) => `b${nth}`);
+  const { result } = await lab({
+    config: { placement: 'round-robin' },
+    operations: { fan: (ctx) => Promise.all(ids.map((id) => ctx.call(labActor(id), 'add', null))) },
+    async script({ call, owner }) {
+      await call('a', 'fan');
+      return new Set(ids.map(owner)).size;
+    },
+  });
+  expect(result).toBe(3);
 });

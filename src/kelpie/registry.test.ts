@@ -5,6 +5,7 @@ import { lab, labActor, eventsOf } from './fixtures/lab.js';
 import type { LabStage } from './fixtures/lab.js';
 import { fromUtf8 } from './json.js';
 import { ActorKeys, registryKeys } from './keys.js';
+import { ACTORS_PER_TRANSACTION_MAX } from './limits.js';
 import { correctParts } from './parts.js';
 import { leaseRecord, nodeRecord, placementRecord } from './records.js';
 
@@ -222,7 +223,7 @@ describe('the registry', () => {
   });
 
   test('is cleared of the placements of earlier incarnations, over as many pages as needed', async () => {
-    const count = 120;
+    const count = ACTORS_PER_TRANSACTION_MAX + 20;
     const { result, eventLog } = await lab({
       nodes: 1,
       script: async (stage) => {

@@ -25,7 +25,10 @@ const second: ActorType<Second> = {
   migrate: (state, from) => ({ items: Array.from({ length: (state as First).count }, () => from) }),
   create: () => ({
     initialState: () => ({ items: [] }),
-    invoke: (ctx, operation) => (operation === 'add' ? ctx.state.items.push(2) : [...ctx.state.items]),
+    async invoke(ctx, operation) {
+      if (operation === 'put') await ctx.kv.set('key', 1);
+      return operation === 'add' ? ctx.state.items.push(2) : [...ctx.state.items];
+    },
   }),
 };
 
@@ -45,6 +48,7 @@ test('newer code migrates a state, and older code leaves it alone from its first
         ['n1', 'add'],
         ['n1', 'add'],
         ['n2', 'get'],
+        ['n2', 'put'],
         ['n1', 'get'],
         ['n2', 'add'],
         ['n2', 'get'],
@@ -60,5 +64,5 @@ test('newer code migrates a state, and older code leaves it alone from its first
     },
   });
   const refused = 'the state of cart:c has version 2, and the code of this node has version 0; a node with newer code can serve it';
-  expect(result).toEqual([1, 2, [0, 0], 2, 3, [0, 0, 2], refused, [0, 0, 2]]);
+  expect(result).toEqual([1, 2, [0, 0], [0, 0], 2, 3, [0, 0, 2], refused, [0, 0, 2]]);
 });

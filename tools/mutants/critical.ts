@@ -33,11 +33,34 @@ export function criticalFiles(subjects: readonly string[] = SUBJECTS): readonly 
 }
 
 const WAL_TESTS = ['src/kelpie/wal/'];
-const MIGRATION_TESTS = ['src/kelpie/migration/'];
+const MIGRATION_TESTS = ['src/kelpie/migration/', 'src/kelpie/claims.test.ts'];
 const named = (...names: readonly string[]): readonly string[] => names.map((name) => `src/kelpie/${name}.test.ts`);
-const COMMIT_TESTS = named('commit', 'execution', 'kv', 'limits', 'corrupted', 'sealed', 'node', 'slow-calls', 'state-versions', 'trials');
-const LEASE_TESTS = named('lease-judge', 'lease-renewal', 'limits', 'registry', 'placement', 'dispatcher', 'node', 'gone-nodes', 'trials');
-const DISPATCHER_TESTS = named('dispatcher', 'rpc', 'client', 'placement', 'node', 'blocked-node', 'rolling-upgrade');
+const COMMIT_TESTS = named(
+  'commit',
+  'leftovers',
+  'execution',
+  'kv',
+  'limits',
+  'corrupted',
+  'sealed',
+  'node',
+  'slow-calls',
+  'state-versions',
+  'trials',
+);
+const LEASE_TESTS = named(
+  'claims',
+  'lease-judge',
+  'lease-renewal',
+  'limits',
+  'registry',
+  'placement',
+  'dispatcher',
+  'node',
+  'gone-nodes',
+  'trials',
+);
+const DISPATCHER_TESTS = named('routed-call', 'dispatcher', 'rpc', 'client', 'placement', 'node', 'blocked-node', 'rolling-upgrade');
 
 /** The tests of each file. Tests of code that only uses the file are left out. */
 const TESTS: Readonly<Record<string, readonly string[]>> = {

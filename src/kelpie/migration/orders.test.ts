@@ -1,0 +1,116 @@
+/** The messages of migrations, one at a time. */
+import { expect, test } from 'vitest';
+import { KelpieError } from '../errors.js';
+import { inside } from '../fixtures/inside.js';
+import { eventsOf, labActor } from '../fixtures/lab.js';
+import { correctParts } from '../parts.js';
+import { findPlacement } from '../registry-reads.js';
+import { ADMIN, encodeOrder, MIGRATE_ABORT, MIGRATE_COMPLETE, MIGRATE_PREPARE, MIGRATE_TRANSFER } from './messages.js';
+import { Migrations } from './migrations.js';
+
+const SECOND = 1_000_000;
+const actor = labActor('a');
+
+/** The actor is on `n1`. Answers are `ok` or a code, with a question mark if it is unsure. */
+const cluster = (script, parts = {}) =>
+  inside(
+    async (stage) => {
+      await stage.nodes.get('n1').invoke(actor, 'add', null);
+      const send = async (from, to, kind, fields) => {
+        const { body } = await stage.access(from).rpc.request(to, kind, fields, 100 * SECOND);
+        return body.ok ? 'ok' : `${body.code}${body.unsure ? '?' : ''}`;
+      };
+      await script({
+        ...stage,
+        order: (asked, more) => send('n3', asked, ADMIN, encodeOrder({ actor, to: 'n2', passedOn: false, again: false, ...more })),
+        step: (kind, more, from = 'n1') => send(from, 'n2', kind, { actor: actor.key, migration: 'm', stateVersion: 1, ...more }),
+        placed: async () => (await findPlacement(stage.access('n3').runtime, actor))?.node,
+      });
+    },
+    {
+      parts,
+      services: () => [new Migrations()],
+      config: {
+        invocationMicros: 10 * SECOND,
+        storeMicros: 5 * SECOND,
+        migrationStepMicros: 2 * SECOND,
+        migrationCooldownMicros: 5 * SECOND,
+      },
+    },
+  );
+
+test.each([
+  ['n2', {}, 'ok', 'n2'],
+  ['n2', { again: true }, 'ok', 'n2'],
+  ['n1', { again: true }, 'ok', 'n2'],
+  ['n2', { passedOn: true, to: 'n3' }, 'not-owner', 'n1'],
+  ['n2', { to: 'n1' }, 'invalid-argument', 'n1'],
+  ['n2', { to: 'n1', again: true }, 'ok', 'n1'],
+  ['n1', { to: 'n1', again: true }, 'ok', 'n1'],
+  ['n2', { actor: labActor('b') }, 'not-found', 'n1'],
+])('%s answers the order %j with %s', (asked, more, answer, holder) =>
+  cluster(async ({ order, placed }) => expect([await order(asked, more), await placed()]).toEqual([answer, holder])),
+);
+
+test('an order that the owner does not answer may have been carried out', () =>
+  cluster(async ({ order, world }) => {
+    world.kill('n1', 'a test');
+    expect(await order('n2')).toBe('timeout?');
+  }));
+
+test('an actor is moved once at a time, and again after its cool-down', () =>
+  cluster(async ({ order, sleep }) => {
+    expect(await Promise.all([order('n1'), order('n1', { to: 'n3' })])).toEqual(['ok', 'overloaded']);
+    await sleep(4 * SECOND);
+    expect(await order('n2', { to: 'n1' })).toBe('overloaded');
+    await sleep(SECOND);
+    expect(await order('n2', { to: 'n1' })).toBe('ok');
+  }));
+
+test('a target takes the steps only in their order, from their source, and for types that it has', () =>
+  cluster(async ({ step }) => {
+    expect(await step(MIGRATE_PREPARE, { actor: 'other:a' })).toBe('not-found');
+    expect(await step(MIGRATE_TRANSFER)).toBe('not-found');
+    expect(await step(MIGRATE_PREPARE)).toBe('ok');
+    expect(await step(MIGRATE_PREPARE)).toBe('invalid-argument');
+    expect(await step(MIGRATE_COMPLETE)).toBe('invalid-argument');
+    expect(await step(MIGRATE_TRANSFER, {}, 'n3')).toBe('not-found');
+    expect(await step(MIGRATE_ABORT)).toBe('ok');
+    expect(await step(MIGRATE_TRANSFER)).toBe('not-found');
+  }));
+
+test('a target agrees to a thousand migrations, and keeps each for an invocation, a transaction and three steps', () =>
+  cluster(async ({ step, sleep, eventLog }) => {
+    const answers = await Promise.all(Array.from({ length: 1_001 }, (_, nth) => step(MIGRATE_PREPARE, { migration: `m${nth}` })));
+    expect(answers.filter((answer) => answer !== 'ok')).toEqual(['overloaded']);
+    await sleep(20 * SECOND);
+    expect(await step(MIGRATE_TRANSFER, { migration: 'm0' })).toBe('ok');
+    await sleep(2 * SECOND);
+    expect(await step(MIGRATE_TRANSFER, { migration: 'm1' })).toBe('not-found');
+    expect(eventsOf(eventLog, 'claim.release-void')).toHaveLength(1);
+  }));
+
+test('a target that stops releases what may have been moved to it', () =>
+  cluster(async ({ step, access, sleep, eventLog }) => {
+    await step(MIGRATE_PREPARE);
+    await step(MIGRATE_TRANSFER);
+    access('n2').requestStop();
+    await sleep(SECOND);
+    expect(eventsOf(eventLog, 'claim.release-void')).toMatchObject([{ node: 'n2' }]);
+  }));
+
+test.each([
+  ['overloaded', true, 'overloaded', 'n1'],
+  ['store-unavailable', false, 'store-unavailable?', undefined],
+])('a source whose move fails with %s releases the actor unless it can claim it again: %s', (code, canClaim, answer, holder) => {
+  let claims = 0;
+  const fail = () => Promise.reject(new KelpieError(code, 'a test'));
+  return cluster(
+    async ({ order, sleep, placed }) => {
+      expect(await order('n1')).toBe(answer);
+      await sleep(SECOND);
+      expect(await placed()).toBe(holder);
+    },
+    { movePlacement: fail, claim: (...args) => (claims++ === 0 || canClaim ? correctParts.claim(...args) : fail()) },
+  );
+});
