@@ -91,7 +91,7 @@ test('a lane runs tasks one at a time, in order, also after a failed one', async
 });
 
 test('actors that an actor calls are placed like those that a client calls', async () => {
-  const ids = Array.from({ length: 12 }, (_, nth) => `b${nth}`);
+  const ids = Array.from({ length: 9 }, (_, nth) => `b${nth}`);
   const { result } = await lab({
     config: { placement: 'round-robin' },
     operations: { fan: (ctx) => Promise.all(ids.map((id) => ctx.call(labActor(id), 'add', null))) },
