@@ -53,6 +53,7 @@ import { messagesAsRecorded } from './messages-as-recorded.js';
 import { migrationAtomicity } from './migration-atomicity.js';
 import { migrationRollback } from './migration-rollback.js';
 import { monotonicity } from './monotonicity.js';
+import { movesAreCarriedOut } from './moves-are-carried-out.js';
 import { movesCoolDown } from './moves-cool-down.js';
 import { noEffectOnFailure } from './no-effect-on-failure.js';
 import { noLeak } from './no-leak.js';
@@ -156,6 +157,7 @@ export const invariants: readonly Invariant[] = [
   migrationAtomicity,
   migrationRollback,
   monotonicity,
+  movesAreCarriedOut,
   movesCoolDown,
   noEffectOnFailure,
   noLeak,
