@@ -302,7 +302,10 @@ export class Migrations implements NodeService<Parts> {
     try {
       const order = decodeOrder(body);
       const { runtime, rpc, dispatcher } = this.#serving();
-      if (dispatcher.activation(order.actor.key) === undefined && !order.passedOn) {
+      const phase = dispatcher.activation(order.actor.key)?.phase;
+      // An activation may yet lose its claim. Only an active one shows that the actor is at its target already.
+      const isHere = order.to === runtime.node ? phase === 'active' : phase !== undefined;
+      if (!isHere && !order.passedOn) {
         const holder = (await findPlacement(runtime, order.actor))?.node;
         if (holder === undefined) throw new KelpieError('not-found', `${order.actor.key} is not active on any node`);
         if (order.again && holder === order.to) return succeeded();

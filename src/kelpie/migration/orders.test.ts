@@ -52,6 +52,24 @@ test.each([
   cluster(async ({ order, placed }) => expect([await order(asked, more), await placed()]).toEqual([answer, holder])),
 );
 
+test.each([true, false])('a target that is only trying to claim the actor passes the order on; repeated: %s', (again) =>
+  cluster(
+    async ({ access, order, placed }) => {
+      access('n2').dispatcher.activate(actor);
+      expect([await order('n2', { again }), await placed()]).toEqual(['ok', 'n2']);
+    },
+    { claim: (runtime, requests) => runtime.platform.clock.sleep(SECOND / 10).then(() => correctParts.claim(runtime, requests)) },
+  ),
+);
+
+test('a target that cannot start the actor any more releases it', () =>
+  cluster(async ({ access, order, placed, sleep }) => {
+    access('n2').dispatcher.activate = () => undefined;
+    await order('n1');
+    await sleep(SECOND);
+    expect(await placed()).toBeUndefined();
+  }));
+
 test('an order that the owner does not answer may have been carried out', () =>
   cluster(async ({ order, world }) => {
     world.kill('n1', 'a test');
