@@ -6,6 +6,7 @@ import { KelpieError } from './errors.js';
 import { inside } from './fixtures/inside.js';
 import { eventsOf, labActor } from './fixtures/lab.js';
 import { ActorKeys, registryKeys } from './keys.js';
+import { renewLeases } from './lease-renewal.js';
 import { ACTORS_PER_TRANSACTION_MAX } from './limits.js';
 import { movePlacement } from './migration/move.js';
 import { leaveRegistry } from './node-registration.js';
@@ -114,6 +115,9 @@ describe('a claim', () => {
       expect((await claim({ startMicros: 5 })).held).toMatchObject({ untilMicros, trials: 'none' });
     }));
 
+  test('names the node that placement has chosen', () =>
+    registry(async ({ claim }) => expect(await claim({ choose: () => 'n2' })).toEqual({ kind: 'elsewhere', node: 'n2' })));
+
   test('of an actor that is placed without a lease fails alone', () =>
     registry(async ({ place, write, runtime }) => {
       await place('n2', 1);
@@ -131,6 +135,17 @@ describe('a claim', () => {
       await expect(claim()).rejects.toThrow('has no record in the registry');
     }));
 });
+
+test('a renewal stamps the node if it gives any lease a new term', () =>
+  registry(async ({ claim, runtime, read }) => {
+    const { held } = await claim();
+    const lost = { ...held, ...requestOf('b') };
+    runtime.termStamps.enable();
+    await renewLeases(runtime, [lost]);
+    expect(await read(registryKeys.termStamp('n1'))).toBeUndefined();
+    await renewLeases(runtime, [lost, held]);
+    expect(await read(registryKeys.termStamp('n1'))).toBeDefined();
+  }));
 
 describe('a release', () => {
   test.each([

@@ -4,6 +4,7 @@ import { DatabaseError, transact } from '../ports.js';
 import type { DatabaseEvent, DatabaseVerdict } from '../sim/seams.js';
 import { commitWrites, readFence, resolveCommit } from './commit.js';
 import { lab, labActor, eventsOf } from './fixtures/lab.js';
+import { inside } from './fixtures/inside.js';
 import { ActorKeys } from './keys.js';
 import { appliedBy, EARLIER_TOKENS_MAX, EMPTY_HEAD, type Head, headAfter, placementRecord } from './records.js';
 
@@ -241,3 +242,33 @@ describe('a head', () => {
     );
   });
 });
+
+test('an outcome is found only by a request with the same digest', () =>
+  inside(async ({ access }) => {
+    const { dispatcher, runtime } = access('n1');
+    const deadlineMicros = runtime.platform.clock.monotonicMicros() + 5_000_000;
+    const call = {
+      actor: labActor('a'),
+      request: 'r',
+      operation: 'add',
+      payload: null,
+      chain: [],
+      hops: 0,
+      deadlineMicros,
+      mayRepeat: true,
+    };
+    const ask = (digest) => dispatcher.dispatch({ ...call, keyed: { digest, caller: 'c' } });
+    expect([await ask('x'), await ask('x'), await ask('y')]).toMatchObject([
+      { result: 1 },
+      { result: 1 },
+      { error: { code: 'idempotency-mismatch' } },
+    ]);
+  }));
+
+test('the resolution of a commit ends at a damaged head', () =>
+  inside(async ({ access, write }) => {
+    const { runtime } = access('n1');
+    const held = { actor: labActor('a'), keys: new ActorKeys(labActor('a').key), token: 1, untilMicros: 0 };
+    await write(held.keys.head, Uint8Array.of(9));
+    await expect(runtime.parts.resolve(runtime, { held, sequence: 1, commit: '1.1' })).rejects.toMatchObject({ code: 'corrupted' });
+  }));

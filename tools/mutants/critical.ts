@@ -38,6 +38,7 @@ const named = (...names: readonly string[]): readonly string[] => names.map((nam
 const COMMIT_TESTS = named(
   'commit',
   'leftovers',
+  'reminders/reminders',
   'execution',
   'kv',
   'limits',

@@ -138,4 +138,9 @@ export const verdicts: readonly MutantVerdict[] = [
   { key: '89519892', kind: 'equivalent', why: 'it is a buggify point; without it, simulated runs only miss that path' },
   { key: '4775c492', kind: 'equivalent', why: 'the source does not read this field of the answer' },
   { key: '5d6f7070', kind: 'equivalent', why: 'it only skips places that the check of the whole header rejects too' },
+  { key: '10711879', kind: 'telemetry', why: 'each call of an actor looks for a stored outcome first' },
+  { key: '74705825', kind: 'equivalent', why: 'it changes only what happens at a buggify point, which production never takes' },
+  { key: '99e995e6', kind: 'equivalent', why: 'no log reaches batch 2^53 - 1' },
+  { key: '1c2e0472', kind: 'telemetry', why: 'a clean-up begins a new segment without need' },
+  { key: '15c53534', kind: 'telemetry', why: 'a clean-up begins a new segment without need' },
 ];
