@@ -10,6 +10,24 @@ const PURE_TESTS = [
   'src/{kelpie,database-client}/**/*.test.ts',
   'src/sim/{database,disk}/**/*.test.ts',
 ];
+/** Sweeps over a whole catalogue, and tests with whole storms or clusters of processes. They take most of the time, so `npm test` leaves them out. */
+const SWEEPS = [
+  'docs/readme.command.test.ts',
+  'examples/{orders,tickets}/*.test.ts',
+  'faults/fault-effects.test.ts',
+  'runner/campaigns/{explore,guided,shared-storm,shrink,storm}/*.command.test.ts',
+  'runner/cases/buggify.test.ts',
+  'runner/commands/{bare-machine,bugs,check-history,cli,interrupt,node-programs,own-system,spec-both-ways}.command.test.ts',
+  'runner/compatibility/{flags,stored}.command.test.ts',
+  'runner/pages/pages.command.test.ts',
+  'runner/real-node/{kelpie-node,kelpie-nodes.command,real-workload}.test.ts',
+  'runner/spec-checking/model-checkers/specs.test.ts',
+  'scenarios/scenarios.test.ts',
+  'src/kelpie/agents/agents-storm.test.ts',
+];
+const NOT_OURS = ['**/node_modules/**', 'dist/**'];
+const QUICK = { exclude: [...NOT_OURS, ...SWEEPS] };
+const BUILT = { globalSetup: './tools/build-once.ts', testTimeout: 600_000 };
 
 export default defineConfig({
   test: {
@@ -21,23 +39,11 @@ export default defineConfig({
     testTimeout: 120_000,
     reporters: ['default', './tools/closing-line.ts'],
     projects: [
-      { extends: true, test: { name: 'pure', include: PURE_TESTS, isolate: false } },
-      {
-        extends: true,
-        test: {
-          name: 'parts',
-          include: ['**/*.test.ts'],
-          exclude: ['**/node_modules/**', 'dist/**', ...COMMAND_TESTS, ...EXAMPLE_TESTS, ...PURE_TESTS],
-        },
-      },
-      {
-        extends: true,
-        test: { name: 'command', include: COMMAND_TESTS, globalSetup: './tools/build-once.ts', testTimeout: 600_000 },
-      },
-      {
-        extends: true,
-        test: { name: 'examples', include: EXAMPLE_TESTS, globalSetup: './tools/build-once.ts', testTimeout: 600_000 },
-      },
-    ],
+      { name: 'pure', include: PURE_TESTS, ...QUICK, isolate: false },
+      { name: 'parts', include: ['**/*.test.ts'], exclude: [...QUICK.exclude, ...COMMAND_TESTS, ...EXAMPLE_TESTS, ...PURE_TESTS] },
+      { name: 'command', include: COMMAND_TESTS, ...QUICK, ...BUILT },
+      { name: 'examples', include: EXAMPLE_TESTS, ...QUICK, ...BUILT },
+      { name: 'sweeps', include: SWEEPS, ...BUILT },
+    ].map((test) => ({ extends: true, test })),
   },
 });
