@@ -85,7 +85,7 @@ describe('pending', () => {
     [40, ['n2 has given up joining the healed cluster']],
     [5, []],
   ])('judges a node that gives up joining %i s after healing, and ends', (seconds, pending) => {
-    const waiting = Array<Emitted>(seconds).fill(['n1', joined]);
+    const waiting = Array.from({ length: seconds }, (): Emitted => ['n1', joined]);
     expect(after(['', { type: 'phase', phase: 'heal' }], ...waiting, ['n2', refused], ['n2', { type: 'exit' }]).pending()).toEqual(pending);
   });
 

@@ -9,10 +9,13 @@ import { readRange } from './store.js';
 
 const LONG = 'x'.repeat(2 * CHUNK_BYTES);
 const longState = (ctx) => void ctx.state.list.push(LONG);
+const deleteState = (ctx) => {
+  ctx.state = undefined;
+};
 const longValue = (ctx) => ctx.kv.set('key', LONG);
 
 test.each([
-  ['a state is deleted', longState, (ctx) => void (ctx.state = undefined)],
+  ['a state is deleted', longState, deleteState],
   ['a state gets short', longState, (ctx) => void ctx.state.list.pop()],
   ['a key is deleted', longValue, (ctx) => ctx.kv.delete('key')],
   ['all keys are cleared', longValue, (ctx) => ctx.kv.clear()],
