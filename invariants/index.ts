@@ -31,6 +31,7 @@ import { exactlyOnce } from './exactly-once.js';
 import { exactlyOnceExecution } from './exactly-once-execution.js';
 import { failoverIsExecuted } from './failover-is-executed.js';
 import { failoverWaitsCheaply } from './failover-waits-cheaply.js';
+import { failuresHaveACause } from './failures-have-a-cause.js';
 import { fencingTokenMonotonic } from './fencing-token-monotonic.js';
 import { gracePeriodRespected } from './grace-period-respected.js';
 import { gracefulDeactivation } from './graceful-deactivation.js';
@@ -41,6 +42,7 @@ import { idleTimeoutRespected } from './idle-timeout-respected.js';
 import type { Invariant } from './invariant.js';
 import { joinAtomicity } from './join-atomicity.js';
 import { leaseExclusivity } from './lease-exclusivity.js';
+import { leaseMarginsAreKept } from './lease-margins-are-kept.js';
 import { leaseUniqueness } from './lease-uniqueness.js';
 import { leaseValidityIfActive } from './lease-validity-if-active.js';
 import { leasesAreRenewed } from './leases-are-renewed.js';
@@ -49,6 +51,7 @@ import { leavingIsRecorded } from './leaving-is-recorded.js';
 import { lifecycleOrdering } from './lifecycle-ordering.js';
 import { membershipConsistency } from './membership-consistency.js';
 import { memoryReturns } from './memory-returns.js';
+import { messagesAreFound } from './messages-are-found.js';
 import { messagesAsRecorded } from './messages-as-recorded.js';
 import { migrationAtomicity } from './migration-atomicity.js';
 import { migrationRollback } from './migration-rollback.js';
@@ -68,6 +71,7 @@ import { noZombieWrite } from './no-zombie-write.js';
 import { oneCallAtATime } from './one-call-at-a-time.js';
 import { periodsAreKept } from './periods-are-kept.js';
 import { placementAgreesWithActivation } from './placement-agrees-with-activation.js';
+import { placementFollowsItsStrategy } from './placement-follows-its-strategy.js';
 import { readAfterWrite } from './read-after-write.js';
 import { readYourWrites } from './read-your-writes.js';
 import { recoveryCompleteness } from './recovery-completeness.js';
@@ -84,6 +88,7 @@ import { sandboxesAreNotShared } from './sandboxes-are-not-shared.js';
 import { sandboxesEndWithTheirActor } from './sandboxes-end-with-their-actor.js';
 import { sequenceGapFree } from './sequence-gap-free.js';
 import { serializableIsolation } from './serializable-isolation.js';
+import { servedCallsDoNotRunAgain } from './served-calls-do-not-run-again.js';
 import { shutdownAnswersCalls } from './shutdown-answers-calls.js';
 import { silentOwnersAreLeft } from './silent-owners-are-left.js';
 import { singleActivation } from './single-activation.js';
@@ -136,6 +141,7 @@ export const invariants: readonly Invariant[] = [
   exactlyOnce,
   failoverIsExecuted,
   failoverWaitsCheaply,
+  failuresHaveACause,
   fencingTokenMonotonic,
   gracePeriodRespected,
   gracefulDeactivation,
@@ -145,6 +151,7 @@ export const invariants: readonly Invariant[] = [
   idleTimeoutRespected,
   joinAtomicity,
   leaseExclusivity,
+  leaseMarginsAreKept,
   leaseUniqueness,
   leaseValidityIfActive,
   leasesAreRenewed,
@@ -153,6 +160,7 @@ export const invariants: readonly Invariant[] = [
   lifecycleOrdering,
   membershipConsistency,
   memoryReturns,
+  messagesAreFound,
   messagesAsRecorded,
   migrationAtomicity,
   migrationRollback,
@@ -172,6 +180,7 @@ export const invariants: readonly Invariant[] = [
   oneCallAtATime,
   periodsAreKept,
   placementAgreesWithActivation,
+  placementFollowsItsStrategy,
   readAfterWrite,
   readYourWrites,
   recoveryCompleteness,
@@ -188,6 +197,7 @@ export const invariants: readonly Invariant[] = [
   sandboxesEndWithTheirActor,
   sequenceGapFree,
   serializableIsolation,
+  servedCallsDoNotRunAgain,
   shutdownAnswersCalls,
   silentOwnersAreLeft,
   singleActivationDuringMigration,

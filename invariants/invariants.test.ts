@@ -16,6 +16,7 @@ import { fdbTransaction } from './fixtures/fdb-transaction.js';
 import { histories } from './fixtures/histories.js';
 import { lease } from './fixtures/lease.js';
 import { migration } from './fixtures/migration.js';
+import { needless } from './fixtures/needless.js';
 import { nodes } from './fixtures/nodes.js';
 import { withoutSpec } from './fixtures/without-spec.js';
 import { quantities } from './fixtures/quantities.js';
@@ -43,6 +44,7 @@ const EXAMPLES: Examples = {
   ...histories,
   ...lease,
   ...migration,
+  ...needless,
   ...nodes,
   ...withoutSpec,
   ...quantities,
@@ -65,6 +67,7 @@ const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
   'configuration-atomicity',
   'counts-match-settings',
   'failover-waits-cheaply',
+  'lease-margins-are-kept',
   'memory-returns',
   'no-lost-wake-up',
   'registry-placement-consistency',

@@ -3,9 +3,12 @@ import { describe, expect, test } from 'vitest';
 import { faults } from '../faults/index.js';
 import { find } from '../runner/cases/catalogue.js';
 import { draw, type DrawOptions } from '../runner/cases/draw.js';
-import { readFence } from '../src/kelpie/commit.js';
+import { commitWrites, readFence } from '../src/kelpie/commit.js';
+import { PLACEMENT_STRATEGIES } from '../src/kelpie/config.js';
+import { KelpieError } from '../src/kelpie/errors.js';
 import { CountingAdmission, CountingIntake } from '../src/kelpie/intake.js';
-import type { KelpieParts } from '../src/kelpie/parts.js';
+import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
+import { DatabaseError, databaseErrorCode } from '../src/ports.js';
 import type { Violation } from '../src/run.js';
 import { simulate } from '../src/sim/simulate.js';
 import { scenarios } from './index.js';
@@ -60,6 +63,7 @@ test.each([
   ['mailbox', 1 / 2, 'backpressure', NONE],
   ['mailbox', 2, 'backpressure', NONE],
   ['leaseRenewMicros', 4, 'lease-handover', NONE],
+  ['leaseGraceMicros', 2, 'lease-handover', NONE],
   ['nodeListMicros', 1 / 4, 'placement', NONE],
   ['reminderPollMicros', 1 / 8, 'reminders', NONE],
 ])('a node that ignores %s, by a factor of %d, fails %s', async (setting, factor, id, options) => {
@@ -75,6 +79,43 @@ describe('a node that leaves something behind', () => {
   test('and so loses places fails at its first needless refusal', async () => {
     const scenario = withParts('backpressure', { intake: ({ mailbox }) => new CountingIntake(mailbox - 1) });
     expect(await firstViolation(scenario, NONE)).toMatchObject({ invariant: 'counts-match-settings' });
+  });
+});
+
+describe('a node whose answers are right fails', () => {
+  test('if it trusts none of its commits', async () => {
+    const commit: KelpieParts['commit'] = async (...given) => {
+      const result = await commitWrites(...given);
+      return result.kind === 'done'
+        ? { kind: 'unknown', error: new DatabaseError(databaseErrorCode.commitUnknownResult, 'doubted') }
+        : result;
+    };
+    expect(await firstViolation(withParts('ledger', { commit }), NONE)).toMatchObject({ invariant: 'failures-have-a-cause' });
+  });
+
+  test('if it moves no actor', async () => {
+    const migrate: KelpieParts['migrate'] = (steps) =>
+      correctParts.migrate({ ...steps, prepare: () => Promise.reject(new KelpieError('overloaded', 'the target is busy')) });
+    expect(await firstViolation(withParts('migration', { migrate }), NONE)).toMatchObject({ invariant: 'failures-have-a-cause' });
+  });
+
+  test('if only the commit of a repeated call looks for its outcome', async () => {
+    const commit: KelpieParts['commit'] = (runtime, ...rest) => commitWrites({ ...runtime, parts: correctParts }, ...rest);
+    const outcomes = { ...correctParts.outcomes, find: () => Promise.resolve(undefined) };
+    const violation = await firstViolation(withParts('ledger', { commit, outcomes }), only('network/loss'));
+    expect(violation).toMatchObject({ invariant: 'served-calls-do-not-run-again' });
+  });
+
+  test('if it keeps every actor, although its placement is round-robin', async () => {
+    const scenario = withParts('kelpie-cluster', {
+      place:
+        () =>
+        ({ self }) =>
+          self,
+    });
+    const placement = PLACEMENT_STRATEGIES.indexOf('round-robin');
+    const knobs = { ...scenario.knobs, placement: { min: placement, max: placement, normal: placement } };
+    expect(await firstViolation({ ...scenario, knobs }, NONE)).toMatchObject({ invariant: 'placement-follows-its-strategy' });
   });
 });
 

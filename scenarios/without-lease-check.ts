@@ -22,6 +22,7 @@ export const withoutLeaseCheck: Scenario<KelpieParts> = {
     'conservation',
     'grace-period-respected',
     'lease-exclusivity',
+    'lease-margins-are-kept',
     'lease-uniqueness',
     'lease-validity-if-active',
     'single-activation',
