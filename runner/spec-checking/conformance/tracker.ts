@@ -50,8 +50,8 @@ export interface TrackerOptions {
   readonly bytesMax?: number;
 }
 
-/** For one module in one thread. A larger cache saves no measurable time. */
-const BYTES_MAX = 3_000_000;
+/** For one module in one thread. The answers that a storm asks for again and again must fit, also those of the registry. */
+const BYTES_MAX = 16_000_000;
 /** Estimate for an answer without its numbers. */
 const BYTES_PER_ENTRY = 250;
 
