@@ -6,6 +6,7 @@ import { commitWrites, readFence, resolveCommit } from './commit.js';
 import { lab, labActor, eventsOf } from './fixtures/lab.js';
 import { inside } from './fixtures/inside.js';
 import { ActorKeys } from './keys.js';
+import { CHUNK_BYTES, TRANSACTION_KEYS_MAX } from './limits.js';
 import { appliedBy, EARLIER_TOKENS_MAX, EMPTY_HEAD, type Head, headAfter, placementRecord } from './records.js';
 
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
@@ -140,6 +141,23 @@ describe('a commit', () => {
     expect(result.slice(0, 3)).toEqual([5, 10, 15]);
     expect(Math.max(...result)).toBeLessThanOrEqual(30);
     expect(result[7]).toBeLessThan(30);
+  });
+
+  test.each([
+    ['the chunks of its state', 1, 3 * CHUNK_BYTES, /has 10004 keys/],
+    ['the conflict range of each key', 930, 0, /has \d+ bytes/],
+  ])('counts %s towards the limits of a transaction', async (_, valueBytes, stateBytes, message) => {
+    const { result } = await lab({
+      nodes: 1,
+      operations: {
+        fill: async (ctx) => {
+          ctx.state.list = ['x'.repeat(stateBytes)];
+          for (let i = 0; i < TRANSACTION_KEYS_MAX - 3; i++) await ctx.kv.set(`${i}`, 'x'.repeat(valueBytes));
+        },
+      },
+      script: ({ call }) => call('a', 'fill'),
+    });
+    expect(result).toMatchObject({ kind: 'error', error: { code: 'too-large', message: expect.stringMatching(message) } });
   });
 
   test('that is too large is refused before it is sent, and rolled back', async () => {

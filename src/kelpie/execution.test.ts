@@ -230,6 +230,50 @@ describe('an invocation', () => {
     expect(begun).toHaveLength(1);
   });
 
+  test('does not run for a repeated request that has a stored outcome', async () => {
+    const { eventLog } = await lab({
+      nodes: 1,
+      script: async ({ call }) => [await call('a', 'add', null, { requestId: 'pay' }), await call('a', 'add', null, { requestId: 'pay' })],
+    });
+    expect(eventsOf(eventLog, 'invoke.start')).toHaveLength(1);
+  });
+
+  test('whose read fails runs again on its node, without another attempt of the client', async () => {
+    const { result, eventLog } = await lab({
+      nodes: 1,
+      script: async ({ call, judges }) => {
+        await call('a', 'put', { key: 'k', value: 7 });
+        judges.database = ({ operation }) => {
+          if (operation !== 'read') return undefined;
+          judges.database = undefined;
+          return { kind: 'fail', code: databaseErrorCode.transactionTooOld, applied: false };
+        };
+        return call('a', 'read', 'k');
+      },
+    });
+    expect(result).toEqual(ok(7));
+    expect(eventsOf(eventLog, 'invoke.start').map(({ body }) => body.tries)).toEqual([1, 1, 2]);
+  });
+
+  test('that is stopped with its activation runs on the next one, and is not reported as too slow', async () => {
+    let aheadMicros = 0;
+    const { result, eventLog } = await lab({
+      nodes: 1,
+      parts: { leaseTerm: aheadBy(() => aheadMicros) },
+      operations: {
+        outlast: async (ctx) => {
+          if (aheadMicros > 0) return 'second run';
+          aheadMicros = 20_000_000;
+          await new Promise((resolve) => ctx.signal.addEventListener('abort', resolve));
+          return 'first run';
+        },
+      },
+      script: ({ call }) => call('a', 'outlast'),
+    });
+    expect(result).toEqual(ok('second run'));
+    expect(eventsOf(eventLog, 'invoke.end').map(({ body }) => body.outcome)).toEqual(['ended', 'ok']);
+  });
+
   test('whose commit is fenced loses its lease to the other claim; after the end of its own lease it releases the claim', async () => {
     const ahead = [1, 0];
     const { result, eventLog } = await lab({

@@ -113,7 +113,7 @@ export function mutantsPage({ keys, results, digests, verdicts }: PageInput): st
   return [
     '# Mutants of the runtime',
     '',
-    'Written by `npm run mutants`; do not edit. Verdicts come from [verdicts.ts](../../tools/mutants/verdicts.ts). Stryker changes one place of a',
+    'Written by `npm run mutants`; do not edit. The verdicts of [verdicts.ts](../../tools/mutants/verdicts.ts) are model-labelled. Stryker changes one place of a',
     `critical file at a time. A storm of ${runs.join(' or ') || 'no'} runs over all scenarios, with invariants and conformance checks, must find the change.`,
     'A survivor is either equivalent, or shows a gap in invariants and workloads.',
     '',

@@ -1,5 +1,5 @@
 /**
- * Verdicts on the mutants that survived a storm, written after reading their code. `docs/reports/mutants.md` has the key of each mutant. A
+ * Verdicts on the mutants that survived a storm, model-labelled after reading their code. `docs/reports/mutants.md` has the key of each mutant. A
  * key changes when the mutated line changes.
  */
 
@@ -115,7 +115,6 @@ export const verdicts: readonly MutantVerdict[] = [
   { key: '08b3d1d7', kind: 'telemetry', why: 'a limit of time moves by one microsecond' },
   { key: '3f9617e5', kind: 'telemetry', why: 'a limit of time moves by one microsecond' },
   { key: 'f0e2ae33', kind: 'equivalent', why: 'it waits for one more microtask' },
-  { key: '26d78268', kind: 'telemetry', why: 'the owner reads the registry before it moves its actor, which costs time' },
   { key: 'f2f28b98', kind: 'equivalent', why: 'only pending entries are copied, so the copy equals the entry that it replaces' },
   {
     key: '19a5ac24',
@@ -143,4 +142,39 @@ export const verdicts: readonly MutantVerdict[] = [
   { key: '99e995e6', kind: 'equivalent', why: 'no log reaches batch 2^53 - 1' },
   { key: '1c2e0472', kind: 'telemetry', why: 'a clean-up begins a new segment without need' },
   { key: '15c53534', kind: 'telemetry', why: 'a clean-up begins a new segment without need' },
+  { key: '1f11006a', kind: 'telemetry', why: 'the name of a transaction in error messages' },
+  { key: '030d687f', kind: 'telemetry', why: 'the name of a transaction in error messages' },
+  { key: '63cb6224', kind: 'telemetry', why: 'the name of a transaction in error messages' },
+  { key: 'c1f5e077', kind: 'telemetry', why: 'the name of a transaction in error messages' },
+  { key: 'c7ccd7c3', kind: 'telemetry', why: 'the name of a transaction in error messages' },
+  { key: '1d084a9a', kind: 'telemetry', why: 'the text of an error' },
+  { key: '23ece2ce', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'b511951d', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'bcebddf4', kind: 'telemetry', why: 'the text of an error' },
+  { key: '19e31743', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'cc7c1cad', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'b6d9a416', kind: 'telemetry', why: 'the text of an error' },
+  { key: '6ae33730', kind: 'telemetry', why: 'the text of an error' },
+  { key: '2a54ee90', kind: 'telemetry', why: 'the text of an error' },
+  { key: '63d1eefc', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'b677afc1', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'b5b94240', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'c6e969a8', kind: 'telemetry', why: 'the cause of an error, whose message has the same text' },
+  { key: '31502cfe', kind: 'telemetry', why: 'a counter or a gauge' },
+  { key: '66d41430', kind: 'telemetry', why: 'a counter or a gauge' },
+  { key: '6739323d', kind: 'telemetry', why: 'a counter or a gauge' },
+  { key: 'a2170acb', kind: 'telemetry', why: 'a field of an event' },
+  { key: '9064bd1a', kind: 'telemetry', why: 'the time of expiry in a lease is for people; no code reads it' },
+  { key: '69cb2ace', kind: 'telemetry', why: 'the deletion of a state also clears chunks that do not exist' },
+  { key: 'd5cc7ec9', kind: 'telemetry', why: 'a limit of time moves by one microsecond' },
+  { key: '661a0c1a', kind: 'equivalent', why: 'a timer is replaced by one for the same time' },
+  { key: '98f7ca67', kind: 'equivalent', why: 'it changes only what happens at a buggify point, which production never takes' },
+  { key: 'fda87ad4', kind: 'equivalent', why: 'negative numbers are unique too' },
+  { key: 'c6967b92', kind: 'equivalent', why: 'the name of a claim contains the incarnation that made it' },
+  { key: '0ac58e1e', kind: 'equivalent', why: 'nobody holds a lease that does not exist, which the next condition tests' },
+  { key: 'e16c3cc5', kind: 'equivalent', why: '`idle` looks again after each wake-up' },
+  { key: 'f5d6a9ca', kind: 'equivalent', why: 'the decoders of records throw no other error' },
+  { key: '7bde44ee', kind: 'equivalent', why: 'a disk lists names in their order, and the indexes in them have a fixed length' },
+  { key: '4fbf5607', kind: 'equivalent', why: 'the checksum covers the magic number too' },
+  { key: '81b8c653', kind: 'equivalent', why: 'no log reaches batch 2^53, and the checksum rejects a damaged number' },
 ];

@@ -108,6 +108,21 @@ test('a target agrees to a thousand migrations, and keeps each for an invocation
     expect(eventsOf(eventLog, 'claim.release-void')).toHaveLength(1);
   }));
 
+test('a source moves a thousand actors at once, and no more', () => {
+  const ends = [];
+  return cluster(
+    async ({ nodes, order, sleep }) => {
+      const actors = Array.from({ length: 1_001 }, (_, nth) => labActor(`m${nth}`));
+      await Promise.all(actors.map((one) => nodes.get('n1').invoke(one, 'get', null)));
+      const answers = Promise.all(actors.map((one) => order('n1', { actor: one })));
+      await sleep(SECOND);
+      for (const end of ends) end();
+      expect((await answers).filter((answer) => answer !== 'ok')).toEqual(['overloaded']);
+    },
+    { migrate: () => new Promise((end) => ends.push(end)) },
+  );
+});
+
 test('a target that stops releases what may have been moved to it', () =>
   cluster(async ({ step, access, sleep, eventLog }) => {
     await step(MIGRATE_PREPARE);

@@ -6,6 +6,7 @@ import { decodeCall, encodeCall } from '../call-messages.js';
 import { requestId } from '../ids.js';
 import { fromUtf8, type Json } from '../json.js';
 import { eventsOf, lab, labActor, type LabContext, type LabOperation, type LabOptions } from '../fixtures/lab.js';
+import { ActorKeys } from '../keys.js';
 import { REMINDER_PAYLOAD_BYTES_MAX, REMINDERS_PER_ACTOR_MAX } from '../limits.js';
 import { correctParts } from '../parts.js';
 import { reminderKeys } from './reminder-records.js';
@@ -34,6 +35,20 @@ const remindedLab = <T>({ hooks, operations, ...options }: LabOptions<T>): Retur
   });
 
 describe('a reminder', () => {
+  test('leaves no stored outcome, however often it fires', async () => {
+    const { result, eventLog } = await remindedLab({
+      script: async ({ call, sleep, platform }) => {
+        await call('a', 'set', { name: 'tick', afterMicros: SECOND, everyMicros: SECOND });
+        await sleep(10 * SECOND);
+        const { begin, end } = new ActorKeys(labActor('a').key).outcomes(0);
+        return (await transact(platform.database, (transaction) => transaction.getRange(begin, end))).items.length;
+      },
+    });
+    expect(eventsOf(eventLog, 'reminder.fire').length).toBeGreaterThan(3);
+    // That of the call which has set it.
+    expect(result).toBe(1);
+  });
+
   test('fires after its time and is gone', async () => {
     const { result } = await remindedLab({
       script: async ({ call, sleep }) => {

@@ -1,5 +1,6 @@
 /** The size of a log, and what a clean-up frees. */
 import { describe, expect, it } from 'vitest';
+import { KelpieError } from '../errors.js';
 import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';
 import { type Apply, Wal } from './wal.js';
@@ -61,6 +62,21 @@ describe('a write-ahead log', () => {
       }
     }, 'process');
     expect(kept).toEqual([true, false]);
+  });
+
+  it('copies a pending entry out of the oldest segment, however young, and keeps its place in the order', async () => {
+    const world = new World();
+    await world.boot(async ({ open }) => {
+      const busy: Apply = () => Promise.reject(new KelpieError('overloaded', 'a test'));
+      const first = await open({ segmentBytes: 1 });
+      await first.execute(request('oldest'), busy).catch(() => {});
+      await first.execute(request('ended'), echo);
+      await first.execute(request('newest'), busy).catch(() => {});
+      await first.cleanup();
+      expect(world.events).toContainEqual(expect.objectContaining({ type: 'wal.cleanup', carried: 1 }));
+      await first.close();
+      expect((await open()).pending().map(({ key }) => key)).toEqual(['oldest', 'newest']);
+    });
   });
 
   it('counts waiting records towards its size', async () => {
