@@ -25,6 +25,7 @@ export const withoutLeaseCheck: Scenario<KelpieParts> = {
     'lease-margins-are-kept',
     'lease-uniqueness',
     'lease-validity-if-active',
+    'served-calls-do-not-run-again',
     'single-activation',
     'state-consistency',
   ),
