@@ -1,11 +1,9 @@
 /**
  * A call that succeeds after 20 seconds breaks no other invariant. Its whole time has no tight bound, since it waits for other calls and for
  * the code of its actor. But each step of the runtime is a known number of messages in a row.
- *
- * Claim and load are not timed: a claim that is split in two would end the run as slow, before it shows two owners.
  */
 import { bodyOf, type EventBody } from '../src/kelpie-events.js';
-import type { Micros } from '../src/ports.js';
+import type { Micros, NodeId } from '../src/ports.js';
 import type { TraceEvent } from '../src/trace.js';
 import { counted } from './bookkeeping/message-text.js';
 import { DISTURBANCES, whileUndisturbed } from './bookkeeping/undisturbed.js';
@@ -22,16 +20,33 @@ const MESSAGES = {
   'the commit': 10,
   'the answer': 0,
   'the way back': 1,
+  // A node changes the registry in one transaction at a time. Four may be ahead of this one, and the load follows it.
+  'the activation': 60,
+  'the release': 60,
+  'the transfer': 4,
+  'the move': 10,
+  'the handover': 3,
 } as const;
 type Step = keyof typeof MESSAGES;
 
-/** For the batches in which the database commits. */
+/** These may conflict, or wait for a transaction that did. */
+const OF_REGISTRY: ReadonlySet<Step> = new Set(['the activation', 'the release', 'the move']);
+/** The longest pause of a transaction after a conflict. */
+const BACK_OFF_MICROS: Micros = 1_000_000;
+/** With more actors, one transaction may not have room for all. */
+const CROWD = 200;
+
+/** For the batches in which the database commits, in each transaction. */
 const SLACK_MICROS: Micros = 2_000;
+const TRANSACTION_MESSAGES = 10;
 
 class StepsArePromptChecker implements Checker {
   readonly #messageMicros: Micros;
   /** A step that begins again counts from then, so repeated requests and lost races only make it look shorter. */
   readonly #begun = new Map<string, TraceEvent>();
+  /** When a request of each node to the database failed last. */
+  readonly #failedAt = new Map<NodeId, Micros>();
+  readonly #actors = new Set<string>();
 
   constructor(messageMicros: Micros) {
     this.#messageMicros = messageMicros;
@@ -76,6 +91,29 @@ class StepsArePromptChecker implements Checker {
         return end('the answer', on(`${body.actor} to ${body.request}`));
       case 'client.answer':
         return body.outcome === 'ok' ? end('the way back', body.request) : undefined;
+      case 'database':
+        return body.outcome === 'committed' ? undefined : void this.#failedAt.set(event.node, event.at);
+      case 'activate.start':
+        this.#actors.add(body.actor);
+        return begin('the activation', on(body.actor));
+      case 'activate.load':
+      case 'claim.lost':
+        return end('the activation', on(body.actor));
+      case 'deactivate.done':
+        return begin('the release', `${body.actor} with token ${body.token}`);
+      case 'claim.release':
+        return end('the release', `${body.actor} with token ${body.token}`);
+      case 'migrate.stop':
+        this.#begun.delete(`the release of ${body.actor} with token ${body.token}`);
+        return begin('the transfer', body.actor);
+      case 'migrate.transfer':
+        begin('the move', body.actor);
+        return end('the transfer', body.actor);
+      case 'migrate.move':
+        begin('the handover', body.actor);
+        return end('the move', body.actor);
+      case 'migrate.start':
+        return end('the handover', body.actor);
       default:
         return undefined;
     }
@@ -84,8 +122,11 @@ class StepsArePromptChecker implements Checker {
   #end(step: Step, what: string, event: TraceEvent): ViolationDetails | undefined {
     const begun = this.#begun.get(what);
     this.#begun.delete(what);
-    const boundMicros = MESSAGES[step] * this.#messageMicros + SLACK_MICROS;
+    const transactions = Math.max(1, MESSAGES[step] / TRANSACTION_MESSAGES);
+    const boundMicros = MESSAGES[step] * this.#messageMicros + transactions * SLACK_MICROS;
     if (begun === undefined || event.at - begun.at <= boundMicros) return undefined;
+    const hasConflicted = (this.#failedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) >= begun.at - BACK_OFF_MICROS;
+    if (OF_REGISTRY.has(step) && (hasConflicted || this.#actors.size > CROWD)) return undefined;
     return violationAt(
       event,
       `${what} takes at most ${boundMicros} us, since it needs ${counted(MESSAGES[step], 'message')} in a row`,
@@ -98,7 +139,7 @@ class StepsArePromptChecker implements Checker {
 
 export const stepsArePrompt: Invariant<EventBody> = {
   id: 'steps-are-prompt',
-  statement: 'Before the first fault, each step of a call takes no longer than its messages: delivery, start, commit and answer.',
+  statement: 'Before the first fault, each step of a call, an activation, a release and a migration takes no longer than its messages.',
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,
@@ -118,6 +159,16 @@ export const stepsArePrompt: Invariant<EventBody> = {
     'invoke.overrun',
     'commit.start',
     'commit.done',
+    'database',
+    'activate.start',
+    'activate.load',
+    'claim.lost',
+    'deactivate.done',
+    'claim.release',
+    'migrate.stop',
+    'migrate.transfer',
+    'migrate.move',
+    'migrate.start',
   ],
   start: (_, messageMicros) => whileUndisturbed(messageMicros, (micros) => new StepsArePromptChecker(micros)),
 };

@@ -93,6 +93,12 @@ describe('a node whose answers are right fails', () => {
     expect(await firstViolation(withParts('ledger', { commit }), NONE)).toMatchObject({ invariant: 'failures-have-a-cause' });
   });
 
+  test.each(['load', 'release', 'movePlacement'] as const)('if its part %s waits for a second', async (part) => {
+    const slow = (runtime, ...rest) => runtime.platform.clock.sleep(1_000_000).then(() => correctParts[part](runtime, ...rest));
+    const scenario = withParts(part === 'release' ? 'idle-deactivation' : 'migration', { [part]: slow });
+    expect(await firstViolation(scenario, NONE)).toMatchObject({ invariant: 'steps-are-prompt' });
+  });
+
   test('if it moves no actor', async () => {
     const migrate: KelpieParts['migrate'] = (steps) =>
       correctParts.migrate({ ...steps, prepare: () => Promise.reject(new KelpieError('overloaded', 'the target is busy')) });
