@@ -12,6 +12,7 @@ import { guided } from './guided.js';
 import { activation, failover, fullRun, invocations } from './kelpie.js';
 import { linearizability } from './linearizability.js';
 import { fewActors, manyActors } from './many-actors.js';
+import { memory } from './memory.js';
 import { httpRequests, processStarts } from './node-programs.js';
 import { kernelAsync, kernelSync, peersTime, pingPong, seams } from './kernel.js';
 
@@ -35,10 +36,11 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   start,
   storms,
   growth,
+  memory,
   guided,
 };
 
-const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'storms', 'growth', 'guided']);
+const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'storms', 'growth', 'memory', 'guided']);
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in benches));
