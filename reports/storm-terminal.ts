@@ -106,7 +106,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
 function untriedLines({ knobs, pairs, api }: Untried): (readonly [string, string])[] {
   const unmet = Object.entries(pairs).flatMap(([family, subsystems]) => subsystems.map((name) => `${family} faults on ${name}`));
   if (knobs.length + unmet.length + api.length === 0)
-    return [['not tried', 'nothing: no knob, no faults on a subsystem, no part of the API']];
+    return [['not tried', 'nothing of the knobs, subsystems and API that the scenarios declare']];
   return [...notCovered('never drawn', knobs, false), ...notCovered('never met', unmet, false), ...notCovered('never used', api, false)];
 }
 
