@@ -44,6 +44,12 @@ test('known bugs are found with any number of workers, and --gate reads the page
   expect(gate.stdout).toMatch(/^2 of 2 known bugs found$/m);
 });
 
+test('--gate leaves out a bug that takes few runs, but more seeds than the storm has', () => {
+  writeFileSync(join(folder, 'narrow.md'), '| `kv-write-through` | | 1 | 1 |\n| `snapshot-weak-checksum` | | 33 | 99 |\n');
+  const { stdout } = bugs('--gate', 'narrow.md', '--storms', '1', '--seeds', '25', '--workers', '1', '--json');
+  expect(documentOf(stdout).map(({ id }) => id)).toEqual(['kv-write-through']);
+});
+
 test('a bug that is not found is exit code 1', { timeout: 60_000 }, () => {
   // This scenario has no agents, so it does not use the write-ahead log.
   const { code, stdout } = bugs('wal-no-replay', '--storms', '1', '--seeds', '1', '--workers', '1', '--scenario', 'kv-state-atomicity');

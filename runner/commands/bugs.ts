@@ -11,7 +11,7 @@ import {
   detectionLine,
   detectionOf,
   detectionPage,
-  runsMediansOf,
+  mediansOf,
 } from '../campaigns/known-bugs/detection.js';
 import { baseOf, hunt } from '../campaigns/known-bugs/hunt.js';
 import type { HuntOptions } from '../campaigns/known-bugs/known-bug.js';
@@ -65,7 +65,7 @@ const BUGS_FLAGS = {
   out: { type: 'string', describe: 'Write the table to this Markdown file', coerce: once('out') },
   gate: {
     type: 'string',
-    describe: `Try only the bugs that were found within ${QUICK_RUNS_MAX} runs according to the table in this file, and fail if one is not found`,
+    describe: `Try only the bugs that were found within ${QUICK_RUNS_MAX} runs and within --seeds according to the table in this file, and fail if one is not found`,
     coerce: once('gate'),
   },
   'specs-only': {
@@ -92,7 +92,8 @@ export const bugsCommand: Command<BugsArguments> = {
 };
 
 async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
-  const asked = bugsOf(args);
+  const seeds = args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX);
+  const asked = bugsOf(args, seeds);
   const names = args.scenario ?? catalogue.scenarios.map(({ id }) => id);
   const scenarios = [...new Set(names)].map((id) => find('scenario', catalogue.scenarios, id).id);
   const narrowed = new Map(
@@ -105,7 +106,7 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
     catalogue,
     scenarios,
     storms: args.storms === undefined ? STORMS_DEFAULT : wholeNumber('storms', args.storms, 1, STORMS_MAX),
-    seeds: args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX),
+    seeds,
     from: parseSeed(args.from ?? FROM_DEFAULT),
     ...(args['specs-only']
       ? { verdict: 'spec-divergence', catalogueUrl: new URL('../cases/specs-only-catalogue.js', import.meta.url) }
@@ -168,16 +169,20 @@ const summaryOf = (missed: readonly Detection[], disagreed: readonly Detection[]
   ].join('');
 
 /** The bugs that the arguments name. */
-function bugsOf({ ids = [], gate, ...args }: BugsArguments): readonly KnownBug[] {
+function bugsOf({ ids = [], gate, ...args }: BugsArguments, seeds: number): readonly KnownBug[] {
   const named = [...new Set(ids)].map((id) => find('bug', catalogue.bugs, id));
   const specified = args['specs-only'] ? catalogue.bugs.filter(({ spec }) => spec !== undefined) : catalogue.bugs;
   const asked = named.length === 0 ? specified : named;
   if (gate === undefined) return asked;
-  const medians = runsMediansOf(readPage(gate));
-  const quick = asked.filter(({ id }) => (medians.get(id) ?? Number.POSITIVE_INFINITY) <= QUICK_RUNS_MAX);
+  const medians = mediansOf(readPage(gate));
+  // A bug that runs in few scenarios needs few runs, and may still need more seeds than this storm has.
+  const quick = asked.filter(({ id }) => {
+    const median = medians.get(id);
+    return median !== undefined && median.runs <= QUICK_RUNS_MAX && median.seeds <= seeds;
+  });
   if (quick.length === 0)
     throw new UsageError(
-      `--gate '${gate}' has no bug that was found within ${QUICK_RUNS_MAX} runs; write the file with 'kelpie-dst bugs --out ${gate}'`,
+      `--gate '${gate}' has no bug that was found within ${QUICK_RUNS_MAX} runs and ${counted(seeds, 'seed')}; write the file with 'kelpie-dst bugs --out ${gate}'`,
     );
   return quick;
 }

@@ -7,7 +7,6 @@ export const defaultStateOnReadError = kelpieBug({
   id: 'default-state-on-read-error',
   summary: 'An activation that cannot read the state starts with the initial state',
   spec: { module: 'KelpieAgentService', config: 'DefaultOnReadError' },
-  scenarios: ['actor-lifecycle', 'agent-crud', 'idle-deactivation', 'kv-state-atomicity', 'lease-handover', 'migration', 'placement'],
   parts: ({ load }) => ({
     async load(runtime, held) {
       try {

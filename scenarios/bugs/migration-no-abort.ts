@@ -8,6 +8,5 @@ export const migrationNoAbort = kelpieBug({
   id: 'migration-no-abort',
   summary: 'A failed migration leaves the actor stopped on both nodes',
   spec: { module: 'KelpieMigration', config: 'NoAbort' },
-  scenarios: ['kelpie-cluster', 'migration'],
   parts: ({ migrate }) => ({ migrate: (steps) => migrate({ ...steps, abort: () => {} }) }),
 });

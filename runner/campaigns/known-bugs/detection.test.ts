@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KnownBug } from '../../../scenarios/bugs/bug.js';
 import type { CheckRow } from '../../spec-checking/model-checkers/check-all.js';
-import { type Detection, detectionLine, detectionOf, detectionPage, runsMediansOf } from './detection.js';
+import { type Detection, detectionLine, detectionOf, detectionPage, mediansOf } from './detection.js';
 import type { BugStorm, Finding } from './known-bug.js';
 
 const bug: KnownBug = { id: 'half-done', summary: 'it does half', spec: { module: 'Whole', config: 'Half' }, parts: (correct) => correct };
@@ -82,16 +82,16 @@ test('a row has the most frequent finding and the result of the model checker', 
   });
 });
 
-test('the gate reads from the page how many runs each bug needed', () => {
+test('the gate reads from the page how many seeds and runs each bug needed', () => {
   const rows = [
     detectionOf(bug, [storm(12, finding())], check),
     detectionOf({ ...bug, id: 'not-at-all' }, [storm(300, undefined)], check),
     detectionOf({ ...bug, id: 'at-once' }, [storm(1, finding({ verdict: 'hang', invariant: null }))], check),
   ];
   const page = detectionPage(rows, { scenarios: ['a', 'b'], storms: 1, seeds: 300, bases: [1], untried: ['too-late'] });
-  expect([...runsMediansOf(page)]).toEqual([
-    ['half-done', 24],
-    ['at-once', 2],
+  expect([...mediansOf(page)]).toEqual([
+    ['half-done', { seeds: 12, runs: 24 }],
+    ['at-once', { seeds: 1, runs: 2 }],
   ]);
   expect(page).toContain('2 of 3 bugs are found');
   expect(page).toContain('Not found: `not-at-all`.');

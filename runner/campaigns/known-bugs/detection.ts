@@ -174,8 +174,8 @@ function narrowedLines(narrowed: readonly (readonly [bug: string, scenarios: rea
   ];
 }
 
-/** Reads from such a page the median number of runs for each bug that was found. */
-export function runsMediansOf(page: string): ReadonlyMap<string, number> {
-  const rows = page.matchAll(/^\| `([a-z0-9-]+)` \|[^|\n]*\| \d+ \| (\d+) \|/gm);
-  return new Map([...rows].map(([, id = '', runs]) => [id, Number(runs)]));
+/** Reads from such a page the median numbers of seeds and of runs for each bug that was found. */
+export function mediansOf(page: string): ReadonlyMap<string, { readonly seeds: number; readonly runs: number }> {
+  const rows = page.matchAll(/^\| `([a-z0-9-]+)` \|[^|\n]*\| (\d+) \| (\d+) \|/gm);
+  return new Map([...rows].map(([, id = '', seeds, runs]) => [id, { seeds: Number(seeds), runs: Number(runs) }]));
 }
