@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { KelpieEvent } from '../../kelpie-events.js';
-import { type Micros, type Platform, transact } from '../../ports.js';
+import { DatabaseError, databaseErrorCode, type Micros, type Platform, transact } from '../../ports.js';
 import { KelpieClient } from '../client.js';
+import type { KelpieConfig } from '../config.js';
 import { simulateCluster, type Stage, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
 import { correctParts, type KelpieParts } from '../parts.js';
@@ -26,11 +27,12 @@ interface AgentLab<T> {
   readonly micros?: Micros;
   readonly parts?: Partial<KelpieParts>;
   readonly options?: Partial<AgentOptions>;
+  readonly settings?: Partial<KelpieConfig>;
   readonly script: (stage: AgentStage) => Promise<T>;
 }
 
 /** Runs a script against a cluster with agents. */
-function agentLab<T>({ nodes = 3, seed = 1, micros = 400 * SECOND, parts = {}, options = {}, script }: AgentLab<T>) {
+function agentLab<T>({ nodes = 3, seed = 1, micros = 400 * SECOND, parts = {}, options = {}, settings = {}, script }: AgentLab<T>) {
   return simulateCluster({
     nodes,
     seed,
@@ -49,6 +51,7 @@ function agentLab<T>({ nodes = 3, seed = 1, micros = 400 * SECOND, parts = {}, o
         leaseGraceMicros: 500_000,
         leaseSkewMicros: 300_000,
         forwardMicros: SECOND,
+        ...settings,
       };
       return new KelpieNode(platform, { config, parts: assembly, actors: agents.actors, services: [agents] }).run();
     },
@@ -87,6 +90,30 @@ const isA =
     event.body.type === type;
 
 describe('an agent', () => {
+  test('gets no repetition of a call of its driver after the outcome may have expired, and answers all the same', async () => {
+    let isBusy = false;
+    const conflict = { kind: 'conflict', error: new DatabaseError(databaseErrorCode.notCommitted, 'a test') } as const;
+    const { result, eventLog } = await agentLab({
+      nodes: 1,
+      settings: { outcomeKeptMicros: SECOND, storeMicros: SECOND },
+      parts: { commit: (...given) => (isBusy ? Promise.resolve(conflict) : correctParts.commit(...given)) },
+      script: async ({ service, sleep, until }) => {
+        valueOf(await service.create('a', { name: 'A' }));
+        const answer = service.sendMessage('a', 'hello');
+        await until(isA('message.accept'));
+        isBusy = true;
+        await sleep(10 * SECOND);
+        isBusy = false;
+        return valueOf(await answer).status;
+      },
+    });
+    const runs = eventLog.filter(({ body }) => body.type === 'invoke.start' && body.request.includes('.agents.'));
+    const ages = runs.map(({ at, body }) => at - runs.find((first) => first.body.request === body.request).at);
+    expect(Math.max(...ages)).toBeGreaterThan(SECOND / 2);
+    expect(Math.max(...ages)).toBeLessThanOrEqual(SECOND);
+    expect(result).toBe('done');
+  });
+
   test('that has as many idempotency keys as it may says when it takes the next, and does so although it only refused meanwhile', async () => {
     const { result } = await agentLab({
       nodes: 1,

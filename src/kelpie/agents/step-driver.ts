@@ -372,6 +372,9 @@ export class StepDriver {
     const { platform, config, node, incarnation } = runtime;
     const { clock } = platform;
     const until = withinMicros === undefined ? undefined : clock.monotonicMicros() + withinMicros;
+    // A later repetition might not find the outcome of the first attempt. That one needs time for its commit in any case.
+    const keptMicros = Math.max(config.outcomeKeptMicros, config.storeMicros);
+    const keptUntil = once && shared === undefined ? clock.monotonicMicros() + keptMicros : Number.POSITIVE_INFINITY;
     this.#calls += 1;
     const request = shared ?? `${node}.${incarnation}.agents.${this.#calls}`;
     for (let tries = 1; ; tries++) {
@@ -382,13 +385,13 @@ export class StepDriver {
         payload,
         chain: [],
         hops: 0,
-        deadlineMicros: until ?? clock.monotonicMicros() + config.invocationMicros,
+        deadlineMicros: Math.min(until ?? clock.monotonicMicros() + config.invocationMicros, keptUntil),
         mayRepeat: shared !== undefined || (once && tries > 1),
         place: false,
       });
       if (answer.ok) return answer.result;
       const error = KelpieError.fromData(answer.error);
-      const late = until !== undefined && clock.monotonicMicros() >= until;
+      const late = clock.monotonicMicros() >= Math.min(until ?? keptUntil, keptUntil);
       if (!error.retriable || tries >= CALL_TRIES_MAX || late || this.#stopped) throw error;
       await clock.sleep(pauseMicros(tries, platform.random));
     }
