@@ -32,7 +32,7 @@ function judgeCounts(event: TraceEvent, node: NodeCounts): ViolationDetails | un
     if (count >= certain.length) continue;
     return violationAt(
       event,
-      `the count of ${event.node} at version ${version} is at least ${certain.length}, because it holds ${certain.map(([actor]) => actor).join(', ')}`,
+      `the count of ${event.node} at version ${version} is at least ${certain.length}, because it holds ${certain.map(([actor]) => actor).join(', ') || 'no actor for certain'}`,
       `it is ${count}`,
       undefined,
       [counted],

@@ -162,6 +162,13 @@ describe('a release', () => {
     }),
   );
 
+  test('that stands twice in one transaction counts once', () =>
+    registry(async ({ claim, runtime, node }) => {
+      await claim();
+      await releaseActors(runtime, [requestOf('a'), requestOf('a')]);
+      expect((await node('n1')).count).toBe(0);
+    }));
+
   test('leaves other claims and damaged records alone', () =>
     registry(async ({ place, write, runtime, read, eventLog }) => {
       await place('n2', 1);

@@ -32,6 +32,8 @@ export const releaseActors: ReleaseActors = async (runtime, releases) => {
       ...releases.map((release) => orDamage(readRelease(transaction, release))),
     ]);
     let count = record?.count ?? 0;
+    // All records were read before the first write, and a claim may be given up twice: by its activation and by a migration that failed.
+    const freed = new Set<string>();
     const events = releases.map((release, index) => {
       const records = found[index];
       if (records instanceof KelpieError) return { actor: release.actor.key, error: records };
@@ -39,7 +41,9 @@ export const releaseActors: ReleaseActors = async (runtime, releases) => {
       const token = lease?.token ?? 0;
       // This write makes a claim that is still under way conflict.
       if (placement === undefined) transaction.clear(release.keys.placement);
-      if (placement?.claim !== release.claim) return { actor: release.actor.key, token, released: false, count };
+      if (placement?.claim !== release.claim || freed.has(release.actor.key))
+        return { actor: release.actor.key, token, released: false, count };
+      freed.add(release.actor.key);
       transaction.clear(release.keys.placement);
       transaction.clear(registryKeys.held(runtime.node, release.actor.key));
       if (lease !== undefined) {
