@@ -47,6 +47,7 @@ export const crowdedNode: Scenario<KelpieParts> = notebookScenario({
   // The first client brings all actors to one node.
   nodesKnownTo: (client, workload) => (client === 'c1' ? ['n1'] : serverIds(workload)),
   books: ({ books }) => books,
-  readAtOnce: true,
+  // On a network with late messages, nearly every request of a larger crowd waits behind one. A claim then takes longer than these leases.
+  readAtOnce: 12,
   program: (_, { workload }) => ({ services: [new Membership({ seeds: serverIds(workload) })] }),
 });

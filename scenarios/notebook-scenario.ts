@@ -20,14 +20,14 @@ export interface NotebookScenarioOptions<Sizes extends Workload>
   readonly books: readonly string[] | ((workload: Sizes) => readonly string[]);
   /** Every notebook gets a first note before the chaos phase. Otherwise the first drawn operation creates it. */
   readonly writtenInSetUp?: true;
-  /** The nodes have room for all notebooks, so the last reads need not wait for each other. */
-  readonly readAtOnce?: true;
+  /** How many notebooks are read back at once; 1 when absent. The nodes must have room for so many. */
+  readonly readAtOnce?: number;
   /** What nodes run besides notebooks, and their settings. */
   program?(platform: Platform, stage: { readonly workload: Sizes; readonly parts: KelpieParts }): Partial<KelpieProgram>;
 }
 
 export function notebookScenario<Sizes extends Workload>(design: NotebookScenarioOptions<Sizes>): Scenario<KelpieParts> {
-  const { books, writtenInSetUp, readAtOnce, program, ...rest } = design;
+  const { books, writtenInSetUp, readAtOnce = 1, program, ...rest } = design;
   const booksOf = typeof books === 'function' ? books : (): readonly string[] => books;
   return kelpieScenario<Sizes, NotebookOperation, NotebookClient>({
     ...rest,
@@ -43,9 +43,12 @@ export function notebookScenario<Sizes extends Workload>(design: NotebookScenari
           },
         }),
     async verify(user, workload) {
-      await user.probe(booksOf(workload)[0]);
-      if (readAtOnce === true) await Promise.all(booksOf(workload).map((book) => user.readUntilAnswered(book)));
-      else for (const book of booksOf(workload)) await user.readUntilAnswered(book);
+      const unread = [...booksOf(workload)];
+      await user.probe(unread[0]);
+      const read = async (): Promise<void> => {
+        for (let book = unread.shift(); book !== undefined; book = unread.shift()) await user.readUntilAnswered(book);
+      };
+      await (readAtOnce === 1 ? read() : Promise.all(Array.from({ length: readAtOnce }, read)));
     },
   });
 }
