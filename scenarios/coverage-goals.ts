@@ -109,13 +109,13 @@ const olderCheckpoint = overEvents(['checkpoint.damaged', 'checkpoint.restore'],
   };
 });
 
-/** The target of a migration dies after the actor was moved to it and before it has started the actor. */
-const targetDiesAfterMove = overEvents(['migrate.move', 'migrate.start', 'kill'], () => {
-  const moved = new Map<string, NodeId>();
+/** The target of a migration dies after the actor was moved to it and before it has started the actor, which begins with a claim and a load. */
+const targetDiesAfterMove = overEvents(['migrate.move', 'activate.done', 'kill'], () => {
+  const targets = new Map<string, NodeId>();
   return (body, { node }) => {
-    if (body.type === 'migrate.move') moved.set(body.migration, body.to);
-    if (body.type === 'migrate.start') moved.delete(body.migration);
-    return body.type === 'kill' && [...moved.values()].includes(node);
+    if (body.type === 'migrate.move') targets.set(body.actor, body.to);
+    if (body.type === 'activate.done') targets.delete(body.actor);
+    return body.type === 'kill' && [...targets.values()].includes(node);
   };
 });
 
