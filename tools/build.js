@@ -13,11 +13,13 @@ const require = createRequire(import.meta.url);
 const manifest = require('../package.json');
 const compiler = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
 const root = join(import.meta.dirname, '..');
+// Benchmarks name a configuration with more files, so that they measure the build that users get.
+const [config = 'tsconfig.build.json'] = process.argv.slice(2);
 const fresh = join(root, `dist.${process.pid}`);
 const old = join(root, `dist.${process.pid}.old`);
 
 async function build() {
-  const { status } = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json', '--outDir', fresh], {
+  const { status } = spawnSync(process.execPath, [compiler, '-p', config, '--outDir', fresh], {
     cwd: root,
     stdio: 'inherit',
   });
