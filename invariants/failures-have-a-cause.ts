@@ -19,7 +19,7 @@ const ABORT_CODES: Readonly<Record<Abort['step'], readonly string[]>> = {
 };
 
 /** Answers that say that the request was looked at and turned down. */
-const REFUSALS: ReadonlySet<string | null> = new Set([
+const CERTAIN_CODES: ReadonlySet<string | null> = new Set([
   'already-exists',
   'idempotency-mismatch',
   'in-progress',
@@ -50,7 +50,8 @@ class FailuresHaveACauseChecker implements Checker {
       case 'client.answer': {
         const call = this.#certain.get(body.request);
         this.#certain.delete(body.request);
-        if (call === undefined || body.outcome !== 'unknown' || !REFUSALS.has(body.code) || this.#callers.has(call.actor)) return undefined;
+        if (call === undefined || body.outcome !== 'unknown' || !CERTAIN_CODES.has(body.code) || this.#callers.has(call.actor))
+          return undefined;
         const expected = `${event.node} learns that its only attempt at ${call.actor} had no effect`;
         return violationAt(event, expected, `the refusal '${body.code}' leaves that open`, undefined, [call.index]);
       }

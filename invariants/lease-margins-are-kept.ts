@@ -15,10 +15,10 @@ function checker(): Checker {
       if (body.type !== 'invoke.end') return nodes.observe(event);
       const termMicros = nodes.of(event, 'leaseMicros') - nodes.of(event, 'leaseGraceMicros') - nodes.of(event, 'leaseSkewMicros');
       const { leftMicros = 0 } = body;
+      const servesTooLong = leftMicros > termMicros;
+      if (!servesTooLong) return undefined;
       const expected = `${event.node} serves ${body.actor} for at most ${termMicros} us after a renewal`;
-      return leftMicros > termMicros
-        ? violationAt(event, expected, `it ignores leaseGraceMicros or leaseSkewMicros: it has ${leftMicros} us left`)
-        : undefined;
+      return violationAt(event, expected, `it ignores leaseGraceMicros or leaseSkewMicros: it has ${leftMicros} us left`);
     },
   };
 }

@@ -5,6 +5,7 @@
  */
 import { bodyOf, type EventBody } from '../src/kelpie-events.js';
 import type { TraceEvent } from '../src/trace.js';
+import { getOrInsert } from './bookkeeping/event-keys.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from './invariant.js';
 
 interface Request {
@@ -27,9 +28,9 @@ class ServedCallsDoNotRunAgainChecker implements Checker {
         return undefined;
       case 'client.invoke': {
         this.#repeated(body.request);
-        const actors = this.#requests.get(body.request) ?? new Map<string, Request>();
+        const actors = getOrInsert(this.#requests, body.request, () => new Map<string, Request>());
         if (!actors.has(body.actor)) actors.set(body.actor, { first: 'sent', committed: undefined });
-        return void this.#requests.set(body.request, actors);
+        return undefined;
       }
       case 'client.attempt':
         return body.attempt > 1 ? this.#repeated(body.request) : undefined;
