@@ -1,4 +1,5 @@
 /** Makes the nodes of a run report the sizes of their collections, which `memory-returns` judges. */
+import { Attached } from '../src/attached.js';
 import type { NodeService } from '../src/kelpie/node-service.js';
 import type { Runtime } from '../src/kelpie/runtime.js';
 import type { Clock, Micros, NodeId } from '../src/ports.js';
@@ -9,7 +10,7 @@ const WAIT_MICROS_MAX: Micros = 70_000_000;
 /** Pauses grow, so that they cannot keep step with periodic work. */
 const FIRST_PAUSE_MICROS: Micros = 50_000;
 
-const runtimes = new WeakMap<Hosts, Map<NodeId, Runtime>>();
+const runtimes = new Attached<Hosts, Map<NodeId, Runtime>>();
 
 export const memoryProbe = (hosts: Hosts): NodeService => ({
   name: 'memory-probe',

@@ -2,6 +2,7 @@
  * Nodes are replaced for good by nodes with new names, as deployments with generated names do: one after the other in an upgrade, or all at
  * once after they were lost. The new nodes must become the cluster, and the actors of the old ones must answer again.
  */
+import { Attached } from '../src/attached.js';
 import type { ActorType } from '../src/kelpie/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
@@ -67,7 +68,7 @@ const NEXT_VERSION: Partial<ActorType> = {
   idleMicros: 3 * SECOND,
 };
 
-const fleets = new WeakMap<Hosts, Fleet>();
+const fleets = new Attached<Hosts, Fleet>();
 const REPLACEMENTS_MAX = 2;
 
 const notebooks = notebookScenario({

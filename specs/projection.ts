@@ -15,9 +15,10 @@ export const bodyOf = <Type extends EventBody['type']>({ body }: TraceEvent): Bo
 export const ENDS = ['kill', 'exit', 'crash'] as const;
 
 type End = (typeof ENDS)[number];
+const END_TYPES: ReadonlySet<string> = new Set(ENDS);
 
 export const isEnd = <Body extends { readonly type: string }>(body: Body): body is Extract<Body, { readonly type: End }> =>
-  (ENDS as readonly string[]).includes(body.type);
+  END_TYPES.has(body.type);
 
 /** The state that a mapping derives from one run. */
 export interface Projection<Type extends EventBody['type']> {
@@ -117,11 +118,25 @@ export function getOrInsert<K, V>(map: Map<K, V>, key: K, create: () => V): V {
   return created;
 }
 
+type Argument = string | number | boolean;
+
+/** The observation of an action with some arguments, and those with further ones. */
+interface Steps {
+  observation: Observation | undefined;
+  readonly further: Map<Argument, Steps>;
+}
+
+const noSteps = (): Steps => ({ observation: undefined, further: new Map() });
+/** Bounded by the actions of the models. Making a key anew, and hashing it, would take longer than following the step. */
+const knownSteps = noSteps();
+
 /** The observation that this step of the model happened. */
-export const step = (action: string, ...args: readonly (string | number | boolean)[]): Observation => ({
-  key: [action, ...args].join(' '),
-  steps: [{ action, args }],
-});
+export function step(action: string, ...args: readonly Argument[]): Observation {
+  let steps = getOrInsert(knownSteps.further, action, noSteps);
+  for (const argument of args) steps = getOrInsert(steps.further, argument, noSteps);
+  steps.observation ??= { key: [action, ...args].join(' '), steps: [{ action, args }] };
+  return steps.observation;
+}
 
 /**
  * The observation that no step happened and that the state of the model satisfies a condition. `key` describes the condition in messages.

@@ -185,7 +185,7 @@ describe('a planted violation is found:', () => {
 
   test('but not a pure package, a test, an exception, or another room', () => {
     const right: readonly SourceFile[] = [
-      ...planted('src/sim/random.ts', "import alea from 'seedrandom/lib/alea.js';"),
+      ...planted('src/sim/random.ts', "import { sha256 } from '@noble/hashes/sha2.js';"),
       ...planted('src/kelpie/id.ts', "import { sha256 } from '@noble/hashes/sha2.js';"),
       ...planted('src/sim/kernel.test.ts', "import { test } from 'vitest';"),
       ...planted('src/sim/guard.ts', "import timers from 'node:timers';"),

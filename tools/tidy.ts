@@ -44,6 +44,7 @@ const FRAME = 'src/frame.ts';
 /** What the simulated database and the embedded store share of FoundationDB's client. */
 const DATABASE_CLIENT = 'src/database-client/';
 const USAGE_ERROR = 'src/usage-error.ts';
+const ATTACHED = 'src/attached.ts';
 const DISK_TRUST = 'src/disk-trust.ts';
 const REPLAY_PROGRESS = 'src/replay-progress.ts';
 const PLACED_ACTORS = 'src/placed-actors.ts';
@@ -76,6 +77,7 @@ const ROOMS: Readonly<Record<string, Room>> = {
   [REPLAY_PROGRESS]: { values: [], types: [PORTS, TRACE, KELPIE_EVENTS] },
   [PLACED_ACTORS]: { values: [], types: [TRACE, KELPIE_EVENTS] },
   [USAGE_ERROR]: { values: [] },
+  [ATTACHED]: { values: [] },
   'src/optional-package.ts': { values: [USAGE_ERROR] },
   'src/deprecated/fields.ts': { values: [] },
   // Translates the arguments of the public functions.
@@ -88,7 +90,7 @@ const ROOMS: Readonly<Record<string, Room>> = {
   'src/library.ts': EVERYTHING,
   'src/vitest.ts': EVERYTHING,
   'src/simulation/': {
-    values: [PORTS, TRACE, RUN, USAGE_ERROR, 'src/sim/', 'invariants/histories/', 'invariants/transactions/transaction.ts', ...CONTRACTS],
+    values: [PORTS, TRACE, RUN, USAGE_ERROR, ATTACHED, 'src/sim/', 'invariants/histories/', 'invariants/transactions/transaction.ts', ...CONTRACTS],
   },
   // Contains only the exports of the library.
   'src/index.ts': EVERYTHING,
@@ -99,18 +101,18 @@ const ROOMS: Readonly<Record<string, Room>> = {
   },
   // Runs the actors of a user as Kelpie's own scenarios run theirs.
   'src/actor-simulation/': {
-    values: [PORTS, TRACE, RUN, KELPIE_EVENTS, USAGE_ERROR, 'src/kelpie/', 'src/simulation/', 'src/node/', 'invariants/', 'scenarios/'],
+    values: [PORTS, TRACE, RUN, KELPIE_EVENTS, USAGE_ERROR, ATTACHED, 'src/kelpie/', 'src/simulation/', 'src/node/', 'invariants/', 'scenarios/'],
     types: ['src/'],
   },
   // Runs Kelpie on the real ports.
   'src/hosting/': { values: [PORTS, USAGE_ERROR, 'src/optional-package.ts', 'src/kelpie/', 'src/real/'] },
-  'src/sim/': { values: [PORTS, TRACE, RUN, FRAME, DATABASE_CLIENT, USAGE_ERROR, DEPRECATED_FIELDS], types: CONTRACTS },
+  'src/sim/': { values: [PORTS, TRACE, RUN, FRAME, DATABASE_CLIENT, USAGE_ERROR, ATTACHED, DEPRECATED_FIELDS], types: CONTRACTS },
   // Adapts Node's own interfaces to the simulator.
-  'src/node/': { values: [PORTS, TRACE, RUN, USAGE_ERROR, 'src/sim/', 'src/simulation/'] },
+  'src/node/': { values: [PORTS, TRACE, RUN, USAGE_ERROR, ATTACHED, 'src/sim/', 'src/simulation/'] },
   'src/contract/': { values: [PORTS, FRAME] },
   'faults/': { values: [PORTS, RUN, SEAMS, 'src/sim/random.ts'] },
   'invariants/': { values: [PORTS, TRACE, RUN, KELPIE_EVENTS, DISK_TRUST, REPLAY_PROGRESS, PLACED_ACTORS, USAGE_ERROR] },
-  'scenarios/': { values: [PORTS, TRACE, RUN, KELPIE_EVENTS, 'src/kelpie/', 'invariants/'], types: ['src/sim/'] },
+  'scenarios/': { values: [PORTS, TRACE, RUN, KELPIE_EVENTS, ATTACHED, 'src/kelpie/', 'invariants/'], types: ['src/sim/'] },
   'specs/': { values: [PORTS, TRACE, RUN, KELPIE_EVENTS, DISK_TRUST, REPLAY_PROGRESS, PLACED_ACTORS] },
   'reports/': { values: [RUN, TRACE, KELPIE_EVENTS, SIMULATION_EVENTS, DEPRECATED_FIELDS], types: [PORTS] },
   // Runs in a worker of the page, so that a reader can simulate a failure again.
@@ -135,6 +137,7 @@ const PURE_ROOMS = [
   REMINDER_EVENTS,
   SANDBOX_EVENTS,
   FRAME,
+  ATTACHED,
   DATABASE_CLIENT,
   DISK_TRUST,
   REPLAY_PROGRESS,
@@ -148,7 +151,7 @@ const PURE_ROOMS = [
   'invariants/',
   'specs/',
 ];
-const PURE_PACKAGES = ['seedrandom', '@noble/hashes', 'zod', 'fast-check', '@cfworker/json-schema', '@standard-schema/spec'];
+const PURE_PACKAGES = ['@noble/hashes', 'zod', 'fast-check', '@cfworker/json-schema', '@standard-schema/spec'];
 /** These files wrap what the other pure files may not use. */
 const PURE_EXCEPTIONS = ['src/sim/drain.ts', 'src/sim/rejections.ts', 'src/sim/guard.ts', 'src/sim/guard/'];
 

@@ -123,7 +123,8 @@ export class OrderSearch<State, Input, Output> {
     });
     link(answered, this.#answered);
     this.#entries = entries;
-    this.#isPlaced = (operation) => entries[operation]?.isPlaced === true;
+    const isPlaced = (operation: number): boolean => entries[operation]?.isPlaced === true;
+    this.#isPlaced = isPlaced;
     this.#entry = this.#answered.next;
   }
 

@@ -10,7 +10,7 @@ const COLLECTOR = [
   '--no-allocation-site-pretenuring',
   // V8 would let a heap grow to four times what it needs. A forced collection between runs is no remedy: no object of a run exists then, so
   // V8 deletes the code that it compiled for their shapes.
-  '--heap-growing-percent=100',
+  '--heap-growing-percent=200',
   // For the same reason, shapes must outlive the runs that have no use for them.
   '--retain-maps-for-n-gc=20',
 ];
@@ -21,13 +21,22 @@ const COMPILER_OF_NODE_20 = [
   '--max-inlined-bytecode-size-cumulative=200',
   '--no-turbo-loop-peeling',
   '--no-flush-bytecode',
-  // Checkers read the same fields of many types of events.
-  '--max-valid-polymorphic-map-count=10',
+];
+
+/** Where all processors run threads of the pool, helpers of the collector wait for each other, and runs wait for the compiler. */
+const WITHOUT_HELPERS = ['--no-parallel-scavenge', '--no-concurrent-recompilation'];
+
+const IS_NODE_20 = process.versions.node.startsWith('20.');
+
+/** For the process of determinism checks. It has few runs, so optimising pays for fewer functions. */
+export const SECOND_PROCESS_FLAGS: readonly string[] = [
+  ...COLLECTOR,
+  ...WITHOUT_HELPERS,
+  ...(IS_NODE_20 ? [...COMPILER_OF_NODE_20, '--interrupt-budget=500000'] : []),
 ];
 
 /** Call it before the threads start. */
 export function tuneEngine(workers: number): void {
-  for (const flag of [...COLLECTOR, ...(process.versions.node.startsWith('20.') ? COMPILER_OF_NODE_20 : [])]) setFlagsFromString(flag);
-  // If all processors run threads of the pool, the helpers of the collector only wait for each other.
-  if (workers >= availableParallelism()) setFlagsFromString('--no-parallel-scavenge');
+  for (const flag of [...COLLECTOR, ...(IS_NODE_20 ? COMPILER_OF_NODE_20 : [])]) setFlagsFromString(flag);
+  if (workers >= availableParallelism()) for (const flag of WITHOUT_HELPERS) setFlagsFromString(flag);
 }

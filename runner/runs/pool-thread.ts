@@ -11,15 +11,18 @@ Error.stackTraceLimit = 0;
 let batchProgress: BatchProgress | undefined;
 process.on('exit', () => batchProgress?.exit());
 
-const alive: { world?: object } = {};
+/** A world stays in memory for this many runs. Each one that is kept for long costs the garbage collector time. */
+const RUNS_PER_KEPT_WORLD = 32;
+const keptWorlds: object[] = [];
+let runs = 0;
 
 /**
- * Keeps the world of the latest run in memory. V8 keeps the compiled code of a closure only while a closure from the same place in the
- * source exists, and each run creates its own closures. Without this, a full garbage collection between two runs would delete code that the
- * next run needs.
+ * Keeps the worlds of two earlier runs in memory. V8 keeps the optimised code of a closure only while a closure exists that has run it, and
+ * each run creates its own closures. Without this, every full garbage collection would delete code that the next run needs.
  */
 export function keepAlive(world: object): void {
-  alive.world = world;
+  if (runs % RUNS_PER_KEPT_WORLD === 0) keptWorlds[(runs / RUNS_PER_KEPT_WORLD) % 2] = world;
+  runs++;
 }
 
 /** Reports the progress of an order in these buffers, which the watchdog reads. */

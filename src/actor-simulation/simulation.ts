@@ -1,4 +1,5 @@
 /** `kelpieSimulation()`: a scenario in which a Kelpie cluster runs the actors of a user, under all faults that it must survive. */
+import { Attached } from '../attached.js';
 import { ClusterConvergence } from '../../scenarios/cluster-convergence.js';
 import { KELPIE_CHAOS_MICROS, KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS, KELPIE_OFFERS } from '../../scenarios/kelpie-scenario.js';
 import {
@@ -61,7 +62,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
   const id = idOf(name);
   checkOptions(name, options);
   const sizes: Sizes = { nodes: options.nodes, clients: options.clients, operations: Object.keys(options.operations) };
-  const runs = new WeakMap<object, Promise<SharedRun>>();
+  const runs = new Attached<object, Promise<SharedRun>>();
   const sharedBy = (stage: Stage<ActorSimulationParts>): Promise<SharedRun> => {
     const known = runs.get(stage);
     if (known !== undefined) return known;

@@ -72,7 +72,7 @@ export class Invocation implements ActorContext<unknown> {
   #over = false;
   #calls = 0;
   #stateUsed = false;
-  #stop: ((why: StopReason) => void) | undefined;
+  #settle: ((result: RunResult) => void) | undefined;
   #stopped: StopReason | undefined;
   #abort: AbortController | undefined;
   #codeEnded: Promise<void> | undefined;
@@ -94,7 +94,7 @@ export class Invocation implements ActorContext<unknown> {
   run(code: (ctx: ActorContext<unknown>) => unknown): Promise<RunResult> {
     if (this.#stopped !== undefined) return Promise.resolve({ kind: 'stopped', why: this.#stopped });
     return new Promise((resolve) => {
-      this.#stop = (why) => resolve({ kind: 'stopped', why });
+      this.#settle = resolve;
       let pending: unknown;
       try {
         pending = code(this);
@@ -124,7 +124,7 @@ export class Invocation implements ActorContext<unknown> {
     this.#over = true;
     this.#stopped = why;
     this.#abort?.abort(this.#overError());
-    this.#stop?.(why);
+    this.#settle?.({ kind: 'stopped', why });
   }
 
   /** Resolves when the code has ended, which may be long after `stop`; undefined when it has. */

@@ -120,6 +120,9 @@ const LEASE = {
 } as const;
 const NODE = { node: 'string', life: 'number', boot: 'string', status: 'string', capacity: 'number', count: 'number' } as const;
 const PRESENCE = { node: 'string', life: 'number', version: 'number', micros: 'number' } as const;
+const REMOVED = { life: 'number' } as const;
+const TERM_STAMP = { life: 'number', number: 'number' } as const;
+const READING = { micros: 'number' } as const;
 const HEAD = {
   version: 'number',
   token: 'number',
@@ -154,7 +157,7 @@ export const nodeRecord = {
 export const removedRecord = {
   encode: (removed: RemovedNodes): Bytes => encodeRecord(removed),
   decode: (bytes: Bytes | undefined): RemovedNodes | undefined =>
-    optional(bytes, (stored) => decodeRecord<RemovedNodes>(stored, 'record of removed nodes', { life: 'number' })),
+    optional(bytes, (stored) => decodeRecord<RemovedNodes>(stored, 'record of removed nodes', REMOVED)),
 } as const;
 
 export const presenceRecord = {
@@ -166,7 +169,7 @@ export const presenceRecord = {
 export const termStampRecord = {
   encode: (stamp: TermStamp): Bytes => encodeRecord(stamp),
   decode: (bytes: Bytes | undefined, node: NodeId): TermStamp | undefined =>
-    optional(bytes, (stored) => decodeRecord<TermStamp>(stored, `term stamp of node ${node}`, { life: 'number', number: 'number' })),
+    optional(bytes, (stored) => decodeRecord<TermStamp>(stored, `term stamp of node ${node}`, TERM_STAMP)),
 } as const;
 
 export const headRecord = {
@@ -178,7 +181,7 @@ export const headRecord = {
 export const clockRecord = {
   encode: (reading: ClusterReading): Bytes => encodeRecord(reading),
   decode: (bytes: Bytes | undefined): ClusterReading | undefined =>
-    optional(bytes, (stored) => decodeRecord<ClusterReading>(stored, 'clock of the cluster', { micros: 'number' })),
+    optional(bytes, (stored) => decodeRecord<ClusterReading>(stored, 'clock of the cluster', READING)),
 } as const;
 
 /** The head after a commit. */

@@ -11,6 +11,7 @@ import type { Bytes, Transaction } from '../ports.js';
 import { KelpieError } from './errors.js';
 import { fromUtf8 } from './json.js';
 import { join } from './keys.js';
+import { keepRecord, knownRecord } from './known-records.js';
 import { CHUNK_BYTES } from './limits.js';
 import { pooledUtf8 } from './pooled-text.js';
 
@@ -148,14 +149,16 @@ export function clearChunks(transaction: Transaction, chunks: Bytes): void {
   transaction.clearRange(chunkKey(chunks, 0), join(chunks, Uint8Array.of(255, 255)));
 }
 
-/** Parses stored JSON text. Errors: `corrupted`. */
-export function parseStored(value: Bytes, name: string): unknown {
+function parsing<T>(name: string, parse: () => T): T {
   try {
-    return JSON.parse(fromUtf8(value));
+    return parse();
   } catch (error) {
     throw corrupted(name, `does not parse: ${error instanceof Error ? error.message : String(error)}`, error);
   }
 }
+
+/** Parses stored JSON text. Errors: `corrupted`. */
+export const parseStored = (value: Bytes, name: string): unknown => parsing(name, () => JSON.parse(fromUtf8(value)) as unknown);
 
 /** Records are short JSON texts in the format of values. They share their buffers: see `pooled-text.ts`. */
 export function encodeRecord(record: object): Bytes {
@@ -164,17 +167,21 @@ export function encodeRecord(record: object): Bytes {
   return stored;
 }
 
-/** Errors: `corrupted` when the record is damaged or lacks a field. */
+/** The record is frozen. Errors: `corrupted` when it is damaged or lacks a field. */
 export function decodeRecord<T extends object>(stored: Bytes, name: string, fields: { readonly [Field in keyof T]: string }): T {
   const { kind, checksum } = headerOf(stored, name);
   if (kind !== INLINE) throw corrupted(name, 'a record of the runtime is never chunked');
+  const known = knownRecord(stored, HEADER_BYTES, checksum, fields);
+  if (known !== undefined) return known as T;
   const value = stored.subarray(HEADER_BYTES);
   if (crc32c(value) !== checksum) throw corrupted(name, `its checksum is ${crc32c(value)}, the header says ${checksum}`);
-  const record = parseStored(value, name);
+  const text = parsing(name, () => fromUtf8(value));
+  const record = parsing(name, (): unknown => JSON.parse(text));
   if (typeof record !== 'object' || record === null) throw corrupted(name, 'is no record');
   for (const field in fields) {
     const seen = typeof (record as Record<string, unknown>)[field];
     if (seen !== fields[field]) throw corrupted(name, `its field ${field} must be a ${fields[field]}, is ${seen}`);
   }
+  keepRecord({ checksum, text, fields, record }, value.length);
   return record as T;
 }

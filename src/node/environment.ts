@@ -2,6 +2,7 @@
 import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
+import { Attached } from '../attached.js';
 import type { Environment, RunningProcess } from '../sim/environment.js';
 import { NOT_PROVIDED } from '../sim/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
@@ -169,7 +170,7 @@ function fileFunction(api: string): Provided | undefined {
 }
 
 /** Entry modules and the functions of the guard share what they keep for a process. */
-const processes = new WeakMap<RunningProcess, NodeProcess>();
+const processes = new Attached<RunningProcess, NodeProcess>();
 
 function ownOf(process: RunningProcess): NodeProcess {
   const own = processes.get(process) ?? new NodeProcess(process);

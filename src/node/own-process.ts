@@ -113,7 +113,7 @@ export class OwnProcess extends EventEmitter {
     this.#process.onIdle(() => {
       const code = isSettled() ? this.#code : 13;
       if (code !== 13) this.emit('beforeExit', code);
-      if (this.#process.isIdle) this.#end(code);
+      if (this.#process.isIdle()) this.#end(code);
     });
   }
 

@@ -17,14 +17,12 @@ export interface RunningProcess {
   readonly ambient: Ambient;
   readonly tcp: TcpStack;
   readonly names: HostNames;
-  /** Whether it was asked to stop (SIGTERM). */
-  readonly isStopping: boolean;
   /** Says that something may still happen, such as an open socket. Returns the function that takes it back. */
   hold(): () => void;
   /** Called when nothing more can happen in the process, as Node ends then. */
   onIdle(callback: () => void): void;
   /** Whether nothing is held now. */
-  readonly isIdle: boolean;
+  isIdle(): boolean;
   /** Called with an error that nothing caught. Returns whether the program handles it. */
   onUncaught(handler: UncaughtHandler): void;
   /** Ends the process at once. Returns false if its supervisor starts it again. */

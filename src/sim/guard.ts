@@ -105,7 +105,7 @@ export class Guard {
       throw error;
     }
     this.#installed = true;
-    syncImports();
+    if (!kept) syncImports();
   }
 
   /** Restores everything. Does nothing if this guard is not installed, so it can be called in a `finally`. */

@@ -4,6 +4,7 @@ import type { Micros } from '../ports.js';
 import type { Case, Judgement, Violation } from '../run.js';
 import type { TraceEvent } from '../trace.js';
 import { UsageError } from '../usage-error.js';
+import { EventBatch } from './event-batch.js';
 
 /**
  * Subscribers by event type, computed once for each type. Most events are packets, which few checkers read, so many checkers cost little
@@ -43,50 +44,45 @@ interface Entry {
   readonly invariant: Invariant;
   readonly checker: Checker;
   readonly eventTypes: readonly string[] | undefined;
-  /** Events that it has not seen yet. */
-  readonly waiting: TraceEvent[];
   judgement: Judgement;
 }
 
 export class InvariantChecker {
   readonly violations: Violation[] = [];
   readonly #checkers: readonly Entry[];
-  readonly #subscribers: Subscribers<Entry>;
-  readonly #batch: number;
-  #waiting = 0;
+  /** Takes the events to the checkers: at once, or later. */
+  readonly #route: Subscribers<Entry> | EventBatch;
 
   /**
    * With a batch of more than one event, each checker sees that many in a row. Its code and data then stay in the processor cache, which saves
    * much time where there are many checkers. A violation is found up to a batch late.
    */
   constructor(invariants: readonly Invariant[], knobs: Readonly<Record<string, number>>, batch = 1, messageMicros?: Micros) {
-    this.#batch = batch;
     this.#checkers = invariants.map((invariant) => ({
       invariant,
       checker: invariant.start(knobs, messageMicros),
       eventTypes: invariant.eventTypes,
-      waiting: [],
       judgement: 'unknown',
     }));
-    this.#subscribers = new Subscribers(this.#checkers);
+    this.#route = batch === 1 ? new Subscribers(this.#checkers) : new EventBatch(batch);
   }
 
   /** Passes an event to every checker of its type whose invariant still holds. */
   observe(event: TraceEvent): void {
-    const subscribers = this.#subscribers.of(event.body.type);
-    if (this.#batch === 1) {
-      for (const entry of subscribers) this.#check(entry, event);
-      return;
-    }
-    for (const { waiting } of subscribers) waiting.push(event);
-    if (++this.#waiting >= this.#batch) this.catchUp();
+    const route = this.#route;
+    if (route instanceof Subscribers) for (const entry of route.of(event.body.type)) this.#check(entry, event);
+    else if (route.add(event)) this.catchUp();
   }
 
   /** Passes the events that wait. */
   catchUp(): void {
-    if (this.#waiting === 0) return;
-    this.#waiting = 0;
-    for (const entry of this.#checkers) for (const event of entry.waiting.splice(0)) this.#check(entry, event);
+    const batch = this.#route;
+    if (batch instanceof Subscribers || batch.isEmpty) return;
+    try {
+      for (const entry of this.#checkers) for (const event of batch.of(entry.eventTypes)) this.#check(entry, event);
+    } finally {
+      batch.clear();
+    }
   }
 
   /** Final checks of a complete run. Beyond the fault budget, `eventually` invariants are not checked. */

@@ -261,13 +261,8 @@ export class Machine {
       ambient: this.ambient(process),
       tcp: tcp.attach(process),
       names,
-      get isStopping() {
-        return process.stopping;
-      },
       hold: () => this.#hold(process),
-      get isIdle() {
-        return kernel.isIdle(process);
-      },
+      isIdle: () => kernel.isIdle(process),
       onIdle: (callback) => {
         process.idle = callback;
       },

@@ -139,6 +139,9 @@ function httpPeer(): Peer {
   };
 }
 
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', { fatal: true });
+
 const JSON_TYPE = { 'content-type': 'application/json' } as const;
 
 const quick = (random: Random): Micros => random.between(2_000, 60_000);
@@ -146,7 +149,7 @@ const quick = (random: Random): Micros => random.between(2_000, 60_000);
 const answer = (status: number, body: Json): ServiceResponse => ({
   status,
   headers: JSON_TYPE,
-  body: new TextEncoder().encode(JSON.stringify(body)),
+  body: encoder.encode(JSON.stringify(body)),
 });
 
 const refusal = (error: string): ServiceResponse => answer(400, { error });
@@ -164,7 +167,7 @@ const textOf = (value: Json | undefined): string => (typeof value === 'string' ?
 
 function decode(body: Bytes): string | undefined {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(body);
+    return decoder.decode(body);
   } catch {
     return undefined;
   }

@@ -2,23 +2,26 @@
  * Labelled random streams. Only the seed and the path of labels determine a stream, so an additional draw in one place does not change the
  * draws of another.
  */
-import alea from 'seedrandom/lib/alea.js';
 import type { Random } from '../ports.js';
 import type { Seed } from '../run.js';
+import { Alea } from './alea.js';
 
 const TWO_32 = 4294967296;
 
 /** The generator of the stream with this path. */
-type Words = (path: string) => () => number;
+type Words = (path: string) => Pick<Alea, 'word'>;
 
 class Stream implements Random {
-  readonly #path: string;
+  readonly #parent: Stream | undefined;
+  readonly #label: string;
   readonly #words: Words;
-  // Created at the first draw, because seeding costs about 1.5 µs and many streams are only forked again.
-  #next: (() => number) | undefined;
+  // Both are made when they are needed, because many streams are only forked again, and many never draw.
+  #knownPath: string | undefined;
+  #generator: ReturnType<Words> | undefined;
 
-  constructor(path: string, words: Words) {
-    this.#path = path;
+  constructor(parent: Stream | undefined, label: string, words: Words) {
+    this.#parent = parent;
+    this.#label = label;
     this.#words = words;
   }
 
@@ -71,14 +74,19 @@ class Stream implements Random {
   }
 
   fork(label: string): Random {
+    return new Stream(this, label, this.#words);
+  }
+
+  #path(): string {
+    if (this.#parent === undefined) return this.#label;
     // Without escaping, a slash inside a label could give two paths the same name.
-    const escaped = label.includes('/') || label.includes('%') ? label.replaceAll('%', '%25').replaceAll('/', '%2F') : label;
-    return new Stream(`${this.#path}/${escaped}`, this.#words);
+    this.#knownPath ??= `${this.#parent.#path()}/${this.#label.replaceAll('%', '%25').replaceAll('/', '%2F')}`;
+    return this.#knownPath;
   }
 
   #word(): number {
-    this.#next ??= this.#words(this.#path);
-    return this.#next();
+    this.#generator ??= this.#words(this.#path());
+    return this.#generator.word();
   }
 
   #doubleWord(): number {
@@ -87,14 +95,11 @@ class Stream implements Random {
   }
 }
 
-function wordsOf(path: string): () => number {
-  const generator = alea(path);
-  return () => generator.int32() >>> 0;
-}
+const wordsOf = (path: string): Alea => new Alea(path);
 
 /** The root stream of a run. */
 export function randomOf(seed: Seed): Random {
-  return new Stream(String(seed), wordsOf);
+  return new Stream(undefined, String(seed), wordsOf);
 }
 
 /**
@@ -102,10 +107,10 @@ export function randomOf(seed: Seed): Random {
  * this seed. `nth` selects one of many continuations.
  */
 export function redrawnRandomOf(seed: Seed, isLater: () => boolean, nth: number): Random {
-  return new Stream(String(seed), (path) => {
+  return new Stream(undefined, String(seed), (path) => {
     const before = wordsOf(path);
-    let after: (() => number) | undefined;
+    let after: Alea | undefined;
     // No label contains a question mark after a slash without an escape, so this is no other stream.
-    return () => (isLater() ? (after ??= wordsOf(`${path}/?${nth}`))() : before());
+    return { word: () => (isLater() ? (after ??= wordsOf(`${path}/?${nth}`)) : before).word() };
   });
 }

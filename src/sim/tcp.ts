@@ -51,7 +51,7 @@ export interface TcpListener {
 /** TCP of one process. */
 export interface TcpStack {
   /** Whether the process accepts connections. */
-  readonly isListening: boolean;
+  isListening(): boolean;
   /** Accepts connections to a port; 0 selects a free one. `isLocal`: only those of the same machine. Throws PortError `in-use`. */
   listen(port: TcpPort, accept: (connection: TcpConnection) => TcpHandler, isLocal?: boolean): TcpListener;
   connect(to: TcpAddress, handler: TcpHandler): TcpConnection;
@@ -105,11 +105,8 @@ export class SimTcp {
   }
 
   attach(owner: Incarnation): TcpStack {
-    const listeners = this.#listeners;
     return {
-      get isListening() {
-        return [...(listeners.get(owner.node)?.values() ?? [])].some((listener) => listener.owner === owner);
-      },
+      isListening: () => [...(this.#listeners.get(owner.node)?.values() ?? [])].some((listener) => listener.owner === owner),
       listen: (port, accept, isLocal = typeof port === 'string') => this.#listen(owner, port, accept, isLocal),
       connect: (to, handler) => {
         const end = new End(this, owner, { node: owner.node, port: this.#freePort(owner.node) }, to, handler);

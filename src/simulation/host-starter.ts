@@ -28,7 +28,7 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
     const run = async (own: Platform, process: RunningProcess): Promise<T> => {
       const { context, handles } = hostContext(own, () => started);
       const value = await program(context);
-      return handles() || process.tcp.isListening ? await new Promise<never>(() => undefined) : value;
+      return handles() || process.tcp.isListening() ? await new Promise<never>(() => undefined) : value;
     };
     return start(name, run, options);
   }

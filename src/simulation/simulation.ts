@@ -1,4 +1,5 @@
 /** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
+import { Attached } from '../attached.js';
 import type { Scenario, Stage } from '../../scenarios/scenario.js';
 import type { Micros, NodeId, Platform } from '../ports.js';
 import type { Workload } from '../run.js';
@@ -55,7 +56,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   if (lossPercent !== undefined && !(lossPercent >= 0 && lossPercent <= 100))
     throw new UsageError(`simulation '${name}': lossPercent must be from 0 to 100, not ${String(lossPercent)}`);
   let discovery: Discovery = { hosts: [], goals: [], offers: [], sendsDatagrams: true, micros: 0 };
-  const checks = new WeakMap<object, Checks>();
+  const checks = new Attached<object, Checks>();
 
   const workloadNow = (): SimulationWorkload => ({
     nodes: discovery.hosts.length,

@@ -5,6 +5,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/run.js';
+import { SECOND_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import type { DeterminismOutcome, SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder, Seen } from './determinism.js';
 
 type Simulated = Extract<SecondRunAnswer, { readonly kind: 'simulated' }>;
@@ -140,13 +141,7 @@ class Forked {
       different,
     };
     this.#child = fork(new URL('second-process.js', import.meta.url), [JSON.stringify(settings)], {
-      // A storm checks one run in twenty. That is too few for the time that V8 takes to optimise with its default limits.
-      execArgv: [
-        '--expose-gc',
-        `--max-old-space-size=${HEAP_MB_MAX}`,
-        '--max-inlined-bytecode-size-cumulative=200',
-        '--no-parallel-scavenge',
-      ],
+      execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MB_MAX}`, ...SECOND_PROCESS_FLAGS],
       env: different ? { ...process.env, TZ: otherZone(), LANG: LOCALE, LC_ALL: LOCALE } : process.env,
       // With --json, stdout must have only the document, and not what programs under test print.
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

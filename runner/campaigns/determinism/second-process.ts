@@ -2,6 +2,7 @@
  * The second process of a determinism check, started by `determinism-check.ts`. It loads the program under test with the first case, so
  * that `AmbientWatch` can be installed before.
  */
+import { keepStandIns } from '../../../src/sim/guard.js';
 import { encodeEvent, type TraceEvent } from '../../../src/trace.js';
 import { loadCatalogue, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { AmbientWatch, programFrames } from './ambient-watch.js';
@@ -24,6 +25,7 @@ async function answer({ id, run, judged, want }: SecondRunOrder): Promise<Second
   watching ||= wantsDetails;
   const catalogue = await loadCatalogue(settings.catalogueUrl);
   if (typeof catalogue === 'string') return { id, kind: 'refused', reason: catalogue };
+  keepStandIns();
   let stack = '';
   watch.clear();
   const recorder = ({ index }: TraceEvent): void => {

@@ -2,7 +2,7 @@
  * Runs a plan on worker threads, in small batches. When a run hangs, uses too much memory or ends its worker, it is run alone in a new
  * worker, and the rest of its batch is run again. So the verdict of a run never depends on the other runs of its worker.
  */
-import type { Visits } from '../../spec-checking/conformance/visits.js';
+import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
 import { runCase } from '../../runs/run-case.js';
 import { DeterminismCheck } from '../determinism/determinism-check.js';
 import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
@@ -15,7 +15,7 @@ import type { BatchAnswer, BatchOrder } from './storm-worker.js';
 /** Results of a batch before its determinism checks. */
 interface Ran {
   readonly results: readonly SeedResult[];
-  readonly visits: readonly Visits[];
+  readonly visits: readonly PackedVisits[];
 }
 
 const WORKER = new URL('storm-worker.js', import.meta.url);
@@ -35,6 +35,7 @@ class PlanRunner {
   readonly #pool: WatchedPool;
   readonly #source: BatchSource;
   readonly #determinismCheck: DeterminismCheck;
+  readonly #reported = new VisitCounts();
   readonly #begunMs = performance.now();
   #stopped: Stopped | undefined;
   #broken = false;
@@ -121,7 +122,7 @@ class PlanRunner {
     try {
       const results = await Promise.all(ran.results.map((result) => this.#checked(this.#withCase(result, batch))));
       if (this.#options.failFast === true && results.some(({ verdict }) => verdict !== 'pass')) this.#stopped ??= 'fail-fast';
-      await this.#options.onResults(results, ran.visits);
+      await this.#options.onResults(results, this.#reported.addPacked(ran.visits));
     } catch (error) {
       await batch.giveBack();
       throw error;

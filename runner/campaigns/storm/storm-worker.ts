@@ -3,7 +3,7 @@ import { keepStandIns } from '../../../src/sim/guard.js';
 import type { Batch } from './batches.js';
 import { MeansWatch } from './means.js';
 import { type Catalogue, find } from '../../cases/catalogue.js';
-import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
+import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';
 import { caseAt, type Plan } from './plan.js';
@@ -21,7 +21,7 @@ export interface BatchOrder {
 }
 
 export type BatchAnswer =
-  | { readonly kind: 'done'; readonly results: readonly SeedResult[]; readonly visits: readonly Visits[] }
+  | { readonly kind: 'done'; readonly results: readonly SeedResult[]; readonly visits: readonly PackedVisits[] }
   /** The catalogue does not have all parts of the plan. */
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -48,5 +48,5 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     visits.addRun(position, simulated.conformance.coverage());
     results.push({ ...resultOf(simulated.run, position), tried: means.tried(simulated.run) });
   }
-  return { kind: 'done', results, visits: visits.visits() };
+  return { kind: 'done', results, visits: visits.packed() };
 }

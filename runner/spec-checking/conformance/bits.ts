@@ -2,7 +2,8 @@
 import type { NumberStore } from './number-store.js';
 
 export class Bits {
-  readonly #words: Uint32Array;
+  /** Bit `id % 32` of word `id / 32` says whether `id` is a member. */
+  readonly words: Uint32Array;
 
   /**
    * A set of numbers from 0 to `size - 1`.
@@ -13,7 +14,7 @@ export class Bits {
     store?: NumberStore,
   ) {
     const length = Math.ceil(size / 32);
-    this.#words = store === undefined ? new Uint32Array(length) : store.take(length);
+    this.words = store === undefined ? new Uint32Array(length) : store.take(length);
   }
 
   /** The set of these numbers, in any order. */
@@ -24,24 +25,24 @@ export class Bits {
   }
 
   has(id: number): boolean {
-    return (((this.#words[id >>> 5] ?? 0) >>> (id & 31)) & 1) === 1;
+    return (((this.words[id >>> 5] ?? 0) >>> (id & 31)) & 1) === 1;
   }
 
   add(id: number): void {
     const at = id >>> 5;
-    this.#words[at] = (this.#words[at] ?? 0) | (1 << (id & 31));
+    this.words[at] = (this.words[at] ?? 0) | (1 << (id & 31));
   }
 
   /** Adds every member of another set with the same size. */
   union(other: Bits): void {
-    const own = this.#words;
-    const added = other.#words;
+    const own = this.words;
+    const added = other.words;
     for (let at = 0; at < own.length; at++) own[at] = (own[at] ?? 0) | (added[at] ?? 0);
   }
 
   count(): number {
     let count = 0;
-    for (const word of this.#words) {
+    for (const word of this.words) {
       // Sums of two bits, then of four, then of the bytes.
       const twos = word - ((word >>> 1) & 0x55555555);
       const fours = (twos & 0x33333333) + ((twos >>> 2) & 0x33333333);
@@ -52,21 +53,35 @@ export class Bits {
 
   /** The members in ascending order. */
   ids(): number[] {
-    const ids = Array<number>(this.count());
-    let length = 0;
-    for (let at = 0; at < this.#words.length; at++) {
-      let left = this.#words[at] ?? 0;
-      while (left !== 0) {
-        const lowest = 31 - Math.clz32(left & -left);
-        ids[length++] = at * 32 + lowest;
-        left &= left - 1;
-      }
+    const ids: number[] = [];
+    this.forEach((id) => ids.push(id));
+    return ids;
+  }
+
+  /** In ascending order. */
+  forEach(visit: (id: number) => void): void {
+    for (let at = 0; at < this.words.length; at++) visitWord(at, this.words[at] ?? 0, visit);
+  }
+
+  /** Adds the members of a set of the same size, given by its words. Returns those that are new, in ascending order. */
+  addWords(words: Uint32Array): number[] {
+    const ids: number[] = [];
+    const push = (id: number): void => void ids.push(id);
+    for (let at = 0; at < this.words.length; at++) {
+      const own = this.words[at] ?? 0;
+      const added = (words[at] ?? 0) & ~own;
+      this.words[at] = own | added;
+      visitWord(at, added, push);
     }
     return ids;
   }
 
   /** Memory of the set. */
   get bytes(): number {
-    return this.#words.byteLength;
+    return this.words.byteLength;
   }
+}
+
+function visitWord(at: number, word: number, visit: (id: number) => void): void {
+  for (let left = word | 0; left !== 0; left &= left - 1) visit(at * 32 + 31 - Math.clz32(left & -left));
 }

@@ -1,7 +1,7 @@
 /** Checks a run against every spec while it runs. A divergence ends the check of that instance, and never the run. */
 import type { Mapping, Observation, Instances } from '../../../specs/mapping.js';
 import type { SpecReport, Violation } from '../../../src/run.js';
-import { Subscribers } from '../../../src/sim/invariant-checker.js';
+import { EventBatch } from '../../../src/sim/event-batch.js';
 import type { TraceEvent } from '../../../src/trace.js';
 import { Bits } from './bits.js';
 import type { Coverage, Divergence } from './conformance.js';
@@ -34,21 +34,18 @@ const ALLOWED_SHOWN_MAX = 12;
 export class Conformance {
   readonly #divergences: Divergence[] = [];
   readonly #parts: readonly Part[];
-  readonly #subscribers: Subscribers<Part>;
+  readonly #waiting = new EventBatch(WAITING_MAX);
   readonly #found: Found[] = [];
-  #waiting = 0;
   /** What a mapping threw. */
   #mappingError: { readonly error: unknown } | undefined;
 
   constructor(trackers: readonly Tracker[]) {
     this.#parts = trackers.map((tracker) => new Part(tracker, (found) => this.#found.push(found)));
-    this.#subscribers = new Subscribers(this.#parts);
   }
 
   /** Passes the next event of the run to each mapping that reads its type. */
   observe(event: TraceEvent): void {
-    for (const part of this.#subscribers.of(event.body.type)) part.waiting.push(event);
-    if (++this.#waiting >= WAITING_MAX) this.#catchUp();
+    if (this.#parts.length > 0 && this.#waiting.add(event)) this.#catchUp();
   }
 
   /** The first divergences, in the order of their events. */
@@ -77,14 +74,14 @@ export class Conformance {
 
   /** Each module follows all waiting events before the next module begins. */
   #catchUp(): void {
-    if (this.#waiting === 0) return;
-    this.#waiting = 0;
+    if (this.#waiting.isEmpty) return;
     try {
-      for (const part of this.#parts) part.catchUp();
+      for (const part of this.#parts) part.follow(this.#waiting.of(part.eventTypes));
     } catch (error) {
       // This runs inside a call of the program under test. An error would look like a crash of that program.
       this.#mappingError ??= { error };
     }
+    this.#waiting.clear();
     const found = this.#found.splice(0).sort((a, b) => a.event.index - b.event.index);
     for (const { describe } of found.slice(0, SHOWN_MAX - this.#divergences.length)) this.#divergences.push(describe());
   }
@@ -93,7 +90,6 @@ export class Conformance {
 /** The check of one module in one run. */
 class Part implements Instances {
   readonly tracker: Tracker;
-  readonly waiting: TraceEvent[] = [];
   readonly eventTypes: Mapping['eventTypes'];
   readonly #follower: { observe(event: TraceEvent): void };
   readonly #diverged: (found: Found) => void;
@@ -114,9 +110,8 @@ class Part implements Instances {
     this.#follower = tracker.mapping.start(this);
   }
 
-  /** Follows the waiting events. None waits afterwards, also after an error. */
-  catchUp(): void {
-    for (const event of this.waiting.splice(0)) {
+  follow(events: readonly TraceEvent[]): void {
+    for (const event of events) {
       this.#event = event;
       this.#follower.observe(event);
     }

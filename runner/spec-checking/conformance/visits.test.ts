@@ -34,6 +34,16 @@ test('the sum does not depend on the division into batches or on their order', (
   }
 });
 
+test('packed counts add what their lists add', () => {
+  const [byLists, byTables] = [new VisitCounts(), new VisitCounts()];
+  for (const batch of [[[4, run([])] as const], [a], [a], [b, c], [c, [3, run([2, 3], [8])] as const], [a, b]]) {
+    const counts = new VisitCounts();
+    for (const one of batch) counts.addRun(...one);
+    expect(byTables.addPacked(structuredClone(counts.packed()))).toEqual(byLists.add(counts.visits()));
+  }
+  expect(byTables.visits()).toEqual(byLists.visits());
+});
+
 test('a new module is returned, even without visits', () => {
   const [all, again] = [new VisitCounts(), new VisitCounts()];
   again.add(all.add(addedUp([[[0, run([])]]]).visits()));

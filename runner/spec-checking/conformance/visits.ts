@@ -24,7 +24,18 @@ export const VISITS_SCHEMA = z.strictObject({
 /** What some runs visited of a module, as numbers of states and steps in its graph. */
 export type Visits = z.infer<typeof VISITS_SCHEMA>;
 
-/** The indexes of this value. An iterator would allocate a pair for each of hundreds of thousands of values, after every batch. */
+/** The same as tables of fixed size, which pass between threads much faster than lists of numbers. */
+export interface PackedVisits {
+  readonly module: string;
+  readonly transitionsReachable: number;
+  /** For each state the run that visited it, `NOBODY` or `MANY`. */
+  readonly visitors: Uint32Array;
+  /** Words of bit sets. */
+  readonly transitions: Uint32Array;
+  readonly certain: Uint32Array;
+}
+
+/** The indexes of this value. An iterator would allocate a pair for each of hundreds of thousands of values. */
 function indexesOf(values: Uint32Array, wanted: number): number[] {
   const all: number[] = [];
   for (let id = 0; id < values.length; id++) if (values[id] === wanted) all.push(id);
@@ -50,53 +61,75 @@ const MANY = 0xffff_fffe;
 
 /** Remembers for each state which run visited it, or that several did. */
 class Visitors {
-  readonly #visitors: Uint32Array;
+  readonly visitors: Uint32Array;
 
   constructor(readonly size: number) {
-    this.#visitors = new Uint32Array(size).fill(NOBODY);
+    this.visitors = new Uint32Array(size).fill(NOBODY);
   }
 
   /** Returns false when this changes nothing. */
   add(id: number, run: number): boolean {
-    const visitor = this.#visitors[id];
+    const visitor = this.visitors[id];
     if (visitor === undefined) throw noNumber(id, this.size);
     if (visitor === MANY || visitor === run) return false;
-    this.#visitors[id] = visitor === NOBODY ? run : MANY;
+    this.visitors[id] = visitor === NOBODY ? run : MANY;
     return true;
   }
 
   addMany(id: number): boolean {
-    if (this.#visitors[id] === undefined) throw noNumber(id, this.size);
-    if (this.#visitors[id] === MANY) return false;
-    this.#visitors[id] = MANY;
+    if (this.visitors[id] === undefined) throw noNumber(id, this.size);
+    if (this.visitors[id] === MANY) return false;
+    this.visitors[id] = MANY;
     return true;
   }
 
   seen(): number {
-    return this.#visitors.reduce((sum, visitor) => sum + (visitor === NOBODY ? 0 : 1), 0);
+    return this.visitors.reduce((sum, visitor) => sum + (visitor === NOBODY ? 0 : 1), 0);
   }
 
   byMany(): number[] {
-    return indexesOf(this.#visitors, MANY);
+    return indexesOf(this.visitors, MANY);
   }
 
   never(): number[] {
-    return indexesOf(this.#visitors, NOBODY);
+    return indexesOf(this.visitors, NOBODY);
   }
 
   /** States that exactly one run visited, sorted by run. */
-  alone(): { run: number; states: number[] }[] {
+  alone(): Visits['alone'] {
     const runs = new Map<number, number[]>();
     for (let id = 0; id < this.size; id++) {
-      const visitor = this.#visitors[id] ?? NOBODY;
-      if (visitor === NOBODY || visitor === MANY) continue;
-      const states = runs.get(visitor);
-      if (states === undefined) runs.set(visitor, [id]);
-      else states.push(id);
+      const visitor = this.visitors[id] ?? NOBODY;
+      if (visitor !== NOBODY && visitor !== MANY) addTo(runs, visitor, id);
     }
-    return [...runs].sort(([a], [b]) => a - b).map(([run, states]) => ({ run, states }));
+    return sortedByRun(runs);
+  }
+
+  /** Adds the visitors of other runs, and returns those that changed something. */
+  addAll(visitors: Uint32Array): Pick<Visits, 'states' | 'alone'> {
+    const states: number[] = [];
+    const runs = new Map<number, number[]>();
+    for (let id = 0; id < visitors.length; id++) {
+      const visitor = visitors[id] ?? NOBODY;
+      if (visitor === MANY) {
+        if (this.addMany(id)) states.push(id);
+      } else if (visitor !== NOBODY && this.add(id, visitor)) addTo(runs, visitor, id);
+    }
+    return { states, alone: sortedByRun(runs) };
   }
 }
+
+function addTo(runs: Map<number, number[]>, run: number, id: number): void {
+  const states = runs.get(run);
+  if (states === undefined) runs.set(run, [id]);
+  else states.push(id);
+}
+
+const sortedByRun = (runs: ReadonlyMap<number, number[]>): Visits['alone'] =>
+  [...runs].sort(([a], [b]) => a - b).map(([run, states]) => ({ run, states }));
+
+const isEmpty = ({ states, alone, transitions, certain }: Visits): boolean =>
+  states.length + alone.length + transitions.length + certain.length === 0;
 
 const noNumber = (id: number, size: number): RangeError => new RangeError(`${id} is out of range: the graph has ${size} states or steps`);
 
@@ -113,7 +146,7 @@ export class VisitCounts {
   addRun(run: number, coverage: ReadonlyMap<string, Coverage>): void {
     for (const [module, { states, steps, certain }] of coverage) {
       const counts = this.#of(module, states.size, steps.size);
-      for (const id of states.ids()) counts.states.add(id, run);
+      states.forEach((id) => counts.states.add(id, run));
       counts.transitions.union(steps);
       counts.certain.union(certain);
     }
@@ -135,9 +168,37 @@ export class VisitCounts {
         .filter((one) => one.states.length > 0);
       const transitions = visited.transitions.filter((id) => addNew(counts.transitions, id));
       const certain = visited.certain.filter((id) => addNew(counts.certain, id));
-      const isNew = isFirst || states.length + alone.length + transitions.length + certain.length > 0;
-      return isNew ? [{ module, statesReachable, transitionsReachable, states, alone, transitions, certain }] : [];
+      const added = { module, statesReachable, transitionsReachable, states, alone, transitions, certain };
+      return isFirst || !isEmpty(added) ? [added] : [];
     });
+  }
+
+  /** Like `add`, for what `packed` has returned. */
+  addPacked(packed: readonly PackedVisits[]): Visits[] {
+    return packed.flatMap(({ module, transitionsReachable, visitors, transitions, certain }) => {
+      const isFirst = !this.#modules.has(module);
+      const counts = this.#of(module, visitors.length, transitionsReachable);
+      const added = {
+        module,
+        statesReachable: visitors.length,
+        transitionsReachable,
+        ...counts.states.addAll(visitors),
+        transitions: counts.transitions.addWords(transitions),
+        certain: counts.certain.addWords(certain),
+      };
+      return isFirst || !isEmpty(added) ? [added] : [];
+    });
+  }
+
+  /** Shares its memory with these counts. */
+  packed(): PackedVisits[] {
+    return [...this.#modules].map(([module, { states, transitions, certain }]) => ({
+      module,
+      transitionsReachable: transitions.size,
+      visitors: states.visitors,
+      transitions: transitions.words,
+      certain: certain.words,
+    }));
   }
 
   visits(): Visits[] {

@@ -6,7 +6,7 @@ import type { Bytes } from '../../ports.js';
 
 /** The state of one slot. */
 export interface StateCell {
-  readonly state: SandboxState;
+  get(): SandboxState;
   set(state: SandboxState): void;
 }
 
@@ -26,7 +26,7 @@ export interface SandboxParts {
 
 export const sandboxParts: SandboxParts = {
   changeSandbox(cell, from, to) {
-    if (!from.includes(cell.state)) return false;
+    if (!from.includes(cell.get())) return false;
     cell.set(to);
     return true;
   },

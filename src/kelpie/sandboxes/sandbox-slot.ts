@@ -47,11 +47,8 @@ export class SandboxSlot {
     this.#runtime = runtime;
     this.number = number;
     this.#stepMicros = stepMicros;
-    const current = (): SandboxState => this.#state;
     this.#cell = {
-      get state() {
-        return current();
-      },
+      get: () => this.#state,
       set: (to) => {
         const from = this.#state;
         this.#state = to;

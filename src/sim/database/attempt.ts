@@ -23,6 +23,9 @@ import { type Overlay, resolvePending, WriteBuffer } from './write-buffer.js';
 /** Limit on the pending watches of one client. Further ones fail with 1032. */
 export const WATCHES_MAX = 10_000;
 
+/** Shared by the attempts that have not written. Most never do. */
+const NO_WRITES = new WriteBuffer();
+
 /** The callbacks of a promise. */
 interface Waiter<T> {
   readonly resolve: (value: T) => void;
@@ -32,7 +35,7 @@ interface Waiter<T> {
 export class Attempt implements RangeReader {
   readonly version: ReadVersion;
 
-  readonly #writes = new WriteBuffer();
+  #writes = NO_WRITES;
   readonly #readPoints = new Set<string>();
   // Most transactions have neither.
   #readRanges: RangeSet | undefined;
@@ -188,7 +191,7 @@ export class Attempt implements RangeReader {
     if (!this.#acceptsWrite(name, value)) return;
     this.#grow(name, value, conflicts);
     const copy = new Uint8Array(value);
-    this.#writes.set(name, copy, conflicts);
+    this.#ownWrites().set(name, copy, conflicts);
     if (this.#watches !== undefined) this.#notifyWatches(name, keyAfter(name), { value: copy });
   }
 
@@ -200,7 +203,7 @@ export class Attempt implements RangeReader {
     // Such a key cannot exist.
     if (name.length > KEY_BYTES_MAX) return;
     this.#approximateBytes += (conflicts ? 2 : 1) * (RANGE_BYTES + 2 * name.length + 1);
-    this.#writes.set(name, undefined, conflicts);
+    this.#ownWrites().set(name, undefined, conflicts);
     if (this.#watches !== undefined) this.#notifyWatches(name, keyAfter(name), { value: undefined });
   }
 
@@ -211,7 +214,7 @@ export class Attempt implements RangeReader {
     if (end > KEYS_END) return this.#refuseWrite(code.keyOutsideLegalRange);
     const bytes = begin.length + end.length;
     this.#approximateBytes += MUTATION_BYTES + bytes + (conflicts ? RANGE_BYTES + bytes : 0);
-    this.#writes.clearRange(begin, end, conflicts);
+    this.#ownWrites().clearRange(begin, end, conflicts);
     if (this.#watches !== undefined) this.#notifyWatches(begin, end, { value: undefined });
   }
 
@@ -226,14 +229,14 @@ export class Attempt implements RangeReader {
       if (offset === undefined) return this.#refuseWrite(code.clientInvalidOperation, NO_STAMP);
       // The conflict with the final key is added by the cluster.
       this.#grow(name, operand, false);
-      return this.#writes.stampedKey(name, copy, offset, this.version.value ?? 0);
+      return this.#ownWrites().stampedKey(name, copy, offset, this.version.value ?? 0);
     }
     if (operation === 'set-versionstamped-value') {
       const offset = stampOffset(operand);
       if (offset === undefined) return this.#refuseWrite(code.clientInvalidOperation, NO_STAMP);
-      this.#writes.stampedValue(name, copy, offset, conflicts);
+      this.#ownWrites().stampedValue(name, copy, offset, conflicts);
     } else {
-      this.#writes.atomic(operation, name, copy, conflicts);
+      this.#ownWrites().atomic(operation, name, copy, conflicts);
     }
     this.#grow(name, operand, conflicts);
     if (this.#watches !== undefined) this.#notifyWatches(name, keyAfter(name), undefined);
@@ -332,6 +335,11 @@ export class Attempt implements RangeReader {
   }
 
   // ---- Inside
+
+  #ownWrites(): WriteBuffer {
+    if (this.#writes === NO_WRITES) this.#writes = new WriteBuffer();
+    return this.#writes;
+  }
 
   /** Why the attempt cannot be used, if it cannot. */
   #refusal(): DatabaseError | undefined {

@@ -10,9 +10,20 @@ export const KEYS_END = '\xff';
 /** Number of arguments passed to `fromCharCode` at once. Engines accept many more. */
 const CHUNK = 4096;
 
+/** Most keys are no longer. */
+const SHORT = 128;
+/** An array for each short length. V8 passes the items of an ordinary array much faster than those of a typed one. */
+const codes = Array.from({ length: SHORT + 1 }, (_, length) => Array.from({ length }, () => 0));
+
+function shortCharacters(bytes: Bytes): string {
+  const own = codes[bytes.length] as number[]; // the caller has checked the length
+  for (let at = 0; at < own.length; at++) own[at] = bytes[at] ?? 0;
+  return String.fromCharCode.apply(undefined, own);
+}
+
 export function toBinary(bytes: Bytes): string {
   const { length } = bytes;
-  if (length <= CHUNK) return characters(bytes);
+  if (length <= SHORT) return shortCharacters(bytes);
   let text = '';
   for (let at = 0; at < length; at += CHUNK) text += characters(bytes.subarray(at, at + CHUNK));
   return text;

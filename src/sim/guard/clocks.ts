@@ -3,6 +3,7 @@
  * process has its own marks and measures. The platform has one timeline for the whole thread, where a run would see the entries of an
  * earlier one.
  */
+import { Attached } from '../../attached.js';
 import type { Random } from '../../ports.js';
 import { type Ambient, builtin, classPrototype, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
@@ -28,7 +29,7 @@ interface Timeline {
   entries: TimelineEntry[];
 }
 
-const timelines = new WeakMap<Random, Timeline>();
+const timelines = new Attached<Random, Timeline>();
 
 function timelineOf(ambient: Ambient): Timeline {
   const known = timelines.get(ambient.random);

@@ -2,6 +2,7 @@
  * Timers of simulated processes: the global functions, `node:timers`, `node:timers/promises` and `AbortSignal.timeout`, all on the
  * simulated monotonic clock. On every platform the handles have the methods of Node's, because the programs are written for Node.
  */
+import { Attached } from '../../attached.js';
 import type { Random } from '../../ports.js';
 import {
   type Ambient,
@@ -35,7 +36,7 @@ interface Numbers {
   readonly timers: Map<number, SimulatedTimer>;
 }
 
-const numbersByIncarnation = new WeakMap<Random, Numbers>();
+const numbersByIncarnation = new Attached<Random, Numbers>();
 
 function numbersOf(ambient: Ambient): Numbers {
   const known = numbersByIncarnation.get(ambient.random);
