@@ -90,7 +90,17 @@ const ROOMS: Readonly<Record<string, Room>> = {
   'src/library.ts': EVERYTHING,
   'src/vitest.ts': EVERYTHING,
   'src/simulation/': {
-    values: [PORTS, TRACE, RUN, USAGE_ERROR, ATTACHED, 'src/sim/', 'invariants/histories/', 'invariants/transactions/transaction.ts', ...CONTRACTS],
+    values: [
+      PORTS,
+      TRACE,
+      RUN,
+      USAGE_ERROR,
+      ATTACHED,
+      'src/sim/',
+      'invariants/histories/',
+      'invariants/transactions/transaction.ts',
+      ...CONTRACTS,
+    ],
   },
   // Contains only the exports of the library.
   'src/index.ts': EVERYTHING,
@@ -101,7 +111,19 @@ const ROOMS: Readonly<Record<string, Room>> = {
   },
   // Runs the actors of a user as Kelpie's own scenarios run theirs.
   'src/actor-simulation/': {
-    values: [PORTS, TRACE, RUN, KELPIE_EVENTS, USAGE_ERROR, ATTACHED, 'src/kelpie/', 'src/simulation/', 'src/node/', 'invariants/', 'scenarios/'],
+    values: [
+      PORTS,
+      TRACE,
+      RUN,
+      KELPIE_EVENTS,
+      USAGE_ERROR,
+      ATTACHED,
+      'src/kelpie/',
+      'src/simulation/',
+      'src/node/',
+      'invariants/',
+      'scenarios/',
+    ],
     types: ['src/'],
   },
   // Runs Kelpie on the real ports.

@@ -56,9 +56,10 @@ export class HangWatch {
   readonly beat = (events: number): string | undefined => {
     // Only this thread writes the beat, and atomic operations are slow.
     this.#numbers[BEAT] = (this.#numbers[BEAT] ?? 0) + 1;
-    if (this.#isTerminated) return this.#reason;
     const state = events === 0 ? IDLE : RUNNING;
-    if (this.#numbers[STATE] !== state) Atomics.compareExchange(this.#numbers, STATE, state === IDLE ? RUNNING : IDLE, state);
+    if (this.#numbers[STATE] === state) return undefined;
+    if (this.#isTerminated) return this.#reason;
+    Atomics.compareExchange(this.#numbers, STATE, state === IDLE ? RUNNING : IDLE, state);
     return undefined;
   };
 

@@ -7,7 +7,7 @@ it('gives the numbers of seedrandom for every seed', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 80 }), (seed) => {
       const [own, theirs] = [new Alea(seed), alea(seed)];
-      expect(Array.from({ length: 200 }, () => own.word())).toEqual(Array.from({ length: 200 }, () => theirs.int32() >>> 0));
+      expect(Array.from({ length: 200 }, () => own.word())).toEqual(Array.from({ length: 200 }, () => theirs.int32()));
     }),
     { seed: 1, numRuns: 1_000 },
   );

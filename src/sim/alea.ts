@@ -41,13 +41,13 @@ export class Alea {
     this.#newest = fractionOf(BLANK_3, hashed(twice, seed));
   }
 
-  /** The next integer from 0 to 2^32 - 1. */
+  /** The next 32 bits, as a signed integer: V8 would allocate half of the unsigned ones. */
   word(): number {
     const sum = MULTIPLIER * this.#oldest + this.#carry / TWO_32;
     this.#carry = sum | 0;
     this.#oldest = this.#middle;
     this.#middle = this.#newest;
     this.#newest = sum - this.#carry;
-    return (this.#newest * TWO_32) >>> 0;
+    return (this.#newest * TWO_32) | 0;
   }
 }

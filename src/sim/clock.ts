@@ -10,21 +10,27 @@ export const WALL_EPOCH_MICROS: Micros = 1_767_225_600_000_000;
 const MILLION = 1_000_000;
 
 export class NodeClock {
+  readonly #monotonicStart: Micros;
   /** Simulated time at which the current rate began, and the values of both clocks at that time. */
   #since: Micros = 0;
-  #monotonicThen: Micros;
+  #runningThen: Micros = 0;
   #wallThen: Micros;
   #driftPpm = 0;
   #wallFrozen = false;
 
   /** @param monotonicStart Start value of the monotonic clock. Like uptime, it differs between machines. */
   constructor(monotonicStart: Micros) {
-    this.#monotonicThen = monotonicStart;
+    this.#monotonicStart = monotonicStart;
     this.#wallThen = WALL_EPOCH_MICROS;
   }
 
   monotonicMicros(now: Micros): Micros {
-    return this.#monotonicThen + this.#elapsed(now);
+    return this.#monotonicStart + this.runningMicros(now);
+  }
+
+  /** How far the monotonic clock has advanced in this run. Unlike its reading, this is a small integer, which V8 need not allocate. */
+  runningMicros(now: Micros): Micros {
+    return this.#runningThen + this.#elapsed(now);
   }
 
   wallMicros(now: Micros): Micros {
@@ -60,10 +66,10 @@ export class NodeClock {
   }
 
   #rebase(now: Micros): void {
-    const monotonic = this.monotonicMicros(now);
+    const running = this.runningMicros(now);
     const wall = this.wallMicros(now);
     this.#since = now;
-    this.#monotonicThen = monotonic;
+    this.#runningThen = running;
     this.#wallThen = wall;
   }
 }

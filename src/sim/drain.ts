@@ -36,12 +36,16 @@ function chooseMacrotask(): (callback: () => void) => void {
   return (callback) => void setTimeout(callback, 0);
 }
 
+/** V8 discards the code of the event loop whenever it gets another function. */
+let bound: { readonly tick: () => void; readonly drain: InPlaceDrain } | undefined;
+
 /** The in-place drain, if it exists and works: after it returns, a chain of promises must have run. Call this from a macrotask. */
 export function inPlaceDrain(): InPlaceDrain | undefined {
   const host = (globalThis as { process?: NodeProcess }).process;
   const tick = host?._tickCallback;
   if (typeof tick !== 'function') return undefined;
-  const drain = tick.bind(host);
+  if (bound?.tick !== tick) bound = { tick, drain: tick.bind(host) };
+  const { drain } = bound;
   let depth = 0;
   const chain = async (): Promise<void> => {
     for (let i = 0; i < 3; i++) {

@@ -1,8 +1,7 @@
-/**
- * The pending events: a heap ordered by time, then by the order of scheduling. Each entry has four children. That gives half as many levels
- * as two children, so fewer moves and cache misses for the same number of comparisons.
- */
+/** The pending events, by time and then by the order of scheduling. A wheel has those that it can take, and a heap has the others. */
 import type { Micros } from '../ports.js';
+import { EventHeap } from './event-heap.js';
+import { EventWheel } from './event-wheel.js';
 import type { Process } from './process.js';
 
 /** Cancels the events that it created. */
@@ -10,28 +9,51 @@ export interface Canceller {
   cancel(event: QueuedEvent): void;
 }
 
-/** A scheduled event, and its own handle. `callback` is undefined after it ran or was cancelled. */
+/** A scheduled event, and its own handle. Its fields are only declared, because V8 would write each one twice otherwise. */
 export class QueuedEvent {
+  /** Changes only while the event is in no queue. */
+  declare at: Micros;
+  declare readonly sequence: number;
+  declare readonly owner: Process | undefined;
+  declare readonly what: string;
+  /** Index of the trace event that caused it. */
+  declare readonly cause: number;
+  /** Undefined after the event ran or was cancelled. */
+  declare callback: (() => void) | undefined;
+  declare readonly canceller: Canceller;
   /** Drawn by strategies that order by priority. Negative until drawn. */
-  priority = -1;
+  declare priority: number;
   /** A fault has delayed it once. Faults do not judge it again, or they could delay it as long as they last. */
-  delayed = false;
-  /** Of a timer: the reading of its owner's monotonic clock before which it must not fire. */
-  deadline: Micros | undefined = undefined;
+  declare delayed: boolean;
+  /** Of a timer: the `runningMicros` of its owner's clock before which it must not fire. */
+  declare deadline: Micros | undefined;
   /** Takes the place of a timer that came too early. */
-  successor: { cancel(): void } | undefined = undefined;
+  declare successor: { cancel(): void } | undefined;
+  /** Belongs to the wheel. */
+  declare next: QueuedEvent | undefined;
 
   constructor(
-    /** Changes only while the event is in no queue. */
-    public at: Micros,
-    readonly sequence: number,
-    readonly owner: Process | undefined,
-    readonly what: string,
-    /** Index of the trace event that caused it. */
-    readonly cause: number,
-    public callback: (() => void) | undefined,
-    readonly canceller: Canceller,
-  ) {}
+    at: Micros,
+    sequence: number,
+    owner: Process | undefined,
+    what: string,
+    cause: number,
+    callback: () => void,
+    canceller: Canceller,
+  ) {
+    this.at = at;
+    this.sequence = sequence;
+    this.owner = owner;
+    this.what = what;
+    this.cause = cause;
+    this.callback = callback;
+    this.canceller = canceller;
+    this.priority = -1;
+    this.delayed = false;
+    this.deadline = undefined;
+    this.successor = undefined;
+    this.next = undefined;
+  }
 
   cancel(): void {
     this.canceller.cancel(this);
@@ -39,114 +61,61 @@ export class QueuedEvent {
   }
 }
 
-/** Numbers of a heap entry: the time of its event, the sequence number, and the index in `#events`. */
-const WIDTH = 3;
-const ENTRIES_AT_FIRST = 128;
-
 export class EventQueue {
-  /** Moving numbers is cheaper than moving references, which the garbage collector must track. */
-  #heap = new Float64Array(WIDTH * ENTRIES_AT_FIRST);
+  #wheel = new EventWheel();
+  #heap = new EventHeap();
+  /** The latest time of an event that has left the queue. */
+  #now: Micros = 0;
   #length = 0;
-  #events: (QueuedEvent | undefined)[] = [];
-  /** Unused indexes of `#events`. */
-  #free: number[] = [];
   #cancelled = 0;
 
-  /** Number of events in the heap, including cancelled ones. */
+  /** Number of events, including cancelled ones. */
   get length(): number {
     return this.#length;
   }
 
   push(event: QueuedEvent): void {
-    if (WIDTH * this.#length === this.#heap.length) this.#grow();
-    const heap = this.#heap;
-    const { at, sequence } = event;
-    const slot = this.#free.pop() ?? this.#events.length;
-    this.#events[slot] = event;
-    let entry = this.#length++;
-    while (entry > 0) {
-      const parent = (entry - 1) >> 2;
-      if (isBefore(heap, WIDTH * parent, at, sequence)) break;
-      move(heap, WIDTH * parent, WIDTH * entry);
-      entry = parent;
-    }
-    heap[WIDTH * entry] = at;
-    heap[WIDTH * entry + 1] = sequence;
-    heap[WIDTH * entry + 2] = slot;
+    this.#length++;
+    if (!this.#wheel.add(event, this.#now)) this.#heap.push(event);
   }
 
   /** Whether any event is like this, in no order. */
   some(matches: (event: QueuedEvent) => boolean): boolean {
-    return this.#events.some((event) => event !== undefined && matches(event));
+    return this.#wheel.events().some(matches) || this.#heap.events().some(matches);
   }
 
-  /** Whether the first event has this time. */
+  /** Whether an event has this time. None may be earlier. */
   beginsAt(at: Micros): boolean {
-    return this.#length > 0 && this.#heap[0] === at;
+    return this.#wheel.first?.at === at || this.#heap.beginsAt(at);
   }
 
   pop(): QueuedEvent | undefined {
-    if (this.#length === 0) return undefined;
-    const slot = (this.#heap[2] as number) | 0;
-    const first = this.#events[slot] as QueuedEvent; // every entry has its event
-    this.#events[slot] = undefined;
-    this.#free.push(slot);
-    sink(this.#heap, WIDTH * --this.#length);
+    let first = this.#wheel.first;
+    if (first === undefined || this.#heap.hasBefore(first)) first = this.#heap.pop();
+    else this.#wheel.shift(first);
+    if (first === undefined) return undefined;
+    this.#length--;
+    if (first.at > this.#now) this.#now = first.at;
     if (first.callback === undefined) this.#cancelled--;
     return first;
   }
 
-  /** Cancels an event in the heap. Cancelled events are removed once they are more than half of the heap. */
+  /** Cancels an event in the queue. Cancelled events are removed once they are more than half of it. */
   cancel(event: QueuedEvent): void {
     event.callback = undefined;
     this.#cancelled++;
     if (this.#cancelled > 64 && this.#cancelled * 2 > this.#length) this.#sweep();
   }
 
-  #grow(): void {
-    const larger = new Float64Array(2 * this.#heap.length);
-    larger.set(this.#heap);
-    this.#heap = larger;
-  }
-
   #sweep(): void {
-    const events = this.#events;
-    this.#events = [];
-    this.#free = [];
+    const events = [...this.#wheel.events(), ...this.#heap.events()];
+    this.#wheel = new EventWheel();
+    this.#heap = new EventHeap();
     this.#length = 0;
     this.#cancelled = 0;
-    for (const event of events) if (event?.callback !== undefined) this.push(event);
-  }
-}
-
-// These take offsets of entries, all of which are inside the heap.
-
-function isBefore(heap: Float64Array, offset: number, at: Micros, sequence: number): boolean {
-  const own = heap[offset] as number;
-  return own < at || (own === at && (heap[offset + 1] as number) < sequence);
-}
-
-function move(heap: Float64Array, from: number, to: number): void {
-  heap[to] = heap[from] as number;
-  heap[to + 1] = heap[from + 1] as number;
-  heap[to + 2] = heap[from + 2] as number;
-}
-
-/** Replaces the first entry by the one at `last`, where the heap now ends. */
-function sink(heap: Float64Array, last: number): void {
-  for (let hole = 0; ; ) {
-    let least = last;
-    let at = heap[last] as number;
-    let sequence = heap[last + 1] as number;
-    const first = 4 * hole + WIDTH;
-    for (let child = first, end = Math.min(first + 4 * WIDTH, last); child < end; child += WIDTH) {
-      if (!isBefore(heap, child, at, sequence)) continue;
-      least = child;
-      at = heap[child] as number;
-      sequence = heap[child + 1] as number;
+    for (const event of events) {
+      event.next = undefined;
+      if (event.callback !== undefined) this.push(event);
     }
-    move(heap, least, hole);
-    if (least === last) return;
-    hole = least;
   }
 }

@@ -60,6 +60,8 @@ export class Kernel implements Host {
   readonly #quantum: Micros;
   readonly #eventsMax: number;
   readonly #queueMax: number;
+  readonly #simMicrosMax: Micros;
+  readonly #keepsDecisions: boolean;
   readonly #onProgress: KernelOptions['onProgress'];
   readonly #explorer: Explorer | undefined;
   readonly #settled: (() => void) | undefined;
@@ -81,6 +83,8 @@ export class Kernel implements Host {
     this.#quantum = options.quantumMicros;
     this.#eventsMax = options.limits.events;
     this.#queueMax = options.limits.queueLength;
+    this.#simMicrosMax = options.limits.simMicros;
+    this.#keepsDecisions = options.forgetsDecisions !== true;
     this.#onProgress = options.onProgress;
     this.#explorer = options.explorer;
     this.#settled = options.settled;
@@ -375,7 +379,7 @@ export class Kernel implements Host {
 
   /** The clock may have been slowed down after a timer was set. */
   #waitsOn(event: QueuedEvent, process: Process, callback: () => void): boolean {
-    const missing = event.deadline === undefined ? 0 : event.deadline - process.clock.monotonicMicros(this.#now);
+    const missing = event.deadline === undefined ? 0 : event.deadline - process.clock.runningMicros(this.#now);
     if (missing > 0) event.successor = this.timer(process.clock.trueMicrosFor(missing), process, callback, event.deadline);
     return missing > 0;
   }
@@ -409,33 +413,35 @@ export class Kernel implements Host {
   /** The next event by time. If several are ready, the strategy decides. */
   #take(): QueuedEvent | undefined {
     const ready = this.#ready;
-    if (ready.length === 0) {
-      const first = this.#queue.pop();
-      if (first === undefined) {
-        this.#ending = { kind: 'idle' };
-        return undefined;
+    const queue = this.#queue;
+    for (;;) {
+      if (ready.length === 0) {
+        const first = queue.pop();
+        if (first === undefined || first.at > this.#simMicrosMax) {
+          this.#ending = first === undefined ? { kind: 'idle' } : { kind: 'limit', limit: 'simMicros' };
+          return undefined;
+        }
+        this.#now = first.at;
+        if (!queue.beginsAt(first.at)) return first;
+        ready.push(first);
       }
-      if (first.at > this.#options.limits.simMicros) {
-        this.#ending = { kind: 'limit', limit: 'simMicros' };
-        return undefined;
-      }
-      this.#now = first.at;
-      if (!this.#queue.beginsAt(first.at)) return first;
-      ready.push(first);
+      // Resumed and zero-delay events join those of the same time that are still in the queue.
+      while (queue.beginsAt(this.#now)) ready.push(queue.pop() as QueuedEvent); // it is not empty
+      if (ready.length > 1) this.#dropSettled(ready);
+      if (ready.length > 0) return ready.length === 1 ? ready.pop() : this.#takeChosen(ready);
     }
-    // Resumed and zero-delay events join those of the same time that are still in the queue.
-    while (this.#queue.beginsAt(this.#now)) ready.push(this.#queue.pop() as QueuedEvent); // it is not empty
-    if (ready.length > 1) this.#dropSettled(ready);
-    if (ready.length <= 1) return ready.pop() ?? this.#take();
+  }
+
+  #takeChosen(ready: QueuedEvent[]): QueuedEvent {
     let index = this.#choose(ready);
-    const chosen = ready[index] as QueuedEvent; // #choose bounds it
+    const { what, owner } = ready[index] as QueuedEvent; // #choose bounds it
     // Timers of one process fire in the order of their deadlines, and a process reads the messages that have reached it in their order.
-    if (chosen.what === 'timer' || chosen.what === 'message') {
+    if (what === 'timer' || what === 'message') {
       index = 0;
-      while (ready[index]?.what !== chosen.what || ready[index]?.owner !== chosen.owner) index++;
+      while (ready[index]?.what !== what || ready[index]?.owner !== owner) index++;
     }
-    if (this.#options.forgetsDecisions !== true) this.decisions.push(index);
-    const taken = ready[index];
+    if (this.#keepsDecisions) this.decisions.push(index);
+    const taken = ready[index] as QueuedEvent; // the search has found it
     for (; index < ready.length - 1; index++) ready[index] = ready[index + 1] as QueuedEvent; // index + 1 < length
     ready.pop();
     return taken;
@@ -453,8 +459,11 @@ export class Kernel implements Host {
   /** Removes cancelled events and those of dead processes. */
   #dropSettled(ready: QueuedEvent[]): void {
     let kept = 0;
-    for (const event of ready) {
-      if (event.callback !== undefined && (event.owner === undefined || event.owner.alive)) ready[kept++] = event;
+    for (let index = 0; index < ready.length; index++) {
+      const event = ready[index] as QueuedEvent; // index < length
+      if (event.callback === undefined || event.owner?.alive === false) continue;
+      if (kept < index) ready[kept] = event;
+      kept++;
     }
     if (kept < ready.length) ready.length = kept;
   }

@@ -15,6 +15,7 @@ import type { Kernel } from './kernel.js';
 import type { Network } from './network.js';
 import type { Process } from './process.js';
 import { SimSandboxes } from './sandboxes.js';
+import type { Seams } from './seams.js';
 import type { SimServices } from './services.js';
 import type { SimTcp } from './tcp.js';
 import { UsageError } from '../usage-error.js';
@@ -195,25 +196,18 @@ export class Machine {
   }
 
   #after(process: Process, asked: Micros, callback: () => void): Timer {
-    if (!(asked >= 0) || asked === Number.POSITIVE_INFINITY) {
-      throw new UsageError(`a timer takes microseconds from 0, not ${String(asked)}`);
-    }
+    if (!(asked >= 0) || asked === Number.POSITIVE_INFINITY) throw noDuration(asked);
     const micros = Math.ceil(asked);
     const { kernel } = this.#options;
-    const deadline = this.clock.monotonicMicros(kernel.now()) + micros;
-    let wait = this.clock.trueMicrosFor(micros);
-    let early = false;
-    if (kernel.judge.active('timer')) {
-      const verdict = kernel.judge.ask({ seam: 'timer', node: this.node, micros });
-      if (verdict?.kind === 'late') wait += verdict.micros;
-      if (verdict?.kind === 'early') {
-        // Time must advance even for an early timer. Otherwise a program that waits for the remaining time could do so forever at one
-        // instant.
-        wait = Math.max(Math.min(wait, 1), wait - verdict.micros);
-        early = true;
-      }
-    }
-    return kernel.timer(wait, process, callback, early ? undefined : deadline);
+    const deadline = this.clock.runningMicros(kernel.now()) + micros;
+    const wait = this.clock.trueMicrosFor(micros);
+    const verdict = kernel.judge.active('timer') ? kernel.judge.ask({ seam: 'timer', node: this.node, micros }) : undefined;
+    return kernel.timer(
+      verdict === undefined ? wait : changedWait(wait, verdict),
+      process,
+      callback,
+      verdict?.kind === 'early' ? undefined : deadline,
+    );
   }
 
   /** A timer that keeps the process running while it waits. */
@@ -323,6 +317,12 @@ export class Machine {
     return true;
   }
 }
+
+const noDuration = (asked: unknown): UsageError => new UsageError(`a timer takes microseconds from 0, not ${String(asked)}`);
+
+/** Time must advance even for an early timer. Otherwise a program that waits for the remaining time could do so forever at one instant. */
+const changedWait = (wait: Micros, { kind, micros }: Seams['timer'][1]): Micros =>
+  kind === 'late' ? wait + micros : Math.max(Math.min(wait, 1), wait - micros);
 
 /** Shows a program nothing of the kernel, and `cancel` works without its object. */
 const handleOf = (timer: Timer): Timer => ({ cancel: () => timer.cancel() });

@@ -27,13 +27,17 @@ class Stream implements Random {
 
   int(bound: number): number {
     if (!Number.isSafeInteger(bound) || bound < 1) throw new RangeError(`random bound must be an integer from 1 to 2^53 - 1, not ${bound}`);
-    // Rejection sampling makes all remainders equally likely.
-    if (bound <= TWO_32) {
-      let draw = this.#word();
-      // Remainders beyond 32 bits are slow, and the first comparison nearly always spares them.
-      while (draw > TWO_32 - bound && draw >= TWO_32 - (TWO_32 % bound)) draw = this.#word();
-      return bound === TWO_32 ? draw : (draw >>> 0) % (bound >>> 0);
+    if (bound >= TWO_32) return this.#largeInt(bound);
+    // Rejection sampling makes all remainders equally likely. Remainders beyond 32 bits are slow, and the first comparison nearly always spares
+    // them.
+    for (;;) {
+      const draw = this.#word();
+      if (draw <= TWO_32 - bound || draw < TWO_32 - (TWO_32 % bound)) return (draw >>> 0) % (bound >>> 0);
     }
+  }
+
+  #largeInt(bound: number): number {
+    if (bound === TWO_32) return this.#word();
     const span = 2 ** 53;
     const limit = span - (span % bound);
     let draw = this.#doubleWord();
@@ -86,7 +90,7 @@ class Stream implements Random {
 
   #word(): number {
     this.#generator ??= this.#words(this.#path());
-    return this.#generator.word();
+    return this.#generator.word() >>> 0;
   }
 
   #doubleWord(): number {
