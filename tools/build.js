@@ -6,7 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
-import { buildCatalogues } from './build-catalogues.js';
+import { joinModules } from './join-modules.js';
 import { buildPage } from './build-page.js';
 
 const require = createRequire(import.meta.url);
@@ -25,7 +25,7 @@ async function build() {
   });
   if (status !== 0) return status ?? 1;
   await buildPage(root, fresh);
-  await buildCatalogues(fresh);
+  await joinModules(fresh);
   execFileSync(process.execPath, [join(fresh, 'tools', 'prepare-output-main.js')], { stdio: 'inherit' });
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
   try {

@@ -14,11 +14,8 @@ import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, oneOf, pageText, VERBOSE_FLAG,
 import { interruptible } from './interrupt.js';
 import { HANG_TIMEOUT_MS, runCase } from '../runs/run-case.js';
 import { freshSeed, parseSeed } from '../cases/seed.js';
-import { specStateOf } from '../spec-checking/spec-state.js';
 import { errorOf } from '../files/write-whole.js';
 import { TraceFile } from '../runs/trace-file.js';
-import { explainAlone, WHEN_MS } from '../campaigns/likelihood/explain-run.js';
-import { checkRun } from '../campaigns/determinism/check-run.js';
 import { UsageError } from '../../src/usage-error.js';
 import { withTrace } from '../runs/with-trace.js';
 import { terminalReporter } from '../output/printable-reporters.js';
@@ -105,20 +102,25 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   });
   const traced = await withTrace(first, () => runCase(drawn, { ...workers, hangTimeoutMs, signal, record: true }));
   const { outcome, equalIn } =
-    args['check-determinism'] && traced.completed ? await checkRun(traced, project, signal) : { outcome: traced };
+    args['check-determinism'] && traced.completed
+      ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, project, signal)
+      : { outcome: traced };
   const unwritten = traceFile !== undefined && outcome.completed ? await errorOf(traceFile.write(outcome.trace)) : undefined;
   const isFailure = outcome.run.verdict !== 'pass';
-  const explanation =
-    isFailure || args['fault-effects']
-      ? await explainAlone(outcome, { ...workers, workers: availableParallelism(), signal }, isFailure && args.when ? WHEN_MS : undefined)
-      : undefined;
+  // Most runs pass, and loading these takes longer than they do.
+  const explaining = isFailure || args['fault-effects'] ? await import('../campaigns/likelihood/explain-run.js') : undefined;
+  const explanation = await explaining?.explainAlone(
+    outcome,
+    { ...workers, workers: availableParallelism(), signal },
+    isFailure && args.when ? explaining.WHEN_MS : undefined,
+  );
   const commands = { reproduce: commandOf(args, drawn), ...shrinkCommandOf(args, outcome.run) };
   await page?.write({ outcome, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) }, project);
   print(
     reporter.report({
       ...outcome,
       ...(isFailure && explanation !== undefined ? { explanation } : {}),
-      ...(await specStateOf(outcome, catalogue)),
+      ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, catalogue) : {}),
       wallMs: first.wallMs,
       ...commands,
       ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
