@@ -1,6 +1,7 @@
 /** The processor time of whole commands, with all their threads and child processes. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
 import { UsageError } from '../src/usage-error.js';
@@ -11,7 +12,8 @@ const STARTS = 5;
 const START_MS_MAX = { '--help': 150, 'list faults': 150, 'run --scenario wal-recovery --seed 1': 400 };
 const PAIRS = 2;
 /** From 1000 seeds on, a storm has further runs for the effects of faults. */
-const SEEDS = 500;
+const SEEDS = 999;
+const SEEDS_OF_ONE_WORKER = 500;
 
 /** Node does not report the time of its children, but a shell does. */
 function commandMs(checkout: string, command: string): number {
@@ -46,9 +48,20 @@ export async function storms(): Promise<readonly BenchRow[]> {
   }
   // An older checkout explores its specs at the first run.
   commandMs(before, 'run --seed 0');
-  return Array.from({ length: PAIRS }, (_, pair) => {
-    const seedMs = (checkout: string): number => commandMs(checkout, `storm --workers 1 --seeds ${SEEDS} --from ${pair * SEEDS}`) / SEEDS;
-    const times = { ours: seedMs(packageRoot()), theirs: seedMs(before) };
-    return { bench: 'storms', unit: 'ms a seed', against: 'the other checkout', goal: 0.5, lessIsBetter: true, ...times };
-  });
+  return [...new Set([1, availableParallelism()])].flatMap((workers) =>
+    Array.from({ length: PAIRS }, (_, pair) => {
+      const seeds = workers === 1 ? SEEDS_OF_ONE_WORKER : SEEDS;
+      const seedMs = (checkout: string): number =>
+        commandMs(checkout, `storm --workers ${workers} --seeds ${seeds} --from ${pair * seeds}`) / seeds;
+      const times = { ours: seedMs(packageRoot()), theirs: seedMs(before) };
+      return {
+        bench: `storms --workers ${workers}`,
+        unit: 'ms a seed',
+        against: 'the other checkout',
+        goal: 0.5,
+        lessIsBetter: true,
+        ...times,
+      };
+    }),
+  );
 }

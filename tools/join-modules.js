@@ -42,7 +42,7 @@ async function exportsOf(built) {
   const paths = readdirSync(built, { recursive: true })
     .map(slashed)
     .filter((path) => path.endsWith('.js') && placeOf(path, GROUPS) !== undefined)
-    .sort();
+    .sort((a, b) => (a < b ? -1 : 1));
   const options = { entryPoints: paths, absWorkingDir: built, outdir: 'unwritten', outbase: '.', format: 'esm', write: false };
   const { outputs } = (await build({ ...options, metafile: true })).metafile;
   const unjoined = new Set(paths.filter((path) => placeOf(path, UNJOINED) !== undefined));

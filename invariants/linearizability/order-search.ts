@@ -123,6 +123,7 @@ export class OrderSearch<State, Input, Output> {
     });
     link(answered, this.#answered);
     this.#entries = entries;
+    // Assigned directly, V8 would allocate it among the old objects.
     const isPlaced = (operation: number): boolean => entries[operation]?.isPlaced === true;
     this.#isPlaced = isPlaced;
     this.#entry = this.#answered.next;

@@ -21,22 +21,20 @@ const COMPILER_OF_NODE_20 = [
   '--max-inlined-bytecode-size-cumulative=200',
   '--no-turbo-loop-peeling',
   '--no-flush-bytecode',
+  // A function has seen more kinds of objects by then, so it is compiled again less often.
+  '--interrupt-budget=250000',
 ];
 
 /** Where all processors run threads of the pool, helpers of the collector wait for each other, and runs wait for the compiler. */
 const WITHOUT_HELPERS = ['--no-parallel-scavenge', '--no-concurrent-recompilation'];
 
-const IS_NODE_20 = process.versions.node.startsWith('20.');
+const ALWAYS = [...COLLECTOR, ...(process.versions.node.startsWith('20.') ? COMPILER_OF_NODE_20 : [])];
 
-/** For the process of determinism checks. It has few runs, so optimising pays for fewer functions. */
-export const SECOND_PROCESS_FLAGS: readonly string[] = [
-  ...COLLECTOR,
-  ...WITHOUT_HELPERS,
-  ...(IS_NODE_20 ? [...COMPILER_OF_NODE_20, '--interrupt-budget=500000'] : []),
-];
+/** For the process of determinism checks, which runs beside the threads of a storm. */
+export const SECOND_PROCESS_FLAGS: readonly string[] = [...ALWAYS, ...WITHOUT_HELPERS];
 
 /** Call it before the threads start. */
 export function tuneEngine(workers: number): void {
-  for (const flag of [...COLLECTOR, ...(IS_NODE_20 ? COMPILER_OF_NODE_20 : [])]) setFlagsFromString(flag);
+  for (const flag of ALWAYS) setFlagsFromString(flag);
   if (workers >= availableParallelism()) for (const flag of WITHOUT_HELPERS) setFlagsFromString(flag);
 }

@@ -1,4 +1,5 @@
 /** Machines that the programs of a scenario start, stop, crash and partition during a run. */
+import { Attached } from '../attached.js';
 import type { Micros, NodeId, Platform, Random } from '../ports.js';
 import { UsageError } from '../usage-error.js';
 import type { RunningProcess } from './environment.js';
@@ -167,13 +168,10 @@ export class HostControl implements Hosts {
 
   #handle<T>(machine: Machine, finished: Promise<T>): HostHandle<T> {
     const { kernel } = this.#options;
-    return {
+    const handle: Omit<HostHandle<T>, 'isUp'> = {
       name: machine.node,
       finished,
       logs: machine.logs,
-      get isUp() {
-        return machine.isUp;
-      },
       stop: () => {
         const caller = kernel.current;
         if (machine.process === undefined) return Promise.resolve();
@@ -203,5 +201,14 @@ export class HostControl implements Hosts {
         if (machine.process?.paused === true) resume(kernel, machine);
       },
     };
+    machines.set(handle, machine);
+    return Object.defineProperty(handle, 'isUp', { get: isUp, enumerable: true, configurable: true }) as HostHandle<T>;
   }
+}
+
+const machines = new Attached<object, Machine>();
+
+/** One getter for all handles. V8 would keep a getter for each, and with it the whole run, until a full collection. */
+function isUp(this: object): boolean {
+  return machines.get(this)?.isUp === true;
 }

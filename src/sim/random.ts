@@ -83,8 +83,7 @@ class Stream implements Random {
 
   #path(): string {
     if (this.#parent === undefined) return this.#label;
-    // Without escaping, a slash inside a label could give two paths the same name.
-    this.#knownPath ??= `${this.#parent.#path()}/${this.#label.replaceAll('%', '%25').replaceAll('/', '%2F')}`;
+    this.#knownPath ??= `${this.#parent.#path()}/${escaped(this.#label)}`;
     return this.#knownPath;
   }
 
@@ -98,6 +97,9 @@ class Stream implements Random {
     return high * TWO_32 + this.#word();
   }
 }
+
+/** Without escaping, a slash inside a label could give two paths the same name. */
+const escaped = (label: string): string => (/[%/]/.test(label) ? label.split('%').join('%25').split('/').join('%2F') : label);
 
 const wordsOf = (path: string): Alea => new Alea(path);
 

@@ -1,0 +1,12 @@
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+
+const SURVIVORS = fileURLToPath(new URL('../fixtures/survivors.js', import.meta.url));
+/** Room for a whole run, so that no collection happens during it. */
+const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-size=128', '--no-allocation-site-pretenuring', '--no-opt'];
+
+// CONTRIBUTING.md names what keeps a run in memory.
+it.each(['kelpie-cluster', 'replaced-nodes', 'sandbox-pools'])('a minor collection frees a finished run of %s', (scenario) => {
+  expect(Number(execFileSync(process.execPath, [...FLAGS, SURVIVORS, scenario], { encoding: 'utf8' }))).toBeLessThan(0.3);
+});
