@@ -21,6 +21,7 @@ const SWEEPS = [
   'runner/compatibility/{flags,stored}.command.test.ts',
   'runner/pages/pages.command.test.ts',
   'runner/real-node/{kelpie-node,kelpie-nodes.command,real-workload}.test.ts',
+  'runner/runs/young-worlds.command.test.ts',
   'runner/spec-checking/model-checkers/specs.test.ts',
   'scenarios/scenarios.test.ts',
   'src/kelpie/agents/agents-storm.test.ts',
