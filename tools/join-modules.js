@@ -3,7 +3,7 @@
  *
  * The modules of a group move into its `joined.js`, and each leaves a file that exports its names from there. So every module still exists
  * once, under its own path. Kelpie's runtime is in no group, so that stacks of real nodes name its files. Kelpie's own catalogue gets a copy
- * of it instead, which no program of a user meets.
+ * of it instead.
  */
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, posix, relative, sep } from 'node:path';
@@ -29,6 +29,8 @@ const JOINED = 'joined.js';
 
 const CATALOGUE = 'runner/cases/kelpie-catalogue.js';
 const COPIED_TO_CATALOGUE = [CATALOGUE, 'scenarios', 'specs', 'src/kelpie'];
+/** Replayed counterexamples put parts of the copy into the runtime itself, and both ask for the class of an error. */
+const NEVER_COPIED = 'src/kelpie/errors.js';
 
 const slashed = (path) => path.replaceAll(sep, '/');
 /** The file or folder among the places that contains the path. */
@@ -87,7 +89,13 @@ async function bundle(built, exported, outfile, entry, contains) {
 /** @param built the folder with the compiled code */
 export async function joinModules(built) {
   const exported = await exportsOf(built);
-  await bundle(built, exported, CATALOGUE, { entryPoints: [CATALOGUE] }, (path) => placeOf(path, COPIED_TO_CATALOGUE) !== undefined);
+  await bundle(
+    built,
+    exported,
+    CATALOGUE,
+    { entryPoints: [CATALOGUE] },
+    (path) => path !== NEVER_COPIED && placeOf(path, COPIED_TO_CATALOGUE) !== undefined,
+  );
   for (const outfile of GROUPS.map(joinedOf)) {
     const members = new Map([...exported].filter(([path]) => joinedOf(path) === outfile));
     const lines = [...members].map(([path, pairs]) =>

@@ -215,7 +215,7 @@ async function onRealNodes(run: Case): Promise<History> {
     }
   };
 
-  const stage: Stage<KelpieParts> = { workload: run.workload, knobs: run.knobs, parts: kelpieCluster.parts };
+  const stage: Stage<KelpieParts> = { workload: run.workload, knobs: run.knobs, parts: kelpieCluster.parts, hosts: {} };
   await asClient('observer', async (platform) => kelpieCluster.setUp?.(platform, stage));
   record('', { type: 'phase', phase: 'chaos' } as ProgramEvent);
   const clients = Array.from({ length: run.workload.clients }, (_, i) => i + 1);
