@@ -10,7 +10,7 @@ const COLLECTOR = [
   '--no-allocation-site-pretenuring',
   // V8 would let a heap grow to four times what it needs. A forced collection between runs is no remedy: no object of a run exists then, so
   // V8 deletes the code that it compiled for their shapes.
-  '--heap-growing-percent=200',
+  '--heap-growing-percent=100',
   // For the same reason, shapes must outlive the runs that have no use for them.
   '--retain-maps-for-n-gc=20',
 ];
