@@ -123,7 +123,10 @@ export class Kernel implements Host {
     return this.#schedule(at, owner as Process | undefined, what, callback, line);
   }
 
-  /** A timer of a program. It keeps its exact time, because timers of one process must fire in the order of their deadlines. */
+  /**
+   * A timer of a program. It keeps its exact time, because timers of one process must fire in the order of their deadlines.
+   * @param deadline in `runningMicros` of the owner's clock.
+   */
   timer(micros: Micros, owner: Process, callback: () => void, deadline?: Micros): Timer {
     const event = this.#schedule(this.#now + micros, owner, 'timer', callback);
     if (event instanceof QueuedEvent) event.deadline = deadline;
