@@ -3,8 +3,16 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const SURVIVORS = fileURLToPath(new URL('../fixtures/survivors.js', import.meta.url));
-/** Room for a whole run, so that no collection happens during it. */
-const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-size=128', '--no-allocation-site-pretenuring', '--no-opt'];
+/** Room for a whole run, so that no collection happens during it. V8 begins to remember closures at once, and so is done after a few runs. */
+const FLAGS = [
+  '--expose-gc',
+  '--min-semi-space-size=128',
+  '--max-semi-space-size=128',
+  '--no-allocation-site-pretenuring',
+  '--no-opt',
+  '--no-lazy-feedback-allocation',
+  '--initial-old-space-size=1000',
+];
 
 // CONTRIBUTING.md names what keeps a run in memory.
 it.each(['kelpie-cluster', 'replaced-nodes', 'sandbox-pools'])('a minor collection frees a finished run of %s', (scenario) => {
