@@ -107,7 +107,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
       : { outcome: traced };
   const unwritten = traceFile !== undefined && outcome.completed ? await errorOf(traceFile.write(outcome.trace)) : undefined;
   const isFailure = outcome.run.verdict !== 'pass';
-  // Most runs pass, and loading these takes longer than they do.
+  // Loaded only here, because most runs pass.
   const explaining = isFailure || args['fault-effects'] ? await import('../campaigns/likelihood/explain-run.js') : undefined;
   const explanation = await explaining?.explainAlone(
     outcome,

@@ -8,6 +8,8 @@ import type { ActorKey, RequestId } from './ids.js';
 import { join } from './keys.js';
 import { decodeRecord, encodeRecord, type ReadValue } from './sealed.js';
 
+const DIGEST_FIELDS = { digest: 'string' } as const;
+
 export interface KeyedRequest {
   /** Digest of operation and payload. */
   readonly digest: string;
@@ -52,6 +54,6 @@ export async function checkDigest(
 ): Promise<void> {
   const stored = await read(transaction, join(outcome, DIGEST));
   if (stored === undefined) return;
-  const found = decodeRecord<{ readonly digest: string }>(stored, `digest of request ${request} of ${actor}`, { digest: 'string' });
+  const found = decodeRecord<{ readonly digest: string }>(stored, `digest of request ${request} of ${actor}`, DIGEST_FIELDS);
   if (found.digest !== digest) throw mismatch(actor, request);
 }

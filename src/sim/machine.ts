@@ -202,12 +202,7 @@ export class Machine {
     const deadline = this.clock.runningMicros(kernel.now()) + micros;
     const wait = this.clock.trueMicrosFor(micros);
     const verdict = kernel.judge.active('timer') ? kernel.judge.ask({ seam: 'timer', node: this.node, micros }) : undefined;
-    return kernel.timer(
-      verdict === undefined ? wait : changedWait(wait, verdict),
-      process,
-      callback,
-      verdict?.kind === 'early' ? undefined : deadline,
-    );
+    return kernel.timer(changedWait(wait, verdict), process, callback, verdict?.kind === 'early' ? undefined : deadline);
   }
 
   /** A timer that keeps the process running while it waits. */
@@ -320,9 +315,11 @@ export class Machine {
 
 const noDuration = (asked: unknown): UsageError => new UsageError(`a timer takes microseconds from 0, not ${String(asked)}`);
 
-/** Time must advance even for an early timer. Otherwise a program that waits for the remaining time could do so forever at one instant. */
-const changedWait = (wait: Micros, { kind, micros }: Seams['timer'][1]): Micros =>
-  kind === 'late' ? wait + micros : Math.max(Math.min(wait, 1), wait - micros);
+function changedWait(wait: Micros, verdict: Seams['timer'][1] | undefined): Micros {
+  if (verdict?.kind === 'late') return wait + verdict.micros;
+  // Time must advance even for an early timer. Otherwise a program that waits for the remaining time could do so forever at one instant.
+  return verdict?.kind === 'early' ? Math.max(Math.min(wait, 1), wait - verdict.micros) : wait;
+}
 
 /** Shows a program nothing of the kernel, and `cancel` works without its object. */
 const handleOf = (timer: Timer): Timer => ({ cancel: () => timer.cancel() });
