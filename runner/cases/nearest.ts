@@ -1,5 +1,9 @@
 /** Suggests names that are similar to a wrong one. */
-import { distance } from 'fastest-levenshtein';
+import { createRequire } from 'node:module';
+
+/** Loaded only for a mistake. */
+const distance = (a: string, b: string): number =>
+  (createRequire(import.meta.url)('fastest-levenshtein') as typeof import('fastest-levenshtein')).distance(a, b);
 
 const SUGGESTIONS_MAX = 3;
 

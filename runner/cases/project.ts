@@ -71,27 +71,48 @@ const kelpieOnly = (catalogue: Catalogue, scenarios: readonly Scenario[]): Proje
   moduleOf: () => undefined,
 });
 
+/** Where the parts of a project are, before any of them is loaded. It can be sent to a thread. */
+export interface ProjectPlace {
+  readonly named: Named;
+  /** None for Kelpie's own scenarios. */
+  readonly modules: readonly Module[];
+}
+
 /**
- * @param named what `--scenario` says: ids, paths of modules, or `PATH#ID`. Undefined: the project's scenarios, or Kelpie's default.
- * `all` takes every scenario of the project, or every one of Kelpie's where there is no project.
+ * What `--scenario` says: ids, paths of modules, or `PATH#ID`. Undefined: the project's scenarios, or Kelpie's default. `all` takes every
+ * scenario of the project, or every one of Kelpie's where there is no project.
  */
-export async function openProject(named: readonly string[] | 'all' | undefined): Promise<Project> {
-  const asked = named === 'all' || named === undefined ? [] : named;
-  const paths = asked.filter(isModulePath);
-  const ids = asked.filter((text) => !isModulePath(text));
-  const ofKelpie = ids.length === 0 ? [] : (await loadKelpie()).scenarios.filter(({ id }) => ids.includes(id));
-  // Kelpie's own scenarios need no config, so they start without loading it.
-  if (paths.length === 0 && ids.length > 0 && ids.every((id) => ofKelpie.some((one) => one.id === id))) {
-    return kelpieOnly(
-      await loadKelpie(),
-      ids.map((id) => find('scenario', ofKelpie, id)),
-    );
+type Named = readonly string[] | 'all' | undefined;
+
+const textsOf = (named: Named): readonly string[] => (named === 'all' || named === undefined ? [] : named);
+const idsOf = (named: Named): readonly string[] => textsOf(named).filter((text) => !isModulePath(text));
+
+async function kelpieScenarios(ids: readonly string[]): Promise<readonly Scenario[]> {
+  return ids.length === 0 ? [] : (await loadKelpie()).scenarios.filter(({ id }) => ids.includes(id));
+}
+
+export const openProject = async (named: Named): Promise<Project> => loadProject(await findProject(named));
+
+/** Bundles the modules of the user. Throws UsageError for one that is missing or does not compile. */
+export async function findProject(named: Named): Promise<ProjectPlace> {
+  const paths = textsOf(named).filter(isModulePath);
+  const ids = idsOf(named);
+  if (paths.length === 0 && ids.length > 0 && configFile() !== undefined) {
+    const ofKelpie = await kelpieScenarios(ids);
+    // Kelpie's own scenarios need no config, so they start without loading it.
+    if (ids.every((id) => ofKelpie.some((one) => one.id === id))) return { named, modules: [] };
   }
-  const files = paths.map((text) => text.replace(/#[^#]*$/, ''));
   const modules = paths.length > 0 && ids.length === 0 ? [] : [...(await configModules())];
-  for (const path of new Set(files)) {
+  for (const path of new Set(paths.map((text) => text.replace(/#[^#]*$/, '')))) {
     if (!modules.some((one) => one.path === shown(resolve(path)))) modules.push(await moduleAt(path));
   }
+  return { named, modules };
+}
+
+/** Throws UsageError for a scenario that does not exist, and for a module that throws. */
+export async function loadProject({ named, modules }: ProjectPlace): Promise<Project> {
+  const asked = textsOf(named);
+  const ids = idsOf(named);
   if (modules.length === 0) {
     const kelpie = await loadKelpie();
     return kelpieOnly(
@@ -99,7 +120,7 @@ export async function openProject(named: readonly string[] | 'all' | undefined):
       named === 'all' ? kelpie.scenarios : (ids.length > 0 ? ids : [DEFAULT_SCENARIO]).map((id) => find('scenario', kelpie.scenarios, id)),
     );
   }
-  const withKelpie = ofKelpie.length > 0;
+  const withKelpie = (await kelpieScenarios(ids)).length > 0;
   const catalogueUrl = new URL('./project-catalogue.js', import.meta.url);
   catalogueUrl.searchParams.set('modules', JSON.stringify({ modules, withKelpie } satisfies ProjectModules));
   const { catalogue, pathOf } = await load<{ readonly catalogue: Catalogue; readonly pathOf: ReadonlyMap<string, string> }>({

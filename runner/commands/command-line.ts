@@ -1,7 +1,5 @@
 /** Reads the command line and runs it. Each subcommand is a file in this folder. This file has what they share: error messages and exit codes. */
 import { readFileSync } from 'node:fs';
-import yargs from 'yargs';
-import { hideBin } from 'yargs/helpers';
 import { EXIT } from '../../src/run.js';
 import { nearest } from '../cases/nearest.js';
 import { STANDARD_INPUT } from '../histories/standard-input.js';
@@ -13,17 +11,26 @@ import { Interrupted } from './interrupt.js';
 import { UsageError } from '../../src/usage-error.js';
 
 const WIDTH = 110;
-const given = hideBin(process.argv);
+const given = process.argv.slice(2);
 const [asked = ''] = given;
 /** Those that are among the arguments. A flag may stand before the name of the command. */
 const loaded = new Map<string, Command>();
-const manifest = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as { readonly version: string };
 
 try {
   for (const name of given) {
     const entry = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
     if (entry !== undefined) loaded.set(name, await entry.load());
   }
+  const called = loaded.get(asked);
+  const plain = called?.readPlain?.(given.slice(1));
+  await (plain === undefined ? parseAndCall() : called?.handler(plain));
+} catch (error) {
+  process.exitCode = report(error);
+}
+
+async function parseAndCall(): Promise<void> {
+  const { default: yargs } = await import('yargs');
+  const manifest = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as { readonly version: string };
   // yargs drops an argument that is only a hyphen.
   const parser = yargs(given.map((argument) => (argument === '-' ? STANDARD_INPUT : argument)))
     .scriptName('kelpie-dst')
@@ -46,8 +53,6 @@ try {
   for (const [name, { command, describe }] of Object.entries(COMMANDS))
     parser.command({ command, describe, handler() {}, ...loaded.get(name) });
   await parser.parseAsync();
-} catch (error) {
-  process.exitCode = report(error);
 }
 
 function report(error: unknown): number {

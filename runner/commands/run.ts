@@ -3,20 +3,19 @@ import { availableParallelism } from 'node:os';
 import type { InferredOptionTypes } from 'yargs';
 import { json } from '../../reports/json.js';
 import type { RunReporter } from '../../reports/reporter.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import { type Case, EXIT, PROFILES, type Profile, type Run } from '../../src/run.js';
-import { DEFAULT_SCENARIO, find } from '../cases/catalogue.js';
-import { onlyScenario, openProject, type Project } from '../cases/project.js';
-import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
-import { type DrawOptions, DRAWN_STRATEGIES, draw } from '../cases/draw.js';
+import { type Case, EXIT, PROFILES, type Run } from '../../src/run.js';
+import { type AskedCase, drawAsked } from '../cases/asked-case.js';
+import { DEFAULT_SCENARIO } from '../cases/catalogue.js';
+import { findProject, loadProject, type Project } from '../cases/project.js';
+import { DRAWN_STRATEGIES } from '../cases/draw.js';
 import { parseDuration } from './duration.js';
 import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, oneOf, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
 import { interruptible } from './interrupt.js';
-import { HANG_TIMEOUT_MS, runCase } from '../runs/run-case.js';
+import { type CaseOutcome, drawAndRun, HANG_TIMEOUT_MS, runCase } from '../runs/run-case.js';
 import { freshSeed, parseSeed } from '../cases/seed.js';
 import { errorOf } from '../files/write-whole.js';
 import { TraceFile } from '../runs/trace-file.js';
-import { UsageError } from '../../src/usage-error.js';
+import { plainArguments } from './plain-arguments.js';
 import { withTrace } from '../runs/with-trace.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import { printError, printJson, printText } from '../output/print.js';
@@ -67,6 +66,7 @@ type RunArguments = InferredOptionTypes<typeof RUN_FLAGS>;
 
 export const runCommand: Command<RunArguments> = {
   flags: RUN_FLAGS,
+  readPlain: (given) => plainArguments(RUN_FLAGS, given) as RunArguments | undefined, // it follows the types of the flags
   builder: (yargs) =>
     yargs
       .options(RUN_FLAGS)
@@ -79,9 +79,7 @@ export const runCommand: Command<RunArguments> = {
 };
 
 async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
-  const project = await openProject(args.scenario === undefined ? undefined : [args.scenario]);
-  const { catalogue, workers } = project;
-  const drawn = caseOf(args, project);
+  const asked = await askedCaseOf(args);
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
@@ -90,20 +88,28 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
   const print = args.json ? printJson : printText;
-  print(reporter.opening?.(drawn) ?? '');
+  const running = { hangTimeoutMs, signal, prints: true, record: traceFile !== undefined || page !== undefined };
+  const onDrawn = (drawn: Case): void => print(reporter.opening?.(drawn) ?? '');
+  let loading: Promise<Project> | undefined;
+  const load = async (): Promise<Project> => {
+    const loaded = await loadProject(asked.project);
+    await (await import('../spec-checking/conformance/explore-first.js')).exploreFirst(signal, loaded.catalogue);
+    return loaded;
+  };
+  // A run that passes needs the project only in its own thread.
+  const project = (): Promise<Project> => (loading ??= load());
+  const drawHere = async (): Promise<CaseOutcome> => {
+    const drawn = drawAsked(asked, await project());
+    onDrawn(drawn);
+    return runCase(drawn, { ...(await project()).workers, ...running });
+  };
 
-  await exploreFirst(signal, catalogue);
-  const first = await runCase(drawn, {
-    ...workers,
-    hangTimeoutMs,
-    signal,
-    prints: true,
-    record: traceFile !== undefined || page !== undefined,
-  });
-  const traced = await withTrace(first, () => runCase(drawn, { ...workers, hangTimeoutMs, signal, record: true }));
+  const first = (await drawAndRun(asked, running, onDrawn)) ?? (await drawHere());
+  const drawn = first.run.case;
+  const traced = await withTrace(first, async () => runCase(drawn, { ...(await project()).workers, hangTimeoutMs, signal, record: true }));
   const { outcome, equalIn } =
     args['check-determinism'] && traced.completed
-      ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, project, signal)
+      ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, await project(), signal)
       : { outcome: traced };
   const unwritten = traceFile !== undefined && outcome.completed ? await errorOf(traceFile.write(outcome.trace)) : undefined;
   const isFailure = outcome.run.verdict !== 'pass';
@@ -111,16 +117,16 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const explaining = isFailure || args['fault-effects'] ? await import('../campaigns/likelihood/explain-run.js') : undefined;
   const explanation = await explaining?.explainAlone(
     outcome,
-    { ...workers, workers: availableParallelism(), signal },
+    { ...(await project()).workers, workers: availableParallelism(), signal },
     isFailure && args.when ? explaining.WHEN_MS : undefined,
   );
   const commands = { reproduce: commandOf(args, drawn), ...shrinkCommandOf(args, outcome.run) };
-  await page?.write({ outcome, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) }, project);
+  await page?.write({ outcome, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) }, await project());
   print(
     reporter.report({
       ...outcome,
       ...(isFailure && explanation !== undefined ? { explanation } : {}),
-      ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, catalogue) : {}),
+      ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, (await project()).catalogue) : {}),
       wallMs: first.wallMs,
       ...commands,
       ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
@@ -136,25 +142,19 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   return outcome.run.verdict === 'pass' ? EXIT.clean : EXIT.bug;
 }
 
-/** The case that the flags ask for. Throws UsageError for flags that are wrong, or contradict each other. */
-function caseOf(args: RunArguments, project: Project): Case {
-  const { catalogue } = project;
-  const scenario: Scenario = onlyScenario(project);
-  const profile: Profile | undefined = args.profile === undefined ? undefined : oneOf('profile', PROFILES, args.profile);
-  const only = args.fault?.map((id) => find('fault', catalogue.faults, id).id);
-  if (only !== undefined && profile !== undefined && profile !== 'swarm' && profile !== 'beyond-budget') {
-    const what = { none: 'no fault', calm: 'core faults', all: 'every fault' }[profile];
-    throw new UsageError(`--profile ${profile} asks for ${what}, and --fault for ${only.join(', ')} only; leave one of the two out`);
-  }
-  const options: DrawOptions = {
-    faults: catalogue.faults,
-    ...(profile === undefined ? {} : { profile }),
-    ...(only === undefined ? {} : { only }),
-    ...(args.strategy === undefined ? {} : { strategy: oneOf('strategy', DRAWN_STRATEGIES, args.strategy) }),
-    ...(args['sim-time'] === undefined ? {} : { chaosMicros: parseDuration('--sim-time', args['sim-time']) }),
-    ...(args.bug === undefined ? {} : { bug: find('bug', catalogue.bugs, args.bug).id }),
+/** Throws UsageError for a flag that is wrong, and for a module that does not compile. */
+async function askedCaseOf(args: RunArguments): Promise<AskedCase> {
+  return {
+    project: await findProject(args.scenario === undefined ? undefined : [args.scenario]),
+    options: {
+      ...(args.profile === undefined ? {} : { profile: oneOf('profile', PROFILES, args.profile) }),
+      ...(args.fault === undefined ? {} : { only: args.fault }),
+      ...(args.strategy === undefined ? {} : { strategy: oneOf('strategy', DRAWN_STRATEGIES, args.strategy) }),
+      ...(args['sim-time'] === undefined ? {} : { chaosMicros: parseDuration('--sim-time', args['sim-time']) }),
+      ...(args.bug === undefined ? {} : { bug: args.bug }),
+    },
+    seed: args.seed === undefined ? freshSeed() : parseSeed(args.seed),
   };
-  return draw(args.seed === undefined ? freshSeed() : parseSeed(args.seed), scenario, options);
 }
 
 /** The command that does this run again: what was asked for, with the seed that was drawn. */

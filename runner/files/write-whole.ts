@@ -1,12 +1,13 @@
 /** Writes files whole or not at all, also on a disk that fills up. */
 import { open, unlink, writeFile } from 'node:fs/promises';
-import writeFileAtomic from 'write-file-atomic';
 import { UsageError } from '../../src/usage-error.js';
 
 export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 
 /** Replaces the file, or rejects with the error of the system and leaves the file as it was. Creates no folder. */
 export async function writeWhole(path: string, content: FileContent): Promise<void> {
+  // Loaded only here: most threads write nothing.
+  const { default: writeFileAtomic } = await import('write-file-atomic');
   // write-file-atomic asks the system only once to write, and does not notice when it has written only a part. `writeFile` asks until
   // everything is written or an error says why not.
   const fill = (temporary: string): unknown => writeFile(temporary, content, { flag: 'r+' });

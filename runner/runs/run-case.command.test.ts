@@ -11,7 +11,7 @@ import { catalogue } from '../fixtures/hostile-catalogue.js';
 import type { RunCaseOptions } from './run-case.js';
 
 const built = new URL('../../dist/runner/runs/run-case.js', import.meta.url);
-const { runCase } = (await import(built.href)) as typeof import('./run-case.js');
+const { drawAndRun, runCase } = (await import(built.href)) as typeof import('./run-case.js');
 const catalogueUrl = new URL('../fixtures/hostile-catalogue.js', import.meta.url);
 
 function caseOf(id: string) {
@@ -20,6 +20,28 @@ function caseOf(id: string) {
   return draw(1, scenario, { faults: [], chaosMicros: 100_000 });
 }
 const runOf = (id: string, options: RunCaseOptions = {}) => runCase(caseOf(id), { catalogueUrl, hangTimeoutMs: 1_000, ...options });
+
+describe('a worker that draws its case', () => {
+  const askedFor = (id: string) => ({ project: { named: [id], modules: [] }, seed: 3, options: {} });
+
+  test.each(['wal-recovery', 'kelpie-cluster'])('reports it first, and gives the run of %s that any worker gives', async (id) => {
+    const drawn: unknown[] = [];
+    const outcome = await drawAndRun(askedFor(id), {}, (run) => void drawn.push(run));
+    if (outcome === undefined) throw new Error('no case was drawn');
+    expect(drawn).toEqual([outcome.run.case]);
+    expect(Object.values(outcome.run.spec).some(({ steps }) => steps > 0)).toBe(true);
+    expect(outcome.run).toEqual((await runCase(outcome.run.case)).run);
+  });
+
+  test('has no outcome for a scenario that does not exist', async () => {
+    expect(await drawAndRun(askedFor('absent'), {}, () => expect.unreachable())).toBeUndefined();
+  });
+
+  test('has no outcome for a module that never ends loading', async () => {
+    const project = { named: undefined, modules: [{ url: 'data:text/javascript,for(;;);', path: './endless.js' }] };
+    expect(await drawAndRun({ project, seed: 3, options: {} }, { hangTimeoutMs: 1_000 }, () => expect.unreachable())).toBeUndefined();
+  });
+});
 
 describe('a run in a worker', () => {
   test('that ends by itself is returned completely', async () => {

@@ -5,6 +5,7 @@
 import { Worker } from 'node:worker_threads';
 import type { Case, Run, Verdict } from '../../src/run.js';
 import type { TraceEvent } from '../../src/trace.js';
+import type { AskedCase } from '../cases/asked-case.js';
 import { type Position, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
 
@@ -46,18 +47,25 @@ export const CHECKS_PER_TIMEOUT = 10;
  * Errors of the program under test never reject the promise. It rejects when aborted, and if the catalogue cannot be loaded or lacks the
  * parts of the case.
  */
-export function runCase(run: Case, options: RunCaseOptions = {}): Promise<CaseOutcome> {
+export async function runCase(run: Case, options: RunCaseOptions = {}): Promise<CaseOutcome> {
+  const catalogueUrl = (options.catalogueUrl ?? new URL('../cases/kelpie-catalogue.js', import.meta.url)).href;
+  return (await watchWorker({ run, catalogueUrl }, options)) as CaseOutcome; // only a case that is not drawn has none
+}
+
+/**
+ * Like `runCase`, for a caller that has not loaded the project: the worker draws the case too. Resolves with undefined if it has not done so
+ * within the hang time-out, or cannot. The caller finds the reason by loading the project itself.
+ */
+export const drawAndRun = (asked: AskedCase, options: RunCaseOptions, onDrawn: (run: Case) => void): Promise<CaseOutcome | undefined> =>
+  watchWorker({ asked }, options, onDrawn);
+
+function watchWorker(work: WorkOrder['work'], options: RunCaseOptions, onDrawn?: (run: Case) => void): Promise<CaseOutcome | undefined> {
   const { signal } = options;
   const hangTimeoutMs = options.hangTimeoutMs ?? HANG_TIMEOUT_MS;
   const heapMbMax = options.heapMbMax ?? HEAP_MB_MAX;
   const progress = new Progress();
-  const order: WorkOrder = {
-    run,
-    record: options.record === true,
-    prints: options.prints === true,
-    progress: progress.buffer,
-    catalogueUrl: (options.catalogueUrl ?? new URL('../cases/kelpie-catalogue.js', import.meta.url)).href,
-  };
+  const order: WorkOrder = { work, record: options.record === true, prints: options.prints === true, progress: progress.buffer };
+  let run = 'run' in work ? work.run : undefined;
   const begun = performance.now();
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) {
@@ -83,6 +91,7 @@ export function runCase(run: Case, options: RunCaseOptions = {}): Promise<CaseOu
     };
     const abort = (): void => settle(() => reject(signal?.reason as Error));
     const fail = (verdict: Verdict, reason: string): void => {
+      if (run === undefined) return settle(() => resolve(undefined));
       const unfinished = unfinishedRun(run, verdict, reason, progress.read());
       settle(() => resolve({ run: unfinished, trace: [], wallMs: performance.now() - begun, completed: false }));
     };
@@ -96,13 +105,17 @@ export function runCase(run: Case, options: RunCaseOptions = {}): Promise<CaseOu
         lastEvents = position.events;
         progressedMs = now;
       }
-      const bound = position.events === 0 ? Math.max(hangTimeoutMs, LOADING_MS_MAX) : hangTimeoutMs;
+      const bound = position.events === 0 && run !== undefined ? Math.max(hangTimeoutMs, LOADING_MS_MAX) : hangTimeoutMs;
       if (now - progressedMs >= bound) fail('hang', `no progress for ${seconds(bound)} of wall time ${where(position)}`);
     }, hangTimeoutMs / CHECKS_PER_TIMEOUT);
 
     signal?.addEventListener('abort', abort);
     worker.on('message', (message: FromWorker) => {
-      if (message.kind === 'refused') settle(() => reject(new Error(message.reason)));
+      if (settled) return;
+      if (message.kind === 'drawn') {
+        run = message.run;
+        onDrawn?.(run);
+      } else if (message.kind === 'refused') settle(() => reject(new Error(message.reason)));
       else settle(() => resolve({ run: message.run, trace: message.trace, wallMs: performance.now() - begun, completed: true }));
     });
     worker.on('error', (error: Error & { readonly code?: string }) => {

@@ -2,34 +2,57 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Case, Run } from '../../src/run.js';
 import type { TraceEvent } from '../../src/trace.js';
+import { type AskedCase, drawAsked } from '../cases/asked-case.js';
+import type { Catalogue } from '../cases/catalogue.js';
+import { loadProject } from '../cases/project.js';
+import type { LateTracker } from '../spec-checking/conformance/tracker.js';
+import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/trackers.js';
 import { Progress } from './progress.js';
-import { loadCatalogue, simulateCase, progressReporter } from './simulate-case.js';
+import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
 import { catchOutput } from '../output/program-output.js';
 
 export interface WorkOrder {
-  readonly run: Case;
+  /** `catalogueUrl` is a module that exports `catalogue`. */
+  readonly work: { readonly run: Case; readonly catalogueUrl: string } | { readonly asked: AskedCase };
   readonly record: boolean;
   readonly prints: boolean;
   readonly progress: SharedArrayBuffer;
-  /** A module that exports `catalogue`. */
-  readonly catalogueUrl: string;
 }
 
 export type FromWorker =
+  | { readonly kind: 'drawn'; readonly run: Case }
   | { readonly kind: 'simulated'; readonly run: Run; readonly trace: readonly TraceEvent[] }
-  /** The catalogue does not have the parts of the case. */
+  /** The catalogue does not have the parts of the case, or the package is damaged. */
   | { readonly kind: 'refused'; readonly reason: string };
 
 const order = workerData as WorkOrder;
 catchOutput();
 
-async function work(): Promise<FromWorker> {
+interface Loaded {
+  readonly run: Case;
+  readonly catalogue: Catalogue | Refusal;
+  readonly trackers?: readonly LateTracker[];
+}
+
+/** Any error ends the worker before it has a case. */
+async function drawn(asked: AskedCase): Promise<Loaded> {
+  const project = await loadProject(asked.project);
+  const { catalogue } = project;
+  const trackers = packagedTrackers(catalogue.mappings ?? []);
+  const run = drawAsked(asked, project);
+  parentPort?.postMessage({ kind: 'drawn', run } satisfies FromWorker);
+  return { run, catalogue, trackers };
+}
+
+async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   // Only a recorded run names lines of code.
   if (order.record) process.setSourceMapsEnabled(true);
-  const catalogue = await loadCatalogue(order.catalogueUrl);
+  const { run, catalogue, ...own }: Loaded =
+    'asked' in work ? await drawn(work.asked) : { run: work.run, catalogue: await loadCatalogue(work.catalogueUrl) };
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   // An error here is a failed assertion of the simulator. It ends the worker and becomes the verdict of this case.
-  const simulated = await simulateCase(order.run, catalogue, {
+  const simulated = await simulateCase(run, catalogue, {
+    ...own,
     record: order.record,
     prints: order.prints,
     onProgress: progressReporter(new Progress(order.progress)),
@@ -38,5 +61,8 @@ async function work(): Promise<FromWorker> {
   return { kind: 'simulated', run: simulated.run, trace: simulated.trace };
 }
 
-const message = await work();
+const message = await perform(order.work).catch((error: unknown): FromWorker => {
+  if (error instanceof DamagedGraph) return { kind: 'refused', reason: error.message };
+  throw error;
+});
 parentPort?.postMessage(message);

@@ -3,6 +3,7 @@ import type { Case } from '../../src/run.js';
 import { type Simulated, type SimulateOptions, simulate } from '../../src/sim/simulate.js';
 import type { Catalogue } from '../cases/catalogue.js';
 import { Conformance } from '../spec-checking/conformance/conformance.js';
+import type { LateTracker, Tracker } from '../spec-checking/conformance/tracker.js';
 import { trackersOf } from '../spec-checking/conformance/trackers.js';
 import type { Progress } from './progress.js';
 import { recorderOf } from './source-lines.js';
@@ -29,6 +30,8 @@ export type Watching = Pick<
   readonly judged?: boolean;
   /** Checks invariants in batches, which is faster. A run that fails is then simulated again, to end where it must. */
   readonly batched?: boolean;
+  /** In place of the trackers that all runs of this thread share. */
+  readonly trackers?: readonly LateTracker[];
 };
 
 /** Enough that the data of a checker is loaded into the processor cache once for many events. */
@@ -47,14 +50,14 @@ export interface SimulatedCase extends Simulated {
 export async function simulateCase(
   run: Case,
   catalogue: Catalogue,
-  { judged = true, batched = false, ...watching }: Watching,
+  { judged = true, batched = false, trackers: own, ...watching }: Watching,
 ): Promise<SimulatedCase | Refusal> {
   const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
   const bug = catalogue.bugs.find(({ id }) => id === run.bug);
   if (run.bug !== undefined && bug === undefined) return `there is no known bug '${run.bug}'`;
   const isSpecified = catalogue.specified?.has(scenario.id) ?? true;
-  const all = judged && isSpecified ? await trackersOf(catalogue.mappings ?? []) : [];
+  const all: readonly (Tracker | LateTracker)[] = judged && isSpecified ? (own ?? (await trackersOf(catalogue.mappings ?? []))) : [];
   const trackers = all.filter(({ mapping }) => scenario.withoutSpecs?.includes(mapping.module) !== true);
   const once = async (invariantBatch: number): Promise<SimulatedCase> => {
     const conformance = new Conformance(trackers);

@@ -94,11 +94,15 @@ const HOST_PLACES = [
   new URL('../..', import.meta.url).href,
   new URL('../../../src/sim/', import.meta.url).href,
   new URL('../../../src/trace.js', import.meta.url).href,
+  new URL('../../../src/joined.js', import.meta.url).href,
   'node:',
   '(<anonymous>)',
 ];
 
-const isHost = (frame: string): boolean => HOST_PLACES.some((place) => frame.includes(place));
+/** The build copies Kelpie's runtime and scenarios into it. */
+const KELPIE = new URL('../../cases/kelpie-catalogue.js', import.meta.url).href;
+
+const isHost = (frame: string): boolean => !frame.includes(KELPIE) && HOST_PLACES.some((place) => frame.includes(place));
 
 /** The frames of a stack that belong to the program under test. */
 export const programFrames = (stack: string): string =>

@@ -6,7 +6,7 @@ import type { TraceEvent } from '../../../src/trace.js';
 import { Bits } from './bits.js';
 import type { Coverage, Divergence } from './conformance.js';
 import { summaryOf, summaryText } from './state-summary.js';
-import { addIds, type Answer, type CandidateStates, type Tracker } from './tracker.js';
+import { addIds, type Answer, type CandidateStates, type LateTracker, type Tracker } from './tracker.js';
 
 /** A divergence. It is described only if it is one of the first, because that takes time. */
 interface Found {
@@ -39,7 +39,7 @@ export class Conformance {
   /** What a mapping threw. */
   #mappingError: { readonly error: unknown } | undefined;
 
-  constructor(trackers: readonly Tracker[]) {
+  constructor(trackers: readonly (Tracker | LateTracker)[]) {
     this.#parts = trackers.map((tracker) => new Part(tracker, (found) => this.#found.push(found)));
   }
 
@@ -63,13 +63,13 @@ export class Conformance {
   report(): Record<string, SpecReport> {
     this.#catchUp();
     if (this.#mappingError !== undefined) throw this.#mappingError.error;
-    return Object.fromEntries(this.#parts.map((part) => [part.tracker.module, part.report()]));
+    return Object.fromEntries(this.#parts.map((part) => [part.module, part.report()]));
   }
 
   /** By module. */
   coverage(): ReadonlyMap<string, Coverage> {
     this.#catchUp();
-    return new Map(this.#parts.map((part) => [part.tracker.module, part.coverage()]));
+    return new Map(this.#parts.map((part) => [part.module, part.coverage()]));
   }
 
   /** Each module follows all waiting events before the next module begins. */
@@ -89,25 +89,36 @@ export class Conformance {
 
 /** The check of one module in one run. */
 class Part implements Instances {
-  readonly tracker: Tracker;
+  readonly module: string;
   readonly eventTypes: Mapping['eventTypes'];
   readonly #follower: { observe(event: TraceEvent): void };
   readonly #diverged: (found: Found) => void;
-  readonly #run: number;
+  readonly #source: Tracker | LateTracker;
   readonly #instances = new Map<string, InstanceTrace>();
   readonly #answers: Answer[] = [];
   readonly #left = new Map<string, number>();
+  #made: Tracker | undefined;
+  #run = 0;
   #event: TraceEvent | undefined;
   #coverage: { readonly steps: number; readonly coverage: Coverage } | undefined;
   #steps = 0;
   #divergences = 0;
 
-  constructor(tracker: Tracker, diverged: (found: Found) => void) {
-    this.tracker = tracker;
-    this.eventTypes = tracker.mapping.eventTypes;
+  constructor(source: Tracker | LateTracker, diverged: (found: Found) => void) {
+    const { mapping } = source;
+    this.module = mapping.module;
+    this.eventTypes = mapping.eventTypes;
+    this.#source = source;
     this.#diverged = diverged;
-    this.#run = tracker.newRun();
-    this.#follower = tracker.mapping.start(this);
+    this.#follower = mapping.start(this);
+  }
+
+  get #tracker(): Tracker {
+    if (this.#made === undefined) {
+      this.#made = 'make' in this.#source ? this.#source.make() : this.#source;
+      this.#run = this.#made.newRun();
+    }
+    return this.#made;
   }
 
   follow(events: readonly TraceEvent[]): void {
@@ -120,7 +131,7 @@ class Part implements Instances {
   see(name: string, observation: Observation): void {
     const instance = this.#instances.get(name) ?? this.#begin(name);
     if (instance.candidates === undefined) return;
-    const answer = this.tracker.step(instance.candidates, observation);
+    const answer = this.#tracker.step(instance.candidates, observation);
     this.#steps++;
     if (answer.run !== this.#run) {
       answer.run = this.#run;
@@ -142,7 +153,7 @@ class Part implements Instances {
   report(): SpecReport {
     return {
       steps: this.#steps,
-      states: this.coverage().states.count(),
+      states: this.#steps === 0 ? 0 : this.coverage().states.count(),
       divergences: this.#divergences,
       instances: this.#instances.size,
       walks: this.#instances.size,
@@ -160,7 +171,7 @@ class Part implements Instances {
   }
 
   #addUp(): Coverage {
-    const { graph } = this.tracker;
+    const { graph } = this.#tracker;
     const states = new Bits(graph.size);
     const steps = new Bits(graph.steps);
     const certain = new Bits(graph.size);
@@ -174,7 +185,7 @@ class Part implements Instances {
   }
 
   #begin(name: string): InstanceTrace {
-    const instance: InstanceTrace = { name, candidates: this.tracker.begin(), steps: 0, after: undefined };
+    const instance: InstanceTrace = { name, candidates: this.#tracker.begin(), steps: 0, after: undefined };
     this.#instances.set(name, instance);
     return instance;
   }
@@ -182,16 +193,16 @@ class Part implements Instances {
   #diverge({ name, steps, after }: InstanceTrace, candidates: CandidateStates, observation: Observation): void {
     this.#divergences++;
     const event = this.#event;
-    if (event === undefined) throw new Error(`the mapping of ${this.tracker.module} reported a step before its first event`);
+    if (event === undefined) throw new Error(`the mapping of ${this.module} reported a step before its first event`);
     const describe = (): Divergence => ({
-      module: this.tracker.module,
+      module: this.module,
       instance: name,
       observation: observation.key,
       steps,
       after,
-      variables: summaryOf(candidates.states, this.tracker.graph),
+      variables: summaryOf(candidates.states, this.#tracker.graph),
       states: candidates.states.length,
-      allowed: this.tracker.allowed(candidates),
+      allowed: this.#tracker.allowed(candidates),
       event,
     });
     this.#diverged({ event, describe });

@@ -8,7 +8,7 @@ import { canonical } from '../../../src/trace.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { valueText } from '../model-checkers/tla-value.js';
 import { Bits } from './bits.js';
-import { type HiddenSteps, hiddenSteps } from './hidden-steps.js';
+import { type HiddenSteps, hiddenSteps, NO_HIDDEN_STEPS } from './hidden-steps.js';
 import { NumberList } from './number-list.js';
 import { NumberStore } from './number-store.js';
 
@@ -45,6 +45,12 @@ interface Meaning {
   readonly stillAt: Uint8Array;
 }
 
+/** A tracker that is made when a run first needs it. */
+export interface LateTracker {
+  readonly mapping: Mapping;
+  make(): Tracker;
+}
+
 export interface TrackerOptions {
   /** Estimated size at which the cache is cleared. */
   readonly bytesMax?: number;
@@ -60,9 +66,7 @@ export class Tracker {
   readonly graph: StateGraph;
   readonly #bytesMax: number;
   readonly #hidden: Uint8Array;
-  /** Listed at the first search, because most scenarios use few of the specs. */
-  #from: HiddenSteps | undefined;
-  #into: HiddenSteps | undefined;
+  #hiddenSteps: HiddenSteps = NO_HIDDEN_STEPS;
   /** Marks of each state. A mark is set when it equals the number of the current search, so marks need no clearing. */
   readonly #reached: Uint32Array;
   readonly #explains: Uint32Array;
@@ -176,8 +180,7 @@ export class Tracker {
         visitedStates.push(state);
       }
     }
-    this.#into ??= hiddenSteps(graph, this.#hidden, 'target');
-    const { offsets, steps, others: sources } = this.#into;
+    const { offsets, steps, others: sources } = this.#hiddenSteps.byTarget;
     // Adds the states that reach these by hidden steps. The list grows during this loop.
     for (let at = 0; at < visitedStates.length; at++) {
       const state = visitedStates.at(at);
@@ -202,6 +205,13 @@ export class Tracker {
     return answer;
   }
 
+  /** Lists the hidden steps when a search first begins at one. Until then, none is reached. */
+  #listHidden(states: Uint32Array): void {
+    if (this.#hiddenSteps !== NO_HIDDEN_STEPS) return;
+    const hasOne = (state: number): boolean => this.graph.enabled(state).some((action) => this.#hidden[action] === 1);
+    if (states.some(hasOne)) this.#hiddenSteps = hiddenSteps(this.graph, this.#hidden);
+  }
+
   #isStill({ still, stillAt }: Meaning, state: number): boolean {
     if (still === undefined) return false;
     if (stillAt[state] === 0) stillAt[state] = still(this.graph.state(state)) ? 2 : 1;
@@ -210,8 +220,8 @@ export class Tracker {
 
   /** Fills the queue with these states and all that hidden steps reach. */
   #close(states: Uint32Array): void {
-    this.#from ??= hiddenSteps(this.graph, this.#hidden, 'source');
-    const { offsets, others: targets } = this.#from;
+    this.#listHidden(states);
+    const { offsets, others: targets } = this.#hiddenSteps.bySource;
     const queue = this.#queue;
     // Before the numbers of searches overflow, all marks are cleared.
     if (this.#search === 0xffff_ffff) {

@@ -1,10 +1,15 @@
 /** Makes a tracker for each mapping. State graphs are loaded once in each thread. */
+import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import type { Mapping } from '../../../specs/mapping.js';
-import { type CacheOptions, cachedGraph, hasGraph } from '../model-checkers/graph-cache.js';
+import { unguarded } from '../../../src/sim/guard/gate.js';
+import { type CacheOptions, cachedGraph, graphFile, hasGraph, packagedGraphs } from '../model-checkers/graph-cache.js';
+import { decodeGraph } from '../model-checkers/graph-file.js';
 import type { Model } from '../model-checkers/model-checker.js';
-import { readSpecs } from '../model-checkers/spec-catalogue.js';
-import { Tracker } from './tracker.js';
+import { readMainSpecs, type Spec } from '../model-checkers/spec-catalogue.js';
+import type { StateGraph } from '../model-checkers/state-graph.js';
+import { type LateTracker, Tracker } from './tracker.js';
 
 const made = new WeakMap<readonly Mapping[], Promise<readonly Tracker[]>>();
 
@@ -64,9 +69,33 @@ export async function prepareGraphs(
   await Promise.all(workers);
 }
 
+export class DamagedGraph extends Error {}
+
+/**
+ * For a thread with one run, which needs few of the graphs: each is unpacked at its first use. Throws if the package lacks a graph, as it does
+ * for a spec that was changed. `make` throws DamagedGraph for one that cannot be read.
+ */
+export function packagedTrackers(mappings: readonly Mapping[]): readonly LateTracker[] {
+  return withModels(mappings).map(({ mapping, model }) => {
+    const file = join(packagedGraphs(), graphFile(model));
+    const bytes = readFileSync(file);
+    const unpack = (): StateGraph => {
+      try {
+        return decodeGraph(bytes);
+      } catch {
+        throw new DamagedGraph(`'${file}' is damaged; delete it, or install kelpie-dst again`);
+      }
+    };
+    return { mapping, make: () => new Tracker(unguarded(unpack), mapping) };
+  });
+}
+
+/** Of this thread. */
+let specs: readonly Spec[] | undefined;
+
 function withModels(mappings: readonly Mapping[]): readonly { readonly mapping: Mapping; readonly model: Model }[] {
-  const specs = readSpecs();
   return mappings.map((mapping) => {
+    specs ??= readMainSpecs();
     const spec = specs.find(({ module }) => module === mapping.module);
     if (spec === undefined)
       throw new RangeError(`the mapping of ${mapping.module} has no module in specs/; add ${mapping.module}.tla, or remove the mapping`);

@@ -34,15 +34,22 @@ export interface Spec {
  * Every spec, sorted by folder. Throws UsageError when a folder lacks its main configuration, or a bug does not name the invariant that it violates.
  */
 export function readSpecs(root: string = join(packageRoot(), 'specs')): readonly Spec[] {
+  return readFolders(root, true);
+}
+
+/** Like `readSpecs`, without the configurations for bugs and liveness, which runs do not need. */
+export const readMainSpecs = (): readonly Spec[] => readFolders(join(packageRoot(), 'specs'), false);
+
+function readFolders(root: string, withVariants: boolean): readonly Spec[] {
   const folders = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   return folders
     .map(({ name }) => name)
     .sort()
-    .map((folder) => readSpec(join(root, folder), folder))
+    .map((folder) => readSpec(join(root, folder), folder, withVariants))
     .filter((spec) => spec !== undefined);
 }
 
-function readSpec(path: string, folder: string): Spec | undefined {
+function readSpec(path: string, folder: string, withVariants: boolean): Spec | undefined {
   const files = readdirSync(path).sort();
   const modules = files.filter((file) => file.endsWith('.tla')).map((file) => file.slice(0, -'.tla'.length));
   const [module] = modules;
@@ -51,7 +58,7 @@ function readSpec(path: string, folder: string): Spec | undefined {
     throw new UsageError(`specs/${folder} has ${modules.length} modules (${modules.join(', ')}); move each to its own folder`);
   const source = readFileSync(join(path, `${module}.tla`), 'utf8');
   const configs: SpecConfig[] = [];
-  for (const file of files.filter((one) => one.endsWith('.cfg'))) {
+  for (const file of files.filter((one) => (withVariants ? one.endsWith('.cfg') : one === `${module}.cfg`))) {
     const name = file.slice(0, -'.cfg'.length);
     if (name !== module && !name.startsWith(`${module}_`))
       throw new UsageError(`specs/${folder}/${file} belongs to no module of this folder; name it ${module}_<Bug>.cfg`);

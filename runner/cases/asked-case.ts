@@ -1,0 +1,26 @@
+/** The case that a command line asks for, as data for the thread that loads its project. */
+import type { Case, Seed } from '../../src/run.js';
+import { UsageError } from '../../src/usage-error.js';
+import { find } from './catalogue.js';
+import { type DrawOptions, draw } from './draw.js';
+import { onlyScenario, type Project, type ProjectPlace } from './project.js';
+
+export interface AskedCase {
+  readonly project: ProjectPlace;
+  readonly seed: Seed;
+  readonly options: Omit<DrawOptions, 'faults'>;
+}
+
+/** Throws UsageError for a part that the project does not have, and for options that contradict each other. */
+export function drawAsked({ seed, options }: AskedCase, project: Project): Case {
+  const { faults, bugs } = project.catalogue;
+  const scenario = onlyScenario(project);
+  const { only, profile, bug } = options;
+  for (const id of only ?? []) find('fault', faults, id);
+  if (only !== undefined && profile !== undefined && profile !== 'swarm' && profile !== 'beyond-budget') {
+    const what = { none: 'no fault', calm: 'core faults', all: 'every fault' }[profile];
+    throw new UsageError(`--profile ${profile} asks for ${what}, and --fault for ${only.join(', ')} only; leave one of the two out`);
+  }
+  if (bug !== undefined) find('bug', bugs, bug);
+  return draw(seed, scenario, { ...options, faults });
+}
