@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { EventQueue, QueuedEvent } from './event-queue.js';
+import { EventQueue, type QueuedEvent, queuedEvent } from './event-queue.js';
 
 type Step =
   | { readonly kind: 'push'; readonly after: number }
@@ -39,7 +39,7 @@ describe('event queue', () => {
         let sequence = 0;
         for (const s of steps) {
           if (s.kind === 'push') {
-            const event = new QueuedEvent(Math.max(0, now + s.after), ++sequence, undefined, 'test', -1, () => {}, queue);
+            const event = queuedEvent(Math.max(0, now + s.after), ++sequence, undefined, 'test', -1, () => {}, queue);
             queue.push(event);
             model.push(event);
           } else if (s.kind === 'pop') {
@@ -63,14 +63,14 @@ describe('event queue', () => {
 
   it('puts an event that was delayed before those that were scheduled after it', () => {
     const queue = new EventQueue();
-    for (const sequence of [2, 3, 1]) queue.push(new QueuedEvent(10, sequence, undefined, 'test', -1, () => {}, queue));
+    for (const sequence of [2, 3, 1]) queue.push(queuedEvent(10, sequence, undefined, 'test', -1, () => {}, queue));
     expect([queue.pop(), queue.pop(), queue.pop()].map((event) => event?.sequence)).toEqual([1, 2, 3]);
   });
 
   it('removes cancelled events, so that the cancelled time-outs of requests do not fill memory', () => {
     const queue = new EventQueue();
     for (let i = 0; i < 10_000; i++) {
-      const event = new QueuedEvent(1_000_000 + i, i, undefined, 'time-out', -1, () => {}, queue);
+      const event = queuedEvent(1_000_000 + i, i, undefined, 'time-out', -1, () => {}, queue);
       queue.push(event);
       queue.cancel(event);
     }

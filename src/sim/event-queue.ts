@@ -9,56 +9,59 @@ export interface Canceller {
   cancel(event: QueuedEvent): void;
 }
 
-/** A scheduled event, and its own handle. Its fields are only declared, because V8 would write each one twice otherwise. */
-export class QueuedEvent {
+/** A scheduled event, and its own handle. */
+export interface QueuedEvent {
   /** Changes only while the event is in no queue. */
-  declare at: Micros;
-  declare readonly sequence: number;
-  declare readonly owner: Process | undefined;
-  declare readonly what: string;
+  at: Micros;
+  readonly sequence: number;
+  readonly owner: Process | undefined;
+  readonly what: string;
   /** Index of the trace event that caused it. */
-  declare readonly cause: number;
+  readonly cause: number;
   /** Undefined after the event ran or was cancelled. */
-  declare callback: (() => void) | undefined;
-  declare readonly canceller: Canceller;
+  callback: (() => void) | undefined;
+  readonly canceller: Canceller;
   /** Drawn by strategies that order by priority. Negative until drawn. */
-  declare priority: number;
+  priority: number;
   /** A fault has delayed it once. Faults do not judge it again, or they could delay it as long as they last. */
-  declare delayed: boolean;
+  delayed: boolean;
   /** Of a timer: the `runningMicros` of its owner's clock before which it must not fire. */
-  declare deadline: Micros | undefined;
+  deadline: Micros | undefined;
   /** Takes the place of a timer that came too early. */
-  declare successor: { cancel(): void } | undefined;
+  successor: { cancel(): void } | undefined;
   /** Belongs to the wheel. */
-  declare next: QueuedEvent | undefined;
+  next: QueuedEvent | undefined;
+  cancel(): void;
+}
 
-  constructor(
-    at: Micros,
-    sequence: number,
-    owner: Process | undefined,
-    what: string,
-    cause: number,
-    callback: () => void,
-    canceller: Canceller,
-  ) {
-    this.at = at;
-    this.sequence = sequence;
-    this.owner = owner;
-    this.what = what;
-    this.cause = cause;
-    this.callback = callback;
-    this.canceller = canceller;
-    this.priority = -1;
-    this.delayed = false;
-    this.deadline = undefined;
-    this.successor = undefined;
-    this.next = undefined;
-  }
+/** V8 allocates a literal in place. It does not always inline the constructor of a class this large. */
+export const queuedEvent = (
+  at: Micros,
+  sequence: number,
+  owner: Process | undefined,
+  what: string,
+  cause: number,
+  callback: () => void,
+  canceller: Canceller,
+): QueuedEvent => ({
+  at,
+  sequence,
+  owner,
+  what,
+  cause,
+  callback,
+  canceller,
+  priority: -1,
+  delayed: false,
+  deadline: undefined,
+  successor: undefined,
+  next: undefined,
+  cancel: cancelEvent,
+});
 
-  cancel(): void {
-    this.canceller.cancel(this);
-    this.successor?.cancel();
-  }
+function cancelEvent(this: QueuedEvent): void {
+  this.canceller.cancel(this);
+  this.successor?.cancel();
 }
 
 export class EventQueue {

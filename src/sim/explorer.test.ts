@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { WorldEvent } from '../trace.js';
 import { NodeClock } from './clock.js';
-import { QueuedEvent } from './event-queue.js';
+import { type QueuedEvent, queuedEvent } from './event-queue.js';
 import { Exploration } from './explorer.js';
 import { Process } from './process.js';
 
 const CHAOS: WorldEvent = { type: 'phase', phase: 'chaos' };
 const eventOf = (node: string, sequence: number, at: number): QueuedEvent =>
-  new QueuedEvent(at, sequence, new Process(node, 1, sequence, new NodeClock(0)), 'timer', -1, () => {}, { cancel: () => {} });
+  queuedEvent(at, sequence, new Process(node, 1, sequence, new NodeClock(0)), 'timer', -1, () => {}, { cancel: () => {} });
 
 /** Two nodes emit one event each at the same time. Returns whether the search tries both orders. */
 function areEntangled(readTypes: readonly (readonly string[] | undefined)[]): boolean | undefined {

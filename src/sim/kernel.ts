@@ -6,7 +6,7 @@ import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../ports.js';
 import type { Limits } from '../run.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../trace.js';
 import { inPlaceDrain, macrotask } from './drain.js';
-import { EventQueue, QueuedEvent } from './event-queue.js';
+import { EventQueue, type QueuedEvent, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { KernelOptions } from './kernel-options.js';
@@ -120,7 +120,7 @@ export class Kernel implements Host {
     let at = this.#now + micros;
     // Rounding up to the grid makes more events ready at the same time, so the strategy has more to decide.
     if (this.#quantum > 1 && micros > 0) at = Math.ceil(at / this.#quantum) * this.#quantum;
-    return this.#schedule(at, owner as Process | undefined, what, callback, line);
+    return this.#schedule(at, owner as Process | undefined, what, callback, line) ?? INERT;
   }
 
   /**
@@ -129,7 +129,8 @@ export class Kernel implements Host {
    */
   timer(micros: Micros, owner: Process, callback: () => void, deadline?: Micros): Timer {
     const event = this.#schedule(this.#now + micros, owner, 'timer', callback);
-    if (event instanceof QueuedEvent) event.deadline = deadline;
+    if (event === undefined) return INERT;
+    event.deadline = deadline;
     return event;
   }
 
@@ -261,7 +262,7 @@ export class Kernel implements Host {
           // Draining in place works only outside of microtasks, so every turn starts in a macrotask.
           const drain = this.#options.drain === 'fallback' ? undefined : inPlaceDrain();
           if (drain === undefined) this.#turnByMacrotasks(resolve, reject);
-          else if (this.#turnInPlace(drain)) resolve(this.#end());
+          else if (this.#turnInPlace(drain) || this.#ending !== undefined) resolve(this.#end());
           else if (this.#realWork.length > 0) this.#doRealWork().then(() => inMacrotask(turn), reject);
           else inMacrotask(turn);
         } catch (error) {
@@ -279,7 +280,7 @@ export class Kernel implements Host {
       this.#settle();
       if (this.#realWork.length > 0) break;
     }
-    return this.#ending !== undefined;
+    return false;
   }
 
   #turnByMacrotasks(resolve: (ending: Ending) => void, reject: (error: unknown) => void): void {
@@ -471,9 +472,9 @@ export class Kernel implements Host {
     if (kept < ready.length) ready.length = kept;
   }
 
-  #schedule(at: Micros, owner: Process | undefined, what: string, callback: () => void, line?: object): Scheduled {
-    if (owner !== undefined && !owner.alive) return INERT;
-    const event = new QueuedEvent(at, ++this.#sequence, owner, what, this.cause, callback, this);
+  #schedule(at: Micros, owner: Process | undefined, what: string, callback: () => void, line?: object): QueuedEvent | undefined {
+    if (owner !== undefined && !owner.alive) return undefined;
+    const event = queuedEvent(at, ++this.#sequence, owner, what, this.cause, callback, this);
     if (this.#explorer !== undefined) this.#explorer.scheduled(event, this.#now, line);
     if (at <= this.#now) this.#ready.push(event);
     else this.#queue.push(event);

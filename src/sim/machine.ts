@@ -53,6 +53,11 @@ export interface MachineOptions {
   ended(process: Process, how: 'exit' | 'kill' | 'crash'): void;
 }
 
+const NOTHING = (): void => {};
+let keptResolve = NOTHING;
+/** One executor for all sleeps, so that none allocates a closure. */
+const keepResolve = (resolve: () => void): void => void (keptResolve = resolve);
+
 export class Machine {
   readonly node: NodeId;
   readonly clock: NodeClock;
@@ -195,6 +200,18 @@ export class Machine {
     this.#options.ended(process, how);
   }
 
+  #sleep(process: Process, micros: Micros): Promise<void> {
+    const slept = new Promise<void>(keepResolve);
+    const resolve = keptResolve;
+    keptResolve = NOTHING;
+    try {
+      this.#after(process, micros, resolve);
+      return slept;
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
   #after(process: Process, asked: Micros, callback: () => void): Timer {
     if (!(asked >= 0) || asked === Number.POSITIVE_INFINITY) throw noDuration(asked);
     const micros = Math.ceil(asked);
@@ -275,7 +292,7 @@ export class Machine {
       clock: {
         wallMicros: () => this.clock.wallMicros(kernel.now()),
         monotonicMicros: () => this.clock.monotonicMicros(kernel.now()),
-        sleep: (micros) => new Promise<void>((resolve) => void this.#after(process, micros, resolve)),
+        sleep: (micros) => this.#sleep(process, micros),
         after: (micros, callback) => handleOf(this.#after(process, micros, callback)),
       },
       random: random.fork(`program/${process.incarnation}`),
