@@ -8,8 +8,13 @@ import { UsageError } from '../src/usage-error.js';
 import { type BenchRow, median } from './bench.js';
 
 const CLI = join('dist', 'runner', 'cli.js');
-const STARTS = 5;
-const START_MS_MAX = { '--help': 150, 'list faults': 150, 'run --scenario wal-recovery --seed 1': 400 };
+const STARTS = 9;
+const COMMANDS = [
+  { name: '--help', command: '--help', msMax: 150 },
+  { name: 'list', command: 'list faults', msMax: 150 },
+  { name: 'run of counter.sim.ts', command: 'run --scenario examples/counter/counter.sim.ts --seed 1', msMax: 400 },
+  { name: 'run of wal-recovery', command: 'run --scenario wal-recovery --seed 1', msMax: 400 },
+];
 const PAIRS = 2;
 /** From 1000 seeds on, a storm has further runs for the effects of faults. */
 const SEEDS = 999;
@@ -29,8 +34,8 @@ function commandMs(checkout: string, command: string): number {
 }
 
 export async function start(): Promise<readonly BenchRow[]> {
-  return Object.entries(START_MS_MAX).map(([command, theirs]) => ({
-    bench: `start: ${command.split(' ')[0]}`,
+  return COMMANDS.map(({ name, command, msMax: theirs }) => ({
+    bench: `start: ${name}`,
     ours: median(Array.from({ length: STARTS }, () => commandMs(packageRoot(), command))),
     unit: 'ms',
     against: 'fixed goal',

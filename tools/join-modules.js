@@ -54,6 +54,8 @@ const COPIED_TO_CATALOGUE = [CATALOGUE, 'scenarios', 'specs', 'src/kelpie'];
 const NEVER_COPIED = 'src/kelpie/errors.js';
 /** Where it is code, and not the text for a compiler. */
 const OWN_ADDRESS = /import\.meta\.url(?=\))/g;
+/** The namespace of modules that only pass on names of a group. Vite does not look for sources that begin with it. */
+const FORWARDED = 'virtual';
 
 const slashed = (path) => path.replaceAll(sep, '/');
 const isIn = (path, places) => places.some((place) => path === place || path.startsWith(`${place}/`));
@@ -102,13 +104,13 @@ function keepingAddresses(built, outfile) {
 async function bundle(built, joined, outfile, entry, contains) {
   const others = (bundler) => {
     bundler.onResolve({ filter: /^\./ }, ({ path: asked, resolveDir, namespace, kind }) => {
-      if (namespace === 'joined') return { path: asked, external: true };
+      if (namespace === FORWARDED) return { path: asked, external: true };
       const path = slashed(relative(built, join(resolveDir, asked)));
       const isStatic = kind !== 'dynamic-import';
       if (isStatic && contains(path)) return undefined;
-      return isStatic && joined.has(path) ? { path, namespace: 'joined' } : { path: addressOf(path, outfile), external: true };
+      return isStatic && joined.has(path) ? { path, namespace: FORWARDED } : { path: addressOf(path, outfile), external: true };
     });
-    bundler.onLoad({ filter: /./, namespace: 'joined' }, ({ path }) => {
+    bundler.onLoad({ filter: /./, namespace: FORWARDED }, ({ path }) => {
       const { file, pairs } = joined.get(path);
       return { contents: exportLine(pairs, addressOf(file, outfile)) };
     });

@@ -1,6 +1,7 @@
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { built } from '../fixtures/built.js';
+import { bin, built } from '../fixtures/built.js';
 
 it('a joined module is the same by its own path and through its group', async () => {
   const { faults } = await import(built('faults/index.js'));
@@ -16,4 +17,27 @@ it("Kelpie's catalogue has no copy of a class that code asks for", () => {
   const copied = code.match(/(?<=^var )\w+(?= = class\b)/gm);
   expect([[...asked].some((name) => name.startsWith('KelpieError')), copied.includes('KelpieNode')]).toEqual([true, true]);
   expect(copied.filter((name) => asked.has(name))).toEqual([]);
+});
+
+it.each(['index', 'real/index', 'hosting/index', 'actor-simulation/index'])(
+  'joining renames no function or class of src/%s',
+  async (entry) => {
+    const exported = Object.values(await import(built(`src/${entry}.js`))).filter((one) => typeof one === 'function');
+    expect(exported.length).toBeGreaterThan(0);
+    expect(exported.map(({ name }) => name).filter((name) => /\d$/.test(name))).toEqual([]);
+  },
+);
+
+const script = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
+const NAMES_MODULES = script(`import { writeSync } from 'node:fs';
+  export function load(url, context, next) { writeSync(2, url + '\\n'); return next(url, context); }`);
+
+it('a run that passes loads few files, its catalogue once, and no parser of command lines', () => {
+  const hook = script(`import { register } from 'node:module'; register(${JSON.stringify(NAMES_MODULES)});`);
+  const args = ['--import', hook, bin, 'run', '--scenario', 'wal-recovery', '--seed', '1'];
+  const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  const files = stderr.split('\n').filter((line) => line.startsWith('file:'));
+  expect(status).toBe(0);
+  expect(files.filter((file) => /kelpie-catalogue|yargs/.test(file))).toEqual([built('runner/cases/kelpie-catalogue.js')]);
+  expect(files.length).toBeLessThan(50);
 });
