@@ -2,20 +2,22 @@
  * Runs seeds of a scenario while clients get true or false answers. The threads of `answers-main.ts` load it. Runs are not held against the
  * specs, because the page says which invariants read an answer.
  */
-import { find } from '../../runner/cases/catalogue.js';
-import { catalogue } from '../../runner/cases/kelpie-catalogue.js';
+import { faults } from '../../faults/index.js';
+import { type Catalogue, find } from '../../runner/cases/catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { simulateCase } from '../../runner/runs/simulate-case.js';
+import { scenarios } from '../../scenarios/index.js';
 import { type Answer, type Lie, Liar } from './lie.js';
 import { falsifying, type Tell } from './seam.js';
 
-const withoutSpecs = { ...catalogue, mappings: [] };
+/** Not Kelpie's own catalogue: that is built with copies of the classes in which `seam.ts` falsifies. */
+const catalogue: Catalogue = { scenarios, faults, invariants: [], bugs: [] };
 
 /** The invariant that a run violates, or its verdict if none ended it. Undefined if it passes. */
 async function run(scenario: string, seed: number, tell: Tell, judged = true): Promise<string | undefined> {
   const drawn = draw(seed, find('scenario', catalogue.scenarios, scenario), { faults: catalogue.faults });
   try {
-    const simulated = await falsifying(tell, () => simulateCase(drawn, withoutSpecs, { judged }));
+    const simulated = await falsifying(tell, () => simulateCase(drawn, catalogue, { judged }));
     if (typeof simulated === 'string') throw new Error(simulated);
     const { verdict, violations } = simulated.run;
     return verdict === 'pass' ? undefined : (violations[0]?.invariant ?? verdict);
