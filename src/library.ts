@@ -50,7 +50,7 @@ export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Pro
       scenario: complete,
       faults: known.map((fault) => currentFault(fault)),
     });
-  return inTurn(() => watched((watching) => guardingEscapes(() => simulated(watching))));
+  return inTurn(() => watched((watching) => guardingEscapes(watching, simulated)));
 }
 
 /** Checks the fields that a run needs. `defineScenario` fills them in. */

@@ -4,7 +4,7 @@
  */
 import { createHook } from 'node:async_hooks';
 import type { Run } from '../../src/run.js';
-import { isSimulating } from '../../src/sim/guard/gate.js';
+import { isSimulating, unguarded } from '../../src/sim/guard/gate.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 
 /** Kinds of Node's async resources that only the real world has. */
@@ -28,8 +28,28 @@ export interface Escape {
 /** What escaped code leaves behind. Others come and go with threads and files of the tool. */
 const LEFT_BEHIND: ReadonlySet<string> = new Set(['Timeout', 'Immediate', 'TCPSocketWrap', 'TCPServerWrap', 'TCPWRAP', 'ProcessWrap']);
 
-/** How many resources of the real world wait now. Cheap enough for every run. */
-export const realResources = (): number => process.getActiveResourcesInfo().filter((kind) => LEFT_BEHIND.has(kind)).length;
+const waiting = (): readonly string[] => unguarded(() => process.getActiveResourcesInfo()).filter((kind) => LEFT_BEHIND.has(kind));
+/** The simulator sets an immediate itself, for its next turn. */
+const waitingInTurn = (): number => waiting().filter((kind) => kind !== 'Immediate').length;
+
+/**
+ * Counts the resources of the real world, which is cheap enough for every run. It also counts around each turn of the simulator: a timer of the
+ * test runner that ends between two turns would hide a new one.
+ */
+export class ResourceCount {
+  readonly #before = waiting().length;
+  #grewInTurn = false;
+
+  get hasGrown(): boolean {
+    return this.#grewInTurn || waiting().length > this.#before;
+  }
+
+  around(turn: () => void): void {
+    const before = waitingInTurn();
+    turn();
+    this.#grewInTurn ||= waitingInTurn() > before;
+  }
+}
 
 /** Runs something while every real resource that simulated code creates is reported. Slow: it watches each promise. */
 export async function watchingEscapes<T>(work: () => Promise<T>): Promise<{ readonly value: T; readonly escape: Escape | undefined }> {

@@ -4,7 +4,7 @@ import { defineScenario, draw, type ScenarioInput, simulate } from '../../src/li
 import type { Operation } from '../../src/run.js';
 import { HangWatch } from './hang-watch.js';
 
-const realTimeout = setTimeout;
+const [realTimeout, realClear] = [setTimeout, clearTimeout];
 
 const trying = (input: Partial<ScenarioInput<undefined>>) =>
   defineScenario({ id: 'tried', client: () => Promise.resolve(), serve: () => new Promise(() => undefined), ...input });
@@ -69,6 +69,20 @@ test('code that took a real timer when it was loaded fails the run', async () =>
   });
   expect(verdict).toBe('crash');
   expect(reason).toMatch(/used the real setTimeout, which no simulation can repeat/);
+});
+
+test('a real timer is noticed also when one of the test runner ends during the run', async () => {
+  const others = realTimeout(() => undefined, 60_000);
+  const { verdict } = await run({
+    ambient: 'adopt',
+    serve: () => new Promise((resolve) => realTimeout(resolve, 5_000)),
+    client: async ({ clock }) => {
+      // Enough events for the simulator to return to the event loop.
+      for (let i = 0; i < 25_000; i++) await clock.sleep(1);
+      realClear(others);
+    },
+  });
+  expect(verdict).toBe('crash');
 });
 
 test('an endless loop is ended from another thread', async () => {

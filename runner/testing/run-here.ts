@@ -2,11 +2,12 @@
 import type { RunnableFault } from '../../faults/fault.js';
 import type { Scenario } from '../../scenarios/scenario.js';
 import type { Case } from '../../src/run.js';
+import { macrotask } from '../../src/sim/drain.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { type RunConformance, type Simulated, simulate, type Watching } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/usage-error.js';
 import { recorderOf } from '../runs/source-lines.js';
-import { escapedRun, realResources, watchingEscapes } from './escapes.js';
+import { escapedRun, ResourceCount, watchingEscapes } from './escapes.js';
 import { HangWatch } from './hang-watch.js';
 
 /** As long as `kelpie-dst run` waits for a program that makes no progress. */
@@ -50,11 +51,12 @@ export async function watched<T>(work: (options: Watching) => Promise<T>): Promi
 }
 
 /** A run that passed while real resources were left behind is done again, to find who left the simulation. */
-export function guardingEscapes(simulated: () => Promise<Simulated>): Promise<Simulated> {
-  const before = realResources();
-  return simulated().then(async (first) => {
-    if (first.run.verdict !== 'pass' || realResources() <= before) return first;
-    const { value, escape } = await watchingEscapes(simulated);
+export function guardingEscapes(watching: Watching, simulated: (watching: Watching) => Promise<Simulated>): Promise<Simulated> {
+  const resources = new ResourceCount();
+  const inMacrotask = watching.macrotask ?? macrotask;
+  return simulated({ ...watching, macrotask: (work) => inMacrotask(() => resources.around(work)) }).then(async (first) => {
+    if (first.run.verdict !== 'pass' || !resources.hasGrown) return first;
+    const { value, escape } = await watchingEscapes(() => simulated(watching));
     return escape === undefined ? first : { ...value, run: escapedRun(value.run, escape) };
   });
 }
@@ -73,6 +75,6 @@ async function simulateHere(run: Case, { scenario, faults, record = false, print
   const conformance = scenario.runsKelpie === true ? { conformance: await kelpieConformance() } : {};
   const recording = record ? { record, recorder: recorderOf(scenario) } : {};
   return watched((watching) =>
-    guardingEscapes(() => simulate(run, { scenario, faults, prints, ...watching, ...conformance, ...recording })),
+    guardingEscapes(watching, (counting) => simulate(run, { scenario, faults, prints, ...counting, ...conformance, ...recording })),
   );
 }
