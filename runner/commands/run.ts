@@ -99,7 +99,8 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   // A run that passes needs the project only in its own thread.
   const project = (): Promise<Project> => (loading ??= load());
   const drawHere = async (): Promise<CaseOutcome> => {
-    const drawn = drawAsked(asked, await project());
+    // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
+    const drawn = drawAsked(asked, await loadProject(asked.project));
     onDrawn(drawn);
     return runCase(drawn, { ...(await project()).workers, ...running });
   };
