@@ -6,8 +6,11 @@ const COMMAND_TESTS = ['{runner,docs}/**/*.command.test.ts'];
 const EXAMPLE_TESTS = ['examples/**/*.test.ts'];
 /** Tests of pure code leave nothing behind. They share their processes, which then load and compile the simulator once. */
 const PURE_TESTS = [
-  '{faults,invariants,scenarios,specs}/**/*.test.ts',
-  'src/{kelpie,database-client}/**/*.test.ts',
+  '{faults,invariants,specs}/**/*.test.ts',
+  'scenarios/{,bugs/,builders/,workloads/}*.test.ts',
+  'src/{checkers,database-client}/**/*.test.ts',
+  'src/kelpie/*.test.ts',
+  'src/kelpie/!(hosting)/**/*.test.ts',
   'src/sim/{database,disk}/**/*.test.ts',
 ];
 /** Sweeps over a whole catalogue, and tests with whole storms or clusters of processes. They take most of the time, so `npm test` leaves them out. */

@@ -1,5 +1,5 @@
 /** `node .ci/hashes.js FIRST LAST auto|fallback` prints a line for each seed: seed, verdict and trace hash of the default scenario. */
-import { catalogue } from '../dist/runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../dist/scenarios/kelpie-catalogue.js';
 import { draw } from '../dist/runner/cases/draw.js';
 import { simulate } from '../dist/src/sim/simulate.js';
 

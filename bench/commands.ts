@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
-import { UsageError } from '../src/usage-error.js';
+import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, median } from './bench.js';
 
 const CLI = join('dist', 'runner', 'cli.js');

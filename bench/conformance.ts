@@ -1,9 +1,9 @@
 /** The cost of checking runs against the TLA+ specs, as processor time of the same seeds with and without the check. */
 import { DEFAULT_SCENARIO, find } from '../runner/cases/catalogue.js';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { draw } from '../runner/cases/draw.js';
 import { simulateCase } from '../runner/runs/simulate-case.js';
-import type { Case, Run } from '../src/run.js';
+import type { Case, Run } from '../src/core/run.js';
 import { type BenchRow, median } from './bench.js';
 
 const SEEDS = 16;

@@ -2,9 +2,9 @@
  * Transactions of the simulated database: get, set and commit of one key, which take six messages. The reference is the same number of
  * simulated events and promises without any work.
  */
-import type { Database } from '../src/ports.js';
+import type { Database } from '../src/core/ports.js';
 import { SimCluster } from '../src/sim/database/cluster.js';
-import { FakeHost, FakeProcess } from '../src/sim/database/fake-host.js';
+import { FakeHost, FakeProcess } from '../src/sim/database/fixtures/fake-host.js';
 import { type BenchRow, perSecond, sideBySide } from './bench.js';
 
 const TRANSACTIONS = 100_000;

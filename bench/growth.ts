@@ -1,11 +1,11 @@
 /** How the cost of a run grows with its hosts and with its operations. */
 import { DEFAULT_SCENARIO, find } from '../runner/cases/catalogue.js';
 import { draw } from '../runner/cases/draw.js';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { simulateCase } from '../runner/runs/simulate-case.js';
-import { type Scenario, serverIds } from '../scenarios/scenario.js';
-import { defineScenario } from '../src/definitions.js';
-import type { Case } from '../src/run.js';
+import { type Scenario, serverIds } from '../src/core/scenario.js';
+import { defineScenario } from '../runner/entries/definitions.js';
+import type { Case } from '../src/core/run.js';
 import { simulate } from '../src/sim/simulate.js';
 import { type BenchRow, processorMs, sideBySide } from './bench.js';
 

@@ -4,7 +4,7 @@ import { batchSize } from '../runner/campaigns/storm/batches.js';
 import { Gathered } from '../runner/campaigns/storm/gathered.js';
 import type { Plan } from '../runner/campaigns/storm/plan.js';
 import { runStorm } from '../runner/campaigns/storm/storm.js';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { WatchedPool } from '../runner/runs/watched-pool.js';
 import type { BenchRow } from './bench.js';
 

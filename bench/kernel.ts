@@ -1,7 +1,7 @@
 /** The overhead of the simulation kernel over its minimum: a heap of events, with and without running the microtasks after each event. */
 import FakeTimers from '@sinonjs/fake-timers';
 import fc from 'fast-check';
-import type { Fault } from '../faults/fault.js';
+import type { Fault } from '../src/core/fault.js';
 import { faults as faultCatalogue } from '../faults/index.js';
 import { NodeClock } from '../src/sim/clock.js';
 import { inPlaceDrain, macrotask } from '../src/sim/drain.js';

@@ -1,7 +1,7 @@
 /** The linearizability checker: histories of 100,000 operations by 20 clients must be checked within five seconds, and lists of 10,000. */
-import { checkLinearizability } from '../invariants/linearizability/checker.js';
-import type { HistoryOperation, SequentialModel } from '../invariants/linearizability/sequential-model.js';
-import type { Json } from '../invariants/linearizability/value-text.js';
+import { checkLinearizability } from '../src/checkers/linearizability/checker.js';
+import type { HistoryOperation, SequentialModel } from '../src/checkers/linearizability/sequential-model.js';
+import type { Json } from '../src/checkers/linearizability/value-text.js';
 import {
   type KvInput,
   kvModel,
@@ -9,9 +9,9 @@ import {
   listAppendModel,
   type RegisterInput,
   registerModel,
-} from '../invariants/linearizability/object-models.js';
+} from '../src/checkers/linearizability/object-models.js';
 import { randomOf } from '../src/sim/random.js';
-import type { Random } from '../src/ports.js';
+import type { Random } from '../src/core/ports.js';
 import { type BenchRow, median, perSecond } from './bench.js';
 
 const OPERATIONS = 100_000;

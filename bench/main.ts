@@ -2,7 +2,7 @@
  * `npm run bench [-- NAME...]` prints each result and its reference. A result that misses its goal is marked and does not fail the command.
  * Long benchmarks run only by name.
  */
-import { UsageError } from '../src/usage-error.js';
+import { UsageError } from '../src/core/usage-error.js';
 import type { BenchRow } from './bench.js';
 import { start, storms } from './commands.js';
 import { conformance } from './conformance.js';

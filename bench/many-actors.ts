@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { DEFAULT_CONFIG, type KelpieConfig, kelpieConfig } from '../src/kelpie/config.js';
 import { failOverNode } from '../src/kelpie/fixtures/dead-node.js';
 import { correctParts } from '../src/kelpie/parts.js';
-import type { Micros, NodeId } from '../src/ports.js';
+import type { Micros, NodeId } from '../src/core/ports.js';
 import type { PeerAddress } from '../src/real/tcp-transport.js';
 import type { BenchRow } from './bench.js';
 import type { NodeOrder, NodeReport, NodeStart } from './node-process.js';

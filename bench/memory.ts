@@ -4,7 +4,7 @@ import { Gathered } from '../runner/campaigns/storm/gathered.js';
 import type { Plan } from '../runner/campaigns/storm/plan.js';
 import { runStorm } from '../runner/campaigns/storm/storm.js';
 import { DEFAULT_SCENARIO } from '../runner/cases/catalogue.js';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { type BenchRow, median } from './bench.js';
 
 const FEW = 100;

@@ -3,7 +3,7 @@
  * parent sends it `NodeOrder`s.
  */
 import type { KelpieConfig } from '../src/kelpie/config.js';
-import type { NodeId } from '../src/ports.js';
+import type { NodeId } from '../src/core/ports.js';
 import type { PeerAddress } from '../src/real/tcp-transport.js';
 import { callAll, startRealNode } from './real-nodes.js';
 

@@ -6,7 +6,7 @@ import { actorRef } from '../src/kelpie/ids.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import { KelpieNode } from '../src/kelpie/node.js';
 import { correctParts } from '../src/kelpie/parts.js';
-import type { NodeId, ProgramEvent } from '../src/ports.js';
+import type { NodeId, ProgramEvent } from '../src/core/ports.js';
 import { checkNodeConfig } from '../src/real/node-config.js';
 import { realPlatform } from '../src/real/platform.js';
 import { openTcpTransport, type PeerAddress } from '../src/real/tcp-transport.js';

@@ -1,8 +1,8 @@
 /** Restarts that accompany the faults of disk reads. Programs read their disks when they start, and rarely at other times. */
-import type { NodeId, Random } from '../src/ports.js';
-import type { Budget } from '../src/sim/seams.js';
-import type { Episode } from '../src/run.js';
-import type { CompanionFault } from './fault.js';
+import type { NodeId, Random } from '../src/core/ports.js';
+import type { Budget } from '../src/core/seams.js';
+import type { Episode } from '../src/core/run.js';
+import type { CompanionFault } from '../src/core/fault.js';
 
 const DOWN_MICROS_MAX = 1_000_000;
 

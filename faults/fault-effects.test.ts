@@ -4,15 +4,15 @@
  */
 import { describe, expect, it } from 'vitest';
 import { draw } from '../runner/cases/draw.js';
-import type { Scenario, Stage } from '../scenarios/scenario.js';
-import { serverIds } from '../scenarios/scenario.js';
-import { DatabaseError, type Platform, PortError, type Sandbox, SandboxError, ServiceError, transact } from '../src/ports.js';
-import type { Case, FaultReport } from '../src/run.js';
-import { CAPABILITIES } from '../src/sim/seams.js';
+import type { Scenario, Stage } from '../src/core/scenario.js';
+import { serverIds } from '../src/core/scenario.js';
+import { DatabaseError, type Platform, PortError, type Sandbox, SandboxError, ServiceError, transact } from '../src/core/ports.js';
+import type { Case, FaultReport } from '../src/core/run.js';
+import { CAPABILITIES } from '../src/core/seams.js';
 import { randomOf } from '../src/sim/random.js';
 import { simulate } from '../src/sim/simulate.js';
-import { RollingHash } from '../src/trace.js';
-import type { Fault } from './fault.js';
+import { RollingHash } from '../src/core/trace.js';
+import type { Fault } from '../src/core/fault.js';
 import { faults } from './index.js';
 
 const SEEDS_MAX = 40;

@@ -2,10 +2,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type { NodeId, TraceValue } from '../src/ports.js';
-import { type Budget, type CrashBehaviour, DATABASE_ADDRESS, type Seam, type Seams, type World } from '../src/sim/seams.js';
+import type { NodeId, TraceValue } from '../src/core/ports.js';
+import { type Budget, type CrashBehaviour, DATABASE_ADDRESS, type Seam, type Seams, type World } from '../src/core/seams.js';
 import { randomOf } from '../src/sim/random.js';
-import { FAMILIES, type Fault, type FaultParams } from './fault.js';
+import { FAMILIES, type Fault, type FaultParams } from '../src/core/fault.js';
 import { faults } from './index.js';
 
 const SEEDS = 30;

@@ -1,5 +1,5 @@
 /** All faults, in the order in which `list faults` prints them. A test fails for a file that is missing here. */
-import type { Fault } from './fault.js';
+import type { Fault } from '../src/core/fault.js';
 import { drift } from './clock/drift.js';
 import { freeze } from './clock/freeze.js';
 import { jumpBackward } from './clock/jump-backward.js';

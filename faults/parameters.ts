@@ -2,10 +2,10 @@
  * The parameters of faults: how they are drawn from a seed, simplified when a failure is shrunk, and checked when a case is read from a
  * file. Each field draws from a random stream of its own name, so that a new field leaves the draws of all others unchanged.
  */
-import type { NodeId, Random, TraceValue } from '../src/ports.js';
-import type { Episode } from '../src/run.js';
-import { type Budget, DATABASE_ADDRESS } from '../src/sim/seams.js';
-import type { Fault, FaultParams, RoleOf } from './fault.js';
+import type { NodeId, Random, TraceValue } from '../src/core/ports.js';
+import type { Episode } from '../src/core/run.js';
+import { type Budget, DATABASE_ADDRESS } from '../src/core/seams.js';
+import type { Fault, FaultParams, RoleOf } from '../src/core/fault.js';
 
 /** One parameter of a fault. */
 export interface Field<T extends TraceValue> {

@@ -2,8 +2,8 @@
  * Groups of addresses that cannot reach each other. The database and each client belong to one group or to none. An address in no group
  * reaches all others.
  */
-import type { NodeId, Random, TraceValue } from '../src/ports.js';
-import type { Budget, PacketEvent } from '../src/sim/seams.js';
+import type { NodeId, Random, TraceValue } from '../src/core/ports.js';
+import type { Budget, PacketEvent } from '../src/core/seams.js';
 import { checkNames, allAddresses, databaseOf, type Field, fewer, inOrder } from './parameters.js';
 
 export type Groups = readonly (readonly NodeId[])[];

@@ -1,6 +1,6 @@
 /** A power loss, shared by the faults that decide what happens to unsynced writes. */
-import type { Micros, NodeId } from '../src/ports.js';
-import type { CrashBehaviour, World } from '../src/sim/seams.js';
+import type { Micros, NodeId } from '../src/core/ports.js';
+import type { CrashBehaviour, World } from '../src/core/seams.js';
 
 /** Crashes the servers `crashAfterMicros` into the episode, with this behaviour of their disks, and restarts them when it ends. */
 export function powerLoss(

@@ -1,6 +1,6 @@
 /** Restarts servers with other settings. Shared by the faults that consist of a bad configuration. */
-import type { NodeId } from '../src/ports.js';
-import type { World } from '../src/sim/seams.js';
+import type { NodeId } from '../src/core/ports.js';
+import type { World } from '../src/core/seams.js';
 
 /** Stops each server gracefully and starts it with a variant of the scenario. The returned function restarts it with its own settings. */
 export function restartWithVariant(world: World, nodes: readonly NodeId[], variant: string): () => void {

@@ -1,6 +1,6 @@
 /** For faults that hit the holder of a role until another node has taken the role over. */
-import type { Micros, NodeId } from '../src/ports.js';
-import type { World } from '../src/sim/seams.js';
+import type { Micros, NodeId } from '../src/core/ports.js';
+import type { World } from '../src/core/seams.js';
 import { ROLES } from './parameters.js';
 
 export type Role = (typeof ROLES)[number];

@@ -1,6 +1,6 @@
 /** Remembers by how much a fault has moved each wall clock, so that healing can set it right, as a time service would. */
-import type { Micros, NodeId } from '../src/ports.js';
-import type { Budget, World } from '../src/sim/seams.js';
+import type { Micros, NodeId } from '../src/core/ports.js';
+import type { Budget, World } from '../src/core/seams.js';
 
 /** One day. */
 export const CLOCK_MICROS_MAX: Micros = 86_400_000_000;

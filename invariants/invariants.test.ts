@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type { TraceEvent } from '../src/trace.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { actorLifecycle } from './fixtures/actor-lifecycle.js';
 import { actorState } from './fixtures/actor-state.js';
 import { agentService } from './fixtures/agent-service.js';
@@ -28,8 +28,8 @@ import { singleActivation } from './fixtures/single-activation.js';
 import { success } from './fixtures/success.js';
 import { checkpoint, wal } from './fixtures/wal.js';
 import { invariants } from './index.js';
-import type { EventBody } from '../src/kelpie-events.js';
-import type { ViolationDetails, Invariant } from './invariant.js';
+import type { EventBody } from '../src/kelpie/events/kelpie-events.js';
+import type { ViolationDetails, Invariant } from '../src/core/invariant.js';
 
 const EXAMPLES: Examples = {
   ...actorLifecycle,

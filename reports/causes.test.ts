@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { TraceEvent } from '../src/trace.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { lastOf, leadingTo } from './causes.js';
 
 /** An event: its node, its type, the index of its cause, and further fields of its body. */

@@ -4,8 +4,8 @@
  * on the nodes involved, however old, because a crash may show late. When these are too many, faults come first, then the actor, then the
  * chain.
  */
-import type { NodeId } from '../src/ports.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { NodeId } from '../src/core/ports.js';
+import type { TraceEvent } from '../src/core/trace.js';
 
 /** Latest events of the same subject: an actor or an operation. */
 const OF_SUBJECT_MAX = 24;

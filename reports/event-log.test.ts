@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ProgramEvent } from '../src/ports.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { ProgramEvent } from '../src/core/ports.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { eventLog } from './event-log.js';
 
 function traceOf(...events: readonly (readonly [node: string, body: ProgramEvent & Readonly<Record<string, unknown>>])[]): TraceEvent[] {

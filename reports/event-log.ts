@@ -1,6 +1,6 @@
 /** Prints events as a table: one column for the time and one for each node. */
-import type { NodeId } from '../src/ports.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { NodeId } from '../src/core/ports.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { clockTime, fieldsOf, printable } from './text.js';
 
 /** Lines that one event may take. */

@@ -1,11 +1,11 @@
 /** Real failures, explained. A reader who knows nothing of the system must understand these lines. */
 import { expect, test } from 'vitest';
 import { find } from '../runner/cases/catalogue.js';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { draw } from '../runner/cases/draw.js';
 import { simulateCase } from '../runner/runs/simulate-case.js';
-import type { Run } from '../src/run.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { Run } from '../src/core/run.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { explain } from './explain.js';
 import { plainWords } from './plain-events.js';
 

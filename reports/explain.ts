@@ -2,10 +2,10 @@
  * Selects what explains a failure from its record and trace. The events that contradict each other are known: the one that showed the failure
  * and its witnesses. What led to each of them follows from the causes. A weight for each type of event decides what stays on the first page.
  */
-import type { NodeId } from '../src/ports.js';
-import type { Run, Violation } from '../src/run.js';
-import type { TraceEvent } from '../src/trace.js';
-import { SENTENCES } from '../src/kelpie-events.js';
+import type { NodeId } from '../src/core/ports.js';
+import type { Run, Violation } from '../src/core/run.js';
+import type { TraceEvent } from '../src/core/trace.js';
+import { SENTENCES } from '../src/kelpie/events/kelpie-events.js';
 import { lastOf } from './causes.js';
 import type { Explanation } from './explanation.js';
 import { headlineOf } from './headline.js';

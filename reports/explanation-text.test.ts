@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { TraceEvent } from '../src/trace.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import type { Explanation } from './explanation.js';
 import { faultsSentence, turningSentence } from './explanation-text.js';
 import type { FaultImpact } from './reporter.js';

@@ -1,5 +1,5 @@
 /** What an explanation says about faults and time, in one sentence each. */
-import { roughly, type TraceEvent } from '../src/trace.js';
+import { roughly, type TraceEvent } from '../src/core/trace.js';
 import type { Explanation, LikelihoodPoint } from './explanation.js';
 import { plainWords } from './plain-events.js';
 

@@ -1,5 +1,5 @@
 /** What a report says about one failure, beside its record: plain data that the terminal and the page show alike. */
-import type { Micros } from '../src/ports.js';
+import type { Micros } from '../src/core/ports.js';
 import type { FaultImpact } from './reporter.js';
 
 /** What happens when everything after a moment of the run is drawn anew. */

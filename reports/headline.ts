@@ -1,5 +1,5 @@
 /** A failure in one sentence. */
-import type { Run, Violation } from '../src/run.js';
+import type { Run, Violation } from '../src/core/run.js';
 import { printable } from './text.js';
 
 export function headlineOf({ violations, reason, verdict }: Run): string {

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { draw } from '../runner/cases/draw.js';
 import { simulateCase } from '../runner/runs/simulate-case.js';
-import { SENTENCES } from '../src/kelpie-events.js';
+import { SENTENCES } from '../src/kelpie/events/kelpie-events.js';
 import { SIMULATION_SENTENCES } from '../src/simulation/simulation-events.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { plainWords } from './plain-events.js';
 
 const FILES = [

@@ -1,7 +1,7 @@
 /** Events in plain words, one sentence each. The sentence of a type stands beside the type. */
-import { SENTENCES } from '../src/kelpie-events.js';
+import { SENTENCES } from '../src/kelpie/events/kelpie-events.js';
 import { SIMULATION_SENTENCES } from '../src/simulation/simulation-events.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { fieldsOf, printable } from './text.js';
 
 type Sentence = (body: TraceEvent['body']) => string;

@@ -1,6 +1,6 @@
 /** A failure in a few lines of plain words: what went wrong, and the events that led there, with the lines of code that emitted them. */
-import type { Run } from '../src/run.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { Run } from '../src/core/run.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { explain } from './explain.js';
 import type { Explanation } from './explanation.js';
 import { headlineOf } from './headline.js';

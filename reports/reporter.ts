@@ -1,6 +1,6 @@
 /** Contract of this folder: a reporter turns the record of a run or a storm into text. It knows nothing of the simulator. */
-import type { Case, Run, Verdict } from '../src/run.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { Case, Run, Verdict } from '../src/core/run.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import type { Explanation } from './explanation.js';
 import type { StormReport } from './storm-report.js';
 

@@ -2,7 +2,7 @@
  * The report of a storm as plain data. It is the same for any number of workers, except for wall times. `storm --json` prints these fields,
  * so new ones may be added, but none may change.
  */
-import type { Profile, Seed, Verdict } from '../src/run.js';
+import type { Profile, Seed, Verdict } from '../src/core/run.js';
 
 /** Failures with the same signature. */
 export interface FailureGroup {

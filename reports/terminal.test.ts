@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { ProgramEvent } from '../src/ports.js';
-import type { Case, Run } from '../src/run.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { ProgramEvent } from '../src/core/ports.js';
+import type { Case, Run } from '../src/core/run.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { json } from './json.js';
 import type { SpecState } from './reporter.js';
 import { terminal } from './terminal.js';

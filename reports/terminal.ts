@@ -3,8 +3,8 @@
  * drawn, the statistics and all events that led there follow.
  */
 import { Chalk, type ChalkInstance } from 'chalk';
-import type { Case, FaultDraw, Judgement, Run, SpecReport } from '../src/run.js';
-import type { TraceEvent } from '../src/trace.js';
+import type { Case, FaultDraw, Judgement, Run, SpecReport } from '../src/core/run.js';
+import type { TraceEvent } from '../src/core/trace.js';
 import { leadingTo } from './causes.js';
 import { eventLog } from './event-log.js';
 import { explain } from './explain.js';

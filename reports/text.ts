@@ -1,6 +1,6 @@
 /** Formats times, counts and values for reports. The formats do not depend on the machine's locale. */
-import type { Micros, TraceValue } from '../src/ports.js';
-import type { FaultDraw, NetworkShape, Strategy } from '../src/run.js';
+import type { Micros, TraceValue } from '../src/core/ports.js';
+import type { FaultDraw, NetworkShape, Strategy } from '../src/core/run.js';
 
 /** `12.345678`: seconds with all microseconds. */
 export function clockTime(micros: Micros): string {

@@ -6,13 +6,13 @@
  */
 import { parseArgs } from 'node:util';
 import { printableLines } from '../reports/text.js';
-import { actorTypes } from '../src/hosting/actor-modules.js';
-import { prepareHttpFront } from '../src/hosting/http-front/open-front.js';
-import { runtimeSettings } from '../src/hosting/runtime-settings.js';
-import { type NodeProgram, serveNode } from '../src/hosting/serve-node.js';
-import { realPlatform } from '../src/real/index.js';
+import { actorTypes } from '../src/kelpie/hosting/actor-modules.js';
+import { prepareHttpFront } from '../src/kelpie/hosting/http-front/open-front.js';
+import { runtimeSettings } from '../src/kelpie/hosting/runtime-settings.js';
+import { type NodeProgram, serveNode } from '../src/kelpie/hosting/serve-node.js';
+import { realPlatform } from './entries/real.js';
 import { ConfigError, readNodeConfig } from '../src/real/node-config.js';
-import { UsageError } from '../src/usage-error.js';
+import { UsageError } from '../src/core/usage-error.js';
 import { actors as demoActors } from './real-node/demo-actors.js';
 
 const USAGE = `kelpie-node --config FILE

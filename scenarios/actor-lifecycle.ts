@@ -4,12 +4,12 @@
  * written: the next deactivation must not save what they left in memory.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { activationGoals, commitGoals, seen } from './coverage-goals.js';
-import { SPOILS } from './notebook-actors.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot } from './draw-operations.js';
+import { activationGoals, commitGoals, seen } from './builders/coverage-goals.js';
+import { SPOILS } from './workloads/notebook-actors.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
 const DIARIES = ['diary:d1', 'diary:d2', 'diary:d3'];
 const KINDS = ['write', 'write', 'write', 'read', 'spoil', 'spoil', 'repeat'] as const;

@@ -4,12 +4,12 @@
  * or an error in the end, and no cycle of agents may wait for itself.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Random } from '../src/ports.js';
-import type { AgentOperation } from './agent-client.js';
-import { agentScenario } from './agent-scenario.js';
-import { loopGoals, seen } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot } from './draw-operations.js';
+import type { Random } from '../src/core/ports.js';
+import type { AgentOperation } from './workloads/agent-client.js';
+import { agentScenario } from './builders/agent-scenario.js';
+import { loopGoals, seen } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
 const SECOND = 1_000_000;
 const AGENTS = ['g1', 'g2', 'g3'] as const;

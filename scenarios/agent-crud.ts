@@ -3,11 +3,11 @@
  * at once and after every crash. A deleted agent must stay deleted, even if its last activation ends late.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { AgentOperation } from './agent-client.js';
-import { agentScenario } from './agent-scenario.js';
-import { activationGoals, agentGoals } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot } from './draw-operations.js';
+import type { AgentOperation } from './workloads/agent-client.js';
+import { agentScenario } from './builders/agent-scenario.js';
+import { activationGoals, agentGoals } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
 const PERMANENT = ['g1', 'g2'] as const;
 const TEMPORARY = ['v1', 'v2'];

@@ -4,13 +4,13 @@
  * every node and after every crash.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { AgentClient, type AgentOperation, type Repetition } from './agent-client.js';
-import { agentProgram } from './agent-program.js';
-import { kelpieScenario, type WorkloadClient } from './kelpie-scenario.js';
-import { allInvariantsExcept, type ClientContext } from './kelpie-system.js';
-import { agentGoals } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { type BaseOperation, drawBurstMoments, drawOperations, pickHot } from './draw-operations.js';
+import { AgentClient, type AgentOperation, type Repetition } from './workloads/agent-client.js';
+import { agentProgram } from './workloads/agent-program.js';
+import { kelpieScenario, type WorkloadClient } from './builders/kelpie-scenario.js';
+import { allInvariantsExcept, type ClientContext } from './builders/kelpie-system.js';
+import { agentGoals } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { type BaseOperation, drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
 const AGENTS = ['g1', 'g2'];
 

@@ -4,11 +4,11 @@
  * repeatable must not run twice, and no message may exceed its iterations.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { AgentOperation } from './agent-client.js';
-import { agentScenario } from './agent-scenario.js';
-import { agentGoals, loopGoals } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot } from './draw-operations.js';
+import type { AgentOperation } from './workloads/agent-client.js';
+import { agentScenario } from './builders/agent-scenario.js';
+import { agentGoals, loopGoals } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
 const SECOND = 1_000_000;
 const AGENTS = ['g1', 'g2', 'g3'] as const;

@@ -3,11 +3,11 @@
  * accepted call an answer, and no queue may exceed its limit.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { loadGoals } from './coverage-goals.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, drawChainOrder, pickHot, numbered } from './draw-operations.js';
+import { loadGoals } from './builders/coverage-goals.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, drawChainOrder, pickHot, numbered } from './workloads/draw-operations.js';
 
 const BOOKS = numbered('notebook:b', 3);
 

@@ -8,11 +8,11 @@ import { PLACEMENT_STRATEGIES } from '../src/kelpie/config.js';
 import { KelpieError } from '../src/kelpie/errors.js';
 import { CountingAdmission, CountingIntake } from '../src/kelpie/intake.js';
 import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
-import { DatabaseError, databaseErrorCode } from '../src/ports.js';
-import type { Violation } from '../src/run.js';
+import { DatabaseError, databaseErrorCode } from '../src/core/ports.js';
+import type { Violation } from '../src/core/run.js';
 import { simulate } from '../src/sim/simulate.js';
 import { scenarios } from './index.js';
-import type { Scenario } from './scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
 
 const SEEDS_MAX = 60;
 const NONE = { profile: 'none' } as const;

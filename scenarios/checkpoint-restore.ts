@@ -11,11 +11,11 @@ import { span } from '../src/kelpie/keys.js';
 import { Lane } from '../src/kelpie/lane.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { readRange } from '../src/kelpie/store.js';
-import { DatabaseError, type Micros, type Platform, transact, type Transaction } from '../src/ports.js';
-import { allInvariantsExcept } from './kelpie-system.js';
-import { checkpointGoals } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { type Storage, storageScenario } from './storage-scenario.js';
+import { DatabaseError, type Micros, type Platform, transact, type Transaction } from '../src/core/ports.js';
+import { allInvariantsExcept } from './builders/kelpie-system.js';
+import { checkpointGoals } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { type Storage, storageScenario } from './builders/storage-scenario.js';
 
 const SECOND: Micros = 1_000_000;
 const DIGITS = 9;

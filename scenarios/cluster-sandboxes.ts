@@ -1,10 +1,10 @@
 /** The cluster of `kelpie-cluster` with sandboxes as well. Only here does every family of faults meet every subsystem. */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { CLUSTER } from './cluster-scenario.js';
-import { type BoxOperation, type ClusterWorkload, drawClusterWorkload } from './cluster-workload.js';
-import { seen } from './coverage-goals.js';
-import { drawOperations, evenMoments, numbered } from './draw-operations.js';
-import { type Scenario, serverIds } from './scenario.js';
+import { CLUSTER } from './builders/cluster-scenario.js';
+import { type BoxOperation, type ClusterWorkload, drawClusterWorkload } from './workloads/cluster-workload.js';
+import { seen } from './builders/coverage-goals.js';
+import { drawOperations, evenMoments, numbered } from './workloads/draw-operations.js';
+import { type Scenario, serverIds } from '../src/core/scenario.js';
 
 const BOXES = numbered('s', 2);
 

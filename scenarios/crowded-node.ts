@@ -4,11 +4,11 @@
  */
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { crowdGoals, memberGoals } from './coverage-goals.js';
-import { numbered } from './draw-operations.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import { type Scenario, serverIds } from './scenario.js';
+import { crowdGoals, memberGoals } from './builders/coverage-goals.js';
+import { numbered } from './workloads/draw-operations.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import { type Scenario, serverIds } from '../src/core/scenario.js';
 
 const SECOND = 1_000_000;
 const DEADLINE_MICROS = 10 * SECOND;

@@ -5,11 +5,11 @@
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Migrations } from '../src/kelpie/migration/migrations.js';
-import { callGoals } from './coverage-goals.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import { serverIds, type Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, drawChainOrder, pickHot, numbered } from './draw-operations.js';
+import { callGoals } from './builders/coverage-goals.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import { serverIds, type Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, drawChainOrder, pickHot, numbered } from './workloads/draw-operations.js';
 
 const IDS = numbered('b', 4);
 const BOOKS = IDS.map((id) => `notebook:${id}`);

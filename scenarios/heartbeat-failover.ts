@@ -5,10 +5,10 @@
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
-import { leaseGoals, memberGoals } from './coverage-goals.js';
-import { drawSteadyUse, notebookScenario } from './notebook-scenario.js';
-import { serverIds, type Scenario } from './scenario.js';
-import { numbered } from './draw-operations.js';
+import { leaseGoals, memberGoals } from './builders/coverage-goals.js';
+import { drawSteadyUse, notebookScenario } from './builders/notebook-scenario.js';
+import { serverIds, type Scenario } from '../src/core/scenario.js';
+import { numbered } from './workloads/draw-operations.js';
 
 const SECOND = 1_000_000;
 const BOOKS = numbered('notebook:b', 4);

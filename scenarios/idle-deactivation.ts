@@ -3,11 +3,11 @@
  * actor starts on one node while it ends on another. What `onDeactivate` writes must be neither lost nor applied twice.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { activationGoals, registryGoals } from './coverage-goals.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawOperations, numbered } from './draw-operations.js';
+import { activationGoals, registryGoals } from './builders/coverage-goals.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawOperations, numbered } from './workloads/draw-operations.js';
 
 const BOOKS = numbered('diary:d', 4);
 const IDLE_MICROS = 200_000;

@@ -36,7 +36,7 @@ import { withoutConflicts } from './without-conflicts.js';
 import { withoutFence } from './without-fence.js';
 import { withoutLeaseCheck } from './without-lease-check.js';
 import { zombieOwner } from './zombie-owner.js';
-import type { Scenario } from './scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
 
 // The type of `parts` differs between scenarios. Only a scenario's own programs read them.
 export const scenarios: readonly Scenario[] = [

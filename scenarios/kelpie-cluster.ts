@@ -4,8 +4,8 @@
  * healing everything is read back.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { CLUSTER } from './cluster-scenario.js';
-import { smallClusterWorkload } from './cluster-workload.js';
+import { CLUSTER } from './builders/cluster-scenario.js';
+import { smallClusterWorkload } from './workloads/cluster-workload.js';
 import {
   activationGoals,
   agentLifecycleGoals,
@@ -22,8 +22,8 @@ import {
   seen,
   stopGoals,
   walGoals,
-} from './coverage-goals.js';
-import type { CoverageGoal, Scenario } from './scenario.js';
+} from './builders/coverage-goals.js';
+import type { CoverageGoal, Scenario } from '../src/core/scenario.js';
 
 /**
  * The goals without those that this scenario cannot reach, or reaches in less than one of a thousand seeds. Other scenarios cover them. For

@@ -3,11 +3,11 @@
  * never serve the actor at once, and it must soon be available again.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { leaseGoals, registryGoals } from './coverage-goals.js';
-import { drawNoteOrRead, type NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawOperations, pickHot, evenMoments } from './draw-operations.js';
+import { leaseGoals, registryGoals } from './builders/coverage-goals.js';
+import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawOperations, pickHot, evenMoments } from './workloads/draw-operations.js';
 
 const SECOND = 1_000_000;
 const BOOKS = ['notebook:b1', 'notebook:b2'];

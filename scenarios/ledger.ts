@@ -4,13 +4,13 @@
  * node, the money must leave once and arrive once.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { bankActors } from './bank.js';
-import { BankClient, type BankOperation } from './bank-client.js';
-import { kelpieScenario } from './kelpie-scenario.js';
-import { allInvariantsExcept } from './kelpie-system.js';
-import { callGoals, commitGoals, seen } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot, numbered, pickOther } from './draw-operations.js';
+import { bankActors } from './workloads/bank.js';
+import { BankClient, type BankOperation } from './workloads/bank-client.js';
+import { kelpieScenario } from './builders/kelpie-scenario.js';
+import { allInvariantsExcept } from './builders/kelpie-system.js';
+import { callGoals, commitGoals, seen } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot, numbered, pickOther } from './workloads/draw-operations.js';
 
 const LEDGERS = numbered('l', 3);
 const ACCOUNTS = numbered('a', 2);

@@ -4,11 +4,11 @@
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
-import { memberGoals } from './coverage-goals.js';
-import { drawNoteOrRead, type NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import { serverIds, type Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot, numbered } from './draw-operations.js';
+import { memberGoals } from './builders/coverage-goals.js';
+import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import { serverIds, type Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot, numbered } from './workloads/draw-operations.js';
 
 const SECOND = 1_000_000;
 const BOOKS = numbered('notebook:b', 4);

@@ -6,15 +6,15 @@
  */
 import type { Json } from '../src/kelpie/json.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Micros, Random } from '../src/ports.js';
-import { hasFormOf, mustFail } from './answer-checks.js';
-import { type HistoryEntry, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
-import { kelpieScenario, type WorkloadClient } from './kelpie-scenario.js';
-import { allInvariantsExcept, type ClientContext } from './kelpie-system.js';
-import { activationGoals, commitGoals, seen } from './coverage-goals.js';
-import { mind, mindType, type MindView, type MemoryChange } from './agent-memory-actor.js';
-import type { Scenario } from './scenario.js';
-import { type BaseOperation, drawBurstMoments, drawOperations, pickHot } from './draw-operations.js';
+import type { Micros, Random } from '../src/core/ports.js';
+import { hasFormOf, mustFail } from './workloads/answer-checks.js';
+import { type HistoryEntry, type Outcome, LONG_DEADLINE_MICROS } from './workloads/history.js';
+import { kelpieScenario, type WorkloadClient } from './builders/kelpie-scenario.js';
+import { allInvariantsExcept, type ClientContext } from './builders/kelpie-system.js';
+import { activationGoals, commitGoals, seen } from './builders/coverage-goals.js';
+import { mind, mindType, type MindView, type MemoryChange } from './workloads/agent-memory-actor.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { type BaseOperation, drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
 type MindOperation = BaseOperation & { readonly mind: string } & (
     | { readonly kind: 'think'; readonly thought: MemoryChange }

@@ -5,11 +5,11 @@
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Migrations } from '../src/kelpie/migration/migrations.js';
-import { migrationGoals } from './coverage-goals.js';
-import { drawNoteOrRead, type NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot, numbered } from './draw-operations.js';
+import { migrationGoals } from './builders/coverage-goals.js';
+import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot, numbered } from './workloads/draw-operations.js';
 
 const BOOKS = ['notebook:b1', 'diary:d1'];
 

@@ -5,15 +5,15 @@
  */
 import type { Json } from '../src/kelpie/json.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Micros } from '../src/ports.js';
-import { agree, all, hasFormOf, isSorted, mustFail } from './answer-checks.js';
-import { type HistoryEntry, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
-import { kelpieScenario, type WorkloadClient } from './kelpie-scenario.js';
-import { allInvariantsExcept, type ClientContext } from './kelpie-system.js';
-import { commitGoals, seen } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { type Rearrange, shelf, shelfType, type ShelfView } from './key-listing-actor.js';
-import { type BaseOperation, drawBurstMoments, drawOperations, pickHot, numbered } from './draw-operations.js';
+import type { Micros } from '../src/core/ports.js';
+import { agree, all, hasFormOf, isSorted, mustFail } from './workloads/answer-checks.js';
+import { type HistoryEntry, type Outcome, LONG_DEADLINE_MICROS } from './workloads/history.js';
+import { kelpieScenario, type WorkloadClient } from './builders/kelpie-scenario.js';
+import { allInvariantsExcept, type ClientContext } from './builders/kelpie-system.js';
+import { commitGoals, seen } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { type Rearrange, shelf, shelfType, type ShelfView } from './workloads/key-listing-actor.js';
+import { type BaseOperation, drawBurstMoments, drawOperations, pickHot, numbered } from './workloads/draw-operations.js';
 
 type ShelfOperation = BaseOperation &
   ({ readonly kind: 'read'; readonly shelf: string } | ({ readonly kind: 'rearrange'; readonly shelf: string } & Rearrange));

@@ -5,11 +5,11 @@
  */
 import { PLACEMENT_STRATEGIES } from '../src/kelpie/config.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { registryGoals, seen } from './coverage-goals.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, numbered } from './draw-operations.js';
+import { registryGoals, seen } from './builders/coverage-goals.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, numbered } from './workloads/draw-operations.js';
 
 export const placement: Scenario<KelpieParts> = notebookScenario({
   id: 'placement',

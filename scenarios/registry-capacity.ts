@@ -3,11 +3,11 @@
  * some wait until an idle actor is deactivated. The counts in the registry must match the placements, whichever node dies in between.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { loadGoals, registryGoals } from './coverage-goals.js';
-import { drawNoteOrRead, type NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, numbered } from './draw-operations.js';
+import { loadGoals, registryGoals } from './builders/coverage-goals.js';
+import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, numbered } from './workloads/draw-operations.js';
 
 export const registryCapacity: Scenario<KelpieParts> = notebookScenario({
   id: 'registry-capacity',

@@ -5,14 +5,14 @@
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Migrations } from '../src/kelpie/migration/migrations.js';
 import { Reminders } from '../src/kelpie/reminders/reminders.js';
-import type { Micros } from '../src/ports.js';
-import { alarmType } from './alarm-actor.js';
-import { AlarmClient, drawAlarmOperation } from './alarm-client.js';
-import { reminderGoals } from './coverage-goals.js';
-import { drawBurstMoments, drawOperations, numbered } from './draw-operations.js';
-import { kelpieScenario } from './kelpie-scenario.js';
-import { allInvariantsExcept } from './kelpie-system.js';
-import type { Scenario } from './scenario.js';
+import type { Micros } from '../src/core/ports.js';
+import { alarmType } from './workloads/alarm-actor.js';
+import { AlarmClient, drawAlarmOperation } from './workloads/alarm-client.js';
+import { reminderGoals } from './builders/coverage-goals.js';
+import { drawBurstMoments, drawOperations, numbered } from './workloads/draw-operations.js';
+import { kelpieScenario } from './builders/kelpie-scenario.js';
+import { allInvariantsExcept } from './builders/kelpie-system.js';
+import type { Scenario } from '../src/core/scenario.js';
 
 const SECOND: Micros = 1_000_000;
 const NODES = 3;

@@ -2,19 +2,19 @@
  * Nodes are replaced for good by nodes with new names, as deployments with generated names do: one after the other in an upgrade, or all at
  * once after they were lost. The new nodes must become the cluster, and the actors of the old ones must answer again.
  */
-import { Attached } from '../src/attached.js';
+import { Attached } from '../src/core/attached.js';
 import type { ActorType } from '../src/kelpie/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Micros, NodeId, Platform } from '../src/ports.js';
+import type { Micros, NodeId, Platform } from '../src/core/ports.js';
 import type { HostHandle, Hosts } from '../src/sim/hosts.js';
-import { memberGoals, seen } from './coverage-goals.js';
-import { type BaseOperation, drawBurstMoments, drawOperations, numbered, pickHot } from './draw-operations.js';
-import { notebookActors } from './notebook-actors.js';
-import { drawNoteOrRead, type NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import { performOnSchedule } from './kelpie-system.js';
-import { type Scenario, serverIds, type Stage } from './scenario.js';
+import { memberGoals, seen } from './builders/coverage-goals.js';
+import { type BaseOperation, drawBurstMoments, drawOperations, numbered, pickHot } from './workloads/draw-operations.js';
+import { notebookActors } from './workloads/notebook-actors.js';
+import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import { performOnSchedule } from './builders/kelpie-system.js';
+import { type Scenario, serverIds, type Stage } from '../src/core/scenario.js';
 
 const SECOND: Micros = 1_000_000;
 const BOOKS = numbered('notebook:b', 3);

@@ -5,16 +5,16 @@
  * No fault holds back messages or pauses a node: a copy of a request that arrives after its outcome has expired takes effect again.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Micros } from '../src/ports.js';
-import { AgentClient, type AgentOperation, MESSAGES } from './agent-client.js';
-import { agentProgram } from './agent-program.js';
-import { outageOf, seen } from './coverage-goals.js';
-import { drawOperations, evenMoments } from './draw-operations.js';
-import { kelpieScenario } from './kelpie-scenario.js';
-import { allInvariantsExcept } from './kelpie-system.js';
-import { notebookActors } from './notebook-actors.js';
-import { NotebookClient, type NotebookOperation } from './notebook-client.js';
-import type { Scenario } from './scenario.js';
+import type { Micros } from '../src/core/ports.js';
+import { AgentClient, type AgentOperation, MESSAGES } from './workloads/agent-client.js';
+import { agentProgram } from './workloads/agent-program.js';
+import { outageOf, seen } from './builders/coverage-goals.js';
+import { drawOperations, evenMoments } from './workloads/draw-operations.js';
+import { kelpieScenario } from './builders/kelpie-scenario.js';
+import { allInvariantsExcept } from './builders/kelpie-system.js';
+import { notebookActors } from './workloads/notebook-actors.js';
+import { NotebookClient, type NotebookOperation } from './workloads/notebook-client.js';
+import type { Scenario } from '../src/core/scenario.js';
 
 const SECOND: Micros = 1_000_000;
 const KEPT = { min: 9 * SECOND, max: 12 * SECOND, normal: 10 * SECOND };

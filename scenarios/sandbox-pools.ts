@@ -3,12 +3,12 @@
  * one, failed, or was confused with a third. Nothing may be left on a host that no actor uses.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { sandboxGoals } from './coverage-goals.js';
-import { drawBurstMoments, drawOperations, numbered, pickHot } from './draw-operations.js';
-import { KELPIE_OFFERS } from './kelpie-scenario.js';
-import type { SandboxOperation } from './sandbox-client.js';
-import { sandboxScenario } from './sandbox-scenario.js';
-import type { Scenario } from './scenario.js';
+import { sandboxGoals } from './builders/coverage-goals.js';
+import { drawBurstMoments, drawOperations, numbered, pickHot } from './workloads/draw-operations.js';
+import { KELPIE_OFFERS } from './builders/kelpie-scenario.js';
+import type { SandboxOperation } from './workloads/sandbox-client.js';
+import { sandboxScenario } from './builders/sandbox-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
 
 const BOXES = numbered('s', 4);
 

@@ -5,12 +5,12 @@
 import { describe, expect, it } from 'vitest';
 import { faults } from '../faults/index.js';
 import { draw } from '../runner/cases/draw.js';
-import type { Case, Run } from '../src/run.js';
-import type { Capability } from '../src/sim/seams.js';
+import type { Case, Run } from '../src/core/run.js';
+import type { Capability } from '../src/core/seams.js';
 import { simulate } from '../src/sim/simulate.js';
-import { canonical } from '../src/trace.js';
+import { canonical } from '../src/core/trace.js';
 import { scenarios } from './index.js';
-import { type Scenario, serverIds } from './scenario.js';
+import { type Scenario, serverIds } from '../src/core/scenario.js';
 
 const SEEDS = 12;
 /** A run of `kelpie-cluster` takes much longer than one of the others. */

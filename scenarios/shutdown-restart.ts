@@ -4,11 +4,11 @@
  * lease expires.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { activationGoals, registryGoals, stopGoals } from './coverage-goals.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawBurstMoments, drawOperations, pickHot } from './draw-operations.js';
+import { activationGoals, registryGoals, stopGoals } from './builders/coverage-goals.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
 const SECOND = 1_000_000;
 const BOOKS = ['notebook:b1', 'notebook:b2', 'diary:d1'];

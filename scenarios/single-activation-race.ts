@@ -3,11 +3,11 @@
  * begins, sometimes while the last holder is still releasing it. Exactly one node may win each race.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { callGoals, registryGoals } from './coverage-goals.js';
-import { drawNoteOrRead, type NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import { serverIds, type Scenario } from './scenario.js';
-import { drawRounds, numbered, evenMoments } from './draw-operations.js';
+import { callGoals, registryGoals } from './builders/coverage-goals.js';
+import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import { serverIds, type Scenario } from '../src/core/scenario.js';
+import { drawRounds, numbered, evenMoments } from './workloads/draw-operations.js';
 
 const SECOND = 1_000_000;
 const BOOKS = numbered('notebook:b', 3);

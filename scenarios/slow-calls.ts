@@ -3,12 +3,12 @@
  * last, and some longer than their callers wait.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Micros } from '../src/ports.js';
-import { loadGoals, seen } from './coverage-goals.js';
-import type { NotebookOperation } from './notebook-client.js';
-import { notebookScenario } from './notebook-scenario.js';
-import type { Scenario } from './scenario.js';
-import { drawOperations, evenMoments, numbered, pickHot } from './draw-operations.js';
+import type { Micros } from '../src/core/ports.js';
+import { loadGoals, seen } from './builders/coverage-goals.js';
+import type { NotebookOperation } from './workloads/notebook-client.js';
+import { notebookScenario } from './builders/notebook-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { drawOperations, evenMoments, numbered, pickHot } from './workloads/draw-operations.js';
 
 const SECOND: Micros = 1_000_000;
 const BOOKS = numbered('notebook:b', 3);

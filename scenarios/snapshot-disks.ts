@@ -3,11 +3,11 @@
  * and lie. No command may run on damaged files, on older ones, or on those of another actor.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { seen } from './coverage-goals.js';
-import { drawOperations, evenMoments, numbered } from './draw-operations.js';
-import type { SandboxOperation } from './sandbox-client.js';
-import { sandboxScenario } from './sandbox-scenario.js';
-import type { Scenario } from './scenario.js';
+import { seen } from './builders/coverage-goals.js';
+import { drawOperations, evenMoments, numbered } from './workloads/draw-operations.js';
+import type { SandboxOperation } from './workloads/sandbox-client.js';
+import { sandboxScenario } from './builders/sandbox-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
 
 const BOXES = numbered('s', 3);
 /** More than a page of the disk, so that reads and writes can go to the wrong one. */

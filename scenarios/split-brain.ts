@@ -4,9 +4,9 @@
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
-import { leaseGoals, memberGoals } from './coverage-goals.js';
-import { drawSteadyUse, notebookScenario } from './notebook-scenario.js';
-import { serverIds, type Scenario } from './scenario.js';
+import { leaseGoals, memberGoals } from './builders/coverage-goals.js';
+import { drawSteadyUse, notebookScenario } from './builders/notebook-scenario.js';
+import { serverIds, type Scenario } from '../src/core/scenario.js';
 
 const SECOND = 1_000_000;
 const BOOKS = ['notebook:b1', 'notebook:b2'];

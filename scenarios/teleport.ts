@@ -3,11 +3,11 @@
  * A sandbox must have ended before the next node starts one, a refused teleport must leave the actor where it is, and no file may be lost.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { migrationGoals, seen } from './coverage-goals.js';
-import { drawBurstMoments, drawOperations, numbered, pickHot } from './draw-operations.js';
-import type { SandboxOperation } from './sandbox-client.js';
-import { sandboxScenario } from './sandbox-scenario.js';
-import type { Scenario } from './scenario.js';
+import { migrationGoals, seen } from './builders/coverage-goals.js';
+import { drawBurstMoments, drawOperations, numbered, pickHot } from './workloads/draw-operations.js';
+import type { SandboxOperation } from './workloads/sandbox-client.js';
+import { sandboxScenario } from './builders/sandbox-scenario.js';
+import type { Scenario } from '../src/core/scenario.js';
 
 const BOXES = numbered('s', 2);
 

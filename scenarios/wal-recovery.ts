@@ -4,7 +4,7 @@
  * die again during recovery. The disks do not lie, because the log is the only copy. Segments are small, so that the log is often rotated
  * and cleaned up.
  */
-import type { NodeEvent } from '../src/kelpie-events.js';
+import type { NodeEvent } from '../src/kelpie/events/kelpie-events.js';
 import { KelpieError } from '../src/kelpie/errors.js';
 import { fromUtf8, utf8 } from '../src/kelpie/json.js';
 import { span } from '../src/kelpie/keys.js';
@@ -12,11 +12,11 @@ import type { KelpieParts } from '../src/kelpie/parts.js';
 import { pauseMicros } from '../src/kelpie/retry.js';
 import { readRange } from '../src/kelpie/store.js';
 import { Wal, type WalEntry, type WalOptions, type WalRequest } from '../src/kelpie/wal/wal.js';
-import { type Micros, type Platform, transact } from '../src/ports.js';
-import { allInvariantsExcept } from './kelpie-system.js';
-import { walGoals } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { type Storage, storageScenario } from './storage-scenario.js';
+import { type Micros, type Platform, transact } from '../src/core/ports.js';
+import { allInvariantsExcept } from './builders/kelpie-system.js';
+import { walGoals } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { type Storage, storageScenario } from './builders/storage-scenario.js';
 
 const SECOND: Micros = 1_000_000;
 /** How long the log remembers a completed operation: longer than a client repeats a request. A full log refuses requests for as long. */

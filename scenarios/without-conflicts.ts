@@ -4,9 +4,9 @@
  */
 import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
 import { withoutConflictChecks } from './bugs/commit-without-conflicts.js';
-import { seen } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { zombieScenario } from './zombie-scenario.js';
+import { seen } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { zombieScenario } from './builders/zombie-scenario.js';
 
 const blindCommit = withoutConflictChecks(correctParts.commit);
 

@@ -2,11 +2,11 @@
  * Commits do not read who holds the actor. So the lease alone keeps a deposed node from writing, and a hole in its checks shows. Only the fence
  * can stop a commit that is already under way when the owner changes, so the run ends there.
  */
-import { bodyOf } from '../src/kelpie-events.js';
+import { bodyOf } from '../src/kelpie/events/kelpie-events.js';
 import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
-import { leaseGoals } from './coverage-goals.js';
-import type { GoalPredicate, Scenario } from './scenario.js';
-import { zombieScenario } from './zombie-scenario.js';
+import { leaseGoals } from './builders/coverage-goals.js';
+import type { GoalPredicate, Scenario } from '../src/core/scenario.js';
+import { zombieScenario } from './builders/zombie-scenario.js';
 
 function ownerChangesUnderCommit(): GoalPredicate {
   const open = new Set<string>();

@@ -3,10 +3,10 @@
  * commit. They also run code and answer reads from memory, which only the lease prevents, so that is not judged.
  */
 import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
-import { leaseGoals } from './coverage-goals.js';
-import { allInvariantsExcept } from './kelpie-system.js';
-import type { Scenario } from './scenario.js';
-import { zombieScenario } from './zombie-scenario.js';
+import { leaseGoals } from './builders/coverage-goals.js';
+import { allInvariantsExcept } from './builders/kelpie-system.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { zombieScenario } from './builders/zombie-scenario.js';
 
 /** Longer than any run. */
 const TERM_MICROS = 3_600_000_000;

@@ -3,9 +3,9 @@
  * another node has the actor. Then it continues in the middle of an invocation. Nothing that the old node writes may take effect.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { leaseGoals } from './coverage-goals.js';
-import type { Scenario } from './scenario.js';
-import { zombieScenario } from './zombie-scenario.js';
+import { leaseGoals } from './builders/coverage-goals.js';
+import type { Scenario } from '../src/core/scenario.js';
+import { zombieScenario } from './builders/zombie-scenario.js';
 
 export const zombieOwner: Scenario<KelpieParts> = zombieScenario({
   id: 'zombie-owner',

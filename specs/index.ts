@@ -6,7 +6,7 @@ import { mapping as checkpoint } from './checkpoint/mapping.js';
 import { mapping as clusterMembership } from './cluster-membership/mapping.js';
 import { mapping as fdbTransaction } from './fdb-transaction/mapping.js';
 import { mapping as lease } from './lease/mapping.js';
-import type { Mapping } from './mapping.js';
+import type { Mapping } from '../src/core/mapping.js';
 import { mapping as migration } from './migration/mapping.js';
 import { mapping as registry } from './registry/mapping.js';
 import { mapping as reminders } from './reminders/mapping.js';

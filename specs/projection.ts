@@ -2,9 +2,9 @@
  * What mappings share: typed events, and the assignment of a run's many nodes to the few places of a model. A place is a node of the model,
  * such as `n1`. A slot is a place with the node that currently has it.
  */
-import type { TraceEvent } from '../src/trace.js';
-import type { EventBody } from '../src/kelpie-events.js';
-import type { Instances, Mapping, Observation, SpecState } from './mapping.js';
+import type { TraceEvent } from '../src/core/trace.js';
+import type { EventBody } from '../src/kelpie/events/kelpie-events.js';
+import type { Instances, Mapping, Observation, SpecState } from '../src/core/mapping.js';
 
 /** The bodies of events of these types. A mapping that handles a type which it does not list does not compile. */
 export type BodyOf<Type extends EventBody['type']> = Extract<EventBody, { readonly type: Type }>;

@@ -14,7 +14,7 @@ export async function buildPage(root, out) {
     entryPoints: {
       page: join(page, 'browser', 'main.ts'),
       style: join(page, 'browser', 'style.css'),
-      simulator: join(page, 'simulator', 'kelpie-simulator.ts'),
+      simulator: join(root, 'runner', 'pages', 'simulator', 'kelpie-simulator.ts'),
     },
     outdir: join(out, 'reports', 'page', 'assets'),
     ...PAGE_BUILD,

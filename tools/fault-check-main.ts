@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { writeWhole } from '../runner/files/write-whole.js';
 import { find } from '../runner/cases/catalogue.js';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { checkEachFault, faultFigures, faultTable, isInert, whyInert } from './fault-check.js';
 
 /** The first has nearly all faults. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { defineFault, defineScenario, type Fault, type Platform, type Scenario, type TraceEvent } from '../src/index.js';
+import { defineFault, defineScenario, type Fault, type Platform, type Scenario, type TraceEvent } from '../runner/entries/index.js';
 import { checkEachFault, checkFaults, type FaultCheck, faultFigures, faultTable, isInert, whyInert } from './fault-check.js';
 
 const SEEDS = 100;

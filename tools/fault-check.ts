@@ -3,9 +3,9 @@
  * disabled: it then begins and heals, but does nothing. Only events of programs, disks, database and services count, not those about the
  * fault itself.
  */
-import type { Fault } from '../faults/fault.js';
-import type { Scenario } from '../scenarios/scenario.js';
-import type { Case, Run } from '../src/run.js';
+import type { Fault } from '../src/core/fault.js';
+import type { Scenario } from '../src/core/scenario.js';
+import type { Case, Run } from '../src/core/run.js';
 import { simulate } from '../src/sim/simulate.js';
 import { counted } from '../reports/text.js';
 import { draw } from '../runner/cases/draw.js';

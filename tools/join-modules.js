@@ -15,40 +15,50 @@ import { build } from 'esbuild';
  */
 const GROUPS = {
   src: [
-    'src/attached.js',
-    'src/deprecated/fields.js',
-    'src/frame.js',
-    'src/kelpie-events.js',
-    'src/run.js',
-    'src/trace.js',
-    'src/usage-error.js',
+    'src/core/attached.js',
+    'src/core/former-fields.js',
+    'src/core/frame.js',
+    'src/kelpie/events/kelpie-events.js',
+    'src/core/run.js',
+    'src/core/trace.js',
+    'src/core/usage-error.js',
   ],
   // What the thread of a command needs of the simulator.
   'src/sim/guard': [
     'runner/cases/draw.js',
-    'scenarios/scenario.js',
-    'specs/mapping.js',
+    'src/core/scenario.js',
+    'src/core/mapping.js',
     'src/sim/guard/gate.js',
     'src/simulation/event-stacks.js',
     'src/simulation/simulation-events.js',
   ],
   'src/sim': ['src/sim'],
-  'invariants/histories': ['invariants/histories', 'invariants/invariant.js', 'invariants/linearizability', 'invariants/transactions'],
-  'src/simulation': ['src/deprecated/library.js', 'src/simulation'],
+  'src/checkers/histories': [
+    'src/checkers/histories',
+    'src/core/invariant.js',
+    'src/checkers/linearizability',
+    'src/checkers/transactions',
+  ],
+  'src/simulation': ['runner/entries/former-names.js', 'src/simulation'],
   faults: ['faults'],
   invariants: ['invariants'],
   'runner/cases': ['runner/cases/asked-case.js', 'runner/runs/progress.js'],
   'runner/commands': ['runner/commands/run.js', 'runner/commands/commands.js', 'runner/histories/standard-input.js'],
   'runner/runs': ['runner/runs/simulate-case.js'],
   'src/node': ['src/node'],
-  'runner/testing': ['runner/cases/project-parts.js', 'runner/spec-checking/own-spec.js', 'src/library.js'],
+  'runner/testing': ['runner/cases/project-parts.js', 'runner/spec-checking/own-spec.js', 'runner/entries/library.js'],
 };
 /** The help needs nothing else. */
 const UNJOINED = ['runner/cases/config-file.js'];
 /** Modules that commands begin with. They import the groups themselves, in place of the files that were left behind. */
-const ENTRIES = ['runner/cases/project-catalogue.js', 'runner/commands/command-line.js', 'runner/runs/run-worker.js', 'src/index.js'];
+const ENTRIES = [
+  'runner/cases/project-catalogue.js',
+  'runner/commands/command-line.js',
+  'runner/runs/run-worker.js',
+  'runner/entries/index.js',
+];
 
-const CATALOGUE = 'runner/cases/kelpie-catalogue.js';
+const CATALOGUE = 'scenarios/kelpie-catalogue.js';
 const COPIED_TO_CATALOGUE = [CATALOGUE, 'scenarios', 'specs', 'src/kelpie'];
 /** Replayed counterexamples put parts of the copy into the runtime itself, and both ask for the class of an error. */
 const NEVER_COPIED = 'src/kelpie/errors.js';
@@ -77,7 +87,7 @@ async function joinedModules(built) {
   };
   const joined = new Map();
   const take = (path, file) => {
-    if (joined.has(path) || isIn(path, UNJOINED) || path.startsWith('src/kelpie/')) return;
+    if (joined.has(path) || isIn(path, UNJOINED) || /^src\/kelpie\/(?!events\/)/.test(path)) return;
     joined.set(path, { file, pairs: exportsOf(path).map((name) => [`${name}$${joined.size}`, name]) });
     for (const one of outputs[`unwritten/${path}`].imports) {
       if (one.kind === 'import-statement' && one.path.startsWith('.')) take(pathOf(one.path, path), file);

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { catalogue } from '../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { listingsOf } from '../runner/commands/list.js';
 import { PREPARED_FILE } from '../runner/commands/prepared-output.js';
 

@@ -6,7 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { EXIT } from '../../src/run.js';
+import { EXIT } from '../../src/core/run.js';
 import { median } from '../bench.js';
 import type { Measured } from './measure.js';
 import { type Operation, type Workload, workloads } from './workloads.js';

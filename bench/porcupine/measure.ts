@@ -1,7 +1,7 @@
 /** A process that measures the search on the operations that `compare.ts` wrote. Arguments: the file and the number of checks. */
 import { readFileSync } from 'node:fs';
-import { checkLinearizability } from '../../invariants/linearizability/checker.js';
-import { kvModel } from '../../invariants/linearizability/object-models.js';
+import { checkLinearizability } from '../../src/checkers/linearizability/checker.js';
+import { kvModel } from '../../src/checkers/linearizability/object-models.js';
 import type { Workload } from './workloads.js';
 
 export interface Measured {

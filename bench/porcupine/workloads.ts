@@ -1,10 +1,10 @@
 /** The histories of the comparison: test files from a checkout of Porcupine, and longer ones that a seed draws. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HistoryEvent } from '../../invariants/histories/history.js';
-import { type KvInput, kvModel } from '../../invariants/linearizability/object-models.js';
-import type { HistoryOperation } from '../../invariants/linearizability/sequential-model.js';
-import type { Json } from '../../invariants/linearizability/value-text.js';
+import type { HistoryEvent } from '../../src/checkers/histories/history.js';
+import { type KvInput, kvModel } from '../../src/checkers/linearizability/object-models.js';
+import type { HistoryOperation } from '../../src/checkers/linearizability/sequential-model.js';
+import type { Json } from '../../src/checkers/linearizability/value-text.js';
 import { readHistory } from '../../runner/histories/history-file.js';
 import { historyOf } from '../linearizability.js';
 

@@ -1,7 +1,7 @@
 /**
  * Both clocks of some servers run fast or slow, within the drift that leases allow for. Quartz crystals, heat and hypervisors cause this.
  */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { LONG_EPISODE, parameters, servers, signedAmountWithin } from '../parameters.js';
 
 const PARTS_PER_MILLION_MAX = 500_000;

@@ -1,5 +1,5 @@
 /** The wall clock stands still and is corrected afterwards, as with a stuck time source in a virtual machine. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { ANY_EPISODE, parameters, servers } from '../parameters.js';
 import { clockSkewMax } from '../shifted-clocks.js';
 

@@ -1,5 +1,5 @@
 /** The wall clock jumps backward once, as when a time service corrects it. Healing sets it right. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { amountWithin, parameters, servers } from '../parameters.js';
 import { CLOCK_MICROS_MAX, shiftedClocks, clockSkewMax } from '../shifted-clocks.js';
 

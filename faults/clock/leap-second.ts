@@ -1,5 +1,5 @@
 /** A leap second on some servers only: their wall clocks show one second twice, or skip one. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { oneOf, parameters, servers } from '../parameters.js';
 import { shiftedClocks, clockSkewMax } from '../shifted-clocks.js';
 

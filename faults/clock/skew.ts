@@ -1,5 +1,5 @@
 /** Each wall clock is wrong by a different amount, so a timestamp of one server lies in the past or future of another. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { amountWithin, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { CLOCK_MICROS_MAX, shiftedClocks, clockSkewMax } from '../shifted-clocks.js';
 

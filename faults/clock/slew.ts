@@ -1,5 +1,5 @@
 /** A time service corrects the wall clock in small steps, so that seconds are slightly longer or shorter. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { LONG_EPISODE, parameters, servers, signedAmountWithin } from '../parameters.js';
 import { CLOCK_MICROS_MAX, shiftedClocks, clockSkewMax } from '../shifted-clocks.js';
 

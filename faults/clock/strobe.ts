@@ -1,5 +1,5 @@
 /** The wall clock jumps forward and back many times, as with two time sources that disagree. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { amountWithin, setting, parameters, servers } from '../parameters.js';
 import { CLOCK_MICROS_MAX, shiftedClocks, clockSkewMax } from '../shifted-clocks.js';
 

@@ -1,5 +1,5 @@
 /** Timers fire up to a millisecond early. Real timers do so too, in Node.js for example, where two clocks differ in resolution. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, parameters, rate, servers } from '../parameters.js';
 
 const GRAIN_MICROS = 1_000;

@@ -1,5 +1,5 @@
 /** Timers fire late, as on an overloaded machine, with timer coalescing, or in a throttled container. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, parameters, rate, servers } from '../parameters.js';
 
 export const timerLate = judging('timer', {

@@ -1,5 +1,5 @@
 /** The model answers slowly, so that an agent works on one message for long. Other callers find it busy. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const agentBusy = judging('service', {

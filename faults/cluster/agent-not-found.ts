@@ -1,5 +1,5 @@
 /** The model answers with a call to an agent that does not exist. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 const NAMES = 1_000;

@@ -2,7 +2,7 @@
  * Nodes restart with room for a single actor (variant `tiny-capacity`). They refuse calls that would place another actor there, and these
  * calls must go elsewhere or be retried.
  */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 

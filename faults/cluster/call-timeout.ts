@@ -1,5 +1,5 @@
 /** Only replies are lost: the call has taken effect, and its caller waits in vain. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { happens, parameters, rate, servers } from '../parameters.js';
 
 const TOPICS: ReadonlySet<string | undefined> = new Set(['reply']);

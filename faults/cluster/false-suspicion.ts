@@ -1,5 +1,5 @@
 /** Only heartbeats are lost, so the cluster suspects a server that still works, and fails it over. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { happens, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 const TOPICS: ReadonlySet<string | undefined> = new Set(['heartbeat', 'heartbeat-ack']);

@@ -2,7 +2,7 @@
  * A server restarts while it reaches only some of the others. It joins with a partial view of the cluster, and the members that it cannot
  * reach do not see it join.
  */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { setting, LONG_EPISODE, nodeNames, parameters } from '../parameters.js';
 
 /** The server that joins, followed by those that it cannot reach. */

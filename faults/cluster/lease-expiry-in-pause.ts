@@ -2,8 +2,8 @@
  * The holder of a lease, or the primary, is paused until another node has taken over. It resumes shortly afterwards without noticing the
  * gap, so that its unfinished work meets the work of its successor. Then the successor is paused.
  */
-import type { Micros } from '../../src/ports.js';
-import { striking } from '../fault.js';
+import type { Micros } from '../../src/core/ports.js';
+import { striking } from '../../src/core/fault.js';
 import { oneOf, setting, parameters, ROLES } from '../parameters.js';
 import { afterSuccession, roleHolder } from '../role-succession.js';
 

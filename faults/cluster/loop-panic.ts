@@ -1,6 +1,6 @@
 /** The model answers with valid JSON of the wrong shape. An agent loop that does not validate answers throws. */
-import type { TraceValue } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import type { TraceValue } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 const ANSWERS: readonly TraceValue[] = [

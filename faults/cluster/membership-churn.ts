@@ -1,6 +1,6 @@
 /** Servers leave gracefully and join again, one after the other, until the episode ends. */
-import type { NodeId } from '../../src/ports.js';
-import { striking } from '../fault.js';
+import type { NodeId } from '../../src/core/ports.js';
+import { striking } from '../../src/core/fault.js';
 import { LONG_EPISODE, setting, parameters, servers } from '../parameters.js';
 
 export const membershipChurn = striking({

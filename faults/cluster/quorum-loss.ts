@@ -1,5 +1,5 @@
 /** So many servers lose contact with each other that no majority is left. Clients and the database still reach all of them. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { inOrder, nodeNames, parameters } from '../parameters.js';
 
 /** So many servers that the remaining ones are no majority, even together with one of these. */

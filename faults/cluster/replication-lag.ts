@@ -2,8 +2,8 @@
  * The storage servers of the database lag behind its log. A read waits until they have caught up. It fails with error 1009 if that takes
  * more than a second, as in FoundationDB.
  */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, parameters, servers } from '../parameters.js';
 
 /** How long a storage server waits for a version before it fails the read. */

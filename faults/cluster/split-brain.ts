@@ -2,9 +2,9 @@
  * The cluster splits into two halves, each with its own clients. The database is in one half or reachable from both, so that each half may
  * take the other for dead.
  */
-import type { NodeId, Random } from '../../src/ports.js';
-import type { Budget } from '../../src/sim/seams.js';
-import { judging } from '../fault.js';
+import type { NodeId, Random } from '../../src/core/ports.js';
+import type { Budget } from '../../src/core/seams.js';
+import { judging } from '../../src/core/fault.js';
 import { separated, checkGroups, type Groups, shrinkGroups } from '../partition-groups.js';
 import { type Field, inOrder, LONG_EPISODE, allAddresses, databaseOf, parameters } from '../parameters.js';
 

@@ -1,5 +1,5 @@
 /** The everyday restart: servers get SIGTERM, finish their work, and start again when the episode ends. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, downMax, parameters, servers } from '../parameters.js';
 
 export const gracefulStop = striking({

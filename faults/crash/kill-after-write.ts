@@ -1,5 +1,5 @@
 /** A process dies right after a write, sync or rename took effect, before it can report it. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { downMax, hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const killAfterWrite = judging('disk', {

@@ -2,7 +2,7 @@
  * A process dies at an await instead of continuing. `everySteps` selects the place: the process dies at the next step whose number is a
  * multiple of it, so that the draws of many seeds cover all awaits.
  */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { downMax, setting, parameters, servers } from '../parameters.js';
 
 export const killAtAwait = judging('step', {

@@ -1,5 +1,5 @@
 /** A process dies right before a write, sync or rename takes effect. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { downMax, hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const killBeforeWrite = judging('disk', {

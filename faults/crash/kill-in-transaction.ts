@@ -1,5 +1,5 @@
 /** A process dies between sending a commit and receiving the answer. Whether the database applies the commit is random. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { downMax, happens, parameters, rate, servers } from '../parameters.js';
 
 export const killInTransaction = judging('database', {

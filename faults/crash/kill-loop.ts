@@ -1,5 +1,5 @@
 /** A process crashes again soon after each start, so that its recovery is interrupted too. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, setting, parameters, servers } from '../parameters.js';
 
 export const killLoop = striking({

@@ -1,5 +1,5 @@
 /** Processes die without warning and restart when the episode ends. Memory is lost; the disk is as the crash left it. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, downMax, parameters, servers } from '../parameters.js';
 
 export const kill = striking({

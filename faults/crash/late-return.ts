@@ -1,5 +1,5 @@
 /** A server is down for most of the chaos phase. It returns when the others have adapted to its absence. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { parameters, servers, single } from '../parameters.js';
 
 const MOST = { shortestMicros: 30_000_000, longest: { numerator: 9, denominator: 10 } } as const;

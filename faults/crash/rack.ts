@@ -1,5 +1,5 @@
 /** Neighbouring servers share a rack and lose power almost together. They are as many as may be down at once. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { amount, downMax, nodeNames, parameters } from '../parameters.js';
 
 /** Servers that follow each other in boot order. */

@@ -2,8 +2,8 @@
  * A new version is rolled out server by server and rolled back at the end, so that two versions run at once. The scenario defines what the
  * new version changes (variant `next-version`).
  */
-import type { NodeId } from '../../src/ports.js';
-import { striking } from '../fault.js';
+import type { NodeId } from '../../src/core/ports.js';
+import { striking } from '../../src/core/fault.js';
 import { LONG_EPISODE, setting, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 

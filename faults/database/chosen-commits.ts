@@ -2,9 +2,9 @@
  * Gives single commits, chosen by their number in the run, an outcome of their own. `explore` records its choices with this fault, so that
  * the run can be replayed. Seeds never draw it.
  */
-import { databaseErrorCode } from '../../src/ports.js';
-import type { DatabaseVerdict } from '../../src/sim/seams.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import type { DatabaseVerdict } from '../../src/core/seams.js';
+import { judging } from '../../src/core/fault.js';
 import { type Field, fewer, parameters, servers } from '../parameters.js';
 
 /** What can happen to a commit instead of succeeding. The fates that crash the sender come last. */

@@ -1,6 +1,6 @@
 /** The client library gives up a transaction when its own time-out has passed. A commit that was already sent may still take effect. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const clientClockTimeout = judging('database', {

@@ -1,6 +1,6 @@
 /** The database is upgraded while clients are connected. Commits in flight may or may not take effect. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const clusterVersionChanged = judging('database', {

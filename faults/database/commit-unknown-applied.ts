@@ -1,6 +1,6 @@
 /** The database applies the commit and the answer is lost, so the program cannot know that it took effect. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const commitUnknownApplied = judging('database', {

@@ -1,6 +1,6 @@
 /** The commit is lost on its way to the database, and the program cannot know that it had no effect. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const commitUnknownLost = judging('database', {

@@ -1,6 +1,6 @@
 /** Commits fail as if another transaction had written what this one read. Programs must run the transaction again. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const conflict = judging('database', {

@@ -1,6 +1,6 @@
 /** A storage server has not reached the read version of the transaction and gives up waiting for it. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const futureVersion = judging('database', {

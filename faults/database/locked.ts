@@ -1,6 +1,6 @@
 /** An operator has locked the database, to restore a backup or to switch clusters. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const locked = judging('database', {

@@ -2,7 +2,7 @@
  * Reads take long, as during recovery, during compaction or on a hot shard. The longest delays exceed the five seconds that a transaction
  * may live.
  */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, parameters, rate, servers } from '../parameters.js';
 
 export const slowRead = judging('database', {

@@ -3,7 +3,7 @@
  * Reads, and commits of other servers, take another path. So a commit may take effect long after its sender has given up waiting. When the
  * fault targets a role, it ends shortly after another node has taken over the role.
  */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { nodesOrRole, type EpisodeRange, setting, parameters, servers } from '../parameters.js';
 import { afterSuccession, roleHolder } from '../role-succession.js';
 

@@ -1,6 +1,6 @@
 /** The rate limiter of the database gives this client no read versions for now. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const throttled = judging('database', {

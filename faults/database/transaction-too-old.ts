@@ -1,6 +1,6 @@
 /** The read version is older than the five seconds of history that the database keeps. The transaction must start over. */
-import { databaseErrorCode } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import { databaseErrorCode } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, parameters, rate, servers } from '../parameters.js';
 
 export const transactionTooOld = judging('database', {

@@ -1,5 +1,5 @@
 /** The database has lost its quorum and answers nothing. When the episode ends, it answers everything that waited. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { parameters, servers } from '../parameters.js';
 
 export const unavailable = judging('database', {

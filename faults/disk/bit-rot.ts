@@ -1,5 +1,5 @@
 /** Bits of durable data flip silently. Readers must detect it by a checksum. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { amount, serversWithLyingDisks, parameters } from '../parameters.js';
 
 export const bitRot = striking({

@@ -2,7 +2,7 @@
  * An fsync fails, and the kernel then treats the dirty pages as clean: the next fsync succeeds without writing them (PostgreSQL's
  * "fsyncgate", 2018).
  */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const fsyncFail = judging('disk', {

@@ -1,5 +1,5 @@
 /** The disk reports data as durable and keeps it in a volatile cache. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, serversWithLyingDisks, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const fsyncLie = judging('disk', {

@@ -2,7 +2,7 @@
  * Disks have little free space, so that writes soon fail with ENOSPC, often in the middle of a record. The limit is counted from what each
  * disk holds when the episode begins. An absolute limit would refuse everything on one disk and nothing on another.
  */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { setting, parameters, servers } from '../parameters.js';
 
 export const full = striking({

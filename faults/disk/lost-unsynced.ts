@@ -1,5 +1,5 @@
 /** After a power loss only synced data is left. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, setting, parameters, servers } from '../parameters.js';
 import { powerLoss } from '../power-loss.js';
 

@@ -1,5 +1,5 @@
 /** A read returns another page of the file. A checksum detects this only if it covers the position of the data. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, LASTING_EPISODE, serversWithLyingDisks, parameters, rate } from '../parameters.js';
 import { restartsForReads } from '../companion-restarts.js';
 

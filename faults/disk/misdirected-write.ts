@@ -1,5 +1,5 @@
 /** A write lands on another page of the file. It destroys what was there, and its own page keeps the old data. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, serversWithLyingDisks, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const misdirectedWrite = judging('disk', {

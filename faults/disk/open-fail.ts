@@ -1,5 +1,5 @@
 /** Opening a file fails with EIO, as with an unreadable inode. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const openFail = judging('disk', {

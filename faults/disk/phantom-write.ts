@@ -1,5 +1,5 @@
 /** The disk acknowledges a write and drops it. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, serversWithLyingDisks, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const phantomWrite = judging('disk', {

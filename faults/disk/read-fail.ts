@@ -1,5 +1,5 @@
 /** Reads fail with EIO. A program that treats unreadable data as absent loses it. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LASTING_EPISODE, parameters, rate, servers } from '../parameters.js';
 import { restartsForReads } from '../companion-restarts.js';
 

@@ -2,8 +2,8 @@
  * The file system becomes read-only after an error, as ext4 does. Reads work. Every change fails with EROFS, and so does opening a file for
  * writing.
  */
-import type { DiskEvent, DiskOperation } from '../../src/sim/seams.js';
-import { judging } from '../fault.js';
+import type { DiskEvent, DiskOperation } from '../../src/core/seams.js';
+import { judging } from '../../src/core/fault.js';
 import { LONG_EPISODE, parameters, servers } from '../parameters.js';
 
 const CHANGES: ReadonlySet<DiskOperation> = new Set<DiskOperation>(['write', 'truncate', 'rename', 'remove', 'make-directory']);

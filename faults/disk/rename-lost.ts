@@ -1,5 +1,5 @@
 /** A power loss reverts directories to their last fsync: files that were created, renamed or removed since then are as before. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, setting, parameters, servers } from '../parameters.js';
 import { powerLoss } from '../power-loss.js';
 

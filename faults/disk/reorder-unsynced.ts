@@ -1,5 +1,5 @@
 /** After a power loss a later write may be there and an earlier one not. Only fsync guarantees an order. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, setting, parameters, servers } from '../parameters.js';
 import { powerLoss } from '../power-loss.js';
 

@@ -1,5 +1,5 @@
 /** A read returns fewer bytes than requested, as POSIX allows. The program must read on from there. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LASTING_EPISODE, parameters, rate, servers } from '../parameters.js';
 import { restartsForReads } from '../companion-restarts.js';
 

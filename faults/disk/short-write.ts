@@ -1,5 +1,5 @@
 /** A write stores fewer bytes than requested, as POSIX allows. The program must write the rest. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const shortWrite = judging('disk', {

@@ -1,5 +1,5 @@
 /** Disk operations take longer, some of them much longer, as on a disk that retries internally. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const slow = judging('disk', {

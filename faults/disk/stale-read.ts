@@ -1,5 +1,5 @@
 /** A read returns what a page held before its latest durable change. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LASTING_EPISODE, serversWithLyingDisks, parameters, rate } from '../parameters.js';
 import { restartsForReads } from '../companion-restarts.js';
 

@@ -1,5 +1,5 @@
 /** Disk operations neither complete nor fail until the episode ends, as with a hung controller or network file system. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { LONG_EPISODE, parameters, servers } from '../parameters.js';
 
 export const stall = judging('disk', {

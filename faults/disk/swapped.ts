@@ -1,5 +1,5 @@
 /** Two servers restart with each other's disk, as when volumes are attached to the wrong machines. Healing does not swap them back. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { serversWithLyingDisks, parameters } from '../parameters.js';
 
 const two = (): number => 2;

@@ -1,7 +1,7 @@
 /**
  * The disk transfers few bytes a second, as a cloud volume without burst credit does. The longer the data, the longer the operation takes.
  */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { setting, LONG_EPISODE, parameters, servers } from '../parameters.js';
 
 const MILLION = 1_000_000;

@@ -1,5 +1,5 @@
 /** A power loss leaves an unsynced write half done: a prefix of the data is stored, or some of its sectors. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, setting, parameters, servers } from '../parameters.js';
 import { powerLoss } from '../power-loss.js';
 

@@ -1,5 +1,5 @@
 /** A server restarts with an empty disk, as after a replacement. It must not act as if it still knew what the old disk held. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, serversWithLyingDisks, parameters } from '../parameters.js';
 
 export const wiped = striking({

@@ -1,5 +1,5 @@
 /** Writes fail with EIO and change nothing. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';
 
 export const writeFail = judging('disk', {

@@ -1,5 +1,5 @@
 /** Messages to the chosen servers wait and arrive together when the episode ends. Messages from these servers get through. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, parameters, servers } from '../parameters.js';
 
 export const clogIn = judging('packet', {

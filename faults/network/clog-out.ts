@@ -1,5 +1,5 @@
 /** Messages from the chosen servers wait and leave together when the episode ends. Messages to these servers get through. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, parameters, servers } from '../parameters.js';
 
 export const clogOut = judging('packet', {

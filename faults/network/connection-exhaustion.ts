@@ -1,5 +1,5 @@
 /** A server keeps its open connections and gets no new ones, so it reaches only the peers that connected first. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { parameters, setting, servers } from '../parameters.js';
 
 export const connectionExhaustion = striking({

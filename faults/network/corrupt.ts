@@ -1,5 +1,5 @@
 /** Bits flip in transit. The checksum of the frame must detect it, so that a damaged message counts as lost. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, amount, happens, parameters, rate, touches } from '../parameters.js';
 
 export const corrupt = judging('packet', {

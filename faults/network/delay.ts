@@ -1,5 +1,5 @@
 /** Each affected message waits for up to `micros`, so that messages also overtake each other. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, amount, happens, parameters, rate, touches } from '../parameters.js';
 
 export const delay = judging('packet', {

@@ -1,5 +1,5 @@
 /** Datagrams arrive more than once, the copies some time later. The program must detect duplicates. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, amount, happens, parameters, rate, touches } from '../parameters.js';
 
 export const duplicate = judging('packet', {

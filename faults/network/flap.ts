@@ -1,5 +1,5 @@
 /** A partition appears and disappears periodically, so that failure detectors never settle on one state. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { separated, groups } from '../partition-groups.js';
 import { parameters, setting } from '../parameters.js';
 

@@ -1,5 +1,5 @@
 /** The chosen servers lose contact with peers, clients and the database, and keep running on what they know. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, downMax, parameters, servers, touches } from '../parameters.js';
 
 export const isolate = judging('packet', {

@@ -1,5 +1,5 @@
 /** A partition that loses nothing: messages between the groups wait and arrive together when the episode ends. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { separated, groups } from '../partition-groups.js';
 import { parameters } from '../parameters.js';
 

@@ -1,5 +1,5 @@
 /** Messages to and from the chosen addresses are lost. Streams retransmit, so there a loss costs only time. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, happens, parameters, rate, touches } from '../parameters.js';
 
 export const loss = judging('packet', {

@@ -2,8 +2,8 @@
  * Every server sees a majority, and no two servers see the same one (Jepsen's "majorities ring"). The servers form a ring and see only
  * their nearest neighbours, as many as a majority needs. Three servers form a line instead, whose ends do not see each other.
  */
-import type { NodeId } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import type { NodeId } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { nodeNames, parameters } from '../parameters.js';
 
 const SERVERS_MIN = 3;

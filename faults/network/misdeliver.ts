@@ -2,7 +2,7 @@
  * Messages reach another server than the one they are addressed to, as after an IP address has moved to a new machine. The receiver must
  * reject them.
  */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { happens, parameters, rate, servers } from '../parameters.js';
 
 export const misdeliver = judging('packet', {

@@ -1,5 +1,5 @@
 /** Messages from one group to the others are lost, while messages to this group arrive. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { groups } from '../partition-groups.js';
 import { parameters } from '../parameters.js';
 

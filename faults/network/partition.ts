@@ -1,5 +1,5 @@
 /** The network splits into groups that cannot reach each other. Messages in flight between them are lost too. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { separated, groups } from '../partition-groups.js';
 import { parameters } from '../parameters.js';
 

@@ -1,5 +1,5 @@
 /** Arriving datagrams are held back for a moment, so that later ones overtake them. None is lost. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, amount, happens, parameters, rate, touches } from '../parameters.js';
 
 export const reorder = judging('packet', {

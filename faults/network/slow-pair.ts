@@ -1,6 +1,6 @@
 /** Messages from one address to one other are slow, as over a bad cable. All other messages are unaffected. */
-import type { NodeId } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import type { NodeId } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, checkNames, allAddresses, type Field, LONG_EPISODE, parameters } from '../parameters.js';
 
 const pair: Field<readonly NodeId[]> = {

@@ -2,8 +2,8 @@
  * Half of the addresses are clogged one by one and released in another order (FoundationDB's "swizzle-clogging"). The system goes through
  * many different partial outages, which finds bugs that plain partitions do not.
  */
-import type { NodeId } from '../../src/ports.js';
-import { judging } from '../fault.js';
+import type { NodeId } from '../../src/core/ports.js';
+import { judging } from '../../src/core/fault.js';
 import { checkNames, allAddresses, type Field, fewer, inOrder, parameters } from '../parameters.js';
 
 type Orders = { readonly clog: readonly NodeId[]; readonly free: readonly NodeId[] };

@@ -1,5 +1,5 @@
 /** Almost all messages are fast, and very few are very slow. Latency in data centres is distributed like this. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, amount, happens, LONG_EPISODE, parameters, rate, touches } from '../parameters.js';
 
 export const tailLatency = judging('packet', {

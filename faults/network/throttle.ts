@@ -1,5 +1,5 @@
 /** The links of the chosen addresses have little bandwidth. Messages queue, and large ones delay small ones. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, parameters, setting, touches } from '../parameters.js';
 
 export const throttle = judging('packet', {

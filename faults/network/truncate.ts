@@ -1,5 +1,5 @@
 /** Messages arrive cut short. The receiver must detect it by the length in the frame. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { addresses, happens, parameters, rate, touches } from '../parameters.js';
 
 export const truncate = judging('packet', {

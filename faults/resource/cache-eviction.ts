@@ -2,7 +2,7 @@
  * Nodes restart with caches that expire at once (variant `tiny-cache`): actors leave memory right after each call, and lists of nodes are
  * read again every time.
  */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 

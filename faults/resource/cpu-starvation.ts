@@ -1,5 +1,5 @@
 /** Another program takes the processor, so that every step of a server waits for its turn. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, parameters, servers } from '../parameters.js';
 
 export const cpuStarvation = judging('step', {

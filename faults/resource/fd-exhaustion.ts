@@ -1,5 +1,5 @@
 /** A process has no file descriptors left. It cannot open files (EMFILE) or connect to new peers. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { parameters, servers } from '../parameters.js';
 
 export const fdExhaustion = judging('disk', {

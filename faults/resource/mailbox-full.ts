@@ -1,7 +1,7 @@
 /**
  * Nodes restart with room for one pending call in each actor's mailbox (variant `tiny-mailbox`), so that two concurrent calls overflow it.
  */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 

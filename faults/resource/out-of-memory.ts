@@ -2,7 +2,7 @@
  * The operating system kills a process that receives messages. Every message is a chance, so a busy server is more likely to be killed, as
  * with real memory use.
  */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { downMax, hits, parameters, rate, servers } from '../parameters.js';
 
 export const outOfMemory = judging('step', {

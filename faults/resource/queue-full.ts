@@ -1,5 +1,5 @@
 /** Nodes restart with a very short queue for the calls of all their actors (variant `tiny-queue`), so that one slow actor fills it. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 

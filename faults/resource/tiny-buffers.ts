@@ -1,5 +1,5 @@
 /** Nodes restart with every limit as small as it may be (variant `tiny-buffers`). */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 

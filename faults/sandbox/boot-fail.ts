@@ -1,5 +1,5 @@
 /** The host has accepted a sandbox, and its start fails. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const bootFail = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The sandbox dies with everything in it, as by an OOM kill of its machine. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const crash = judging('sandbox', {

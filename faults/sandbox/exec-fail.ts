@@ -1,5 +1,5 @@
 /** The host refuses to start the program, as for a missing file. Nothing has run. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const execFail = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The program has done its work and never ends, so nobody learns of it. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const execTimeout = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The host reports the end of a sandbox that it keeps. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const leakOnTerminate = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** A sandbox that cannot be paused cannot be kept for its actor. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const pauseFail = judging('sandbox', {

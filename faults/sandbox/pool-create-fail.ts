@@ -1,5 +1,5 @@
 /** The machine has no room for a pool: every further sandbox is refused. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, LASTING_EPISODE, parameters } from '../parameters.js';
 
 export const poolCreateFail = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** Sandboxes that run go on, but no other can be started. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const poolExhausted = judging('sandbox', {

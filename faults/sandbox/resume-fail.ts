@@ -1,5 +1,5 @@
 /** The files that the sandbox had are lost with it. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const resumeFail = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** Only a digest that was taken inside shows the damage. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const snapshotCorrupt = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** A command has run, but its files cannot be kept. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const snapshotCreateFail = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The sandbox runs, but does not get the files that it should have. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const snapshotRestoreFail = judging('sandbox', {

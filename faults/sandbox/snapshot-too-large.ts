@@ -1,5 +1,5 @@
 /** A program has written far more than its actor may keep. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const snapshotTooLarge = judging('sandbox', {

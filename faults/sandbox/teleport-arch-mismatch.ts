@@ -1,5 +1,5 @@
 /** Files that only run on the former architecture must not be started there. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { LASTING_EPISODE, oneOf, parameters, servers } from '../parameters.js';
 
 export const teleportArchMismatch = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The connection to the host breaks while the files are written. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const teleportDownloadFail = judging('sandbox', {

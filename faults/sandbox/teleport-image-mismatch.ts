@@ -1,5 +1,5 @@
 /** Files that were made with one version of the programs must not meet another one. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { LASTING_EPISODE, oneOf, parameters, servers } from '../parameters.js';
 
 export const teleportImageMismatch = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The connection to the host stays open and carries nothing. Only a time-out ends the wait. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const teleportTimeout = judging('sandbox', {

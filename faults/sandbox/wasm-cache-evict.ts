@@ -1,5 +1,5 @@
 /** The next command has to wait for the compiler again. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const wasmCacheEvict = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The module is damaged, or the compiler has no memory left. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const wasmCompileFail = judging('sandbox', {

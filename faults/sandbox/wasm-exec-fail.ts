@@ -1,5 +1,5 @@
 /** The program stops halfway, with the exit code of an aborted process. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const wasmExecFail = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The program loops for ever after its work. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const wasmExecTimeout = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** There is no memory for the instance. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const wasmInstantiateFail = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** The host confuses two sandboxes of a node. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LASTING_EPISODE, parameters, rate } from '../parameters.js';
 
 export const wrongAffinity = judging('sandbox', {

@@ -1,5 +1,5 @@
 /** One server runs everything that it can before another server gets a turn. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { happens, parameters, rate, servers, single } from '../parameters.js';
 
 export const burst = judging('schedule', {

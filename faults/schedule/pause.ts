@@ -2,7 +2,7 @@
  * A process is paused, as by garbage collection, SIGSTOP or the migration of a virtual machine, while the clocks continue. It does not
  * notice.
  */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { nodesOrRole, resolveTarget, downMax, parameters, servers } from '../parameters.js';
 
 export const pause = striking({

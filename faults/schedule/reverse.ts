@@ -1,5 +1,5 @@
 /** Events that are ready at the same moment run in reverse order of arrival. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { happens, parameters, rate } from '../parameters.js';
 
 export const reverse = judging('schedule', {

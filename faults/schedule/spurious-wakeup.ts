@@ -1,5 +1,5 @@
 /** A process is woken again and again with nothing to do. Code that continues after a wake-up must check its condition again. */
-import { striking } from '../fault.js';
+import { striking } from '../../src/core/fault.js';
 import { setting, parameters, servers } from '../parameters.js';
 
 export const spuriousWakeup = striking({

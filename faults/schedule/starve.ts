@@ -1,5 +1,5 @@
 /** One server runs only when no other server can: every event of another server that is ready at the same moment goes first. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { happens, parameters, rate, servers, single } from '../parameters.js';
 
 export const starve = judging('schedule', {

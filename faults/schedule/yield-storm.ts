@@ -1,5 +1,5 @@
 /** Steps of a server are postponed briefly again and again, so that other servers run in between at every await. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, hits, parameters, rate, servers } from '../parameters.js';
 
 export const yieldStorm = judging('step', {

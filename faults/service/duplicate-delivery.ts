@@ -1,5 +1,5 @@
 /** A proxy repeats a request: the service acts on it twice, and the caller gets one answer. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const duplicateDelivery = judging('service', {

@@ -1,5 +1,5 @@
 /** The service rejects the request and does not act on it. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, oneOf, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const error4xx = judging('service', {

@@ -1,5 +1,5 @@
 /** The service reports a failure of its own. It may have acted on the request before. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, oneOf, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const error5xx = judging('service', {

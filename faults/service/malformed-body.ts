@@ -1,5 +1,5 @@
 /** The response is complete and reports success, but its body is damaged. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const malformedBody = judging('service', {

@@ -1,5 +1,5 @@
 /** The service answers 429 and says after how many seconds to try again. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const rateLimited = judging('service', {

@@ -1,5 +1,5 @@
 /** Nothing listens at the address of the service, so the request certainly had no effect. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const refused = judging('service', {

@@ -1,5 +1,5 @@
 /** The service answers with a very large body. Callers must limit what they read into memory. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const responseTooLarge = judging('service', {

@@ -1,5 +1,5 @@
 /** The service crashes while it handles a request, and may have acted on it. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const serverCrash = judging('service', {

@@ -1,5 +1,5 @@
 /** The service has just started: its answers are slow at first and reach normal speed when the episode ends. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { amount, callers, LONG_EPISODE, parameters } from '../parameters.js';
 
 export const slowStart = judging('service', {

@@ -1,5 +1,5 @@
 /** The service does not answer in time. The caller cannot know whether it acted on the request. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const timeout = judging('service', {

@@ -1,5 +1,5 @@
 /** A tool of an MCP server reports a failure, and may have done part of its work. Models and plain HTTP services are not affected. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const toolFail = judging('service', {

@@ -1,5 +1,5 @@
 /** The connection breaks in the middle of the response. The service has acted on the request. */
-import { judging } from '../fault.js';
+import { judging } from '../../src/core/fault.js';
 import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
 
 export const truncatedStream = judging('service', {

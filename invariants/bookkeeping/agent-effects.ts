@@ -2,8 +2,8 @@
  * What operations on agents did, and which commit made it durable. An operation emits its events inside an invocation, once for each
  * attempt.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { COMMIT_TYPES, type Commit, CommitTracker } from './commits.js';
 import { getOrInsert, localKey } from './event-keys.js';
 

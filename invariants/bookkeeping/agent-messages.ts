@@ -2,8 +2,8 @@
  * The messages of each agent, as its commits record them: when each was accepted, and how it ended. Between the start and the end of a commit
  * nobody knows whether clients can see it already.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert, localKey } from './event-keys.js';
 
 type Bodies = Extract<EventBody, { readonly type: 'message.accept' | 'message.end' }>;

@@ -1,8 +1,8 @@
 /** The operations of clients, each with its invocation and its response. */
-import type { TraceValue } from '../../src/ports.js';
-import { bodyOf, type OperationEvent } from '../../src/kelpie-events.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { type Checker } from '../invariant.js';
+import type { TraceValue } from '../../src/core/ports.js';
+import { bodyOf, type OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { type Checker } from '../../src/core/invariant.js';
 
 export const HISTORY_TYPES = ['op.invoke', 'op.ok', 'op.fail', 'op.info'] as const;
 

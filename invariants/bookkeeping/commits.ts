@@ -1,6 +1,6 @@
 /** The commits of each actor and their outcomes. `stateVersion` numbers the commits of an actor, so it also names the predecessor. */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert } from './event-keys.js';
 
 export interface Commit {

@@ -1,6 +1,6 @@
 /** Keys under which checkers file what events say, and the look-up that creates missing entries. */
-import type { TraceEvent } from '../../src/trace.js';
-import type { EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 /** The value under a key. A missing one is created first. */
 export function getOrInsert<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value): Value {

@@ -1,7 +1,7 @@
 /** Periods without faults: before the first fault of a run, and after healing. A scenario may also kill a process itself. */
-import type { Micros } from '../../src/ports.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 export const FAULT_FREE_TYPES = ['phase', 'fault', 'kill'] as const satisfies readonly EventBody['type'][];
 

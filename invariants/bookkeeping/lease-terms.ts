@@ -3,8 +3,8 @@
  * the lease. If no later renewal is known, the holder must have stopped by then. The duration that the judging node reports is ignored,
  * because its clock may be wrong.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert } from './event-keys.js';
 
 export const LEASE_TERM_TYPES = [

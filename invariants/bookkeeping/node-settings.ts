@@ -1,8 +1,8 @@
 /** The settings of a running node, and how long it takes between two of its events. Faults may restart a node with other settings than the drawn ones. */
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
-import type { Micros, NodeId } from '../../src/ports.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { type ViolationDetails, violationAt } from '../invariant.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { type ViolationDetails, violationAt } from '../../src/core/invariant.js';
 
 /** A monotonic clock is off by less than one part in this many, also beyond the fault budget. */
 const DRIFT_ONE_IN = 10;

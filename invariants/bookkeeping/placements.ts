@@ -2,8 +2,8 @@
  * Which node was granted each actor under which fencing token, and when the grant ended, by database version. The record may be incomplete:
  * a node that dies does not report its last steps.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert } from './event-keys.js';
 
 export interface Grant {

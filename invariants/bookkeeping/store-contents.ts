@@ -2,8 +2,8 @@
  * The possible contents of the store for each actor, derived from its commits. There is usually one. There are more while the outcome of a
  * commit is unknown because its process died or its response was lost.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert } from './event-keys.js';
 
 /** Checksums of the stored values; null means that nothing is stored. */

@@ -1,7 +1,7 @@
 /** How much time something had to settle after healing. Checkers of eventual properties need it, and the ends of processes. */
-import type { Micros } from '../../src/ports.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const INCARNATION_ENDS = ['kill', 'exit', 'crash'] as const satisfies readonly EventBody['type'][];
 

@@ -1,6 +1,6 @@
 /** Reads and writes of each open transaction. A transaction lasts for one attempt of an invocation. */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { getOrInsert, localKey } from './event-keys.js';
 
 export interface Transaction {

@@ -1,7 +1,7 @@
 /** The beginning of a run, in which only messages take time. It is the whole run for seeds that draw no faults and no buggify points. */
-import type { EventBody } from '../../src/kelpie-events.js';
-import type { Micros } from '../../src/ports.js';
-import type { Checker } from '../invariant.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { Checker } from '../../src/core/invariant.js';
 
 export const DISTURBANCES = [
   'fault',

@@ -2,10 +2,10 @@
  * The durable contents of each node's write-ahead log, derived from its events. A log outlives its process, so it is kept by node. It may
  * also contain steps of a process that died before it could emit their events. Logs on unreliable disks are not judged.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie-events.js';
-import { type ViolationDetails, type Checker } from '../invariant.js';
-import { DISK_TYPES, DiskTrust } from '../../src/disk-trust.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { type ViolationDetails, type Checker } from '../../src/core/invariant.js';
+import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import { getOrInsert } from './event-keys.js';
 
 export interface WalEntry {

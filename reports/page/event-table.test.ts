@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { TraceEvent } from '../../src/trace.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { arrowsBetween, causesOf, effectsOf } from './causes-shown.js';
 import { EventTable, encodeEvents } from './event-table.js';
 

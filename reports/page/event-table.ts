@@ -2,8 +2,8 @@
  * The events of a run as the page stores them: columns of numbers, and the fields of each event as one line of JSON. A page opens 100,000
  * events in a moment because it parses only the fields that somebody looks at.
  */
-import type { TraceValue } from '../../src/ports.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { TraceValue } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { plainWords } from '../plain-events.js';
 
 /** Strings that many events share are stored once, and each event has their position. */

@@ -1,7 +1,7 @@
 /** Puts a failure into the facts and sentences that its page shows. */
-import type { Micros, NodeId } from '../../src/ports.js';
-import type { FaultDraw, Run, Violation } from '../../src/run.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { FaultDraw, Run, Violation } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import type { Explanation } from '../explanation.js';
 import { faultsSentence, turningSentence } from '../explanation-text.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, printable } from '../text.js';

@@ -1,5 +1,5 @@
 /** The page of `check-history`: whether a recorded history has a valid order, and where it has none, which operations contradict each other. */
-import type { HistoryEvidence } from '../../src/run.js';
+import type { HistoryEvidence } from '../../src/core/run.js';
 import { escaped, htmlOf } from './document.js';
 import type { PageAssets } from './failure-page.js';
 

@@ -1,6 +1,6 @@
 /** Contract of this folder: what the page of a failure says beside its events, as plain data. `failure-facts.ts` makes it, `browser/` shows it. */
-import type { Micros } from '../../src/ports.js';
-import type { Case, HistoryEvidence, Verdict } from '../../src/run.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { Case, HistoryEvidence, Verdict } from '../../src/core/run.js';
 import type { LikelihoodPoint } from '../explanation.js';
 import type { Span } from './spans.js';
 

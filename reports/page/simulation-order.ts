@@ -1,5 +1,5 @@
 /** What a page asks of its simulator, and what it gets. */
-import type { Case, Run } from '../../src/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import type { Failure } from './failure-facts.js';
 
 export interface SimulationOrder extends Pick<Failure, 'reproduce' | 'normalKnobs' | 'rerun'> {

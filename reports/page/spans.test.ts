@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { TraceEvent } from '../../src/trace.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { spansOf } from './spans.js';
 
 const traceOf = (

@@ -1,5 +1,5 @@
 /** What lasts for a while on a host: an incarnation, a pause, a call that waits for its answer, an actor that the host owns. */
-import type { TraceEvent } from '../../src/trace.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 
 export type SpanKind = 'runs' | 'paused' | 'waits' | 'owns';
 

@@ -1,6 +1,6 @@
 /** The case that a command line asks for, as data for the thread that loads its project. */
-import type { Case, Seed } from '../../src/run.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { Case, Seed } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { find } from './catalogue.js';
 import { type DrawOptions, draw } from './draw.js';
 import { onlyScenario, type Project, type ProjectPlace } from './project.js';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { kelpieCluster } from '../../scenarios/kelpie-cluster.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
-import type { Case, Run } from '../../src/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
-import type { TraceEvent, TraceListener, WorldEvent } from '../../src/trace.js';
+import type { TraceEvent, TraceListener, WorldEvent } from '../../src/core/trace.js';
 import { draw } from './draw.js';
 
 const SEEDS_MAX = 150;

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
-import { compileError } from '../../src/node/bundling.js';
-import { UsageError } from '../../src/usage-error.js';
+import { compileError } from '../../src/node/loader/bundling.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { writeWhole } from '../files/write-whole.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 

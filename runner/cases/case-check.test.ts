@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import { Minimiser } from '../campaigns/shrink/minimiser.js';
 import { COARSE_PASSES, FINE_PASSES } from '../campaigns/shrink/passes.js';
 import type { CaseVerdict } from '../runs/case-verdict.js';
 import { checkCase } from './case-check.js';
 import { find } from './catalogue.js';
-import { catalogue } from './kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from './draw.js';
 
 const scenario = find('scenario', catalogue.scenarios, 'kelpie-cluster');

@@ -2,14 +2,14 @@
  * Checks a case that was read from a file, before it runs. The file may have been edited, or written by another version of this project.
  * Sizes may be smaller than a seed draws them, because shrinking reduces them.
  */
-import type { Fault } from '../../faults/fault.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { Case, FaultDraw } from '../../src/run.js';
+import type { Fault } from '../../src/core/fault.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { Case, FaultDraw } from '../../src/core/run.js';
 import { type Catalogue, find } from './catalogue.js';
 import { nearest } from './nearest.js';
 import { whyNotOffered } from './draw.js';
 import { wrongInWorkload } from './workload-check.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 /** The scenario of the case. Throws UsageError, which names the part that is wrong, when the catalogue cannot run the case. */
 export function checkCase(run: Case, { scenarios, faults, bugs }: Pick<Catalogue, 'scenarios' | 'faults' | 'bugs'>): Scenario {

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { FORMER_INVARIANT_IDS } from '../../src/deprecated/fields.js';
+import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
 import { readCaseFile, writeCaseFile } from './case-file.js';
 import { find } from './catalogue.js';
-import { catalogue } from './kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from './draw.js';
 
 let folder: string;

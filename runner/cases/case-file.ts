@@ -1,11 +1,11 @@
 /** Reads and writes case files: a failing case, the result of its run, and the command that runs it again. */
 import { z } from 'zod';
 import { printable } from '../../reports/text.js';
-import { PROFILES, VERDICTS } from '../../src/run.js';
-import { FORMER_INVARIANT_IDS } from '../../src/deprecated/fields.js';
-import { canonical, type TraceEvent } from '../../src/trace.js';
+import { PROFILES, VERDICTS } from '../../src/core/run.js';
+import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
+import { canonical, type TraceEvent } from '../../src/core/trace.js';
 import { parseJson, readText } from '../../src/real/text-file.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { writeResult } from '../files/write-whole.js';
 import type { CaseFile } from './case.js';
 import { SEED_SCHEMA } from '../campaigns/storm/plan.js';

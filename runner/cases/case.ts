@@ -1,11 +1,11 @@
 /**
- * Contract of this folder: where a case comes from. A `Case` (src/run.ts) is everything that a run depends on, as plain data. `draw.ts`
+ * Contract of this folder: where a case comes from. A `Case` (src/core/run.ts) is everything that a run depends on, as plain data. `draw.ts`
  * makes one from a seed and a scenario, `saved-case.ts` reads one from a file.
  */
-import type { Fault } from '../../faults/fault.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { Micros } from '../../src/ports.js';
-import type { Case, Profile } from '../../src/run.js';
+import type { Fault } from '../../src/core/fault.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { Case, Profile } from '../../src/core/run.js';
 import type { Expected } from '../runs/case-verdict.js';
 
 /** The strategies that a seed may draw, and that a caller may ask for. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { find } from './catalogue.js';
-import { catalogue } from './kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { nearest } from './nearest.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 const names = ['network/loss', 'network/delay', 'disk/lost-unsynced', 'crash/kill'];
 const parts = names.map((id) => ({ id }));

@@ -1,11 +1,11 @@
 /** The parts that a run may name, and look-ups by id. */
-import type { Fault } from '../../faults/fault.js';
-import type { Invariant } from '../../invariants/invariant.js';
+import type { Fault } from '../../src/core/fault.js';
+import type { Invariant } from '../../src/core/invariant.js';
 import type { KnownBug } from '../../scenarios/bugs/bug.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { Mapping } from '../../specs/mapping.js';
-import type { TraceListener } from '../../src/trace.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { Mapping } from '../../src/core/mapping.js';
+import type { TraceListener } from '../../src/core/trace.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { nearest } from './nearest.js';
 
 export interface Catalogue {

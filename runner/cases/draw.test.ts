@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Fault, striking } from '../../faults/fault.js';
+import { type Fault, striking } from '../../src/core/fault.js';
 import { faults as registry } from '../../faults/index.js';
-import type { Case } from '../../src/run.js';
-import { CAPABILITIES } from '../../src/sim/seams.js';
-import { canonical } from '../../src/trace.js';
+import type { Case } from '../../src/core/run.js';
+import { CAPABILITIES } from '../../src/core/seams.js';
+import { canonical } from '../../src/core/trace.js';
 import { type DrawableScenario, type DrawOptions, DRAWN_STRATEGIES, draw } from './draw.js';
 
 const scenario: DrawableScenario = {

@@ -2,13 +2,13 @@
  * Expands a seed and a scenario into a case, as a pure function. Each choice has its own random stream, named after what it chooses. So a
  * new fault, knob or option never changes what a seed draws for the others.
  */
-import type { Fault } from '../../faults/fault.js';
-import type { KnobRange, Scenario } from '../../scenarios/scenario.js';
-import type { Micros, NodeId, Random } from '../../src/ports.js';
-import type { Case, FaultDraw, Limits, NetworkShape, Profile, Seed, Strategy, Workload } from '../../src/run.js';
+import type { Fault } from '../../src/core/fault.js';
+import type { KnobRange, Scenario } from '../../src/core/scenario.js';
+import type { Micros, NodeId, Random } from '../../src/core/ports.js';
+import type { Case, FaultDraw, Limits, NetworkShape, Profile, Seed, Strategy, Workload } from '../../src/core/run.js';
 import { randomOf } from '../../src/sim/random.js';
-import { type Budget, CAPABILITIES } from '../../src/sim/seams.js';
-import { UsageError } from '../../src/usage-error.js';
+import { type Budget, CAPABILITIES } from '../../src/core/seams.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions } from './case.js';
 
 export { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions };

@@ -2,7 +2,7 @@
  * What the values of a workload look like, learned from the workloads that seeds draw. Scenarios have no schema for them, and a case with a
  * value that its scenario does not know would run, do something else, and look as if its failure were gone.
  */
-import type { TraceValue } from '../../src/ports.js';
+import type { TraceValue } from '../../src/core/ports.js';
 import { counted } from '../../reports/text.js';
 
 /** A number may be this many times larger than any that was drawn. Smaller ones are right, because shrinking reduces them. */

@@ -1,6 +1,6 @@
 /** Finds the scenarios among what a module exports, and makes them begin with new module state in each run. */
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { OwnModules } from '../../src/node/own-modules.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { OwnModules } from '../../src/node/loader/own-modules.js';
 import type { Config } from './project-parts.js';
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;

@@ -1,8 +1,8 @@
 /** A world without randomness, for shrinking and exploring: every message takes equally long, and none is lost. */
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { Micros } from '../../src/ports.js';
-import type { NetworkShape } from '../../src/run.js';
-import { canonical } from '../../src/trace.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { NetworkShape } from '../../src/core/run.js';
+import { canonical } from '../../src/core/trace.js';
 
 const PLAIN_NETWORK: NetworkShape = {
   latencyMicrosMin: 1_000,

@@ -5,8 +5,8 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
-import { type Bundle, Bundling, MODULE_URL } from '../../src/node/bundling.js';
-import { OwnModules } from '../../src/node/own-modules.js';
+import { type Bundle, Bundling, MODULE_URL } from '../../src/node/loader/bundling.js';
+import { OwnModules } from '../../src/node/loader/own-modules.js';
 import { writeWhole } from '../files/write-whole.js';
 import { bundleFolder, ownExports } from './bundle.js';
 

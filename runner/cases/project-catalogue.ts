@@ -20,7 +20,7 @@ const parts = await partsOf(modules);
 export const { pathOf } = parts;
 
 // Both take long to load, and most programs of users need neither.
-const kelpie = modules.withKelpie ? (await import('./kelpie-catalogue.js')).catalogue : undefined;
+const kelpie = modules.withKelpie ? (await import('../../scenarios/kelpie-catalogue.js')).catalogue : undefined;
 const own = kelpie?.scenarios ?? [];
 const specified = [...own, ...parts.scenarios.filter(({ runsKelpie }) => runsKelpie === true)].map(({ id }) => id);
 const mappings = specified.length === 0 ? [] : (await import('../../specs/index.js')).mappings;

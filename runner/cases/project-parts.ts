@@ -1,9 +1,9 @@
 /** Finds the scenarios, faults and invariants that a user's modules export. */
-import type { Fault } from '../../faults/fault.js';
-import type { Invariant } from '../../invariants/invariant.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import { currentScenario } from '../../src/deprecated/library.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { Fault } from '../../src/core/fault.js';
+import type { Invariant } from '../../src/core/invariant.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { currentScenario } from '../entries/former-names.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { isConfig, scenariosIn, withOwnModules } from './exported-scenarios.js';
 import { programModules } from './program-bundle.js';
 import { prepareHere } from '../testing/run-here.js';

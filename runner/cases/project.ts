@@ -4,9 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
-import type { Scenario } from '../../scenarios/scenario.js';
-import { projectFolder } from '../../src/node/project-folder.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { projectFolder } from '../../src/node/loader/project-folder.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { bundle, isModulePath } from './bundle.js';
 import { type Catalogue, DEFAULT_SCENARIO, find } from './catalogue.js';
 import { configFile } from './config-file.js';
@@ -61,7 +61,7 @@ async function configModules(): Promise<readonly Module[]> {
 }
 
 /** Loaded only where it is needed, since that takes longer than most runs of a user's program. */
-const loadKelpie = async (): Promise<Catalogue> => (await import('./kelpie-catalogue.js')).catalogue;
+const loadKelpie = async (): Promise<Catalogue> => (await import('../../scenarios/kelpie-catalogue.js')).catalogue;
 
 const kelpieOnly = (catalogue: Catalogue, scenarios: readonly Scenario[]): Project => ({
   catalogue,

@@ -1,5 +1,5 @@
 /** Reads a case file for `replay`, `shrink` and `spec trace`, and checks that the case can run. */
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { checkCase } from './case-check.js';
 import type { CaseFile } from './case.js';
 import { readCaseFile } from './case-file.js';

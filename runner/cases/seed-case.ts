@@ -1,12 +1,12 @@
 /** Draws the case of a seed for `shrink` and `replay`, which take a seed or a file. */
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import { DEFAULT_SCENARIO, find } from './catalogue.js';
 import { onlyScenario, type Project } from './project.js';
 import { isModulePath } from './bundle.js';
 import { draw } from './draw.js';
 import { once } from '../commands/flags.js';
 import { parseSeed } from './seed.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 export const SEED_CASE_FLAGS = {
   scenario: {

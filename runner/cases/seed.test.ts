@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { freshSeed, isWrittenAsSeed, parseSeed } from './seed.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 test('a decimal integer from 0 is a seed', () => {
   expect(parseSeed('0')).toBe(0);

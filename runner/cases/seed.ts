@@ -1,7 +1,7 @@
 /** Reads seeds that users type, and makes new ones. */
 import { randomInt } from 'node:crypto';
-import type { Seed } from '../../src/run.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { Seed } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 /** The largest range that `crypto.randomInt` takes. */
 const FRESH_SEEDS = 2 ** 48 - 1;

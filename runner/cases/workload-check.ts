@@ -1,8 +1,8 @@
 /** Checks the workload and the targets of faults of a case that was read from a file, against what its scenario draws. */
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { NodeId, TraceValue } from '../../src/ports.js';
-import type { Case, FaultDraw, Operation, Workload } from '../../src/run.js';
-import type { Budget } from '../../src/sim/seams.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { NodeId, TraceValue } from '../../src/core/ports.js';
+import type { Case, FaultDraw, Operation, Workload } from '../../src/core/run.js';
+import type { Budget } from '../../src/core/seams.js';
 import { allAddresses } from '../../faults/parameters.js';
 import { DrawnShape, type WrongValue } from './drawn-shape.js';
 import { workloadOf } from './draw.js';

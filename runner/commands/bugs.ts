@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { writeResult } from '../files/write-whole.js';
 import type { InferredOptionTypes } from 'yargs';
 import type { KnownBug } from '../../scenarios/bugs/bug.js';
-import { EXIT } from '../../src/run.js';
+import { EXIT } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
 import {
   type Detection,
@@ -16,7 +16,7 @@ import {
 import { baseOf, hunt } from '../campaigns/known-bugs/hunt.js';
 import type { HuntOptions } from '../campaigns/known-bugs/known-bug.js';
 import { find } from '../cases/catalogue.js';
-import { catalogue } from '../cases/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
@@ -26,7 +26,7 @@ import { type CheckRow, checkOne } from '../spec-checking/model-checkers/check-a
 import { embeddedChecker } from '../spec-checking/model-checkers/embedded.js';
 import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { decodeText } from '../../src/real/text-file.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';

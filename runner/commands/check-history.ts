@@ -1,15 +1,15 @@
 /** `check-history`: checks whether a history that another tool recorded is linearizable. */
 import type { InferredOptionTypes } from 'yargs';
-import type { Invocation } from '../../invariants/histories/history.js';
-import { areTransactions, HISTORY_MODELS } from '../../invariants/histories/history-models.js';
-import { checkTransactionHistory } from '../../invariants/histories/transaction-history.js';
-import type { Json } from '../../invariants/linearizability/value-text.js';
-import type { TransactionsBounds } from '../../invariants/transactions/check-transactions.js';
-import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../../invariants/transactions/transaction.js';
+import type { Invocation } from '../../src/checkers/histories/history.js';
+import { areTransactions, HISTORY_MODELS } from '../../src/checkers/histories/history-models.js';
+import { checkTransactionHistory } from '../../src/checkers/histories/transaction-history.js';
+import type { Json } from '../../src/checkers/linearizability/value-text.js';
+import type { TransactionsBounds } from '../../src/checkers/transactions/check-transactions.js';
+import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../../src/checkers/transactions/transaction.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { historyPage } from '../../reports/page/history-page.js';
-import { EXIT } from '../../src/run.js';
-import { UsageError } from '../../src/usage-error.js';
+import { EXIT } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { probeWritable, writeResult } from '../files/write-whole.js';
 import { anomalyReport } from '../histories/anomaly-report.js';
 import { checkInThreads } from '../histories/check-in-threads.js';

@@ -1,6 +1,6 @@
 /** Reads the command line and runs it. Each subcommand is a file in this folder. This file has what they share: error messages and exit codes. */
 import { readFileSync } from 'node:fs';
-import { EXIT } from '../../src/run.js';
+import { EXIT } from '../../src/core/run.js';
 import { nearest } from '../cases/nearest.js';
 import { STANDARD_INPUT } from '../histories/standard-input.js';
 import { remedyOf } from '../files/write-whole.js';
@@ -8,7 +8,7 @@ import { printError } from '../output/print.js';
 import type { Command } from './command.js';
 import { COMMANDS } from './commands.js';
 import { Interrupted } from './interrupt.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 const WIDTH = 110;
 const given = process.argv.slice(2);

@@ -2,7 +2,7 @@
 import { Chalk } from 'chalk';
 import type { InferredOptionTypes } from 'yargs';
 import { printable } from '../../reports/text.js';
-import { EXIT } from '../../src/run.js';
+import { EXIT } from '../../src/core/run.js';
 import { examine, type Finding, thisHost } from './doctor/checks.js';
 import { COLOUR_FLAG, JSON_FLAG, wantsColour } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseDuration } from './duration.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 test.each([
   ['60s', 60_000_000],

@@ -1,6 +1,6 @@
 /** Reads durations that users type: `500ms`, `60s`, `1.5m`. */
-import type { Micros } from '../../src/ports.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { Micros } from '../../src/core/ports.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 const MICROS: Readonly<Record<string, number>> = { us: 1, ms: 1_000, s: 1_000_000, m: 60_000_000, h: 3_600_000_000 };
 

@@ -2,7 +2,7 @@
 import type { InferredOptionTypes } from 'yargs';
 import type { RunReportInput } from '../../reports/reporter.js';
 import { grouped } from '../../reports/text.js';
-import { EXIT, type Verdict } from '../../src/run.js';
+import { EXIT, type Verdict } from '../../src/core/run.js';
 import { expectedOf } from '../runs/case-verdict.js';
 import { DEFAULT_SCENARIO, find } from '../cases/catalogue.js';
 import { moduleFor, onlyScenario, openProject, type Project } from '../cases/project.js';

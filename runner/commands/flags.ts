@@ -1,6 +1,6 @@
 /** Flags that several commands have, and functions that read flags. */
 import { availableParallelism } from 'node:os';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 /** Rejects a repeated flag. yargs would collect its values in a list, and using only one of them would hide a mistake. */
 export function once(flag: string): (value: string | readonly string[] | undefined) => string | undefined {

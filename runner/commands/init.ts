@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { decodeText, parseJson } from '../../src/real/text-file.js';
 import { unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import type { Command } from './command.js';
 
 const SIMULATION = `import { type HostContext, simulation } from 'kelpie-dst';

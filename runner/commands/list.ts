@@ -4,7 +4,7 @@ import type { Catalogue } from '../cases/catalogue.js';
 import { nearest } from '../cases/nearest.js';
 import { openProject } from '../cases/project.js';
 import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';

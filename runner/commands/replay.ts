@@ -4,7 +4,7 @@ import type { InferredOptionTypes } from 'yargs';
 import type { RunReportInput } from '../../reports/reporter.js';
 import type { TerminalOptions } from '../../reports/terminal.js';
 import { printable } from '../../reports/text.js';
-import { type Case, EXIT } from '../../src/run.js';
+import { type Case, EXIT } from '../../src/core/run.js';
 import { type Expected, expectedOf, verdictOf } from '../runs/case-verdict.js';
 import { openProject, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';

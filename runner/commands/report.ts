@@ -2,7 +2,7 @@
 import type { InferredOptionTypes } from 'yargs';
 import { stormJson } from '../../reports/storm-json.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
-import { EXIT } from '../../src/run.js';
+import { EXIT } from '../../src/core/run.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
 import { COLOUR_FLAG, JSON_FLAG, once, wantsColour } from './flags.js';
 import { guidedCommandOf } from '../campaigns/guided/guided-failures.js';

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import type { InferredOptionTypes } from 'yargs';
 import { json } from '../../reports/json.js';
 import type { RunReporter } from '../../reports/reporter.js';
-import { type Case, EXIT, PROFILES, type Run } from '../../src/run.js';
+import { type Case, EXIT, PROFILES, type Run } from '../../src/core/run.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { DEFAULT_SCENARIO } from '../cases/catalogue.js';
 import { findProject, loadProject, type Project } from '../cases/project.js';

@@ -1,9 +1,9 @@
 /** `spec coverage`: shows how much of each spec a storm visits, and what it never reaches. */
 import type { CommandModule, InferredOptionTypes } from 'yargs';
-import { EXIT } from '../../src/run.js';
+import { EXIT } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
 import { DEFAULT_SCENARIO, find } from '../cases/catalogue.js';
-import { catalogue } from '../cases/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { leastVisited, type VisitedWhere } from '../spec-checking/conformance/unreached.js';
 import { VisitCounts } from '../spec-checking/conformance/visits.js';

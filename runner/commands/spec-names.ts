@@ -2,7 +2,7 @@
 import { nearest } from '../cases/nearest.js';
 import { shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
 import { readSpecs, type Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 /** The specs with these names, or all specs. Throws UsageError, which suggests similar names, for an unknown one. */
 export function specsAsked(names: readonly string[] | undefined): readonly Spec[] {

@@ -2,12 +2,12 @@
 import type { CommandModule, InferredOptionTypes } from 'yargs';
 import type { KnownBug } from '../../scenarios/bugs/bug.js';
 import { mappings } from '../../specs/index.js';
-import { EXIT, type Violation } from '../../src/run.js';
+import { EXIT, type Violation } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { catalogue } from '../cases/kelpie-catalogue.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { nearest } from '../cases/nearest.js';
-import type { Player } from '../spec-checking/counterexamples/counterexample.js';
+import type { Player } from '../../scenarios/counterexamples/counterexample.js';
 import {
   counterexampleOf,
   knownBugOf,
@@ -21,7 +21,7 @@ import { interruptible } from './interrupt.js';
 import { shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
 import { DEFAULT_BOUNDS } from '../spec-checking/model-checkers/model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from '../spec-checking/model-checkers/spec-catalogue.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { JSON_FLAG } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';

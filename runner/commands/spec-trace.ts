@@ -3,11 +3,11 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CommandModule, InferredOptionTypes } from 'yargs';
 import { mappings } from '../../specs/index.js';
-import { EXIT, type Violation } from '../../src/run.js';
+import { EXIT, type Violation } from '../../src/core/run.js';
 import { InvariantChecker } from '../../src/sim/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { catalogue } from '../cases/kelpie-catalogue.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { nearest } from '../cases/nearest.js';
 import { JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
@@ -21,7 +21,7 @@ import { ModelCheckError } from '../spec-checking/model-checkers/model-check-err
 import type { Model } from '../spec-checking/model-checkers/model-checker.js';
 import { readSpecs, type Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { formatState } from '../spec-checking/model-checkers/tla-value.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 

@@ -1,6 +1,6 @@
 /** `spec`: checks the TLA+ specs, and installs TLC. */
 import type { CommandModule, InferredOptionTypes } from 'yargs';
-import { EXIT } from '../../src/run.js';
+import { EXIT } from '../../src/core/run.js';
 import { counted, printableLines } from '../../reports/text.js';
 import { parseDuration } from './duration.js';
 import { JSON_FLAG, once, oneOf } from './flags.js';
@@ -13,7 +13,7 @@ import { ModelCheckError } from '../spec-checking/model-checkers/model-check-err
 import { DEFAULT_BOUNDS } from '../spec-checking/model-checkers/model-checker.js';
 import { readModel, specOf } from '../spec-checking/model-checkers/model-file.js';
 import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { COVERAGE_FLAGS, specCoverageCommand } from './spec-coverage.js';
 import { specsAsked } from './spec-names.js';
 import { REPLAY_SPEC_FLAGS, specReplayCommand } from './spec-replay.js';

@@ -4,16 +4,16 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type Child, startNode } from '../../src/contract/compiled.js';
+import { type Child, startNode } from '../../src/fixtures/compiled.js';
 import { AgentService } from '../../src/kelpie/agents/agent-service.js';
 import { KelpieClient } from '../../src/kelpie/client.js';
 import { actorRef } from '../../src/kelpie/ids.js';
 import type { Json } from '../../src/kelpie/json.js';
-import type { Platform } from '../../src/ports.js';
+import type { Platform } from '../../src/core/ports.js';
 import { RealClock } from '../../src/real/clock.js';
 import { RealRandom } from '../../src/real/random.js';
 import { openTcpTransport } from '../../src/real/tcp-transport.js';
-import { freePorts } from '../../src/contract/free-ports.js';
+import { freePorts } from '../../src/fixtures/free-ports.js';
 
 const program = join(import.meta.dirname, '..', '..', 'dist', 'runner', 'kelpie-node.js');
 const SERVING_MILLIS_MAX = 60_000;

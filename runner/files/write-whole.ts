@@ -1,6 +1,6 @@
 /** Writes files whole or not at all, also on a disk that fills up. */
 import { open, unlink, writeFile } from 'node:fs/promises';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 

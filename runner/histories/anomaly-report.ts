@@ -1,8 +1,8 @@
 /** Says which anomalies a history of transactions has: as text, as JSON and for a page. */
-import type { HistoryEvent, Invocation } from '../../invariants/histories/history.js';
-import { anomalySentences, anomalyTitle, type CheckedTransactions } from '../../invariants/histories/transaction-history.js';
-import { documentValue, valueText } from '../../invariants/linearizability/value-text.js';
-import type { Anomaly, ConsistencyModel } from '../../invariants/transactions/transaction.js';
+import type { HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
+import { anomalySentences, anomalyTitle, type CheckedTransactions } from '../../src/checkers/histories/transaction-history.js';
+import { documentValue, valueText } from '../../src/checkers/linearizability/value-text.js';
+import type { Anomaly, ConsistencyModel } from '../../src/checkers/transactions/transaction.js';
 import { counted, printable } from '../../reports/text.js';
 import { type HistoryReport, shortTitle } from './history-report.js';
 

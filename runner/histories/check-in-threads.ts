@@ -3,14 +3,14 @@
  * way, so the verdict does not depend on the machine.
  */
 import { Tinypool } from 'tinypool';
-import type { Checked, Invocation } from '../../invariants/histories/history.js';
+import type { Checked, Invocation } from '../../src/checkers/histories/history.js';
 import {
   checkHistory,
   divideHistory,
   type HistoryBounds,
   type HistoryModelName,
   ordinarySteps,
-} from '../../invariants/histories/history-models.js';
+} from '../../src/checkers/histories/history-models.js';
 import { availableParallelism } from 'node:os';
 
 /** Each round starts again with so many times the steps, so a hard share does not delay a wrong one for long. */

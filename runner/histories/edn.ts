@@ -4,8 +4,8 @@
  * and knows a file that ends in the middle of a value. The npm package edn-data 1.2.2 knows no lines, and accepts truncated files and files
  * with several values without an error.
  */
-import type { HistoryValue } from '../../invariants/histories/history.js';
-import { valueText } from '../../invariants/linearizability/value-text.js';
+import type { HistoryValue } from '../../src/checkers/histories/history.js';
+import { valueText } from '../../src/checkers/linearizability/value-text.js';
 
 /** EDN as JSON: keywords and symbols are strings, sets are sorted arrays, lists are arrays, and keys of maps are strings. */
 export type EdnValue = HistoryValue;

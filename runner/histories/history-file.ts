@@ -3,11 +3,11 @@
  * list inside a map. A history may be in several files, one for each client or machine; then `time` puts the operations in order. Operations
  * of the nemesis are skipped.
  */
-import { type HistoryEvent, type Invocation, misread as misreadHistory } from '../../invariants/histories/history.js';
-import { valueText } from '../../invariants/linearizability/value-text.js';
+import { type HistoryEvent, type Invocation, misread as misreadHistory } from '../../src/checkers/histories/history.js';
+import { valueText } from '../../src/checkers/linearizability/value-text.js';
 import { printable } from '../../reports/text.js';
 import { parseJson } from '../../src/real/text-file.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { EdnError, type EdnDocument, type EdnValue, parseEdn, parseJsonValues } from './edn.js';
 
 /** The message has names and values of the file. */

@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { constants, gunzipSync } from 'node:zlib';
 import { decodeText } from '../../src/real/text-file.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { HISTORY_BYTES_MAX, type HistorySource } from './history-file.js';
 import { STANDARD_INPUT } from './standard-input.js';
 

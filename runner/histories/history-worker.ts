@@ -1,5 +1,5 @@
 /** A thread that searches some keys of a history. */
-import { checkHistory } from '../../invariants/histories/history-models.js';
+import { checkHistory } from '../../src/checkers/histories/history-models.js';
 import type { ShareAnswer, ShareOrder } from './check-in-threads.js';
 
 export default function check({ model, file, invocations, bounds }: ShareOrder): ShareAnswer {

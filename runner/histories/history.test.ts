@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseEdn, parseJsonValues } from './edn.js';
 import { readHistory } from './history-file.js';
-import type { HistoryValue } from '../../invariants/histories/history.js';
-import { checkTransactionHistory } from '../../invariants/histories/transaction-history.js';
-import { areTransactions, checkHistory, type HistoryModelName } from '../../invariants/histories/history-models.js';
+import type { HistoryValue } from '../../src/checkers/histories/history.js';
+import { checkTransactionHistory } from '../../src/checkers/histories/transaction-history.js';
+import { areTransactions, checkHistory, type HistoryModelName } from '../../src/checkers/histories/history-models.js';
 
 const example = (name: string): string => readFileSync(new URL(`examples/${name}`, import.meta.url), 'utf8');
 const check = (model: HistoryModelName, text: string, stepsMax = 10_000) =>

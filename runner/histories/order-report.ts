@@ -1,7 +1,7 @@
 /** Says whether a history is linearizable: as text, as JSON and for a page. */
 import { counted, printable } from '../../reports/text.js';
-import type { Checked, HistoryEvent, Invocation } from '../../invariants/histories/history.js';
-import { documentValue, valueText } from '../../invariants/linearizability/value-text.js';
+import type { Checked, HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
+import { documentValue, valueText } from '../../src/checkers/linearizability/value-text.js';
 import { type HistoryReport, shortTitle } from './history-report.js';
 
 /** Operations shown from the end of the longest valid order; --json has all of them. */

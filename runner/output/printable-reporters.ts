@@ -2,7 +2,7 @@
 import type { RunReporter, RunReportInput, StormReporter } from '../../reports/reporter.js';
 import { terminal } from '../../reports/terminal.js';
 import { printable, printableData, printableLines } from '../../reports/text.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 
 export function terminalReporter(options: Parameters<typeof terminal>[0]): RunReporter {
   const reporter = terminal(options);

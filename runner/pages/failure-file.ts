@@ -6,7 +6,7 @@ import type { Explanation } from '../../reports/explanation.js';
 import type { Failure } from '../../reports/page/failure-facts.js';
 import { failurePage, type PageAssets } from '../../reports/page/failure-page.js';
 import type { Rerun } from '../../reports/page/page-facts.js';
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 import type { Project } from '../cases/project.js';
 import { probeWritable, writeResult } from '../files/write-whole.js';
 import type { CaseOutcome } from '../runs/run-case.js';

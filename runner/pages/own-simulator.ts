@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import type { BuildFailure, Plugin } from 'esbuild';
 import type { SimulationAnswer, SimulationOrder } from '../../reports/page/simulation-order.js';
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 import { PAGE_BUILD } from './page-build.js';
 
 export type OwnSimulator = { readonly script: string } | { readonly why: string };
@@ -29,7 +29,7 @@ const NODE_GLOBALS = [
   '__dirname',
 ];
 
-const simulatorFile = (name: string): string => fileURLToPath(new URL(`../../reports/page/simulator/${name}`, import.meta.url));
+const simulatorFile = (name: string): string => fileURLToPath(new URL(`./simulator/${name}`, import.meta.url));
 
 const ownPackage: Plugin = {
   name: 'own-package',

@@ -7,8 +7,8 @@ import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Failure } from '../../reports/page/failure-facts.js';
-import type { Run } from '../../src/run.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { Run } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { bin, built } from '../fixtures/built.js';
 import { hasChromium, startChromium } from '../fixtures/chromium.js';
 

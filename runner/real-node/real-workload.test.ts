@@ -16,26 +16,26 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { AgentOperation } from '../../scenarios/agent-client.js';
-import type { BankOperation } from '../../scenarios/bank-client.js';
-import type { LedgerAudit } from '../../scenarios/bank.js';
-import type { ClusterOperation, ClusterWorkload } from '../../scenarios/cluster-workload.js';
+import type { AgentOperation } from '../../scenarios/workloads/agent-client.js';
+import type { BankOperation } from '../../scenarios/workloads/bank-client.js';
+import type { LedgerAudit } from '../../scenarios/workloads/bank.js';
+import type { ClusterOperation, ClusterWorkload } from '../../scenarios/workloads/cluster-workload.js';
 import { kelpieCluster } from '../../scenarios/kelpie-cluster.js';
-import { serverIds, type Stage } from '../../scenarios/scenario.js';
-import { type Compiled, compile } from '../../src/contract/compiled.js';
-import { NodeCluster } from '../../src/contract/node-cluster.js';
-import type { OperationEvent } from '../../src/kelpie-events.js';
+import { serverIds, type Stage } from '../../src/core/scenario.js';
+import { type Compiled, compile } from '../../src/fixtures/compiled.js';
+import { NodeCluster } from '../../src/fixtures/node-cluster.js';
+import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { AgentView } from '../../src/kelpie/agents/agent-service.js';
 import { PLACEMENT_STRATEGIES } from '../../src/kelpie/config.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
-import type { NodeId, Platform, ProgramEvent, TraceValue } from '../../src/ports.js';
+import type { NodeId, Platform, ProgramEvent, TraceValue } from '../../src/core/ports.js';
 import { RealClock } from '../../src/real/clock.js';
 import { openEmbeddedDatabase } from '../../src/real/embedded-database.js';
 import { RealRandom } from '../../src/real/random.js';
 import { openTcpTransport } from '../../src/real/tcp-transport.js';
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { draw } from '../cases/draw.js';
 import { type HttpPeers, openHttpPeers } from './fixtures/http-peers.js';
 
@@ -92,7 +92,7 @@ let compiled: Compiled;
 const open: { close(): Promise<void> }[] = [];
 
 beforeAll(async () => {
-  compiled = await compile(['runner/kelpie-node.ts', 'scenarios/bank.ts']);
+  compiled = await compile(['runner/kelpie-node.ts', 'scenarios/workloads/bank.ts']);
 }, 60_000);
 
 afterEach(() => Promise.all(open.splice(0).map((one) => one.close())));
@@ -189,7 +189,7 @@ async function onRealNodes(run: Case): Promise<History> {
   const peers: HttpPeers = await openHttpPeers();
   open.push(peers);
   const actors = join(cluster.folder, 'actors.mjs');
-  await writeFile(actors, `export { bankActors as actors } from ${JSON.stringify(compiled.url('scenarios/bank.ts'))};\n`);
+  await writeFile(actors, `export { bankActors as actors } from ${JSON.stringify(compiled.url('scenarios/workloads/bank.ts'))};\n`);
   const { placement = 0, ...knobs } = Object.fromEntries(Object.entries(run.knobs).filter(([name]) => !name.startsWith('agents.')));
   const kelpie = { ...knobs, placement: PLACEMENT_STRATEGIES[placement] };
   const agents = { sweepMicros: 500_000 };

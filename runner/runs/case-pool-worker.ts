@@ -1,5 +1,5 @@
 /** The thread of a case pool. Runs one case for each order and returns its verdict. Only `case-pool.ts` loads it. */
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import type { Redraw } from '../../src/sim/simulate.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
 import { EffectsHash } from './effects.js';

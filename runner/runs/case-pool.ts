@@ -2,7 +2,7 @@
  * Runs many cases separately, on worker threads that are reused. As in a storm, a case that hangs, exhausts its memory or ends its worker
  * gets that as its verdict, and the worker is replaced.
  */
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import type { Redraw } from '../../src/sim/simulate.js';
 import { runCase } from './run-case.js';
 import type { CaseAnswer, CaseOrder } from './case-pool-worker.js';
@@ -29,7 +29,7 @@ export class CasePool {
 
   constructor(options: CasePoolOptions) {
     this.#signal = options.signal;
-    this.#catalogueUrl = options.catalogueUrl ?? new URL('../cases/kelpie-catalogue.js', import.meta.url);
+    this.#catalogueUrl = options.catalogueUrl ?? new URL('../../scenarios/kelpie-catalogue.js', import.meta.url);
     this.#isOwn = options.pool === undefined;
     this.#pool = options.pool ?? new WatchedPool(options);
   }

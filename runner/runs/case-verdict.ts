@@ -1,5 +1,5 @@
 /** A short result of a case, sufficient to decide whether two cases fail in the same way. */
-import type { Run, Verdict } from '../../src/run.js';
+import type { Run, Verdict } from '../../src/core/run.js';
 import { signatureOf, THROWN_AT } from './signature.js';
 
 export interface CaseVerdict {

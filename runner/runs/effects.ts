@@ -1,6 +1,6 @@
 /** The effects of a run without the events of the faults themselves, which shows whether a fault changed anything. */
-import type { TraceEvent, TraceListener } from '../../src/trace.js';
-import { RollingHash } from '../../src/trace.js';
+import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
+import { RollingHash } from '../../src/core/trace.js';
 
 /** Events that a fault itself causes when it strikes. They do not show what else it caused. */
 const FAULT_EVENTS: ReadonlySet<string> = new Set(['fault', 'clock', 'kill', 'stop', 'pause', 'resume', 'boot', 'exit']);

@@ -1,6 +1,6 @@
 /** A run in the JSON documents of `replay` and `shrink`. */
 import type { RunReportInput } from '../../reports/reporter.js';
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 
 export type JudgedRun = Pick<Run, 'verdict' | 'reason' | 'violations' | 'traceHash' | 'events'> & Pick<RunReportInput, 'specState'>;
 

@@ -2,7 +2,7 @@
  * The progress of a run, in memory that its worker shares with the watchdog. A run that hangs answers no message, so nothing else is known
  * about it.
  */
-import type { Micros, NodeId } from '../../src/ports.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
 
 /** The event that began last. `events` is 0 while the run is being loaded. */
 export interface Position {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { TraceEvent } from '../../src/trace.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { firstDifference } from './replay.js';
 import { logOf } from '../cases/case-file.js';
 

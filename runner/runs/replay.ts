@@ -1,5 +1,5 @@
 /** Compares a run with an earlier result of the same case. */
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 import { type Expected, failsAlike, verdictOf } from './case-verdict.js';
 import { signatureOf } from './signature.js';
 

@@ -3,8 +3,8 @@
  * gets the verdict `hang`, and a worker that dies gives `crash`. Neither ends the tool.
  */
 import { Worker } from 'node:worker_threads';
-import type { Case, Run, Verdict } from '../../src/run.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { Case, Run, Verdict } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import type { AskedCase } from '../cases/asked-case.js';
 import { type Position, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
@@ -48,7 +48,7 @@ export const CHECKS_PER_TIMEOUT = 10;
  * parts of the case.
  */
 export async function runCase(run: Case, options: RunCaseOptions = {}): Promise<CaseOutcome> {
-  const catalogueUrl = (options.catalogueUrl ?? new URL('../cases/kelpie-catalogue.js', import.meta.url)).href;
+  const catalogueUrl = (options.catalogueUrl ?? new URL('../../scenarios/kelpie-catalogue.js', import.meta.url)).href;
   return (await watchWorker({ run, catalogueUrl }, options)) as CaseOutcome; // only a case that is not drawn has none
 }
 

@@ -1,7 +1,7 @@
 /** The thread that runs one case: it loads the catalogue, simulates, and posts the result. Only `run-case.ts` loads it. */
 import { parentPort, workerData } from 'node:worker_threads';
-import type { Case, Run } from '../../src/run.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { Case, Run } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import type { Catalogue } from '../cases/catalogue.js';
 import { loadProject } from '../cases/project.js';

@@ -1,5 +1,5 @@
 /** Identifies the cause of a failure: the violated invariant and what was seen, without the parts that differ from seed to seed. */
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 import { userLine } from './source-lines.js';
 
 /** Precedes the line of the user's code that threw. Signatures of saved cases may lack it. */

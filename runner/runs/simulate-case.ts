@@ -1,5 +1,5 @@
 /** Simulates a case in a worker thread, with its parts from the catalogue. */
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import { type Simulated, type SimulateOptions, simulate } from '../../src/sim/simulate.js';
 import type { Catalogue } from '../cases/catalogue.js';
 import { Conformance } from '../spec-checking/conformance/conformance.js';

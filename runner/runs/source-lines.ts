@@ -2,10 +2,10 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { TraceValue } from '../../src/ports.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { TraceValue } from '../../src/core/ports.js';
 import { stackOf } from '../../src/simulation/event-stacks.js';
-import type { TraceEvent, TraceListener } from '../../src/trace.js';
+import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 
 const OWN = packageRoot();

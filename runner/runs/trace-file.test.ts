@@ -2,9 +2,9 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { encodeEvent, type TraceEvent } from '../../src/trace.js';
+import { encodeEvent, type TraceEvent } from '../../src/core/trace.js';
 import { TraceFile } from './trace-file.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 let folder: string;
 beforeEach(() => {

@@ -1,5 +1,5 @@
 /** The file of a recorded trace: one canonical JSON line for each event, written completely or not at all. */
-import { encodeEvent, type TraceEvent } from '../../src/trace.js';
+import { encodeEvent, type TraceEvent } from '../../src/core/trace.js';
 import { probeWritable, writeResult } from '../files/write-whole.js';
 
 const WHAT = 'trace';

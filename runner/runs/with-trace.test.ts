@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Case, Run } from '../../src/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import type { CaseOutcome } from './run-case.js';
 import { withTrace } from './with-trace.js';
 

@@ -1,5 +1,5 @@
 /** Records the trace of a failure. */
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 import type { CaseOutcome } from './run-case.js';
 
 /**

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { defineScenario, draw, loadSpec, type LoadedSpec, simulate, type SpecMapping, type SpecRun } from '../../src/index.js';
+import { defineScenario, draw, loadSpec, type LoadedSpec, simulate, type SpecMapping, type SpecRun } from '../entries/index.js';
 import { embeddedChecker } from './model-checkers/embedded.js';
 
 const LOCK = `---- MODULE Lock ----

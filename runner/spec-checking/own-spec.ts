@@ -1,10 +1,10 @@
 /** Checks the runs of a user's scenario against a spec of their own, and exports the runs as TLA+ modules. */
-import type { Instances } from '../../specs/mapping.js';
-import type { ProgramEvent } from '../../src/ports.js';
-import type { SpecReport, Violation } from '../../src/run.js';
+import type { Instances } from '../../src/core/mapping.js';
+import type { ProgramEvent } from '../../src/core/ports.js';
+import type { SpecReport, Violation } from '../../src/core/run.js';
 import type { RunConformance } from '../../src/sim/simulate.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { Conformance } from './conformance/conformance.js';
 import { Tracker } from './conformance/tracker.js';
 import { cachedGraph } from './model-checkers/graph-cache.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { find } from '../cases/catalogue.js';
-import { catalogue } from '../cases/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from '../cases/draw.js';
 import { simulateCase } from '../runs/simulate-case.js';
 import { specStateOf } from './spec-state.js';

@@ -1,7 +1,7 @@
 /** Finds the state of the spec at a violation, so that the report can show it beside the events of the program. */
 import type { SpecState } from '../../reports/reporter.js';
-import type { Run, Violation } from '../../src/run.js';
-import type { TraceEvent } from '../../src/trace.js';
+import type { Run, Violation } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
 import { summaryOf } from './conformance/state-summary.js';
 import type { CandidateStates, Tracker } from './conformance/tracker.js';
 import { trackerOf } from './conformance/trackers.js';

@@ -1,10 +1,10 @@
 /** Runs many seeds of a simulation for a test runner, and explains the first that fails. */
-import type { Fault } from '../../faults/fault.js';
+import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { Case, Run, Seed } from '../../src/run.js';
-import type { TraceEvent } from '../../src/trace.js';
-import { UsageError } from '../../src/usage-error.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { Case, Run, Seed } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { type Shrunk, shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed } from '../cases/seed.js';

@@ -3,7 +3,7 @@
  * real time, and its run would pass for nothing.
  */
 import { createHook } from 'node:async_hooks';
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 import { isSimulating, unguarded } from '../../src/sim/guard/gate.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 

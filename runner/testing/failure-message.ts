@@ -1,7 +1,7 @@
 /** A failing simulation as the message of a test: what went wrong, what led there, and how to run it again. */
 import { plainFailure, plainLog } from '../../reports/plain-log.js';
 import { counted, describeFault } from '../../reports/text.js';
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
 

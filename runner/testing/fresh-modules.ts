@@ -2,7 +2,7 @@
  * A test runner loads each module once. Actors need more: on real machines, two nodes share no variables, and a killed one loses its own. So
  * their simulation is bundled, and each process evaluates it anew, as in the commands.
  */
-import type { Scenario } from '../../scenarios/scenario.js';
+import type { Scenario } from '../../src/core/scenario.js';
 import { withOwnModules } from '../cases/exported-scenarios.js';
 
 /** @param testFile a simulation in the test itself stays as it is, because evaluating a test would declare it again. */

@@ -1,7 +1,7 @@
 /** No run passes for nothing: the library refuses input that would make one do so, and notices code that hangs or leaves the simulation. */
 import { describe, expect, test } from 'vitest';
-import { defineScenario, draw, type ScenarioInput, simulate } from '../../src/library.js';
-import type { Operation } from '../../src/run.js';
+import { defineScenario, draw, type ScenarioInput, simulate } from '../entries/library.js';
+import type { Operation } from '../../src/core/run.js';
 import { HangWatch } from './hang-watch.js';
 
 const [realTimeout, realClear] = [setTimeout, clearTimeout];

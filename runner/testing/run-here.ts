@@ -1,11 +1,11 @@
 /** Runs cases in this thread, one after the other, for test runners: a user's functions cannot be sent to another one. */
-import type { RunnableFault } from '../../faults/fault.js';
-import type { Scenario } from '../../scenarios/scenario.js';
-import type { Case } from '../../src/run.js';
+import type { RunnableFault } from '../../src/core/fault.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { Case } from '../../src/core/run.js';
 import { macrotask } from '../../src/sim/drain.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { type RunConformance, type Simulated, simulate, type Watching } from '../../src/sim/simulate.js';
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { recorderOf } from '../runs/source-lines.js';
 import { escapedRun, ResourceCount, watchingEscapes } from './escapes.js';
 import { HangWatch } from './hang-watch.js';

@@ -1,7 +1,7 @@
 /** What `simulation()` offers, run in this thread as `simTest` does. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { draw, simulate } from '../../src/index.js';
+import { draw, simulate } from '../entries/index.js';
 import type { Sim, SimulationOptions } from '../../src/simulation/sim.js';
 import { simulation } from '../../src/simulation/simulation.js';
 import { checkSeeds, seedsOf } from './check-seeds.js';

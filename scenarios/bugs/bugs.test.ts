@@ -7,7 +7,7 @@ import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
-import type { Run } from '../../src/run.js';
+import type { Run } from '../../src/core/run.js';
 import { simulate } from '../../src/sim/simulate.js';
 import { kelpieCluster } from '../kelpie-cluster.js';
 import { bugs, type KnownBug } from './index.js';

@@ -1,6 +1,6 @@
 /** A checkpoint file gets its final name before its data is synced. A crash in between leaves a checkpoint with missing data. */
 import type { CheckpointParts } from '../../src/kelpie/checkpoint.js';
-import { writeFully } from '../../src/ports.js';
+import { writeFully } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 
 const renameThenSync: CheckpointParts['publish'] = async (disk, directory, path, bytes) => {

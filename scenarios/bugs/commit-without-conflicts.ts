@@ -3,7 +3,7 @@
  * actor's version, which is part of every commit, would hide most effects of a missing fencing token.
  */
 import type { CommitWrites } from '../../src/kelpie/commit.js';
-import type { Transaction } from '../../src/ports.js';
+import type { Transaction } from '../../src/core/ports.js';
 
 /** The same transaction with snapshot reads from now on. */
 const withoutConflicts = (transaction: Transaction): Transaction =>

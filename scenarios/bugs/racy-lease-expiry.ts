@@ -5,7 +5,7 @@
 import type { ActorKey } from '../../src/kelpie/ids.js';
 import { ObservingLeaseJudge } from '../../src/kelpie/lease-judge.js';
 import type { Lease } from '../../src/kelpie/records.js';
-import type { Clock, Micros } from '../../src/ports.js';
+import type { Clock, Micros } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 
 class RenewalBlindJudge extends ObservingLeaseJudge {

@@ -1,5 +1,5 @@
 /** A read treats every error of the database as a missing key. */
-import { DatabaseError } from '../../src/ports.js';
+import { DatabaseError } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 
 export const readFaultAsAbsent = kelpieBug({

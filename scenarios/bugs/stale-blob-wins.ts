@@ -8,7 +8,7 @@ import { fromUtf8, utf8 } from '../../src/kelpie/json.js';
 import { type LoadActor, sealState } from '../../src/kelpie/actor-memory.js';
 import { readSealed, writeSealed } from '../../src/kelpie/sealed.js';
 import { inTransaction } from '../../src/kelpie/store.js';
-import type { Bytes } from '../../src/ports.js';
+import type { Bytes } from '../../src/core/ports.js';
 import { kelpieBug } from './bug.js';
 
 const blobKey = (actor: ActorKey): Bytes => utf8(`kelpie/blobs/${actor}`);

@@ -5,8 +5,8 @@
  * The mailbox of the model is small and does not accept calls during a deactivation. If more calls wait than fit, the mapping delays the
  * start of the deactivation in the model until the remaining ones fit.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, SpecState, Instances } from '../mapping.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
 import { getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 
 const EVENT_TYPES = [

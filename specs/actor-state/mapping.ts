@@ -2,9 +2,9 @@
  * One instance for each actor on each node, over all its activations there. A commit is one step, whatever it writes. The spec only
  * distinguishes equal values and different ones, so an observation says whether a value is the one that the last commit has left.
  */
-import type { NodeId } from '../../src/ports.js';
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, Instances } from '../mapping.js';
+import type { NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 import { STATE, StoredValues, type Value } from '../stored-values.js';
 

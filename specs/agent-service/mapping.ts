@@ -3,8 +3,8 @@
  * idempotency key) have a place at a time. Others get one when the actor starts them. An operation that has not reached the actor yet may
  * lose its place and get one again later.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, SpecState, Instances } from '../mapping.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
 import {
   valueAt,
   getOrInsert,

@@ -3,9 +3,9 @@
  * checkpoint that is kept, or at the state without any. Kelpie does not log the operations between checkpoints, so the steps for them are
  * hidden.
  */
-import { DISK_TYPES, DiskTrust } from '../../src/disk-trust.js';
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, Instances } from '../mapping.js';
+import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 
 const EVENT_TYPES = [...DISK_TYPES, 'checkpoint.damaged', 'checkpoint.restore', 'checkpoint.save'] as const;

@@ -6,10 +6,10 @@
  * event at all. So each event also says which state preceded it. If that state was not observed yet, the missing changes have happened by
  * then. A late event of a change that was inferred in this way is skipped.
  */
-import type { Micros } from '../../src/ports.js';
-import type { KelpieEvent } from '../../src/kelpie-events.js';
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, Step, Instances } from '../mapping.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, Step, Instances } from '../../src/core/mapping.js';
 import { orderOfThree, valueAt, ENDS, isEnd, stateIs, step, bodyOf } from '../projection.js';
 
 const EVENT_TYPES = [

@@ -6,8 +6,8 @@
  * Reads and buffered writes are hidden until the commit. Then all reads must be of the version to which the commit adds one. When an
  * activation loads the actor, head and state must match the commits.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, SpecState, Instances } from '../mapping.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
 import {
   valueAt,
   orderOfTwo,

@@ -3,8 +3,8 @@
  * involved. The actor decides which place is assigned first, because one of the model's nodes has a fast clock. The response to a renewal
  * is no step after the node has stopped serving.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, Instances } from '../mapping.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import {
   valueAt,
   orderOfTwo,

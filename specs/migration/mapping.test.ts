@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { judgeOf, buggyModel, type Line } from '../fixtures/judge.js';
-import type { ClaimDecision } from '../../src/kelpie-events.js';
-import type { SpecState } from '../mapping.js';
+import type { ClaimDecision } from '../../src/kelpie/events/kelpie-events.js';
+import type { SpecState } from '../../src/core/mapping.js';
 import { valueAt } from '../projection.js';
 import { mapping } from './mapping.js';
 

@@ -2,9 +2,9 @@
  * One instance for each actor, with all its migrations. The model has two nodes. A node that claims the actor, or agrees to take it over,
  * gets the place of one that is no longer involved. The version of the state is counted modulo two.
  */
-import type { ClaimDecision, KelpieEvent } from '../../src/kelpie-events.js';
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, SpecState, Instances } from '../mapping.js';
+import type { ClaimDecision, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
 import {
   valueAt,
   orderOfTwo,

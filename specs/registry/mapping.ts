@@ -5,10 +5,10 @@
  * The event of a transaction follows its response, which may be late or missing. So changes of the placement are hidden steps, and their
  * events only check the state that they must have led to. Where the order matters, the database versions decide.
  */
-import type { KelpieEvent } from '../../src/kelpie-events.js';
-import { PLACED_TYPES, PlacedActors } from '../../src/placed-actors.js';
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, Instances } from '../mapping.js';
+import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import { PLACED_TYPES, PlacedActors } from '../../src/kelpie/events/placed-actors.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import {
   valueAt,
   orderOfTwo,

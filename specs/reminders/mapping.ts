@@ -2,8 +2,8 @@
  * One instance for each reminder of each actor, by its name. The `before` of a write says whether a reminder was stored, which is compared with
  * the model.
  */
-import type { TraceEvent } from '../../src/trace.js';
-import type { Instances, Mapping, Observation } from '../mapping.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Instances, Mapping, Observation } from '../../src/core/mapping.js';
 import { type BodyOf, getOrInsert, isNewestHolder, type Projection, projectEvents, stateIs, step } from '../projection.js';
 
 const EVENT_TYPES = ['activate.load', 'reminder.fire', 'reminder.write', 'commit.done', 'commit.resolved', 'rollback'] as const;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { SandboxState } from '../../src/kelpie-events.js';
+import type { SandboxState } from '../../src/kelpie/events/kelpie-events.js';
 import { buggyModel, judgeOf, type Line } from '../fixtures/judge.js';
 import { mapping } from './mapping.js';
 

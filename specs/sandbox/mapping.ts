@@ -1,6 +1,6 @@
 /** One instance for each slot of each incarnation of a node, since a new process has new slots. */
-import type { TraceEvent } from '../../src/trace.js';
-import type { Instances, Mapping } from '../mapping.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Instances, Mapping } from '../../src/core/mapping.js';
 import { type BodyOf, projectEvents, type Projection, stateIs, step } from '../projection.js';
 
 const EVENT_TYPES = ['sandbox.change', 'sandbox.run'] as const;

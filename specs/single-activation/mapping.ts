@@ -4,9 +4,9 @@
  * differ only in the names of nodes. Commits of `onActivate` are part of the activation. Events of a node after it has released the actor
  * are no steps.
  */
-import type { NodeId } from '../../src/ports.js';
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, Instances } from '../mapping.js';
+import type { NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { orderOfThree, valueAt, getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 
 const EVENT_TYPES = [

@@ -3,11 +3,11 @@
  * is free again after a clean-up has removed its key. If the first event of a key follows a crash, the key was in the log before it. The
  * disk of the model keeps everything that is durable, so the instances of a log are not judged any more if its disk did not.
  */
-import { DiskTrust } from '../../src/disk-trust.js';
-import type { NodeId } from '../../src/ports.js';
-import { REPLAY_TYPES, ReplayProgress } from '../../src/replay-progress.js';
-import type { TraceEvent } from '../../src/trace.js';
-import type { Mapping, Observation, Instances } from '../mapping.js';
+import { DiskTrust } from '../../src/kelpie/events/disk-trust.js';
+import type { NodeId } from '../../src/core/ports.js';
+import { REPLAY_TYPES, ReplayProgress } from '../../src/kelpie/events/replay-progress.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { getOrInsert, type Projection, projectEvents, hashOf, type BodyOf, stateIs, step } from '../projection.js';
 
 const EVENT_TYPES = [

@@ -2,7 +2,7 @@
  * What a transaction has read of the store. FoundationDB's client keeps it too, so a second read needs no request, and succeeds even when the
  * read version has become too old. Keys are strings with one character for each byte, which sort like the bytes.
  */
-import type { Bytes } from '../ports.js';
+import type { Bytes } from '../core/ports.js';
 
 export interface ReadItem {
   readonly key: string;

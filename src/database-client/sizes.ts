@@ -1,5 +1,5 @@
 /** How FoundationDB's client counts bytes: those of a transaction, and those that one call of a range read returns. */
-import { DatabaseError, databaseErrorCode, type RangeOptions, type StreamingMode } from '../ports.js';
+import { DatabaseError, databaseErrorCode, type RangeOptions, type StreamingMode } from '../core/ports.js';
 
 /**
  * Bytes that count for a mutation besides its key and value, and for a conflict range besides its ends. They are the sizes of structures in

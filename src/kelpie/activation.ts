@@ -2,7 +2,7 @@
  * One actor on this node, from its claim to its release. Calls wait in its mailbox and run one at a time. If the activation ends early,
  * because of a lost lease or an unresolved commit, the calls that took no effect are dispatched again.
  */
-import type { Micros, NodeId } from '../ports.js';
+import type { Micros, NodeId } from '../core/ports.js';
 import type { ActorMemory, LoadActor } from './actor-memory.js';
 import type { Actor, ActorType } from './actor.js';
 import { buggified, mayWait } from './buggify.js';

@@ -1,5 +1,5 @@
 /** The state of an active actor, in memory and as it was last committed. */
-import type { Bytes } from '../ports.js';
+import type { Bytes } from '../core/ports.js';
 import type { ActorType } from './actor.js';
 import type { HeldClaim } from './claims.js';
 import { KelpieError } from './errors.js';

@@ -2,7 +2,7 @@
  * Typed calls of actors: an object whose methods are the operations of an actor. One JSON value goes in and one comes out; `null` counts as none
  * on both sides, since JSON has no `undefined`.
  */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import { type ActorRef, actorRef } from './ids.js';
 import type { Json } from './json.js';
 

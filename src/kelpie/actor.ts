@@ -1,5 +1,5 @@
 /** What users of Kelpie implement and call: actors, and the context in which their code runs. */
-import type { Micros, Random } from '../ports.js';
+import type { Micros, Random } from '../core/ports.js';
 import type { ActorRef, RequestId } from './ids.js';
 import type { Json } from './json.js';
 

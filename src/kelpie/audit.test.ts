@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Transaction, transact } from '../ports.js';
+import { type Transaction, transact } from '../core/ports.js';
 import { auditDatabase } from './audit.js';
 import { lab, labActor, type LabStage, eventsOf } from './fixtures/lab.js';
 import { utf8 } from './json.js';

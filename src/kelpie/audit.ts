@@ -2,8 +2,8 @@
  * Audits the database: reads all records of Kelpie at one version and emits what they hold. It writes nothing and needs no node, so it may
  * run while the cluster works. Invariants judge the events; this file only reports.
  */
-import type { AuditEvent, StoredValue } from '../kelpie-events.js';
-import { type Bytes, DatabaseError, type KeyValue, type Micros, type NodeId, type Platform } from '../ports.js';
+import type { AuditEvent, StoredValue } from './events/kelpie-events.js';
+import { type Bytes, DatabaseError, type KeyValue, type Micros, type NodeId, type Platform } from '../core/ports.js';
 import { Emitter } from './emitter.js';
 import { KelpieError } from './errors.js';
 import { parseActorKey } from './ids.js';

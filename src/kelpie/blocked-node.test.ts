@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Micros, NodeId } from '../ports.js';
+import type { Micros, NodeId } from '../core/ports.js';
 import type { ActorType } from './actor.js';
 import { type CallResult, KelpieClient } from './client.js';
 import type { KelpieConfig } from './config.js';

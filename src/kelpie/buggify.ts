@@ -2,7 +2,7 @@
  * Buggify points of the runtime: places where it may take an unlikely but legal path. Its guarantees hold on either path. In production
  * buggify points always return false; a simulation takes them at random, so that rare paths are tested often.
  */
-import type { Micros, Platform } from '../ports.js';
+import type { Micros, Platform } from '../core/ports.js';
 
 /** Every point, and what happens when it is taken. */
 export const BUGGIFY_POINTS = {

@@ -1,5 +1,5 @@
 /** `invoke` messages and their answers. Every field from the network is checked. */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import type { Answer, Call, DueReminder } from './call.js';
 import { isKelpieErrorCode, KelpieError, type KelpieErrorData } from './errors.js';
 import { type ActorKey, operationName, parseActorKey, reminderName, requestId } from './ids.js';

@@ -1,5 +1,5 @@
 /** A call to an actor, and its possible results. */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import { digestOf } from './agents/idempotency.js';
 import type { KelpieErrorData } from './errors.js';
 import type { ActorKey, ActorRef, RequestId } from './ids.js';

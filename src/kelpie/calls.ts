@@ -1,5 +1,5 @@
 /** What a program uses of a cluster, from outside or on one of its nodes: typed calls of actors, calls by name, and agents. */
-import type { Clock } from '../ports.js';
+import type { Clock } from '../core/ports.js';
 import { type ActorCalls, actorCalls } from './actor-proxy.js';
 import { type AgentCaller, AgentService } from './agents/agent-service.js';
 import type { ClientCallOptions } from './client.js';

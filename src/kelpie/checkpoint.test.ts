@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Disk } from '../ports.js';
-import type { CrashBehaviour } from '../sim/seams.js';
+import type { Disk } from '../core/ports.js';
+import type { CrashBehaviour } from '../core/seams.js';
 import { type Checkpoint, type CheckpointParts, CheckpointStore, correctCheckpointParts } from './checkpoint.js';
 import { failure } from './fixtures/failure.js';
 import { Machine } from './fixtures/machine.js';

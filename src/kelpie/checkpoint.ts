@@ -2,9 +2,9 @@
  * Checkpoints on disk. A checkpoint holds a state and the sequence number of the last change in it. It is one file, renamed to its final
  * name when it is complete and durable, so that sequence and state become visible together.
  */
-import { decodeFrame, encodeFrame, FrameError } from '../frame.js';
-import type { CheckpointEvent } from '../kelpie-events.js';
-import { type Disk, readFully, type Tracer, writeFully } from '../ports.js';
+import { decodeFrame, encodeFrame, FrameError } from '../core/frame.js';
+import type { CheckpointEvent } from './events/kelpie-events.js';
+import { type Disk, readFully, type Tracer, writeFully } from '../core/ports.js';
 import { makeDurableDirectory } from './durable-directory.js';
 import { KelpieError } from './errors.js';
 import { STATE_BYTES_MAX } from './limits.js';

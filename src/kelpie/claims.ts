@@ -2,8 +2,8 @@
  * Claims: how a node becomes the owner of actors. One transaction reads the placements, the leases and the node's own record, decides, and
  * writes all of them. It may run again after a commit whose result is unknown, so it first looks for its own earlier attempts.
  */
-import type { ClaimDecision } from '../kelpie-events.js';
-import type { Micros, NodeId, Transaction } from '../ports.js';
+import type { ClaimDecision } from './events/kelpie-events.js';
+import type { Micros, NodeId, Transaction } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import type { ActorRef } from './ids.js';
 import { type ActorKeys, registryKeys } from './keys.js';

@@ -2,7 +2,7 @@
  * A client of a Kelpie cluster. It repeats a call under the same request id until it is answered, so that the call takes effect at most
  * once although messages and nodes fail.
  */
-import type { Micros, NodeId, Platform } from '../ports.js';
+import type { Micros, NodeId, Platform } from '../core/ports.js';
 import { checkPayload, decodeAnswer, encodeCall, INVOKE } from './call-messages.js';
 import { Deadlines } from './deadlines.js';
 import { Emitter } from './emitter.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Micros, type Platform, transact } from '../ports.js';
+import { type Micros, type Platform, transact } from '../core/ports.js';
 import { ClusterClock } from './cluster-clock.js';
 import { DEFAULT_CONFIG } from './config.js';
 import { lab, labActor } from './fixtures/lab.js';

@@ -5,7 +5,7 @@
  *
  * A node that finds the reading unchanged since it last looked adds the time between, because nobody else can have counted that time.
  */
-import type { Clock, Micros, Timer, Transaction } from '../ports.js';
+import type { Clock, Micros, Timer, Transaction } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import { registryKeys } from './keys.js';
 import { clockRecord } from './records.js';

@@ -1,5 +1,5 @@
 /** The services that every node of a cluster runs, on real machines and in simulations of users. */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 import { Membership } from './membership/membership.js';
 import { Migrations } from './migration/migrations.js';
 import type { NodeService } from './node-service.js';

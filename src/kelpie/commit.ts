@@ -3,7 +3,7 @@
  * placement as its fence. The placement names the claim and changes whenever the owner changes. Renewals do not change it, so they never
  * conflict with commits.
  */
-import { type Bytes, DatabaseError, type Micros, type ReadTransaction, type Transaction } from '../ports.js';
+import { type Bytes, DatabaseError, type Micros, type ReadTransaction, type Transaction } from '../core/ports.js';
 import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';
 import { KelpieError } from './errors.js';

@@ -1,5 +1,5 @@
 /** Settings of a node, for operators and for simulations that draw them. They are checked as a whole before the node starts. */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import { changedSettings, type Ranges } from './settings.js';
 import * as limits from './limits.js';

@@ -1,6 +1,6 @@
 /** Damaged records of an actor: the caller gets `corrupted` with the name of the record, which is left as it is. */
 import { describe, expect, test } from 'vitest';
-import { type Database, transact } from '../ports.js';
+import { type Database, transact } from '../core/ports.js';
 import { eventsOf, lab, labActor, type LabStage } from './fixtures/lab.js';
 import { fromUtf8, utf8 } from './json.js';
 import { ActorKeys, join, registryKeys } from './keys.js';

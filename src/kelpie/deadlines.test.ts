@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Clock, Micros } from '../ports.js';
+import type { Clock, Micros } from '../core/ports.js';
 import { checkTimeout, type Deadline, DEADLINE_GRAIN_MICROS, Deadlines } from './deadlines.js';
 
 /** A clock that fires its timers when a test advances it, and counts pending ones. */

@@ -3,7 +3,7 @@
  * cancelled timers. Deadlines are grouped into buckets, so a callback runs up to one bucket late, in the order in which the deadlines of
  * its bucket were set.
  */
-import type { Clock, Micros, Timer } from '../ports.js';
+import type { Clock, Micros, Timer } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 
 /** Width of a bucket. */

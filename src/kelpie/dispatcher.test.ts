@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DatabaseError, databaseErrorCode, type NodeId } from '../ports.js';
+import { DatabaseError, databaseErrorCode, type NodeId } from '../core/ports.js';
 import type { CallResult } from './client.js';
 import { KelpieError } from './errors.js';
 import { eventsOf, lab, labActor, type LabContext, type LabOperation, type LabStage } from './fixtures/lab.js';

@@ -1,5 +1,5 @@
 /** Accepts the calls that reach a node, within its limits, and keeps the activations that serve them. */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 import { Activation, type ActivationHost, type ActivationParts, type Handover } from './activation.js';
 import type { ActorType } from './actor.js';
 import { buggified } from './buggify.js';

@@ -1,5 +1,5 @@
 /** Directories that survive a crash. A file name is durable only after a sync of its directory, and so for every parent. */
-import { type Disk, PortError } from '../ports.js';
+import { type Disk, PortError } from '../core/ports.js';
 
 /** Creates the directory and its missing parents, and makes their names durable. Errors: those of the disk. */
 export async function makeDurableDirectory(disk: Disk, path: string): Promise<void> {

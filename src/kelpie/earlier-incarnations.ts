@@ -1,5 +1,5 @@
 /** Removes the placements that earlier incarnations of this node left in the registry. */
-import type { Bytes, Transaction } from '../ports.js';
+import type { Bytes, Transaction } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import { type ActorKey, parseActorKey } from './ids.js';
 import { fromUtf8 } from './json.js';

@@ -1,6 +1,6 @@
 /** A typed tracer: only events and counters of Kelpie can be emitted. It also knows how large the collections of its node are. */
-import type { CollectionSize, KelpieEvent } from '../kelpie-events.js';
-import type { Tracer } from '../ports.js';
+import type { CollectionSize, KelpieEvent } from './events/kelpie-events.js';
+import type { Tracer } from '../core/ports.js';
 
 /** Counters for metrics. `pending` goes up and down; all others only grow. */
 export type KelpieCounter =

@@ -1,7 +1,7 @@
 /**
  * Errors of Kelpie. Each has a code for callers to switch on, says whether a retry may succeed, and whether the call may have taken effect.
  */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 
 /**
  * `actor-error`: the actor's own code threw. `reentrant`: a chain of calls came back to an actor that waits in it. `store-unavailable`: the

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DatabaseError, databaseErrorCode, type Micros, transact } from '../ports.js';
+import { DatabaseError, databaseErrorCode, type Micros, transact } from '../core/ports.js';
 import { commitWrites } from './commit.js';
 import { KelpieError } from './errors.js';
 import { lab, labActor, type LabContext, type LabOperation, eventsOf } from './fixtures/lab.js';

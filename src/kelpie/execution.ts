@@ -2,7 +2,7 @@
  * Runs the code of an active actor. Each task starts from the committed state and then commits or is rolled back; after a conflict it runs
  * again. The activation makes sure that one task runs at a time.
  */
-import { DatabaseError, databaseErrorCode, type Micros } from '../ports.js';
+import { DatabaseError, databaseErrorCode, type Micros } from '../core/ports.js';
 import { ActorMemory, currentText, type LoadedActor, parseOutcome, type Rollback, sealState } from './actor-memory.js';
 import type { Actor, ActorType } from './actor.js';
 import { buggified, mayWait } from './buggify.js';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { type Database, transact } from '../ports.js';
+import { type Database, transact } from '../core/ports.js';
 import { clusterAfter, eventsOf, expectSafe, play } from './fixtures/member-cluster.js';
 import { registryKeys } from './keys.js';
 import { NODES_MAX } from './limits.js';

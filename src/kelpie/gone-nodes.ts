@@ -5,7 +5,7 @@
  * A name that comes back later starts above the highest incarnation that was ever removed. So no incarnation is used twice, and neither are
  * the names of claims and requests that contain it. The record of a node stays as long as actors are placed on it.
  */
-import type { ReadTransaction, Transaction } from '../ports.js';
+import type { ReadTransaction, Transaction } from '../core/ports.js';
 import { nextKey, registryKeys } from './keys.js';
 import { NODES_MAX } from './limits.js';
 import { readSign, type SilenceJudge } from './presence.js';

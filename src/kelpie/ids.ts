@@ -1,5 +1,5 @@
 /** Branded names. They are checked where they enter the runtime, which relies on them from there on. */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import {
   ACTOR_ID_BYTES_MAX,

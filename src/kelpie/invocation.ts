@@ -1,5 +1,5 @@
 /** One run of an actor's code: its context, its transaction, and the means to stop it. */
-import type { Micros, Random } from '../ports.js';
+import type { Micros, Random } from '../core/ports.js';
 import type { ActorMemory } from './actor-memory.js';
 import type { ActorContext, ActorKv, ActorReminders, CallOptions } from './actor.js';
 import type { HeldClaim } from './claims.js';

@@ -2,7 +2,7 @@
  * Requests whose id is an idempotency key of a caller outside of the cluster. Such a key may come again with another request, which is
  * refused. The digest of the request is stored beside its outcome, under a key of its own: nodes that do not know it pass it over.
  */
-import type { Bytes, Transaction } from '../ports.js';
+import type { Bytes, Transaction } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import type { ActorKey, RequestId } from './ids.js';
 import { join } from './keys.js';

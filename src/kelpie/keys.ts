@@ -19,7 +19,7 @@
  *
  * `reminders/reminder-records.ts` and `agents/agent-index.ts` add keys of their own.
  */
-import type { Bytes, NodeId } from '../ports.js';
+import type { Bytes, NodeId } from '../core/ports.js';
 import type { ActorKey, RequestId } from './ids.js';
 import { fromUtf8, utf8 } from './json.js';
 

@@ -2,7 +2,7 @@
  * Records that were decoded before. Most reads of the registry find what an earlier read has found, and comparing is several times cheaper
  * than parsing. A record is only returned for equal bytes, so this changes no result, and all nodes of a thread share it.
  */
-import type { Bytes } from '../ports.js';
+import type { Bytes } from '../core/ports.js';
 
 const SLOTS = 256;
 /** Longer records are rare, and would take memory. */

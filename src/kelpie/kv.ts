@@ -10,7 +10,7 @@ import {
   type Platform,
   type Transaction,
   type TransactionOptions,
-} from '../ports.js';
+} from '../core/ports.js';
 import type { ActorKv, KvEntry, ListOptions } from './actor.js';
 import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Clock } from '../ports.js';
+import type { Clock } from '../core/ports.js';
 import { kelpieConfig } from './config.js';
 import { KelpieError } from './errors.js';
 import { lab, labActor, eventsOf } from './fixtures/lab.js';

@@ -24,7 +24,7 @@
  * `start` comes before the end was written. A node that counts the duration `lease` from after it read of the end counts longer than the
  * holder, by the proof above. `term-stamps.ts` lets it begin to count earlier.
  */
-import type { Clock, Micros, NodeId } from '../ports.js';
+import type { Clock, Micros, NodeId } from '../core/ports.js';
 import type { KelpieConfig } from './config.js';
 import type { ActorKey } from './ids.js';
 import { NODES_MAX } from './limits.js';

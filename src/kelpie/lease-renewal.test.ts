@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import type { HeldClaim } from './claims.js';
 import { kelpieConfig } from './config.js';
 import { Deadlines } from './deadlines.js';

@@ -1,5 +1,5 @@
 /** Renews the leases of this node's claims in time, and ends the claims whose leases could not be renewed. */
-import type { Micros, Timer } from '../ports.js';
+import type { Micros, Timer } from '../core/ports.js';
 import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';
 import type { Deadline } from './deadlines.js';

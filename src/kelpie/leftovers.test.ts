@@ -1,6 +1,6 @@
 /** What the commits of an actor leave in the database when long values go. */
 import { expect, test } from 'vitest';
-import { transact } from '../ports.js';
+import { transact } from '../core/ports.js';
 import { lab } from './fixtures/lab.js';
 import { utf8 } from './json.js';
 import { span } from './keys.js';

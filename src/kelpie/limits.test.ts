@@ -1,6 +1,6 @@
 /** Every limit at its edge: the largest allowed value is accepted, and one more is refused with its error code. */
 import { describe, expect, test } from 'vitest';
-import { type Platform, transact } from '../ports.js';
+import { type Platform, transact } from '../core/ports.js';
 import type { ActorType } from './actor.js';
 import { agentOptions } from './agents/agent-options.js';
 import { DEFAULT_CONFIG, type KelpieConfig, kelpieConfig } from './config.js';

@@ -2,7 +2,7 @@
  * All limits of the runtime. Durations are in microseconds, sizes in bytes. Some are also settings in `KelpieConfig`, which may only lower
  * them.
  */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 
 const SECOND: Micros = 1_000_000;
 

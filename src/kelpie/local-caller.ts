@@ -2,7 +2,7 @@
  * Calls actors from the program of a node, as `KelpieClient` does from outside. A call is repeated under the same request id until it is
  * answered, so it takes effect at most once.
  */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import { digestOf } from './agents/idempotency.js';
 import { checkPayload } from './call-messages.js';
 import type { CallResult } from './client.js';

@@ -2,7 +2,7 @@
  * The nodes that placement chooses from: a recent copy of the registry, without nodes that show no life, did not answer lately or do not
  * have the type of the actor.
  */
-import type { Micros, NodeId } from '../ports.js';
+import type { Micros, NodeId } from '../core/ports.js';
 import { buggified } from './buggify.js';
 import type { ActorRef } from './ids.js';
 import { NODES_MAX } from './limits.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DatabaseError, transact } from '../ports.js';
+import { DatabaseError, transact } from '../core/ports.js';
 import type { CallResult } from './client.js';
 import { commitWrites } from './commit.js';
 import { KelpieError } from './errors.js';

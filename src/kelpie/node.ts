@@ -1,5 +1,5 @@
 /** A node of a Kelpie cluster: it assembles the parts, registers, serves, and stops gracefully. */
-import type { Micros, Platform } from '../ports.js';
+import type { Micros, Platform } from '../core/ports.js';
 import type { ActorType } from './actor.js';
 import { checkPayload, decodeCall, encodeAnswer, INVOKE } from './call-messages.js';
 import { failure } from './call.js';

@@ -1,5 +1,5 @@
 /** Remembers which nodes own the actors of recent calls, so that most calls need not ask the registry. */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 import type { ActorKey } from './ids.js';
 import { dropOldest } from './oldest.js';
 

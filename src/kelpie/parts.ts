@@ -2,7 +2,7 @@
  * The replaceable parts of the runtime: every decision on which its guarantees rest. `correctParts` is the runtime; a known bug is
  * `correctParts` with one or two parts replaced. Nothing but the parts and the configuration changes how a node behaves.
  */
-import type { Clock } from '../ports.js';
+import type { Clock } from '../core/ports.js';
 import { releaseFailed, saveOnDeactivate } from './activation.js';
 import { loadActor, rollback } from './actor-memory.js';
 import { indexAgents } from './agents/agent-index.js';

@@ -1,6 +1,6 @@
 /** What actors get from each other: copies that belong to them alone, and every call, whatever ids the requests have. */
 import { expect, test } from 'vitest';
-import { databaseErrorCode } from '../ports.js';
+import { databaseErrorCode } from '../core/ports.js';
 import { lab, labActor } from './fixtures/lab.js';
 import { Reminders } from './reminders/reminders.js';
 

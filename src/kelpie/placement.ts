@@ -2,7 +2,7 @@
  * Placement: which node should claim an actor without an owner. Candidates are sorted by name, so that the choice does not depend on the
  * order of a map.
  */
-import type { NodeId, Random } from '../ports.js';
+import type { NodeId, Random } from '../core/ports.js';
 import type { KelpieConfig, PlacementStrategyName } from './config.js';
 import type { ActorRef } from './ids.js';
 

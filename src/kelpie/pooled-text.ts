@@ -2,7 +2,7 @@
  * UTF-8 of messages and records, many of which share one buffer. An array with a buffer of its own costs more than encoding its text. The
  * bytes are never used again for another text, but each array keeps its whole buffer alive: copy one that is kept for long.
  */
-import type { Bytes } from '../ports.js';
+import type { Bytes } from '../core/ports.js';
 
 const POOL_BYTES = 16_384;
 /** A UTF-16 unit takes at most this many bytes. */

@@ -3,7 +3,7 @@
  * monotonic clocks for how long a record stays the same, as they do for leases (`lease-judge.ts`): clocks of different nodes are never
  * compared.
  */
-import type { Bytes, Clock, Micros, NodeId, ReadTransaction, Timer } from '../ports.js';
+import type { Bytes, Clock, Micros, NodeId, ReadTransaction, Timer } from '../core/ports.js';
 import { heldActorName, registryKeys } from './keys.js';
 import { fromUtf8 } from './json.js';
 import { leaseRecord, type NodeRecord, type Presence as PresenceRecord, presenceRecord } from './records.js';

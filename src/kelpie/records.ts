@@ -2,7 +2,7 @@
  * Records of the runtime in the database. `life` is the stored name of a node's incarnation: the number of its registration under its name,
  * from 1. Every `decode` throws `corrupted`, with the key, for a damaged record.
  */
-import type { Bytes, Micros, NodeId } from '../ports.js';
+import type { Bytes, Micros, NodeId } from '../core/ports.js';
 import type { ActorKey, RequestId } from './ids.js';
 import { decodeRecord, encodeRecord } from './sealed.js';
 

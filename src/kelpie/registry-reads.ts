@@ -1,5 +1,5 @@
 /** Reads of the registry that change nothing: nodes, the actors of a node, the placement of an actor. */
-import type { Bytes, KeyValue, NodeId, ReadTransaction } from '../ports.js';
+import type { Bytes, KeyValue, NodeId, ReadTransaction } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import { type ActorKey, type ActorRef, parseActorKey } from './ids.js';
 import { fromUtf8 } from './json.js';

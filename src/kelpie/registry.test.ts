@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { transact } from '../ports.js';
-import type { DatabaseEvent, DatabaseVerdict } from '../sim/seams.js';
+import { transact } from '../core/ports.js';
+import type { DatabaseEvent, DatabaseVerdict } from '../core/seams.js';
 import { lab, labActor, eventsOf } from './fixtures/lab.js';
 import type { LabStage } from './fixtures/lab.js';
 import { fromUtf8 } from './json.js';

@@ -1,5 +1,5 @@
 /** Releases: how a node gives up its claims. They are batched and tried again until the database answers. */
-import type { Timer, Transaction } from '../ports.js';
+import type { Timer, Transaction } from '../core/ports.js';
 import { buggified } from './buggify.js';
 import { KelpieError } from './errors.js';
 import type { ActorRef } from './ids.js';

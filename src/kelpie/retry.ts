@@ -1,5 +1,5 @@
 /** Pauses between attempts. */
-import type { Micros, Random } from '../ports.js';
+import type { Micros, Random } from '../core/ports.js';
 
 const PAUSE_MICROS_MIN: Micros = 10_000;
 const PAUSE_MICROS_MAX: Micros = 1_000_000;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type NodeId, type Platform, transact } from '../ports.js';
+import { type NodeId, type Platform, transact } from '../core/ports.js';
 import type { ActorType } from './actor.js';
 import { encodeAnswer, INVOKE } from './call-messages.js';
 import { failure } from './call.js';

@@ -2,7 +2,7 @@
  * The way of one accepted call: to the actor on this node, or to the node that owns it, and again where that fails. Whatever happens,
  * the call is answered exactly once.
  */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 import { buggified } from './buggify.js';
 import { decodeAnswer, encodeCall, INVOKE } from './call-messages.js';
 import { AGAIN, type Answer, type Call, type Delivery, failure } from './call.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { buggifyPort } from '../deprecated/fields.js';
-import { type MessageHandler, type NodeId, neverBuggify, type Platform, type ProgramEvent } from '../ports.js';
+import { buggifyPort } from '../core/former-fields.js';
+import { type MessageHandler, type NodeId, neverBuggify, type Platform, type ProgramEvent } from '../core/ports.js';
 import { randomOf } from '../sim/random.js';
 import { Deadlines } from './deadlines.js';
 import { Emitter } from './emitter.js';

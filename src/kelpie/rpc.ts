@@ -9,7 +9,7 @@
  *
  * Incarnations are random numbers of a process here, not those of the registry.
  */
-import { type Micros, type NodeId, type Platform, PortError } from '../ports.js';
+import { type Micros, type NodeId, type Platform, PortError } from '../core/ports.js';
 import { buggified } from './buggify.js';
 import type { Deadline, Deadlines } from './deadlines.js';
 import type { Emitter } from './emitter.js';

@@ -2,7 +2,7 @@
  * What the functions of a node work with. `Parts` names the replaceable parts that a function uses, so that a file depends on the
  * contracts it needs and never on the whole assembly in `parts.ts`.
  */
-import type { NodeId, Platform } from '../ports.js';
+import type { NodeId, Platform } from '../core/ports.js';
 import type { ClusterClock } from './cluster-clock.js';
 import type { KelpieConfig } from './config.js';
 import type { Deadlines } from './deadlines.js';

@@ -6,8 +6,8 @@
  *     | version | kind | checksum | the value                     kind 0
  *     | version | kind | checksum | length (4) | chunks (2)       kind 1, the value is in the chunks
  */
-import { crc32c } from '../frame.js';
-import type { Bytes, Transaction } from '../ports.js';
+import { crc32c } from '../core/frame.js';
+import type { Bytes, Transaction } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import { fromUtf8 } from './json.js';
 import { join } from './keys.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import { eventsOf, lab, labActor, type LabStage } from './fixtures/lab.js';
 
 const SECOND: Micros = 1_000_000;

@@ -10,7 +10,7 @@ import {
   keySelector,
   type ReadTransaction,
   type Transaction,
-} from '../ports.js';
+} from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import type { Runtime } from './runtime.js';
 

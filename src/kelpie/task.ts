@@ -1,5 +1,5 @@
 /** What an active actor is asked to run, and how that ends. */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import type { ActorContext } from './actor.js';
 import type { Call } from './call.js';
 import type { KelpieError } from './errors.js';

@@ -6,7 +6,7 @@
  * The write conflicts with no other claim or renewal, because they do not read the stamp. Nodes of earlier versions write none, and their
  * leases count from their failure.
  */
-import type { Clock, Micros, NodeId, ReadTransaction, Transaction } from '../ports.js';
+import type { Clock, Micros, NodeId, ReadTransaction, Transaction } from '../core/ports.js';
 import { KelpieError } from './errors.js';
 import { registryKeys } from './keys.js';
 import { NODES_MAX } from './limits.js';

@@ -6,7 +6,7 @@
  * A trial ends with the call, or when the node has shown life beside it for a while. So only a call that takes its node down at once is
  * refused, and not a long one whose nodes failed for other reasons.
  */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';
 import { KelpieError } from './errors.js';

@@ -2,20 +2,20 @@
 import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
-import { Attached } from '../attached.js';
+import { Attached } from '../core/attached.js';
 import type { Environment, RunningProcess } from '../sim/environment.js';
 import { NOT_PROVIDED } from '../sim/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
 import { type Call, through } from '../sim/guard/gate.js';
-import { CURRENT_PROCESS } from './current-process.js';
-import { entryFile } from './entry-file.js';
-import { filesOf } from './files.js';
-import { Agents, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http.js';
-import { FIGURES } from './machine-figures.js';
-import { lookup, lookupPromise, resolve, resolvePromise } from './names.js';
+import { CURRENT_PROCESS } from './process/current-process.js';
+import { entryFile } from './loader/entry-file.js';
+import { filesOf } from './fs/files.js';
+import { Agents, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
+import { FIGURES } from './process/machine-figures.js';
+import { lookup, lookupPromise, resolve, resolvePromise } from './net/names.js';
 import { runProgram } from './program.js';
-import { connect, listen, secureConnect, setSocketTimeout } from './sockets.js';
-import { type OwnWeb, type WebFetch, webFetch, webSockets } from './web-fetch.js';
+import { connect, listen, secureConnect, setSocketTimeout } from './net/sockets.js';
+import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
 
 /** What Node keeps for a process, made when it is first used. */

@@ -12,7 +12,7 @@ import {
   type StreamingMode,
   type Transaction,
   type TransactionOptions,
-} from '../ports.js';
+} from '../core/ports.js';
 
 /** Codes of FoundationDB's `fdb.options`. */
 const MUTATIONS: Readonly<Record<number, AtomicOperation>> = {

@@ -1,12 +1,12 @@
 /** Runs an entry module as `node file` would: with modules, globals and a `process` of its own, until it ends. */
 import { dirname } from 'node:path';
 import type { ProgramOptions, RunningProcess } from '../sim/environment.js';
-import type { EntryFile, ModuleScope } from './entry-file.js';
-import { filesOf } from './files.js';
-import type { Agents } from './http.js';
-import { requireOf } from './modules.js';
-import { ownGlobal } from './own-global.js';
-import { OwnProcess } from './own-process.js';
+import type { EntryFile, ModuleScope } from './loader/entry-file.js';
+import { filesOf } from './fs/files.js';
+import type { Agents } from './http/http.js';
+import { requireOf } from './loader/modules.js';
+import { ownGlobal } from './process/own-global.js';
+import { OwnProcess } from './process/own-process.js';
 
 /** Resolves to the exit code. */
 export async function runProgram(file: EntryFile, options: ProgramOptions, running: RunningProcess, agents: Agents): Promise<number> {

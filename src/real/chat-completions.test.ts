@@ -1,7 +1,7 @@
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { ServiceResponse } from '../ports.js';
+import type { ServiceResponse } from '../core/ports.js';
 import { ChatCompletions } from './chat-completions.js';
 import { RealClock } from './clock.js';
 import { HttpServices } from './http-services.js';

@@ -3,7 +3,7 @@
  * the requests of agents to the service `model`, and passes all others on.
  */
 import { z } from 'zod';
-import type { ServiceRequest, ServiceResponse, Services } from '../ports.js';
+import type { ServiceRequest, ServiceResponse, Services } from '../core/ports.js';
 
 export interface ChatModel {
   /** Name of the model. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clockContract } from '../contract/clock-contract.js';
+import { clockContract } from '../fixtures/clock-contract.js';
 import { RealClock } from './clock.js';
 
 clockContract('the host’s clock', {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DatabaseError, databaseErrorCode } from '../ports.js';
+import { DatabaseError, databaseErrorCode } from '../core/ports.js';
 import { watchCluster } from './cluster-watch.js';
 
 test('the log says once that the cluster does not answer, with its file, and once that it answers again', async () => {

@@ -1,6 +1,6 @@
 /** Logs when a FoundationDB cluster stops answering, and when it answers again. Its client waits without a word. */
 import type { Logger } from 'pino';
-import type { Clock, Micros, Timer, Transaction, TransactionOptions } from '../ports.js';
+import type { Clock, Micros, Timer, Transaction, TransactionOptions } from '../core/ports.js';
 
 export interface ClusterWatchOptions {
   readonly database: { transaction(options: TransactionOptions): Pick<Transaction, 'getReadVersion'> };

@@ -7,7 +7,7 @@ import { rename, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PortError } from '../ports.js';
+import { PortError } from '../core/ports.js';
 
 /** The socket in the directory. It is no file of the node. */
 export const LOCK_NAME = '.kelpie-lock';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { open } from 'lmdb';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type Clock, type Database, DatabaseError, databaseErrorCode as code, transact } from '../ports.js';
+import { type Clock, type Database, DatabaseError, databaseErrorCode as code, transact } from '../core/ports.js';
 import { RealClock } from './clock.js';
 import { openEmbeddedDatabase } from './embedded-database.js';
 import { coarsened, decodeEntry, encodeEntry } from './embedded/commit-log.js';

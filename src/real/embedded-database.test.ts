@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { databaseContract } from '../contract/database-contract.js';
+import { databaseContract } from '../fixtures/database-contract.js';
 import { openEmbeddedDatabase } from './embedded-database.js';
 import { HurriedClock } from './fixtures/clocks.js';
 import { RealRandom } from './random.js';

@@ -18,7 +18,7 @@ import {
   type Random,
   type Transaction,
   type TransactionOptions,
-} from '../ports.js';
+} from '../core/ports.js';
 import { type Deferred, deferred } from './deferred.js';
 import { applyOperation } from './embedded/atomics.js';
 import { ConflictWindow, coarsened, decodeEntry, encodeEntry, wallMicrosOf, type WrittenKeys } from './embedded/commit-log.js';

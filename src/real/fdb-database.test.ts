@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { databaseContract } from '../contract/database-contract.js';
+import { databaseContract } from '../fixtures/database-contract.js';
 import {
   type AtomicOperation,
   type Database,
@@ -18,7 +18,7 @@ import {
   type Transaction,
   type TransactionOptions,
   transact,
-} from '../ports.js';
+} from '../core/ports.js';
 import { RealClock } from './clock.js';
 import { openEmbeddedDatabase } from './embedded-database.js';
 import { openFoundationDatabase } from './fdb-database.js';

@@ -16,7 +16,7 @@ import {
   type Transaction,
   type TransactionOptions,
   type Watch,
-} from '../ports.js';
+} from '../core/ports.js';
 import {
   type FdbDatabase,
   type FdbKeySelector,

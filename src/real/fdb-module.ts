@@ -3,7 +3,7 @@
  * is an optional peer dependency: its installation needs FoundationDB's client library, which most machines do not have.
  */
 import { existsSync } from 'node:fs';
-import { DatabaseError, databaseErrorCode, PortError } from '../ports.js';
+import { DatabaseError, databaseErrorCode, PortError } from '../core/ports.js';
 
 /** The package recognises selectors by `_isKeySelector`. */
 export interface FdbKeySelector {

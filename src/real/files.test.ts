@@ -2,8 +2,8 @@ import { access, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { diskContract } from '../contract/disk-contract.js';
-import { readFully, writeFully } from '../ports.js';
+import { diskContract } from '../fixtures/disk-contract.js';
+import { readFully, writeFully } from '../core/ports.js';
 import { openFiles } from './files.js';
 
 diskContract('a directory of the host', async () => {

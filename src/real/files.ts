@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, lstat, mkdir, open, readdir, realpath, rename, rmdir, unlink } from 'node:fs/promises';
 import { join, sep } from 'node:path';
-import { type Disk, type DiskErrorCode, type DiskFile, type OpenMode, PortError } from '../ports.js';
+import { type Disk, type DiskErrorCode, type DiskFile, type OpenMode, PortError } from '../core/ports.js';
 import { LOCK_NAME } from './directory-lock.js';
 
 const FLAGS: Readonly<Record<OpenMode, number>> = {

@@ -6,8 +6,8 @@ import { expect, test } from 'vitest';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
 import type { HostContext } from '../simulation/sim.js';
 import { simulation } from '../simulation/simulation.js';
-import { realHost } from './index.js';
-import { freePort } from '../contract/free-ports.js';
+import { realHost } from '../../runner/entries/real.js';
+import { freePort } from '../fixtures/free-ports.js';
 
 async function bank(host: HostContext): Promise<void> {
   const file = await host.disk.open('deposits', 'create');

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { type PeerAnswer, type PeerRequest, servicesContract } from '../contract/services-contract.js';
+import { type PeerAnswer, type PeerRequest, servicesContract } from '../fixtures/services-contract.js';
 import { RealClock } from './clock.js';
 import { HttpServices } from './http-services.js';
 

@@ -10,7 +10,7 @@ import {
   type ServiceRequest,
   type ServiceResponse,
   type Services,
-} from '../ports.js';
+} from '../core/ports.js';
 
 export interface HttpService {
   /** `http:` or `https:` URL. The operation is appended to its path. */

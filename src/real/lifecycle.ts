@@ -1,5 +1,5 @@
 /** The Lifecycle port of a process: SIGTERM or SIGINT asks it to stop, and it stops within a time limit. */
-import type { Clock, Lifecycle, Micros } from '../ports.js';
+import type { Clock, Lifecycle, Micros } from '../core/ports.js';
 
 export interface ProcessLifecycleOptions {
   readonly clock: Clock;

@@ -4,7 +4,7 @@
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { type NodeId, PortError } from '../ports.js';
+import { type NodeId, PortError } from '../core/ports.js';
 import { readText } from './text-file.js';
 
 /** Files in PEM format. */

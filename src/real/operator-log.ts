@@ -12,7 +12,7 @@ import {
   type NodeId,
   type ProgramEvent,
   type Transaction,
-} from '../ports.js';
+} from '../core/ports.js';
 import type { LogLevel } from './log-level.js';
 
 export interface Notice {

@@ -3,8 +3,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { freePort } from '../contract/free-ports.js';
-import { readFully, transact, writeFully } from '../ports.js';
+import { freePort } from '../fixtures/free-ports.js';
+import { readFully, transact, writeFully } from '../core/ports.js';
 import { checkNodeConfig, type NodeConfig } from './node-config.js';
 import { realPlatform } from './platform.js';
 

@@ -2,8 +2,17 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DestinationStream } from 'pino';
-import { buggifyPort } from '../deprecated/fields.js';
-import { type Database, type Disk, neverBuggify, type NodeId, noSandboxes, type Platform, PortError, type Services } from '../ports.js';
+import { buggifyPort } from '../core/former-fields.js';
+import {
+  type Database,
+  type Disk,
+  neverBuggify,
+  type NodeId,
+  noSandboxes,
+  type Platform,
+  PortError,
+  type Services,
+} from '../core/ports.js';
 import { ChatCompletions } from './chat-completions.js';
 import { RealClock } from './clock.js';
 import { watchCluster } from './cluster-watch.js';

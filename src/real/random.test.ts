@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { randomContract } from '../contract/random-contract.js';
+import { randomContract } from '../fixtures/random-contract.js';
 import { RealRandom } from './random.js';
 
 randomContract('the host’s generator', { make: () => new RealRandom() });

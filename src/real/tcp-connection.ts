@@ -3,8 +3,8 @@
  * else ends the connection.
  */
 import type { Socket } from 'node:net';
-import { encodeFrame, FrameError, FrameReader } from '../frame.js';
-import { type Clock, MESSAGE_BYTES_MAX, type Micros, type NodeId, type Timer } from '../ports.js';
+import { encodeFrame, FrameError, FrameReader } from '../core/frame.js';
+import { type Clock, MESSAGE_BYTES_MAX, type Micros, type NodeId, type Timer } from '../core/ports.js';
 
 const NODE_NAME_BYTES_MAX = 256;
 const HELLO_MAGIC = Buffer.from('kelpie/1 ');

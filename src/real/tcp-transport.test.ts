@@ -1,8 +1,8 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { transportContract } from '../contract/transport-contract.js';
-import { encodeFrame, FrameReader } from '../frame.js';
-import { type NodeId, PortError, type ProgramEvent, type Tracer } from '../ports.js';
+import { transportContract } from '../fixtures/transport-contract.js';
+import { encodeFrame, FrameReader } from '../core/frame.js';
+import { type NodeId, PortError, type ProgramEvent, type Tracer } from '../core/ports.js';
 import { RealClock } from './clock.js';
 import { tcpCluster } from './fixtures/tcp-cluster.js';
 import { RealRandom } from './random.js';

@@ -7,7 +7,7 @@
  */
 import { createServer, connect, type Server, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import { encodeFrame } from '../frame.js';
+import { encodeFrame } from '../core/frame.js';
 import {
   type Clock,
   MESSAGE_BYTES_MAX,
@@ -19,7 +19,7 @@ import {
   type Timer,
   type Tracer,
   type Transport,
-} from '../ports.js';
+} from '../core/ports.js';
 import { CLIENT_NAME, type NodeIdentity, peerNames } from './node-identity.js';
 import { Connection, type ConnectionEnd, isNodeName, socketProblem } from './tcp-connection.js';
 

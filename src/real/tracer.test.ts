@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { tracerContract } from '../contract/tracer-contract.js';
-import type { ProgramEvent } from '../ports.js';
+import { tracerContract } from '../fixtures/tracer-contract.js';
+import type { ProgramEvent } from '../core/ports.js';
 import { LogTracer } from './tracer.js';
 
 function logged(): { readonly tracer: LogTracer; lines(): readonly Record<string, unknown>[] } {

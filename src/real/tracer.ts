@@ -1,6 +1,6 @@
 /** The Tracer port in production. Every event is one line of structured log (pino). Counters are kept in memory until `logCounters`. */
 import pino, { type DestinationStream, type Logger } from 'pino';
-import type { NodeId, ProgramEvent, Tracer } from '../ports.js';
+import type { NodeId, ProgramEvent, Tracer } from '../core/ports.js';
 import type { LogLevel } from './log-level.js';
 import { noticeOf } from './operator-log.js';
 

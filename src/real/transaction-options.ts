@@ -1,5 +1,5 @@
 /** Checks the options of a transaction. */
-import { DatabaseError, databaseErrorCode, type TransactionOptions } from '../ports.js';
+import { DatabaseError, databaseErrorCode, type TransactionOptions } from '../core/ports.js';
 
 /** Throws 2006 for an option that is out of range. */
 export function checkedOptions(options: TransactionOptions): TransactionOptions {

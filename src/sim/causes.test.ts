@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { TraceEvent } from '../trace.js';
+import type { TraceEvent } from '../core/trace.js';
 import { correctCauses } from './causes.js';
 
 type Line = readonly [node: string, type: string, cause: number, more?: object];

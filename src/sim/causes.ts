@@ -3,7 +3,7 @@
  * scheduled the step. A process may work on several actors in one step, or wait with one for another, so that event may concern another
  * actor. And a node that starts again does so because it ended, whatever else happened when its start was scheduled.
  */
-import type { TraceEvent } from '../trace.js';
+import type { TraceEvent } from '../core/trace.js';
 
 /** Fields that name what an event concerns. Two events with a common name belong together. */
 const NAMES = ['actor', 'target', 'request', 'op', 'claim', 'migration', 'commit'] as const;

@@ -1,8 +1,8 @@
 /** Checks a case and its scenario, so that no run passes only because nothing happened in it. */
-import type { RunnableScenario } from '../../scenarios/scenario.js';
-import type { RunnableFault } from '../../faults/fault.js';
-import type { Case } from '../run.js';
-import { UsageError } from '../usage-error.js';
+import type { RunnableScenario } from '../core/scenario.js';
+import type { RunnableFault } from '../core/fault.js';
+import type { Case } from '../core/run.js';
+import { UsageError } from '../core/usage-error.js';
 
 const isWhole = (value: unknown, min: number): value is number => Number.isSafeInteger(value) && (value as number) >= min;
 

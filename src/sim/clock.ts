@@ -2,7 +2,7 @@
  * The clocks of a machine, as functions of simulated time. The wall clock may be skewed, drift, jump and freeze. The monotonic clock may
  * drift but never goes backwards. Clocks belong to the machine and survive its processes.
  */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 
 /** Wall time at simulated time zero: 2026-01-01T00:00:00Z. */
 export const WALL_EPOCH_MICROS: Micros = 1_767_225_600_000_000;

@@ -1,6 +1,6 @@
-import { diskContract } from '../contract/disk-contract.js';
-import type { Disk } from '../ports.js';
-import { inOneIncarnation, Rig } from './disk/rig.js';
+import { diskContract } from '../fixtures/disk-contract.js';
+import type { Disk } from '../core/ports.js';
+import { inOneIncarnation, Rig } from './disk/fixtures/rig.js';
 
 for (const seed of [1, 2, 3]) {
   diskContract(`the simulated disk (seed ${seed})`, () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Disk, DiskFile } from '../ports.js';
+import type { Disk, DiskFile } from '../core/ports.js';
 import {
   contentOf,
   expecting,
@@ -12,7 +12,7 @@ import {
   put,
   Rig,
   outcomesOf,
-} from './disk/rig.js';
+} from './disk/fixtures/rig.js';
 import { SimDisk } from './disk.js';
 import { randomOf } from './random.js';
 

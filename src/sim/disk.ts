@@ -2,13 +2,13 @@
  * The simulated disk of one machine. It outlives the processes that use it one after another. When the machine dies, `disk/crash.ts`
  * decides what happens to data that was not durable. When only a process ends, the page cache remains.
  */
-import type { Disk, Micros, Random, TraceValue } from '../ports.js';
+import type { Disk, Micros, Random, TraceValue } from '../core/ports.js';
 import { CrashDraw } from './disk/crash.js';
 import { PAGE_BYTES } from './disk/pages.js';
 import { type Device, Session, type TimedOperation } from './disk/session.js';
 import { Tree } from './disk/tree.js';
 import type { Host, Incarnation } from './host.js';
-import type { CrashBehaviour } from './seams.js';
+import type { CrashBehaviour } from '../core/seams.js';
 
 /** Time of an operation on a healthy disk: `[least, most]`. */
 export type DiskLatency = Readonly<Record<TimedOperation, readonly [Micros, Micros]>>;

@@ -2,7 +2,7 @@
  * What programs find on a simulated machine besides its ports, such as the sockets and modules of Node. The simulator has none of it: a
  * scenario brings an environment, and without one the guard refuses these uses.
  */
-import type { NodeId, Platform } from '../ports.js';
+import type { NodeId, Platform } from '../core/ports.js';
 import type { Ambient, Call } from './guard/gate.js';
 import type { HostNames } from './host-names.js';
 import type { TcpStack } from './tcp.js';

@@ -2,7 +2,7 @@
  * Events that wait for many readers, each of which wants some types. An event is stored once, and a bit marks its place for its type. That is
  * much cheaper than a list for each reader.
  */
-import type { TraceEvent } from '../trace.js';
+import type { TraceEvent } from '../core/trace.js';
 
 const WORD_BITS = 32;
 

@@ -2,7 +2,7 @@
  * Events in a heap, by time and then by the order of scheduling. Each entry has four children. That gives half as many levels as two
  * children, so fewer moves and cache misses for the same number of comparisons.
  */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import type { QueuedEvent } from './event-queue.js';
 
 /** Numbers of a heap entry: the time of its event, the sequence number, and the index in `#events`. */

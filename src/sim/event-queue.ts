@@ -1,5 +1,5 @@
 /** The pending events, by time and then by the order of scheduling. A wheel has those that it can take, and a heap has the others. */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import { EventHeap } from './event-heap.js';
 import { EventWheel } from './event-wheel.js';
 import type { Process } from './process.js';

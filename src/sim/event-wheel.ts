@@ -2,7 +2,7 @@
  * A timing wheel: a ring of short spans of time, each with a list of its events. It takes an event without a search, but only one that is near
  * and belongs at the end of its list. Most timers and messages do.
  */
-import type { Micros } from '../ports.js';
+import type { Micros } from '../core/ports.js';
 import type { QueuedEvent } from './event-queue.js';
 
 const SPAN_MICROS: Micros = 512;

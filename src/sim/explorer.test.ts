@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { WorldEvent } from '../trace.js';
+import type { WorldEvent } from '../core/trace.js';
 import { NodeClock } from './clock.js';
 import { type QueuedEvent, queuedEvent } from './event-queue.js';
 import { Exploration } from './explorer.js';

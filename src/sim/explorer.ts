@@ -23,8 +23,8 @@
  * Godefroid, POPL 2005), coarse and within one instant. Steps of the world itself (it boots nodes, begins faults, heals) run before
  * everything else that is ready at the same time. That is a limit of the search, not a conclusion from it.
  */
-import type { Micros, NodeId, ProgramEvent } from '../ports.js';
-import { mix } from '../trace.js';
+import type { Micros, NodeId, ProgramEvent } from '../core/ports.js';
+import { mix } from '../core/trace.js';
 import type { QueuedEvent } from './event-queue.js';
 
 /** How the kernel reports to a search and asks it for decisions. */

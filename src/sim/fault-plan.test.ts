@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { ProgramEvent } from '../ports.js';
-import type { FaultDraw } from '../run.js';
-import type { RunnableFault } from '../../faults/fault.js';
+import type { ProgramEvent } from '../core/ports.js';
+import type { FaultDraw } from '../core/run.js';
+import type { RunnableFault } from '../core/fault.js';
 import { FaultPlan, type SharedWorld } from './fault-plan.js';
 import { Kernel } from './kernel.js';
 import { randomOf } from './random.js';
-import type { Held, PacketEvent } from './seams.js';
+import type { Held, PacketEvent } from '../core/seams.js';
 
 const newKernel = (log: string[] = [], onEvent: (body: ProgramEvent) => void = () => {}): Kernel =>
   new Kernel({

@@ -2,11 +2,11 @@
  * Runs the drawn faults of a case at their seams and times, and counts their effects. Episodes are counted from the start of the chaos
  * phase. Healing ends every episode, undoes every strike and releases everything that is held.
  */
-import type { RunnableFault } from '../../faults/fault.js';
-import type { Micros, NodeId, Random, TraceValue } from '../ports.js';
-import type { FaultDraw, FaultReport } from '../run.js';
+import type { RunnableFault } from '../core/fault.js';
+import type { Micros, NodeId, Random, TraceValue } from '../core/ports.js';
+import type { FaultDraw, FaultReport } from '../core/run.js';
 import type { Kernel } from './kernel.js';
-import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, World } from './seams.js';
+import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, World } from '../core/seams.js';
 
 /** The world that strikes can change, without the parts that differ between faults. */
 export type SharedWorld = Omit<World, 'random' | 'after' | 'note'> & {

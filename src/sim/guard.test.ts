@@ -13,7 +13,7 @@ import { pathToFileURL } from 'node:url';
 import zlib from 'node:zlib';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { type Ambient, AmbientUseError, Guard } from './guard.js';
-import { OneProcessWorld } from './guard/one-process-world.js';
+import { OneProcessWorld } from './guard/fixtures/one-process-world.js';
 import { randomOf } from './random.js';
 
 const require = createRequire(import.meta.url);

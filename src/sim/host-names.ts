@@ -1,5 +1,5 @@
 /** The DNS and the addresses of a run: every machine is found by its name. */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 
 const ADDRESSES_PER_NETWORK = 250;
 

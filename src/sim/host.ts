@@ -1,7 +1,7 @@
 /** The part of the kernel that simulated devices use (disk, database, services, network). Tests can implement it without a kernel. */
-import type { Micros, NodeId, Random, TraceValue } from '../ports.js';
-import type { WorldEvent } from '../trace.js';
-import type { Judge } from './seams.js';
+import type { Micros, NodeId, Random, TraceValue } from '../core/ports.js';
+import type { WorldEvent } from '../core/trace.js';
+import type { Judge } from '../core/seams.js';
 
 /** One incarnation of a node. A dead one never runs again. */
 export interface Incarnation {

@@ -1,7 +1,7 @@
 /** Machines that the programs of a scenario start, stop, crash and partition during a run. */
-import { Attached } from '../attached.js';
-import type { Micros, NodeId, Platform, Random } from '../ports.js';
-import { UsageError } from '../usage-error.js';
+import { Attached } from '../core/attached.js';
+import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
+import { UsageError } from '../core/usage-error.js';
 import type { RunningProcess } from './environment.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { TraceEvent } from '../trace.js';
-import type { Invariant } from '../../invariants/invariant.js';
+import type { TraceEvent } from '../core/trace.js';
+import type { Invariant } from '../core/invariant.js';
 import { InvariantChecker, Subscribers } from './invariant-checker.js';
 
 const event = (type: string, index = 0): TraceEvent => ({ index, at: index, node: 'n1', incarnation: 1, cause: -1, body: { type } });

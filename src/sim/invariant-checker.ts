@@ -1,9 +1,9 @@
 /** Runs the checkers of a scenario's invariants over a trace, during a run or over a stored one. */
-import type { Checker, Invariant, ViolationDetails } from '../../invariants/invariant.js';
-import type { Micros } from '../ports.js';
-import type { Case, Judgement, Violation } from '../run.js';
-import type { TraceEvent } from '../trace.js';
-import { UsageError } from '../usage-error.js';
+import type { Checker, Invariant, ViolationDetails } from '../core/invariant.js';
+import type { Micros } from '../core/ports.js';
+import type { Case, Judgement, Violation } from '../core/run.js';
+import type { TraceEvent } from '../core/trace.js';
+import { UsageError } from '../core/usage-error.js';
 import { EventBatch } from './event-batch.js';
 
 /**

@@ -1,7 +1,7 @@
 /** What a kernel is given: its chance, strategy and limits, and who watches it. */
-import type { Micros, NodeId, Random } from '../ports.js';
-import type { Limits, Strategy } from '../run.js';
-import type { TraceListener } from '../trace.js';
+import type { Micros, NodeId, Random } from '../core/ports.js';
+import type { Limits, Strategy } from '../core/run.js';
+import type { TraceListener } from '../core/trace.js';
 import type { Explorer } from './explorer.js';
 import type { Process } from './process.js';
 

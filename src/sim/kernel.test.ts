@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Strategy } from '../run.js';
+import type { Strategy } from '../core/run.js';
 import { NodeClock } from './clock.js';
 import { type Ending, Kernel, type KernelOptions } from './kernel.js';
 import type { Process } from './process.js';

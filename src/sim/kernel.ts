@@ -2,9 +2,9 @@
  * The kernel decides time and order. It takes one event and runs its callback and everything that the callback made runnable. Only then it
  * takes the next. So a plain variable always names the running process, and a run depends only on its case.
  */
-import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../ports.js';
-import type { Limits } from '../run.js';
-import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../trace.js';
+import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.js';
+import type { Limits } from '../core/run.js';
+import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
 import { inPlaceDrain, macrotask } from './drain.js';
 import { EventQueue, type QueuedEvent, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
@@ -12,7 +12,7 @@ import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { KernelOptions } from './kernel-options.js';
 import { Process } from './process.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
-import type { Judge } from './seams.js';
+import type { Judge } from '../core/seams.js';
 
 export type { KernelOptions };
 

@@ -2,8 +2,8 @@
  * A machine. Its clocks and disk outlive the processes that run on it one after another. It creates the platform of each incarnation and
  * ends it.
  */
-import { buggifyPort } from '../deprecated/fields.js';
-import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent, Timer } from '../ports.js';
+import { buggifyPort } from '../core/former-fields.js';
+import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent, Timer } from '../core/ports.js';
 import type { SimCluster } from './database/cluster.js';
 import type { Environment, Provide, RunningProcess } from './environment.js';
 import type { Ambient } from './guard.js';
@@ -15,10 +15,10 @@ import type { Kernel } from './kernel.js';
 import type { Network } from './network.js';
 import type { Process } from './process.js';
 import { SimSandboxes } from './sandboxes.js';
-import type { Seams } from './seams.js';
+import type { Seams } from '../core/seams.js';
 import type { SimServices } from './services.js';
 import type { SimTcp } from './tcp.js';
-import { UsageError } from '../usage-error.js';
+import { UsageError } from '../core/usage-error.js';
 
 /** Time from power-on or exec to the first instruction of the program. */
 const BOOT_MICROS_MIN: Micros = 1_000;

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { NetworkShape } from '../run.js';
+import type { NetworkShape } from '../core/run.js';
 import { NodeClock } from './clock.js';
 import { Kernel } from './kernel.js';
 import { Network } from './network.js';
 import type { Process } from './process.js';
 import { randomOf } from './random.js';
-import type { Held, PacketEvent, PacketVerdict } from './seams.js';
+import type { Held, PacketEvent, PacketVerdict } from '../core/seams.js';
 
 const SHAPE: NetworkShape = {
   latencyMicrosMin: 100,

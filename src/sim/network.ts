@@ -3,13 +3,13 @@
  * permanent base latency and its own random stream, so other traffic does not change what a pair observes. Faults judge a message when it
  * is sent and again when it would arrive, so a partition also drops messages on their way. A sender learns nothing.
  */
-import { decodeFrame, encodeFrame } from '../frame.js';
-import { MESSAGE_BYTES_MAX, type MessageHandler, type Micros, type NodeId, PortError, type Random, type Transport } from '../ports.js';
-import type { NetworkShape } from '../run.js';
+import { decodeFrame, encodeFrame } from '../core/frame.js';
+import { MESSAGE_BYTES_MAX, type MessageHandler, type Micros, type NodeId, PortError, type Random, type Transport } from '../core/ports.js';
+import type { NetworkShape } from '../core/run.js';
 import type { Incarnation, StreamLink, StreamMessage } from './host.js';
 import type { Kernel } from './kernel.js';
 import type { Process } from './process.js';
-import type { PacketEvent, PacketVerdict } from './seams.js';
+import type { PacketEvent, PacketVerdict } from '../core/seams.js';
 
 const LOOPBACK_MICROS: Micros = 20;
 /** The sender of stray messages. No node has this name. */

@@ -2,7 +2,7 @@
  * The standard peers of a simulated world: a language model that follows a script in the conversation, a tool server in the style of MCP,
  * and an HTTP-like key-value resource. They accept and return JSON, and answer anything else with status 400.
  */
-import type { Bytes, Micros, Random, ServiceResponse, TraceValue } from '../ports.js';
+import type { Bytes, Micros, Random, ServiceResponse, TraceValue } from '../core/ports.js';
 import type { Peer, PeerRequest } from './services.js';
 
 type Json = TraceValue;

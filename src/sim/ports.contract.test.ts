@@ -1,9 +1,9 @@
 /** The simulated clock, randomness, network and telemetry fulfil the contracts of their ports, as programs get them from their machines. */
-import { clockContract } from '../contract/clock-contract.js';
-import { randomContract } from '../contract/random-contract.js';
-import { tracerContract } from '../contract/tracer-contract.js';
-import { transportContract } from '../contract/transport-contract.js';
-import type { Clock, NodeId, Platform, ProgramEvent, Tracer, Transport } from '../ports.js';
+import { clockContract } from '../fixtures/clock-contract.js';
+import { randomContract } from '../fixtures/random-contract.js';
+import { tracerContract } from '../fixtures/tracer-contract.js';
+import { transportContract } from '../fixtures/transport-contract.js';
+import type { Clock, NodeId, Platform, ProgramEvent, Tracer, Transport } from '../core/ports.js';
 import { SimCluster } from './database/cluster.js';
 import { HostNames } from './host-names.js';
 import { Kernel } from './kernel.js';

@@ -2,7 +2,7 @@
  * One incarnation of a node. Everything that could continue a program (a timer, an answer, a message) is an event that its process owns.
  * The kernel drops events of dead processes. So a killed incarnation never runs again, and its memory is lost.
  */
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 import type { RunningProcess, UncaughtHandler } from './environment.js';
 import type { QueuedEvent } from './event-queue.js';
 import type { Ambient } from './guard.js';

@@ -2,8 +2,8 @@
  * Labelled random streams. Only the seed and the path of labels determine a stream, so an additional draw in one place does not change the
  * draws of another.
  */
-import type { Random } from '../ports.js';
-import type { Seed } from '../run.js';
+import type { Random } from '../core/ports.js';
+import type { Seed } from '../core/run.js';
 import { Alea } from './alea.js';
 
 const TWO_32 = 4294967296;

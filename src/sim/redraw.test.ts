@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { find } from '../../runner/cases/catalogue.js';
-import { catalogue } from '../../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { simulateCase } from '../../runner/runs/simulate-case.js';
-import type { Case } from '../run.js';
-import { encodeEvent, type TraceEvent } from '../trace.js';
+import type { Case } from '../core/run.js';
+import { encodeEvent, type TraceEvent } from '../core/trace.js';
 import { type Redraw, simulate } from './simulate.js';
 
 const scenario = find('scenario', catalogue.scenarios, 'wal-recovery');

@@ -1,5 +1,5 @@
 /** Assembles the result of a run. */
-import type { Case, FaultReport, Run, Verdict } from '../run.js';
+import type { Case, FaultReport, Run, Verdict } from '../core/run.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Kernel } from './kernel.js';
 import type { RunConformance } from './simulate.js';

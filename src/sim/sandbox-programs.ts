@@ -2,7 +2,7 @@
  * The programs in the image of simulated sandboxes. Each is there twice: as `NAME`, and as `NAME.wasm`, which is compiled before its first run.
  * Their files are texts by name.
  */
-import type { Bytes, Micros, Random } from '../ports.js';
+import type { Bytes, Micros, Random } from '../core/ports.js';
 
 export interface ProgramInput {
   readonly args: readonly string[];

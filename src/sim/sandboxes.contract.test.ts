@@ -1,6 +1,6 @@
-import { sandboxesContract } from '../contract/sandboxes-contract.js';
-import type { Sandboxes } from '../ports.js';
-import { inOneIncarnation, Rig } from './disk/rig.js';
+import { sandboxesContract } from '../fixtures/sandboxes-contract.js';
+import type { Sandboxes } from '../core/ports.js';
+import { inOneIncarnation, Rig } from './disk/fixtures/rig.js';
 import { SimSandboxes } from './sandboxes.js';
 
 sandboxesContract('simulated sandboxes', async () => {

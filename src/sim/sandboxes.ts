@@ -17,10 +17,10 @@ import {
   type Sandboxes,
   type SandboxHost,
   type SandboxResult,
-} from '../ports.js';
+} from '../core/ports.js';
 import type { Host, Incarnation } from './host.js';
 import { findProgram, isWasm, PROGRAM_NAMES } from './sandbox-programs.js';
-import type { SandboxEvent, SandboxOperation, SandboxVerdict } from './seams.js';
+import type { SandboxEvent, SandboxOperation, SandboxVerdict } from '../core/seams.js';
 
 const HOST: SandboxHost = { architecture: 'x64', image: { name: 'tools', version: '1.4.2' }, programs: PROGRAM_NAMES };
 

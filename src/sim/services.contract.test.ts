@@ -1,8 +1,8 @@
-import { type PeerAnswer, type PeerRequest, servicesContract } from '../contract/services-contract.js';
-import type { Clock, ServiceResponse, Services } from '../ports.js';
-import { inOneIncarnation, Rig } from './disk/rig.js';
+import { type PeerAnswer, type PeerRequest, servicesContract } from '../fixtures/services-contract.js';
+import type { Clock, ServiceResponse, Services } from '../core/ports.js';
+import { inOneIncarnation, Rig } from './disk/fixtures/rig.js';
 import { Network } from './network.js';
-import type { SeamEvent, ServiceVerdict } from './seams.js';
+import type { SeamEvent, ServiceVerdict } from '../core/seams.js';
 import { SimServices } from './services.js';
 
 const SHAPE = { latencyMicrosMin: 200, latencyMicrosMax: 2_000, jitterMicros: 100, tailOneIn: 0, tailMicros: 0, bytesPerSecond: 0 };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type Micros, PortError, ServiceError, type ServiceRequest, type ServiceResponse, type Services } from '../ports.js';
-import { inOneIncarnation, Rig } from './disk/rig.js';
+import { type Micros, PortError, ServiceError, type ServiceRequest, type ServiceResponse, type Services } from '../core/ports.js';
+import { inOneIncarnation, Rig } from './disk/fixtures/rig.js';
 import { Network } from './network.js';
-import type { Seam, SeamEvent, SeamVerdict, ServiceVerdict } from './seams.js';
+import type { Seam, SeamEvent, SeamVerdict, ServiceVerdict } from '../core/seams.js';
 import { type Peer, SimServices } from './services.js';
 
 const SHAPE = { latencyMicrosMin: 1_000, latencyMicrosMax: 1_000, jitterMicros: 0, tailOneIn: 0, tailMicros: 0, bytesPerSecond: 0 };

@@ -12,10 +12,10 @@ import {
   type ServiceRequest,
   type ServiceResponse,
   type Services,
-} from '../ports.js';
+} from '../core/ports.js';
 import type { Host, Incarnation, StreamLink } from './host.js';
 import { defaultPeers } from './peers.js';
-import { type ServiceVerdict, serviceAddress } from './seams.js';
+import { type ServiceVerdict, serviceAddress } from '../core/seams.js';
 
 /** The part of a request that a peer gets. */
 export type PeerRequest = Pick<ServiceRequest, 'operation' | 'body'> & Required<Pick<ServiceRequest, 'headers'>>;

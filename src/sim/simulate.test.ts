@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { DatabaseError, type Platform, transact } from '../ports.js';
-import type { Case, Operation, Run, Workload } from '../run.js';
-import type { TraceEvent } from '../trace.js';
-import type { RunnableFault } from '../../faults/fault.js';
-import type { Invariant } from '../../invariants/invariant.js';
-import type { RunnableScenario } from '../../scenarios/scenario.js';
+import { DatabaseError, type Platform, transact } from '../core/ports.js';
+import type { Case, Operation, Run, Workload } from '../core/run.js';
+import type { TraceEvent } from '../core/trace.js';
+import type { RunnableFault } from '../core/fault.js';
+import type { Invariant } from '../core/invariant.js';
+import type { RunnableScenario } from '../core/scenario.js';
 import { type SimulateOptions, simulate } from './simulate.js';
 
 /** A system without Kelpie: servers count in the database for clients that ask over the network. */

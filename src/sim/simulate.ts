@@ -1,9 +1,9 @@
 /** The contract of a run. It takes a case and the parts that the case names, and returns a `Run` and its trace. */
-import type { RunnableFault } from '../../faults/fault.js';
-import type { RunnableScenario } from '../../scenarios/scenario.js';
-import type { Micros, NodeId } from '../ports.js';
-import type { Case, Run, SpecReport, Violation } from '../run.js';
-import type { TraceEvent, TraceListener } from '../trace.js';
+import type { RunnableFault } from '../core/fault.js';
+import type { RunnableScenario } from '../core/scenario.js';
+import type { Micros, NodeId } from '../core/ports.js';
+import type { Case, Run, SpecReport, Violation } from '../core/run.js';
+import type { TraceEvent, TraceListener } from '../core/trace.js';
 import type { Explorer } from './explorer.js';
 import { Simulation } from './simulation.js';
 

@@ -1,10 +1,10 @@
 /**
  * The phases of one run: set-up without faults, chaos with workload and faults, healing with convergence within a limit, and verification.
  */
-import type { GoalPredicate, RunnableScenario, Stage } from '../../scenarios/scenario.js';
-import type { Micros, NodeId, Platform, Random } from '../ports.js';
-import type { Case, FaultDraw, Run, Verdict } from '../run.js';
-import { toEach, type TraceEvent, type TraceListener } from '../trace.js';
+import type { GoalPredicate, RunnableScenario, Stage } from '../core/scenario.js';
+import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
+import type { Case, FaultDraw, Run, Verdict } from '../core/run.js';
+import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { checkBudget, checkInput } from './check-input.js';
@@ -21,7 +21,7 @@ import type { Process } from './process.js';
 import { randomOf, redrawnRandomOf } from './random.js';
 import { RejectionCatcher } from './rejections.js';
 import { resultOf } from './run-result.js';
-import type { Budget } from './seams.js';
+import type { Budget } from '../core/seams.js';
 import { SimServices } from './services.js';
 import type { Simulated, SimulateOptions } from './simulate.js';
 import { SimTcp } from './tcp.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { NodeId } from '../ports.js';
+import type { NodeId } from '../core/ports.js';
 import { NodeClock } from './clock.js';
 import { Kernel } from './kernel.js';
 import { Network } from './network.js';

@@ -2,7 +2,7 @@
  * TCP between simulated machines: listeners, connections, and what a peer notices when a process ends or a machine loses power. Its segments
  * travel on the streams of the network, which keep their order and send lost ones again, so faults act on them as on any other message.
  */
-import { type Micros, type NodeId, PortError, type Random } from '../ports.js';
+import { type Micros, type NodeId, PortError, type Random } from '../core/ports.js';
 import type { Host, Incarnation, StreamLink } from './host.js';
 
 /** Why a connection failed. `timeout`: the peer did not answer for long, which it may never notice. */

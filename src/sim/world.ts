@@ -2,13 +2,13 @@
  * The simulated world that faults can change: servers that may go down within the budget, their clocks and disks, the network, the
  * database.
  */
-import type { Micros, NodeId } from '../ports.js';
+import type { Micros, NodeId } from '../core/ports.js';
 import type { SimCluster } from './database/cluster.js';
 import type { SharedWorld } from './fault-plan.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
 import type { Network } from './network.js';
-import type { Budget } from './seams.js';
+import type { Budget } from '../core/seams.js';
 
 export interface WorldOptions {
   readonly kernel: Kernel;

@@ -1,8 +1,8 @@
 /** What a simulation states about itself while it runs: assertions, invariants, liveness and coverage goals, as events of the trace. */
-import { type Invariant, violationAt } from '../../invariants/invariant.js';
-import type { CoverageGoal } from '../../scenarios/scenario.js';
-import type { HistoryEvidence } from '../run.js';
-import type { TraceEvent } from '../trace.js';
+import { type Invariant, violationAt } from '../core/invariant.js';
+import type { CoverageGoal } from '../core/scenario.js';
+import type { HistoryEvidence } from '../core/run.js';
+import type { TraceEvent } from '../core/trace.js';
 import type { CheckEvent } from './simulation-events.js';
 
 /** Evidence of failed checks. It is no part of their events, because it would change the hash of the trace. */

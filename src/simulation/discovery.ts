@@ -2,11 +2,11 @@
  * What a simulation is made of, learnt from one run without faults: drawing a case needs to know which hosts there will be, what they
  * use, and how long the function takes.
  */
-import type { Micros, NodeId } from '../ports.js';
-import type { Case } from '../run.js';
-import type { Capability } from '../sim/seams.js';
+import type { Micros, NodeId } from '../core/ports.js';
+import type { Case } from '../core/run.js';
+import type { Capability } from '../core/seams.js';
 import { simulate, type Watching } from '../sim/simulate.js';
-import type { TraceEvent } from '../trace.js';
+import type { TraceEvent } from '../core/trace.js';
 import type { Simulation } from './simulation.js';
 
 export interface Discovery {

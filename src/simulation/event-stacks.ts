@@ -1,5 +1,5 @@
 /** Stacks of errors that events report, for their `source`. They are no part of the events, because stacks name files of one machine. */
-import type { ProgramEvent } from '../ports.js';
+import type { ProgramEvent } from '../core/ports.js';
 
 const stacks = new WeakMap<ProgramEvent, string>();
 

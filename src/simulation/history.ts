@@ -1,9 +1,9 @@
 /** Operations that a simulation records while they run, checked when its function returns. */
-import { areTransactions, checkHistory, type HistoryModelName } from '../../invariants/histories/history-models.js';
-import { anomalySentences, anomalyTitle, checkTransactionHistory } from '../../invariants/histories/transaction-history.js';
-import type { ConsistencyModel } from '../../invariants/transactions/transaction.js';
-import { type HistoryEvent, type Invocation, invocationText } from '../../invariants/histories/history.js';
-import type { HistoryEvidence } from '../run.js';
+import { areTransactions, checkHistory, type HistoryModelName } from '../checkers/histories/history-models.js';
+import { anomalySentences, anomalyTitle, checkTransactionHistory } from '../checkers/histories/transaction-history.js';
+import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
+import { type HistoryEvent, type Invocation, invocationText } from '../checkers/histories/history.js';
+import type { HistoryEvidence } from '../core/run.js';
 import type { JsonValue, OperationHistory } from './sim.js';
 
 const STEPS_MAX = 5_000_000;

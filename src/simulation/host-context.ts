@@ -1,5 +1,5 @@
 /** The platform of a host's function program, with requests between hosts over its transport. */
-import type { MessageHandler, Platform, Transport } from '../ports.js';
+import type { MessageHandler, Platform, Transport } from '../core/ports.js';
 import type { HostEvent } from './simulation-events.js';
 import { type HostContext, type JsonValue, micros, REQUEST_TIMEOUT_MS, RequestError } from './sim.js';
 import { sleeper } from './sleeper.js';

@@ -1,8 +1,8 @@
 /** Starts the hosts of a simulation: functions with requests between them, and entry modules. */
-import type { Platform } from '../ports.js';
+import type { Platform } from '../core/ports.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../sim/environment.js';
 import type { HostHandle, HostOptions, Hosts, HostStart } from '../sim/hosts.js';
-import { UsageError } from '../usage-error.js';
+import { UsageError } from '../core/usage-error.js';
 import { hostContext } from './host-context.js';
 import type { HostProgram, Sim } from './sim.js';
 

@@ -1,5 +1,5 @@
 /** The id of a simulation, by which commands and cases name it. */
-import { UsageError } from '../usage-error.js';
+import { UsageError } from '../core/usage-error.js';
 
 /** Letters and digits of its name. Throws UsageError for a name without any. */
 export function idOf(name: string): string {

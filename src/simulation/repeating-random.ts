@@ -2,7 +2,7 @@
  * Random numbers that repeat. Tasks that draw their moments from 0 to 100 ms hardly ever meet, and most races need some that do. Any
  * sequence of numbers is a legal one, so repeated numbers bring tasks together and cause no failure that other numbers could not.
  */
-import type { Random } from '../ports.js';
+import type { Random } from '../core/ports.js';
 
 /** How many tenths of the numbers repeat an earlier one; drawn once a run, so that some runs stay uniform. */
 const REPEATED_TENTHS: readonly number[] = [0, 3, 6];

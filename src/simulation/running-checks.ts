@@ -1,11 +1,11 @@
 /** The checks of one run: reports the first that fails, and which coverage goals were reached. */
-import type { Stage } from '../../scenarios/scenario.js';
-import { HISTORY_MODELS, type HistoryModelName } from '../../invariants/histories/history-models.js';
-import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../../invariants/transactions/transaction.js';
+import type { Stage } from '../core/scenario.js';
+import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
+import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transactions/transaction.js';
 import type { HistoryOptions } from './sim.js';
-import type { Micros, Platform } from '../ports.js';
-import { UsageError } from '../usage-error.js';
-import type { HistoryEvidence } from '../run.js';
+import type { Micros, Platform } from '../core/ports.js';
+import { UsageError } from '../core/usage-error.js';
+import type { HistoryEvidence } from '../core/run.js';
 import { keepEvidence } from './checks.js';
 import { RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';

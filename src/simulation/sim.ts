@@ -1,8 +1,8 @@
 /** The contract of a simulation: what a user's function is handed. */
 import type { Arbitrary } from 'fast-check';
-import type { HistoryModelName } from '../../invariants/histories/history-models.js';
-import type { ConsistencyModel } from '../../invariants/transactions/transaction.js';
-import type { Micros, Platform, Random } from '../ports.js';
+import type { HistoryModelName } from '../checkers/histories/history-models.js';
+import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
+import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../sim/environment.js';
 import type { HostHandle, HostOptions } from '../sim/hosts.js';
 

@@ -1,6 +1,6 @@
 /** Events of a `simulation()`: requests between its hosts, what it states about itself, and the values that it draws. */
-import type { TraceValue } from '../ports.js';
-import type { Sentences } from '../trace.js';
+import type { TraceValue } from '../core/ports.js';
+import type { Sentences } from '../core/trace.js';
 
 /** What hosts ask each other, for the trace. `request` counts the requests of their sender. */
 export type HostEvent =

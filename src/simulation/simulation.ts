@@ -1,11 +1,11 @@
 /** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
-import { Attached } from '../attached.js';
-import type { Scenario, Stage } from '../../scenarios/scenario.js';
-import type { Micros, NodeId, Platform } from '../ports.js';
-import type { Workload } from '../run.js';
+import { Attached } from '../core/attached.js';
+import type { Scenario, Stage } from '../core/scenario.js';
+import type { Micros, NodeId, Platform } from '../core/ports.js';
+import type { Workload } from '../core/run.js';
 import type { Environment } from '../sim/environment.js';
-import type { Capability } from '../sim/seams.js';
-import { UsageError } from '../usage-error.js';
+import type { Capability } from '../core/seams.js';
+import { UsageError } from '../core/usage-error.js';
 import { Checks } from './running-checks.js';
 import { statedChecks, statedGoal } from './checks.js';
 import { discover, type Discovery } from './discovery.js';

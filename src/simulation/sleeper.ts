@@ -2,8 +2,8 @@
  * Waiting that brings tasks close together. Callers that go on within one turn of the event loop, a few microtasks apart, are legal and
  * hardly ever happen by themselves, and many races of in-process code need them.
  */
-import type { Platform } from '../ports.js';
-import { UsageError } from '../usage-error.js';
+import type { Platform } from '../core/ports.js';
+import { UsageError } from '../core/usage-error.js';
 import { micros } from './sim.js';
 
 /** Most microtasks between two tasks that wake together. */

@@ -1,6 +1,6 @@
 /** Values of fast-check arbitraries, drawn from the seed of a run and shrunk by its case. */
 import { type Arbitrary, sample, stringify } from 'fast-check';
-import type { Random } from '../ports.js';
+import type { Random } from '../core/ports.js';
 
 const SEEDS = 2 ** 31;
 

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { Tinypool } from 'tinypool';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
-import { catalogue } from '../../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { writeWhole } from '../../runner/files/write-whole.js';
 import { counted } from '../../reports/text.js';
 import { answersPage, type Example, examplesIn, isNoticed, type Result, totalsOf } from './page.js';

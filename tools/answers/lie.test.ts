@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { TraceValue } from '../../src/ports.js';
+import type { TraceValue } from '../../src/core/ports.js';
 import { Liar, pathsOf, type Way } from './lie.js';
 import { answersPage, examplesIn, type Result, totalsOf } from './page.js';
 

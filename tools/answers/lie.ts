@@ -2,7 +2,7 @@
  * A lie: one field of an answer that clients see wrong in one way. Nothing here knows the scenarios. Fields, lists and maps are read off the
  * answers.
  */
-import type { TraceValue } from '../../src/ports.js';
+import type { TraceValue } from '../../src/core/ports.js';
 
 /**
  * `older`: a value that the same field of the same object had before. `other`: one of another object. `invent`: an element too many, or a text

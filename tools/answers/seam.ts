@@ -3,9 +3,9 @@
  * answered. The answers to single calls that no operation reports as they are, and to repeated requests, are falsified where the client gets
  * them.
  */
-import { History } from '../../scenarios/history.js';
+import { History } from '../../scenarios/workloads/history.js';
 import { KelpieClient } from '../../src/kelpie/client.js';
-import type { TraceValue } from '../../src/ports.js';
+import type { TraceValue } from '../../src/core/ports.js';
 import type { Answer } from './lie.js';
 
 /** Gets the true answer, and returns what the client sees. */

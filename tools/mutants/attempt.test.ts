@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_SCENARIO } from '../../runner/cases/catalogue.js';
-import { catalogue } from '../../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { attempt, caseOf } from './attempt.js';
 
 test('the storm has every scenario, the default one most often, and bounds every run', () => {

@@ -2,9 +2,9 @@
  * The runs of the storm that must find a mutant. This module is loaded from the mutated build, but the test runner that loads it is not
  * mutated.
  */
-import type { Case } from '../../src/run.js';
+import type { Case } from '../../src/core/run.js';
 import { DEFAULT_SCENARIO, find } from '../../runner/cases/catalogue.js';
-import { catalogue } from '../../runner/cases/kelpie-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { seedAfter } from '../../runner/cases/seed.js';
 import { simulateCase } from '../../runner/runs/simulate-case.js';

@@ -1,5 +1,5 @@
 /** The critical files of the runtime, which are mutated, and the tests of each file. */
-import { UsageError } from '../../src/usage-error.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 const CRITICAL: Readonly<Record<string, readonly string[]>> = {
   wal: ['src/kelpie/wal/segment-format.ts', 'src/kelpie/wal/segment-files.ts', 'src/kelpie/wal/wal.ts'],

@@ -1,7 +1,7 @@
 /** The case of the run: its faults and settings. Where the page can simulate, each change runs the case again at once. */
-import type { Case, Run } from '../../../src/run.js';
+import type { Case, Run } from '../../../src/core/run.js';
 import type { PageFacts } from '../page-facts.js';
-import { roughly } from '../../../src/trace.js';
+import { roughly } from '../../../src/core/trace.js';
 import { button, element } from './dom.js';
 import { Simulations } from './simulations.js';
 

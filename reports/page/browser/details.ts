@@ -1,5 +1,5 @@
 /** One event with all its fields, what led to it and what followed. */
-import type { TraceValue } from '../../../src/ports.js';
+import type { TraceValue } from '../../../src/core/ports.js';
 import { causesOf, effectsOf } from '../causes-shown.js';
 import type { EventTable, PageEvent } from '../event-table.js';
 import { seconds } from '../times.js';

@@ -3,7 +3,7 @@ import { arrowsBetween, causesOf } from '../causes-shown.js';
 import type { EventTable, PageEvent } from '../event-table.js';
 import type { PageFacts } from '../page-facts.js';
 import type { Span, SpanKind } from '../spans.js';
-import { roughly } from '../../../src/trace.js';
+import { roughly } from '../../../src/core/trace.js';
 import { seconds } from '../times.js';
 import { drawing, element } from './dom.js';
 import { inOrder, kindOf, laneName } from './lanes.js';

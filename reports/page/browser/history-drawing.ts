@@ -1,5 +1,5 @@
 /** Draws operations that have no valid order: a line for each client, a bar for each operation. */
-import type { HistoryEvidence } from '../../../src/run.js';
+import type { HistoryEvidence } from '../../../src/core/run.js';
 import type { HistoryResult } from '../history-page.js';
 import { element } from './dom.js';
 

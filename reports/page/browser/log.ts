@@ -1,5 +1,5 @@
 /** All events, with a search and filters. Only the lines that can be seen exist, so 100,000 events cost no more than fifty. */
-import type { TraceValue } from '../../../src/ports.js';
+import type { TraceValue } from '../../../src/core/ports.js';
 import { type EventFields, type EventTable, isPacket, type PageEvent } from '../event-table.js';
 import { button, element } from './dom.js';
 import { inOrder, laneName } from './lanes.js';

@@ -1,7 +1,7 @@
 /** The whole run at its true scale: incarnations of each host, faults, and how likely the failure was from each moment on. */
 import type { EventTable, PageEvent } from '../event-table.js';
 import type { PageFacts } from '../page-facts.js';
-import { roughly } from '../../../src/trace.js';
+import { roughly } from '../../../src/core/trace.js';
 import { drawing, element } from './dom.js';
 import { inOrder, kindOf } from './lanes.js';
 

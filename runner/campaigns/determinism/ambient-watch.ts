@@ -93,14 +93,14 @@ export class AmbientWatch {
 const HOST_PLACES = [
   new URL('../..', import.meta.url).href,
   new URL('../../../src/sim/', import.meta.url).href,
-  new URL('../../../src/trace.js', import.meta.url).href,
+  new URL('../../../src/core/trace.js', import.meta.url).href,
   new URL('../../../src/joined.js', import.meta.url).href,
   'node:',
   '(<anonymous>)',
 ];
 
 /** The build copies Kelpie's runtime and scenarios into it. */
-const KELPIE = new URL('../../cases/kelpie-catalogue.js', import.meta.url).href;
+const KELPIE = new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url).href;
 
 const isHost = (frame: string): boolean => !frame.includes(KELPIE) && HOST_PLACES.some((place) => frame.includes(place));
 

@@ -1,5 +1,5 @@
 /** The determinism check of one run, for `run` and `replay`. */
-import type { Seed } from '../../../src/run.js';
+import type { Seed } from '../../../src/core/run.js';
 import { find } from '../../cases/catalogue.js';
 import type { Project } from '../../cases/project.js';
 import { draw } from '../../cases/draw.js';

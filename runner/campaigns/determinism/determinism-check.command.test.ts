@@ -1,10 +1,10 @@
 /** The determinism check finds programs that depend on the host. Tests the built modules, because the check forks them. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { catalogue as known } from '../../cases/kelpie-catalogue.js';
+import { catalogue as known } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { catalogue } from '../../fixtures/leaky-catalogue.js';
 import { built } from '../../fixtures/built.js';
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 import type { DeterminismOutcome } from './determinism.js';
 
 const { DeterminismCheck } = (await import(

@@ -4,7 +4,7 @@
  * where.
  */
 import { type ChildProcess, fork } from 'node:child_process';
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 import { SECOND_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import type { DeterminismOutcome, SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder, Seen } from './determinism.js';
 
@@ -137,7 +137,7 @@ class Forked {
   constructor(different: boolean, options: DeterminismCheckOptions) {
     this.#options = options;
     const settings: SecondProcessSettings = {
-      catalogueUrl: (options.catalogueUrl ?? new URL('../../cases/kelpie-catalogue.js', import.meta.url)).href,
+      catalogueUrl: (options.catalogueUrl ?? new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url)).href,
       different,
     };
     this.#child = fork(new URL('second-process.js', import.meta.url), [JSON.stringify(settings)], {

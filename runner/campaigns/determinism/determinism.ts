@@ -2,7 +2,7 @@
  * Contract of this folder: a determinism check repeats a run in a second process, whose environment differs in everything but the case, and
  * says whether both runs were equal. The last three types are the messages between the two processes.
  */
-import type { Case, Run, Verdict } from '../../../src/run.js';
+import type { Case, Run, Verdict } from '../../../src/core/run.js';
 
 /** What the first run gave, and the second must give too. */
 export type Seen = Pick<Run, 'traceHash' | 'verdict'>;

@@ -3,7 +3,7 @@
  * that `AmbientWatch` can be installed before.
  */
 import { keepStandIns } from '../../../src/sim/guard.js';
-import { encodeEvent, type TraceEvent } from '../../../src/trace.js';
+import { encodeEvent, type TraceEvent } from '../../../src/core/trace.js';
 import { loadCatalogue, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { AmbientWatch, programFrames } from './ambient-watch.js';
 import type { SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder } from './determinism.js';

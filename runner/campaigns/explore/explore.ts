@@ -2,8 +2,8 @@
  * Contract of this folder: a search runs every schedule and every fault choice of a small case, up to a bound. It reports how much of that
  * space it covered, and the first failure.
  */
-import type { Micros } from '../../../src/ports.js';
-import type { Case } from '../../../src/run.js';
+import type { Micros } from '../../../src/core/ports.js';
+import type { Case } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import type { Route } from './odometer.js';
 

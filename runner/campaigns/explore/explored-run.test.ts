@@ -1,12 +1,12 @@
 /** Compares the search with one that leaves nothing out, on cases that are small enough for that. */
 import { describe, expect, test } from 'vitest';
-import type { Invariant } from '../../../invariants/invariant.js';
-import type { Scenario } from '../../../scenarios/scenario.js';
-import type { NodeId, Platform, ProgramEvent } from '../../../src/ports.js';
-import type { Operation } from '../../../src/run.js';
+import type { Invariant } from '../../../src/core/invariant.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { NodeId, Platform, ProgramEvent } from '../../../src/core/ports.js';
+import type { Operation } from '../../../src/core/run.js';
 import type { DecisionPoint } from '../../../src/sim/explorer.js';
-import { catalogue as real } from '../../cases/kelpie-catalogue.js';
-import { defineInvariant, defineScenario } from '../../../src/index.js';
+import { catalogue as real } from '../../../scenarios/kelpie-catalogue.js';
+import { defineInvariant, defineScenario } from '../../entries/index.js';
 import { exploreRun } from './explored-run.js';
 import { Odometer, type Route } from './odometer.js';
 import { smallCase } from './small-case.js';

@@ -1,9 +1,9 @@
 /** One run of a search: the small case with a chosen schedule and chosen outcomes of its commits. */
 import { type ChosenCommit, chosenCommits, fateVerdict } from '../../../faults/database/chosen-commits.js';
-import type { Fault } from '../../../faults/fault.js';
-import { judging } from '../../../faults/fault.js';
-import type { Scenario } from '../../../scenarios/scenario.js';
-import type { Case } from '../../../src/run.js';
+import type { Fault } from '../../../src/core/fault.js';
+import { judging } from '../../../src/core/fault.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { Case } from '../../../src/core/run.js';
 import { type DecisionPoint, Exploration } from '../../../src/sim/explorer.js';
 import type { Catalogue } from '../../cases/catalogue.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';

@@ -23,7 +23,7 @@ const STATES = 2 ** 20;
 export async function explore(search: Search, options: ExploreOptions): Promise<ExploreReport> {
   const { runsMax, signal } = options;
   const pool = new WatchedPool(options);
-  const catalogueUrl = (options.catalogueUrl ?? new URL('../../cases/kelpie-catalogue.js', import.meta.url)).href;
+  const catalogueUrl = (options.catalogueUrl ?? new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url)).href;
   const table = new StateTable(STATES);
   const odometer = new Odometer();
   const counts = { runs: 0, cut: 0, decisions: 0, beyond: 0, longest: 0 };

@@ -1,11 +1,11 @@
 /** Makes the case that a search explores: the small workload of a scenario, in a world without randomness. */
-import type { Scenario } from '../../../scenarios/scenario.js';
+import type { Scenario } from '../../../src/core/scenario.js';
 import { COMMIT_FATES, type ChosenCommit, type CommitFate, chosenCommits } from '../../../faults/database/chosen-commits.js';
-import type { Micros, NodeId } from '../../../src/ports.js';
-import type { Case, FaultDraw } from '../../../src/run.js';
+import type { Micros, NodeId } from '../../../src/core/ports.js';
+import type { Case, FaultDraw } from '../../../src/core/run.js';
 import { limitsOf } from '../../cases/draw.js';
 import { plainNetworkOf } from '../../cases/plain-world.js';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 
 /** Times are rounded up to this grid, so that all events that could race are ready together. */
 const LOCKSTEP_MICROS: Micros = 50_000;

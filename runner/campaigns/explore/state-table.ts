@@ -3,7 +3,7 @@
  * search writes it between two batches, and its workers read it to end a run in a state that was searched.
  */
 import type { Digest } from '../../../src/sim/explorer.js';
-import { mix } from '../../../src/trace.js';
+import { mix } from '../../../src/core/trace.js';
 
 /** Two numbers for the digest of the state, and the decisions left plus one. */
 const FIELDS = 3;

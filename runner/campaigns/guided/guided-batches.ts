@@ -2,7 +2,7 @@
  * The batches of a storm that learns from its coverage. It runs in generations. In each, a share of the runs change a case that has shown
  * something which no other run has. A generation begins when the one before is complete, so the cases do not depend on the workers.
  */
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { type Catalogue, find } from '../../cases/catalogue.js';
 import { type Batch, type BatchSource, CountedBatches } from '../storm/batches.js';

@@ -1,7 +1,7 @@
 /** No seed repeats a guided run. So the case of one that fails is saved whole as soon as its result is known. */
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Seed } from '../../../src/run.js';
+import type { Seed } from '../../../src/core/run.js';
 import { writeCaseFile } from '../../cases/case-file.js';
 import { moduleFor, type Project } from '../../cases/project.js';
 import { expectedOf } from '../../runs/case-verdict.js';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { checkCase } from '../../cases/case-check.js';
 import { find } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';
-import { catalogue } from '../../cases/kelpie-catalogue.js';
+import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { mutateCase } from './mutate-case.js';
 
 const { faults } = catalogue;

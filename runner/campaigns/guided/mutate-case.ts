@@ -2,9 +2,9 @@
  * Changes a case a little. Its seed stays, so the run is the same up to the first change, and continues differently from the situation that made
  * the case rare. New faults are drawn from that seed too, so they stay within its fault budget.
  */
-import type { Fault } from '../../../faults/fault.js';
-import type { Random } from '../../../src/ports.js';
-import type { Case, FaultDraw } from '../../../src/run.js';
+import type { Fault } from '../../../src/core/fault.js';
+import type { Random } from '../../../src/core/ports.js';
+import type { Case, FaultDraw } from '../../../src/core/run.js';
 import { type DrawableScenario, draw } from '../../cases/draw.js';
 
 export interface Material {

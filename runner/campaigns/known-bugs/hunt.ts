@@ -2,7 +2,7 @@
  * Runs storms against a known bug, each from another first seed, until a run fails. A failing run counts only when the same seed passes
  * without the bug.
  */
-import type { Seed } from '../../../src/run.js';
+import type { Seed } from '../../../src/core/run.js';
 import { seedAfter } from '../../cases/seed.js';
 import { type Plan, runsOf } from '../storm/plan.js';
 import type { SeedResult } from '../storm/seed-result.js';

@@ -2,7 +2,7 @@
  * Contract of this folder: storms run against a `KnownBug` (scenarios/bugs/bug.ts), each from another first seed until a run finds it.
  * `hunt.ts` runs them, `detection.ts` says how many seeds it took.
  */
-import type { Seed, Verdict } from '../../../src/run.js';
+import type { Seed, Verdict } from '../../../src/core/run.js';
 import type { Catalogue } from '../../cases/catalogue.js';
 import type { WatchedPool } from '../../runs/watched-pool.js';
 import type { SeedResult } from '../storm/seed-result.js';

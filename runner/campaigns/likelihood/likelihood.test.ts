@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Run } from '../../../src/run.js';
+import type { Run } from '../../../src/core/run.js';
 import type { Redraw } from '../../../src/sim/simulate.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { CONTINUATIONS, likelihoodOf, shareOf } from './likelihood.js';
 

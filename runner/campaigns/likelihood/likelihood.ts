@@ -5,9 +5,9 @@
  */
 import type { LikelihoodPoint, Likelihood } from '../../../reports/explanation.js';
 import { mostTelling } from '../../../reports/explain.js';
-import type { Micros } from '../../../src/ports.js';
-import type { Run } from '../../../src/run.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { Micros } from '../../../src/core/ports.js';
+import type { Run } from '../../../src/core/run.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
 

@@ -8,7 +8,7 @@ import { packageRoot } from '../../spec-checking/model-checkers/package-root.js'
 /** Folders of code that changes runs or their results. */
 const FOLDERS = ['faults', 'invariants', 'runner', 'scenarios', 'specs', 'src'];
 /** Test support, which only the build for benchmarks contains. */
-const SUPPORT = /^(?:src\/contract|(?:.*\/)?fixtures)\//;
+const SUPPORT = /(?:^|\/)fixtures\//;
 const DIGITS = 16;
 
 export interface Code {

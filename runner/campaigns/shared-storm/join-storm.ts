@@ -1,7 +1,7 @@
 /** Joins a shared storm, or begins it, with the values of the flags `--queue` and `--queue-name`. */
 import type { Gathered } from '../storm/gathered.js';
 import type { Plan } from '../storm/plan.js';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import { ownCode } from './code.js';
 import { redisAddress } from './redis-address.js';
 import { RedisStorm } from './redis-storm.js';

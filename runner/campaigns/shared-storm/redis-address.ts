@@ -1,5 +1,5 @@
 /** Reads the address of the Redis server, and masks its password for messages. */
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 
 export interface RedisAddress {
   readonly url: string;

@@ -1,7 +1,7 @@
 /** Connects to a Redis server within seconds, or explains why it cannot. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Redis } from 'ioredis';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import type { RedisAddress } from './redis-address.js';
 
 /** The first version with `SET ... EXAT`. */

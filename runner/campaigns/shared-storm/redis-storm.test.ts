@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { passedAt } from '../../fixtures/seed-results.js';
 import { z } from 'zod';
-import { hasRedis, type RedisServer, startRedis } from '../../../src/contract/redis-server.js';
+import { hasRedis, type RedisServer, startRedis } from '../../../src/fixtures/redis-server.js';
 import { Gathered } from '../storm/gathered.js';
 import type { Plan } from '../storm/plan.js';
 import type { SeedResult } from '../storm/seed-result.js';

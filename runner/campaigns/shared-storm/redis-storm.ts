@@ -15,7 +15,7 @@ import type { Batch } from '../storm/batches.js';
 import { areOf, type Plan, runsOf } from '../storm/plan.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import { BATCH_SCHEMA } from '../storm/store.js';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import type { Code } from './code.js';
 import { differenceOf, type Header, headerIn, headerOf, KEPT_DAYS } from './header.js';
 import type { RedisAddress } from './redis-address.js';

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { StormReport } from '../../../reports/storm-report.js';
-import { freePort } from '../../../src/contract/free-ports.js';
-import { hasRedis, type RedisServer, startRedis } from '../../../src/contract/redis-server.js';
+import { freePort } from '../../../src/fixtures/free-ports.js';
+import { hasRedis, type RedisServer, startRedis } from '../../../src/fixtures/redis-server.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import { bin } from '../../fixtures/built.js';
 

@@ -1,7 +1,7 @@
 /** Shrinks the first failure of each known bug, and writes `docs/reports/shrink.md`. */
 import { counted, grouped } from '../../../reports/text.js';
 import type { KnownBug } from '../../../scenarios/bugs/bug.js';
-import type { Seed } from '../../../src/run.js';
+import type { Seed } from '../../../src/core/run.js';
 import { baseOf, hunt } from '../known-bugs/hunt.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { type Catalogue, find } from '../../cases/catalogue.js';

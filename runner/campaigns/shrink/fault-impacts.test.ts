@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Case, Run } from '../../../src/run.js';
+import type { Case, Run } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { faultImpacts } from './fault-impacts.js';
 

@@ -1,7 +1,7 @@
 /** Which faults a failure needs: the same run again without each of them, and without any. */
 import type { Explanation } from '../../../reports/explanation.js';
 import type { FaultImpact } from '../../../reports/reporter.js';
-import type { Run } from '../../../src/run.js';
+import type { Run } from '../../../src/core/run.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
 

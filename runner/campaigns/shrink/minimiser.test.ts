@@ -1,7 +1,7 @@
 /** The cases are judged by simple predicates, so that the smallest case is known. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Case, Operation } from '../../../src/run.js';
+import type { Case, Operation } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { Minimiser } from './minimiser.js';
 import type { Bounds } from './shrink.js';

@@ -2,8 +2,8 @@
  * Replaces a case with smaller ones as long as they fail in the same way. Several candidates run at once, and the first of them that fails
  * is taken, so that the result does not depend on the number of workers. No candidate runs twice.
  */
-import type { Case } from '../../../src/run.js';
-import { canonical } from '../../../src/trace.js';
+import type { Case } from '../../../src/core/run.js';
+import { canonical } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { failsAlike } from '../../runs/case-verdict.js';
 import type { Bounds } from './shrink.js';

@@ -1,7 +1,7 @@
 /** Shows for each part of a case whether the case still fails without it, with its own seed and with others. */
 import { clockTime, describeNetwork, describeStrategy, duration, fieldsOf } from '../../../reports/text.js';
-import type { Scenario } from '../../../scenarios/scenario.js';
-import type { Case, Seed } from '../../../src/run.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { Case, Seed } from '../../../src/core/run.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';

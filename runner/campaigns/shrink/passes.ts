@@ -1,9 +1,9 @@
 /** The passes of shrinking: each simplifies one aspect of a case. They work for every scenario, because none knows what operations mean. */
 import { integer } from 'fast-check';
-import type { Fault } from '../../../faults/fault.js';
-import { type Scenario, serverIds } from '../../../scenarios/scenario.js';
-import type { TraceValue } from '../../../src/ports.js';
-import type { Case, FaultDraw, Operation, Workload } from '../../../src/run.js';
+import type { Fault } from '../../../src/core/fault.js';
+import { type Scenario, serverIds } from '../../../src/core/scenario.js';
+import type { TraceValue } from '../../../src/core/ports.js';
+import type { Case, FaultDraw, Operation, Workload } from '../../../src/core/run.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Minimiser } from './minimiser.js';
 import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './necessity.js';

@@ -1,6 +1,6 @@
 /** Applies the shrinking passes in rounds, until none of them makes the case smaller. */
-import type { Scenario } from '../../../scenarios/scenario.js';
-import type { Case } from '../../../src/run.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { Case } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { runCase } from '../../runs/run-case.js';
 import { Minimiser } from './minimiser.js';

@@ -2,10 +2,10 @@
  * Contract of this folder: shrinking takes a failing case and gives the smallest case found that breaks the same invariant.
  * `necessity.ts` then shows for each remaining part what happens without it.
  */
-import type { Fault } from '../../../faults/fault.js';
-import type { Scenario } from '../../../scenarios/scenario.js';
-import type { Case, Run, Seed } from '../../../src/run.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { Fault } from '../../../src/core/fault.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { Case, Run, Seed } from '../../../src/core/run.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 

@@ -1,5 +1,5 @@
 /** Where a storm gets its batches from: its own count, or a queue that it shares with other machines. */
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 
 export interface Batch {
   /** Positions in the plan. */

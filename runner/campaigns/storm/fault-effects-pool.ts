@@ -1,5 +1,5 @@
 /** Repeats runs on the threads of a storm, with and without some of their faults. */
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 import type { WatchedPool } from '../../runs/watched-pool.js';
 import type { FaultEffectAnswer, FaultEffectOrder, Steps } from './fault-effects-worker.js';
 
@@ -10,7 +10,7 @@ export class FaultEffectsPool {
   readonly #catalogueUrl: string;
 
   /** @param catalogueUrl the module that exports the catalogue; the project's own when absent. */
-  constructor(pool: WatchedPool, catalogueUrl = new URL('../../cases/kelpie-catalogue.js', import.meta.url)) {
+  constructor(pool: WatchedPool, catalogueUrl = new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url)) {
     this.#pool = pool;
     this.#catalogueUrl = catalogueUrl.href;
   }

@@ -1,6 +1,6 @@
 /** Thread of `fault-effects-pool.ts`: repeats a run, and returns its effects or compares them with those of the complete run. */
-import type { Case } from '../../../src/run.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { Case } from '../../../src/core/run.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import { EffectsHash, isEffect } from '../../runs/effects.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';

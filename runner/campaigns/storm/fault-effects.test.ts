@@ -1,7 +1,7 @@
 /** Which runs are repeated to find the effect of a fault. */
 import { describe, expect, test } from 'vitest';
-import type { Case } from '../../../src/run.js';
-import { catalogue } from '../../cases/kelpie-catalogue.js';
+import type { Case } from '../../../src/core/run.js';
+import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
 import type { Plan } from './plan.js';
 import { potencies, RUNS_WITHOUT_FAULT_MAX } from './fault-effects.js';

@@ -3,7 +3,7 @@
  * of them differs. If none does, the fault only seemed to be tested.
  */
 import { z } from 'zod';
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 import type { Catalogue } from '../../cases/catalogue.js';
 import { caseAt, type Plan } from './plan.js';
 import type { FaultEffectsPool } from './fault-effects-pool.js';

@@ -1,6 +1,6 @@
 /** Collects the results of a storm from this machine, from others, and from its folder. Each run counts once, however often it arrives. */
 import type { StormReport } from '../../../reports/storm-report.js';
-import type { Case } from '../../../src/run.js';
+import type { Case } from '../../../src/core/run.js';
 import type { Visits } from '../../spec-checking/conformance/visits.js';
 import type { SeedResult } from './seed-result.js';
 import type { Store } from './store.js';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { FAMILIES } from '../../../faults/fault.js';
-import { KELPIE_MEANS } from '../../../scenarios/kelpie-means.js';
-import type { Run } from '../../../src/run.js';
-import type { TraceEvent } from '../../../src/trace.js';
-import { catalogue } from '../../cases/kelpie-catalogue.js';
+import { FAMILIES } from '../../../src/core/fault.js';
+import { KELPIE_MEANS } from '../../../scenarios/builders/kelpie-means.js';
+import type { Run } from '../../../src/core/run.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
+import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { MeansWatch, untriedOf } from './means.js';
 
 const range = { min: 1, max: 3, normal: 2 };

@@ -2,11 +2,11 @@
  * Coverage of the means: what the runs of a storm have tried, whatever they reached with it. A run names what it tried as `knob NAME`,
  * `api NAME` and `FAMILY SUBSYSTEM`.
  */
-import { FAMILIES } from '../../../faults/fault.js';
+import { FAMILIES } from '../../../src/core/fault.js';
 import type { Untried } from '../../../reports/storm-report.js';
-import type { Scenario } from '../../../scenarios/scenario.js';
-import type { Run } from '../../../src/run.js';
-import type { TraceListener, WorldEvent } from '../../../src/trace.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { Run } from '../../../src/core/run.js';
+import type { TraceListener, WorldEvent } from '../../../src/core/trace.js';
 
 type Described = Pick<Scenario, 'means' | 'knobs'>;
 

@@ -43,7 +43,7 @@ class PlanRunner {
   constructor(plan: Plan, options: StormOptions) {
     this.#plan = plan;
     this.#options = options;
-    this.#catalogueUrl = options.catalogueUrl ?? new URL('../../cases/kelpie-catalogue.js', import.meta.url);
+    this.#catalogueUrl = options.catalogueUrl ?? new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url);
     const { signal } = options;
     this.#determinismCheck = new DeterminismCheck({ catalogueUrl: this.#catalogueUrl, ...(signal === undefined ? {} : { signal }) });
     this.#pool = options.pool ?? new WatchedPool(options);

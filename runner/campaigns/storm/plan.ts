@@ -1,5 +1,5 @@
 /** The runs of a storm and their order. Pure functions of the plan, so that shards, workers and resumed storms agree. */
-import { type Case, PROFILES, type Profile, type Seed } from '../../../src/run.js';
+import { type Case, PROFILES, type Profile, type Seed } from '../../../src/core/run.js';
 import { z } from 'zod';
 import type { Catalogue } from '../../cases/catalogue.js';
 import { DEFAULT_SCENARIO, find } from '../../cases/catalogue.js';

@@ -6,7 +6,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
-import type { Seed } from '../../../src/run.js';
+import type { Seed } from '../../../src/core/run.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { expectedOf } from '../../runs/case-verdict.js';
 import { type Catalogue, find } from '../../cases/catalogue.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FORMER_INVARIANT_IDS } from '../../../src/deprecated/fields.js';
+import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { passedAt } from '../../fixtures/seed-results.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
 

@@ -1,7 +1,7 @@
 /** The result of one run of a storm. It is small, because a storm keeps and stores one for every run. */
 import { z } from 'zod';
-import { FORMER_INVARIANT_IDS } from '../../../src/deprecated/fields.js';
-import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/run.js';
+import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
+import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
 import { CASE_SCHEMA } from '../../cases/case-file.js';
 import { SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { VISITS_SCHEMA, type Visits } from '../../spec-checking/conformance/visits.js';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
 import { areOf, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { StormReport } from '../../../reports/storm-report.js';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import { type Plan, wholePosition } from './plan.js';
 import type { FaultEffect } from './fault-effects.js';
 import { parseJson, Store } from './store.js';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Mapping } from '../../../specs/mapping.js';
-import type { ProgramEvent } from '../../../src/ports.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { Mapping } from '../../../src/core/mapping.js';
+import type { ProgramEvent } from '../../../src/core/ports.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import { StateGraph } from '../model-checkers/state-graph.js';
 import { Conformance } from './conformance.js';
 import { Tracker } from './tracker.js';

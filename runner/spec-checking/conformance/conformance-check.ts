@@ -1,8 +1,8 @@
 /** Checks a run against every spec while it runs. A divergence ends the check of that instance, and never the run. */
-import type { Mapping, Observation, Instances } from '../../../specs/mapping.js';
-import type { SpecReport, Violation } from '../../../src/run.js';
+import type { Mapping, Observation, Instances } from '../../../src/core/mapping.js';
+import type { SpecReport, Violation } from '../../../src/core/run.js';
 import { EventBatch } from '../../../src/sim/event-batch.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import { Bits } from './bits.js';
 import type { Coverage, Divergence } from './conformance.js';
 import { summaryOf, summaryText } from './state-summary.js';

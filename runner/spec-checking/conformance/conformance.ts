@@ -3,7 +3,7 @@
  * each spec, and a divergence for every step that the spec does not allow.
  */
 import type { SpecVariable } from '../../../reports/reporter.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import type { Bits } from './bits.js';
 
 export { Conformance } from './conformance-check.js';

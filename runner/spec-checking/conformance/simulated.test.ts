@@ -1,11 +1,11 @@
 /** Checks complete runs against the specs. */
 import { describe, expect, test } from 'vitest';
-import type { Mapping } from '../../../specs/mapping.js';
+import type { Mapping } from '../../../src/core/mapping.js';
 import { mapping as actorState } from '../../../specs/actor-state/mapping.js';
-import type { Case, Run } from '../../../src/run.js';
+import type { Case, Run } from '../../../src/core/run.js';
 import { type SimulatedCase, simulateCase } from '../../runs/simulate-case.js';
 import { type Catalogue, DEFAULT_SCENARIO, find } from '../../cases/catalogue.js';
-import { catalogue } from '../../cases/kelpie-catalogue.js';
+import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
 
 const scenario = find('scenario', catalogue.scenarios, DEFAULT_SCENARIO);

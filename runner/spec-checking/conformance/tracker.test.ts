@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Mapping, Observation } from '../../../specs/mapping.js';
+import type { Mapping, Observation } from '../../../src/core/mapping.js';
 import { StateGraph } from '../model-checkers/state-graph.js';
 import { addIds, Tracker } from './tracker.js';
 import { Bits } from './bits.js';

@@ -3,8 +3,8 @@
  * are consistent with its observations. The result of an observation on a candidate set is cached for all runs of this thread. The cache is
  * bounded, and never changes a result.
  */
-import type { Mapping, Observation, SpecState } from '../../../specs/mapping.js';
-import { canonical } from '../../../src/trace.js';
+import type { Mapping, Observation, SpecState } from '../../../src/core/mapping.js';
+import { canonical } from '../../../src/core/trace.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { valueText } from '../model-checkers/tla-value.js';
 import { Bits } from './bits.js';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { Mapping } from '../../../specs/mapping.js';
+import type { Mapping } from '../../../src/core/mapping.js';
 import { unguarded } from '../../../src/sim/guard/gate.js';
 import { type CacheOptions, cachedGraph, graphFile, hasGraph, packagedGraphs } from '../model-checkers/graph-cache.js';
 import { decodeGraph } from '../model-checkers/graph-file.js';

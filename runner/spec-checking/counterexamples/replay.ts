@@ -2,22 +2,22 @@
  * Checks a known bug in the spec against the same bug in the runtime. The counterexample of the spec must lead the runtime with the bug to
  * the same violation, and the correct runtime to none.
  */
-import type { Invariant } from '../../../invariants/invariant.js';
+import type { Invariant } from '../../../src/core/invariant.js';
 import type { KnownBug } from '../../../scenarios/bugs/bug.js';
-import type { Mapping } from '../../../specs/mapping.js';
+import type { Mapping } from '../../../src/core/mapping.js';
 import { correctParts, type KelpieParts } from '../../../src/kelpie/parts.js';
-import type { Violation } from '../../../src/run.js';
+import type { Violation } from '../../../src/core/run.js';
 import { Conformance } from '../conformance/conformance.js';
 import { Tracker } from '../conformance/tracker.js';
 import { embeddedChecker } from '../model-checkers/embedded.js';
 import { cachedGraph } from '../model-checkers/graph-cache.js';
 import type { CheckOptions } from '../model-checkers/model-checker.js';
 import type { Spec, SpecConfig } from '../model-checkers/spec-catalogue.js';
-import { actorStatePlayer } from './actor-state.js';
-import type { CounterexampleStep, Player } from './counterexample.js';
-import { play, type Played } from './play.js';
-import { singleActivationPlayer } from './single-activation.js';
-import { walPlayer } from './wal.js';
+import { actorStatePlayer } from '../../../scenarios/counterexamples/actor-state.js';
+import type { CounterexampleStep, Player } from '../../../scenarios/counterexamples/counterexample.js';
+import { play, type Played } from '../../../scenarios/counterexamples/play.js';
+import { singleActivationPlayer } from '../../../scenarios/counterexamples/single-activation.js';
+import { walPlayer } from '../../../scenarios/counterexamples/wal.js';
 
 /** The modules whose counterexamples can be played. */
 export const players: readonly Player[] = [actorStatePlayer, singleActivationPlayer, walPlayer];

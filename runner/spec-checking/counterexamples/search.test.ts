@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KnownBug } from '../../../scenarios/bugs/bug.js';
-import { catalogue } from '../../cases/kelpie-catalogue.js';
+import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';
 import { knownBugOf, players } from './replay.js';
 import { SCENARIOS, searchRun } from './search.js';

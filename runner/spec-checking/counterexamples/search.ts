@@ -2,10 +2,10 @@
  * Finds a run that violates the invariant of a counterexample. It is for the modules whose counterexamples cannot be played step by step: their
  * known bugs are put into the runtime, and seeds are tried in the scenarios that use the module.
  */
-import type { Invariant } from '../../../invariants/invariant.js';
+import type { Invariant } from '../../../src/core/invariant.js';
 import type { KnownBug } from '../../../scenarios/bugs/bug.js';
-import type { Scenario } from '../../../scenarios/scenario.js';
-import type { Seed, Violation } from '../../../src/run.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { Seed, Violation } from '../../../src/core/run.js';
 import { simulate } from '../../../src/sim/simulate.js';
 import type { Catalogue } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';

@@ -1,7 +1,7 @@
 /** Reads a spec of a user: a module, its configuration, and the modules beside it that it uses. */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import type { Model } from './model-checker.js';
 import type { Spec } from './spec-catalogue.js';
 import { parseConfig } from './tla-config.js';

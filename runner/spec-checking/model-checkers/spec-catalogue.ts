@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Model } from './model-checker.js';
 import { packageRoot } from './package-root.js';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import { parseConfig, type TlaConfig } from './tla-config.js';
 
 export interface SpecConfig {

@@ -2,7 +2,7 @@
  * Reads and writes TLA+ values as plain JSON. The engines print states in different ways. Values that are equal in TLA+ become equal here:
  * a function over `1..n` equals a sequence, and a function over strings equals a record.
  */
-import { canonical } from '../../../src/trace.js';
+import { canonical } from '../../../src/core/trace.js';
 
 /** Members are distinct and sorted by their canonical text. */
 export interface TlaSet {

@@ -1,8 +1,8 @@
 /** Checks traces of a test mapping against a real spec, with the real engines. */
 import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { Mapping } from '../../../specs/mapping.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { Mapping } from '../../../src/core/mapping.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import { readSpecs, type Spec } from '../model-checkers/spec-catalogue.js';
 import { installedJar } from '../model-checkers/tlc.js';
 import { checkTrace } from './check-trace.js';

@@ -1,5 +1,5 @@
 /** Follows one recorded instance through the state graph. Finds an execution, or the first observation that is not allowed. */
-import type { Observation } from '../../../specs/mapping.js';
+import type { Observation } from '../../../src/core/mapping.js';
 import type { CandidateStates, Tracker } from '../conformance/tracker.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import type { RecordedInstance, Stop } from './trace.js';

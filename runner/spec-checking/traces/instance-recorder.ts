@@ -1,7 +1,7 @@
 /** Records the observations of one run, to check each instance as a whole. */
-import type { Mapping } from '../../../specs/mapping.js';
-import type { EventBody } from '../../../src/kelpie-events.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { Mapping } from '../../../src/core/mapping.js';
+import type { EventBody } from '../../../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import type { RecordedInstance, Seen } from './trace.js';
 
 interface Recording {

@@ -1,12 +1,12 @@
 /** Reads the events of a saved run: from a trace that `run --trace` wrote, or from a case file, which is run again. */
-import type { Verdict } from '../../../src/run.js';
-import type { TraceListener } from '../../../src/trace.js';
-import { catalogue } from '../../cases/kelpie-catalogue.js';
+import type { Verdict } from '../../../src/core/run.js';
+import type { TraceListener } from '../../../src/core/trace.js';
+import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { exploreFirst } from '../conformance/explore-first.js';
 import { runCase } from '../../runs/run-case.js';
 import { readSavedCase } from '../../cases/saved-case.js';
 import { readLines } from '../../../src/real/text-file.js';
-import { UsageError } from '../../../src/usage-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import { readStoredTrace } from './stored-trace.js';
 
 /** The result of a case that was run again. */

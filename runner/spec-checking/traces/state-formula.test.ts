@@ -1,6 +1,6 @@
 /** The formula of a predicate must have the same value in every state, according to the model checker, and use as few parts as possible. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { SpecState } from '../../../specs/mapping.js';
+import type { SpecState } from '../../../src/core/mapping.js';
 import { embeddedChecker } from '../model-checkers/embedded.js';
 import type { Model } from '../model-checkers/model-checker.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';

@@ -2,7 +2,7 @@
  * Converts a predicate of a mapping, which is a function, to a TLA+ formula with the same value in every reachable state. The formula uses
  * as few parts of the state as possible, so that it is readable.
  */
-import type { SpecState } from '../../../specs/mapping.js';
+import type { SpecState } from '../../../src/core/mapping.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { formatValue, isSet, type TlaRecord, type TlaState, type TlaValue, valueText } from '../model-checkers/tla-value.js';
 

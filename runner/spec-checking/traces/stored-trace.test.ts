@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import { TraceFile } from '../../runs/trace-file.js';
 import { readStoredTrace } from './stored-trace.js';
 

@@ -8,7 +8,7 @@
  * If an execution is known, the trace also names the hidden actions before each observation, and the checker follows only that execution.
  * Otherwise hidden actions may happen at any time, and the checker searches all executions. That takes longer, and proves that none exists.
  */
-import type { Step } from '../../../specs/mapping.js';
+import type { Step } from '../../../src/core/mapping.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
 import type { Model } from '../model-checkers/model-checker.js';
 import type { SpecConfig } from '../model-checkers/spec-catalogue.js';

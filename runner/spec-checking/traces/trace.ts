@@ -2,8 +2,8 @@
  * Contract of this folder: a saved run is checked against its specs as a whole. The run is recorded as one trace for each instance of a
  * spec (an actor, a log), and each trace becomes part of a TLA+ module that a model checker can check.
  */
-import type { Mapping, Observation } from '../../../specs/mapping.js';
-import type { TraceEvent } from '../../../src/trace.js';
+import type { Mapping, Observation } from '../../../src/core/mapping.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
 import type { EngineName } from '../model-checkers/model-checker.js';
 import type { Spec } from '../model-checkers/spec-catalogue.js';
 import type { TlaState } from '../model-checkers/tla-value.js';

@@ -1,6 +1,6 @@
 /** The actor behind an agent. It dispatches calls to the agent's operations. */
-import type { AgentEvent, MemoryEvent } from '../../kelpie-events.js';
-import type { Micros } from '../../ports.js';
+import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
+import type { Micros } from '../../core/ports.js';
 import type { Actor, ActorContext } from '../actor.js';
 import type { ClusterClock } from '../cluster-clock.js';
 import { KelpieError } from '../errors.js';

@@ -6,7 +6,7 @@
  *     kelpie/agents/pending/{agent}     names the current step of the agent, and so changes with every step
  *     kelpie/agents/retired/{agent}     empty: the agent was deleted, and its idempotency keys are to be deleted later
  */
-import type { Bytes, Transaction } from '../../ports.js';
+import type { Bytes, Transaction } from '../../core/ports.js';
 import type { IndexState } from '../commit.js';
 import { fromUtf8, utf8 } from '../json.js';
 import { ActorKeys, type KeySpan, nextKey, span } from '../keys.js';

@@ -1,6 +1,6 @@
 /** The agents of one node. Pass `actors` to the node as actor types, and the object itself as a service. */
-import type { AgentEvent, MemoryEvent } from '../../kelpie-events.js';
-import type { Micros, Platform } from '../../ports.js';
+import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
+import type { Micros, Platform } from '../../core/ports.js';
 import type { ActorType } from '../actor.js';
 import type { ClusterClock } from '../cluster-clock.js';
 import { Emitter } from '../emitter.js';

@@ -1,7 +1,7 @@
 /**
  * Settings for the agents of a node, for operators and for simulations that draw them. They are checked as a whole before the node starts.
  */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import { changedSettings, type Ranges } from '../settings.js';
 import { OUTCOME_KEPT_MICROS, WAL_KEPT_MICROS } from '../limits.js';

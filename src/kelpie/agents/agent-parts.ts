@@ -1,5 +1,5 @@
 /** The replaceable parts of agents, of their memory and of the journal. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import { type CheckpointParts, correctCheckpointParts } from '../checkpoint.js';
 import type { ClusterClock } from '../cluster-clock.js';
 import { correctMemoryParts, type MemoryParts } from '../memory-tiers/memory-parts.js';

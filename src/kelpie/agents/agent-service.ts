@@ -2,7 +2,7 @@
  * The public interface of agents. A successful change is durable, and later calls of `get` and `list` see it on every node. A request with
  * an idempotency key takes effect once, even if another process repeats it.
  */
-import type { Clock, Micros } from '../../ports.js';
+import type { Clock, Micros } from '../../core/ports.js';
 import type { CallResult, ClientCallOptions } from '../client.js';
 import { KelpieError } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';

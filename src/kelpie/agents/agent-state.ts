@@ -1,5 +1,5 @@
 /** The stored state of an agent, its limits, and the checks of arguments. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import { actorRef, type ActorRef } from '../ids.js';
 import { checkTextBytes, type Json } from '../json.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import { KelpieClient } from '../client.js';
 import { simulateCluster, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { KelpieEvent } from '../../kelpie-events.js';
-import { DatabaseError, databaseErrorCode, type Micros, type Platform, transact } from '../../ports.js';
+import type { KelpieEvent } from '../events/kelpie-events.js';
+import { DatabaseError, databaseErrorCode, type Micros, type Platform, transact } from '../../core/ports.js';
 import { KelpieClient } from '../client.js';
 import type { KelpieConfig } from '../config.js';
 import { simulateCluster, type Stage, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';

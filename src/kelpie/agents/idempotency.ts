@@ -6,7 +6,7 @@
  * those of an epoch are deleted when the next epoch has lasted an hour.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { ActorKv } from '../actor.js';
 import type { ClusterClock } from '../cluster-clock.js';
 import { KelpieError } from '../errors.js';

@@ -3,8 +3,8 @@
  * authority: it holds every step with its driver, accepts only the first outcome, and lets all nodes find abandoned work. So a lost,
  * damaged or full journal only costs time, and steps continue without it.
  */
-import type { AgentEvent } from '../../kelpie-events.js';
-import type { Buggify, Clock, Disk, Tracer } from '../../ports.js';
+import type { AgentEvent } from '../events/kelpie-events.js';
+import type { Buggify, Clock, Disk, Tracer } from '../../core/ports.js';
 import { type CheckpointParts, CheckpointStore } from '../checkpoint.js';
 import { KelpieError } from '../errors.js';
 import { type Apply, Wal, type WalParts, type WalRequest } from '../wal/wal.js';

@@ -2,7 +2,7 @@
  * The operations of an agent. Each is one invocation of its actor: its changes, its idempotency key and its index entry commit together
  * before it is answered.
  */
-import type { AgentEvent, MemoryEvent } from '../../kelpie-events.js';
+import type { AgentEvent, MemoryEvent } from '../events/kelpie-events.js';
 import type { ActorContext } from '../actor.js';
 import { KelpieError } from '../errors.js';
 import { type ActorKey, parseActorKey, requestId } from '../ids.js';

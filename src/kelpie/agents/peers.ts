@@ -2,8 +2,8 @@
  * Requests of a step to the model, the tool server or an HTTP resource. Each carries the name of the step as its idempotency key. A failed
  * request is tried again, a limited number of times, if it certainly had no effect or if a repetition does no harm.
  */
-import type { AgentEvent } from '../../kelpie-events.js';
-import { type Bytes, type Clock, type Micros, type Random, ServiceError, type ServiceResponse, type Services } from '../../ports.js';
+import type { AgentEvent } from '../events/kelpie-events.js';
+import { type Bytes, type Clock, type Micros, type Random, ServiceError, type ServiceResponse, type Services } from '../../core/ports.js';
 import { fromUtf8, type Json, toJsonText, utf8 } from '../json.js';
 import { AGENT_TEXT_BYTES_MAX } from './agent-state.js';
 import { described } from './built-in-tools.js';

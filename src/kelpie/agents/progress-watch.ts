@@ -1,5 +1,5 @@
 /** Measures on the monotonic clock how long a value has stayed the same. It needs no time from other nodes. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 
 /** Limit of watched names. */
 const WATCHED_MAX = 10_000;

@@ -2,8 +2,8 @@
  * Drives the agents that have messages: asks an agent for its step, carries it out and returns the outcome, until no message waits. This
  * node works on one step of an agent at a time. If two nodes work on the same step, the agent accepts the first outcome.
  */
-import type { AgentEvent } from '../../kelpie-events.js';
-import type { Micros } from '../../ports.js';
+import type { AgentEvent } from '../events/kelpie-events.js';
+import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import { type ActorRef, requestId } from '../ids.js';
 import type { Json } from '../json.js';

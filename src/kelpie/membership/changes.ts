@@ -2,7 +2,7 @@
  * Changes of the membership view. Each is one transaction that decides by what it reads. Incarnations and the term fence off outdated
  * nodes.
  */
-import type { NodeId } from '../../ports.js';
+import type { NodeId } from '../../core/ports.js';
 import { registryKeys } from '../keys.js';
 import { nodeRecord } from '../records.js';
 import { readNode } from '../registry-reads.js';

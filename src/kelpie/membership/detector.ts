@@ -2,7 +2,7 @@
  * Counts the heartbeats that members have missed. A heartbeat counts as answered only by its acknowledgement, which proves both directions.
  * Only heartbeats that were sent can be missed, so a node that was paused suspects nobody afterwards.
  */
-import type { NodeId } from '../../ports.js';
+import type { NodeId } from '../../core/ports.js';
 import { isCurrent, type Member, type View } from './view.js';
 
 interface Peer {

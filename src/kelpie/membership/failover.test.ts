@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import { kelpieConfig } from '../config.js';
 import { failOverNode } from '../fixtures/dead-node.js';
 import { ACTOR, amongServers, eventsOf, holderOf, play } from '../fixtures/member-cluster.js';

@@ -7,7 +7,7 @@
  * The record of the node says that this incarnation has ended, so no lease needs to be watched: each actor is read once, when all leases are
  * over.
  */
-import type { Micros, Transaction } from '../../ports.js';
+import type { Micros, Transaction } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import type { ActorKey, ActorRef } from '../ids.js';
 import { registryKeys } from '../keys.js';

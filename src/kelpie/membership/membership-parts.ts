@@ -1,5 +1,5 @@
 /** The replaceable parts of membership. */
-import type { NodeId } from '../../ports.js';
+import type { NodeId } from '../../core/ports.js';
 import type { NodeAccess } from '../node-service.js';
 import type { Rpc } from '../rpc.js';
 import type { Runtime } from '../runtime.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { transact } from '../../ports.js';
+import { transact } from '../../core/ports.js';
 import { kelpieConfig } from '../config.js';
 import {
   ACTOR,

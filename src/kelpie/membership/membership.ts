@@ -3,7 +3,7 @@
  * answer and releases their actors. All decisions are made in the database; memory holds a copy of the view and the counts of heartbeats.
  * The safety of actors rests on leases and fences alone, so a wrong suspicion only costs time.
  */
-import type { Micros, NodeId, Timer } from '../../ports.js';
+import type { Micros, NodeId, Timer } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
 import { KelpieError } from '../errors.js';
 import type { Json } from '../json.js';

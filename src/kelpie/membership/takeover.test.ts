@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { transact } from '../../ports.js';
+import { transact } from '../../core/ports.js';
 import { ACTOR, allActive, amongServers, clusterAfter, eventsOf, expectSafe, play } from '../fixtures/member-cluster.js';
 import { registryKeys } from '../keys.js';
 import { correctParts } from '../parts.js';

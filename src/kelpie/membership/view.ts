@@ -8,7 +8,7 @@
  *
  * The field `life` is the stored name of a node's incarnation.
  */
-import type { Bytes, NodeId, ReadTransaction, Transaction } from '../../ports.js';
+import type { Bytes, NodeId, ReadTransaction, Transaction } from '../../core/ports.js';
 import { fromUtf8, utf8 } from '../json.js';
 import { span } from '../keys.js';
 import { NODES_MAX } from '../limits.js';

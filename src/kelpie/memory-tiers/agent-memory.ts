@@ -1,5 +1,5 @@
 /** The memory of an agent: three tiers in the agent's own key-value space. Their operations run one at a time. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { ActorKv } from '../actor.js';
 import { ArchivalMemory } from './archival-memory.js';
 import { CoreMemory } from './core-memory.js';

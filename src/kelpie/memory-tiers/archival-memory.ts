@@ -1,5 +1,5 @@
 /** Archival memory: texts that are only appended and found again by their words. Each passage has a key of its own, numbered from 1. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { ActorKv } from '../actor.js';
 import { KelpieError } from '../errors.js';
 import { checkTextBytes } from '../json.js';

@@ -1,5 +1,5 @@
 /** The replaceable parts of an agent's memory. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import { Lane, type TaskLane } from '../lane.js';
 
 /** Runs the operations of one agent's memory one at a time. */

@@ -2,7 +2,7 @@
  * Working memory: a map whose entries may expire. Each entry has a key of its own, and a counter holds their total size. An expired entry
  * is invisible at once. Its space is reclaimed when it is read or when space runs out.
  */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { ActorKv } from '../actor.js';
 import { KelpieError } from '../errors.js';
 import { checkTextBytes, type Json, toJsonText, utf8 } from '../json.js';

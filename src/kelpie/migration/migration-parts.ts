@@ -2,7 +2,7 @@
  * The order of a migration's steps. Until the move, every failure returns the actor to its source. After the move the target owns the
  * actor: if the order to start it is lost, the next call there claims it.
  */
-import type { MigrationEvent } from '../../kelpie-events.js';
+import type { MigrationEvent } from '../events/kelpie-events.js';
 import { KelpieError } from '../errors.js';
 import { type MovePlacement, movePlacement } from './move.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import type { DatabaseEvent, PacketEvent } from '../../sim/seams.js';
+import type { DatabaseEvent, PacketEvent } from '../../core/seams.js';
 import type { ActorType } from '../actor.js';
 import { KelpieClient } from '../client.js';
 import type { KelpieConfig } from '../config.js';

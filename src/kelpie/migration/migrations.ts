@@ -3,7 +3,7 @@
  * learns which version it must find. The move writes a claim for the target under a name that the target has chosen, so the target can
  * start neither before the move nor after another claim.
  */
-import type { Micros, NodeId } from '../../ports.js';
+import type { Micros, NodeId } from '../../core/ports.js';
 import type { Activation } from '../activation.js';
 import { buggified } from '../buggify.js';
 import type { HeldClaim } from '../claims.js';

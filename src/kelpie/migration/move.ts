@@ -2,7 +2,7 @@
  * The deciding step of a migration: one transaction moves the placement, the lease, the index entry and the counts from one node to the
  * other.
  */
-import type { Micros, NodeId } from '../../ports.js';
+import type { Micros, NodeId } from '../../core/ports.js';
 import type { HeldClaim } from '../claims.js';
 import { KelpieError } from '../errors.js';
 import { registryKeys } from '../keys.js';

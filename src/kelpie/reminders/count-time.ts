@@ -2,7 +2,7 @@
  * Keeps the record of the clock of reminders, and with it the decision which node looks for due ones: the node that counts the time. When
  * its record stops changing, another node continues. Until the first one has noticed, both may look, which costs time and nothing else.
  */
-import type { Transaction } from '../../ports.js';
+import type { Transaction } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import { listNodes } from '../registry-reads.js';
 import type { Runtime } from '../runtime.js';

@@ -2,7 +2,7 @@
  * The reminders of an actor during one invocation: its buffered changes over the stored reminders. An actor has few, so the first use reads
  * all of them.
  */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { ActorReminders, Reminder, ReminderOptions } from '../actor.js';
 import type { DueReminder } from '../call.js';
 import type { HeldClaim } from '../claims.js';

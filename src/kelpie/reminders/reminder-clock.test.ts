@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Clock, Micros } from '../../ports.js';
+import type { Clock, Micros } from '../../core/ports.js';
 import { type ClockRecord, ReminderClock } from './reminder-clock.js';
 
 const SECOND: Micros = 1_000_000;

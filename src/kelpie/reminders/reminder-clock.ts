@@ -12,7 +12,7 @@
  * The clock follows the wall clock of the node that counts, but is never more than a thousandth faster or slower than its monotonic clock.
  * Only when no node is left that has seen the clock run does a wall clock say how much time has passed.
  */
-import type { Clock, Micros, NodeId } from '../../ports.js';
+import type { Clock, Micros, NodeId } from '../../core/ports.js';
 
 /** What the node that counts writes. */
 export interface ClockRecord {

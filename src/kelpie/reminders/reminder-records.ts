@@ -6,7 +6,7 @@
  *     kelpie/reminders/due/{time}/{actor}/{name}    DueReminder
  *     kelpie/reminders/clock                        ClockRecord
  */
-import type { Bytes, KeyValue, Micros, ReadTransaction } from '../../ports.js';
+import type { Bytes, KeyValue, Micros, ReadTransaction } from '../../core/ports.js';
 import type { DueReminder } from '../call.js';
 import type { HeldClaim } from '../claims.js';
 import { KelpieError } from '../errors.js';

@@ -1,5 +1,5 @@
 /** Writes the reminders that an invocation has changed, in the transaction that commits its state and keys. */
-import type { Micros, Transaction } from '../../ports.js';
+import type { Micros, Transaction } from '../../core/ports.js';
 import type { HeldClaim } from '../claims.js';
 import type { CommitId } from '../ids.js';
 import type { Head } from '../records.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Micros, transact } from '../../ports.js';
+import { type Micros, transact } from '../../core/ports.js';
 import { auditDatabase } from '../audit.js';
 import type { Call } from '../call.js';
 import { decodeCall, encodeCall } from '../call-messages.js';

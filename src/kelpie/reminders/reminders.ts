@@ -2,7 +2,7 @@
  * Looks for due reminders and calls their actors. A delivery may fail or come twice: a reminder ends in the commit of its effect, and until
  * then it is found again.
  */
-import type { Bytes, Micros } from '../../ports.js';
+import type { Bytes, Micros } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
 import type { Answer, Call } from '../call.js';
 import { ON_REMINDER } from '../call-messages.js';

@@ -1,5 +1,5 @@
 /** Commands for the sandboxes of actors, as callers write them, and their outcomes. */
-import type { SandboxErrorCode, SandboxResult } from '../../ports.js';
+import type { SandboxErrorCode, SandboxResult } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';
 import type { Json } from '../json.js';

@@ -2,7 +2,7 @@
  * An actor with a sandbox: runs commands and keeps their files. What a command has changed commits with its answer, so a call that fails leaves the
  * files as they were, on whichever node the next one runs.
  */
-import { type Bytes, SandboxError, type SandboxErrorCode, type SandboxHost } from '../../ports.js';
+import { type Bytes, SandboxError, type SandboxErrorCode, type SandboxHost } from '../../core/ports.js';
 import type { Actor, ActorContext } from '../actor.js';
 import { KelpieError } from '../errors.js';
 import type { ActorRef } from '../ids.js';

@@ -1,5 +1,5 @@
 /** Settings for the sandboxes of a node, for operators and for simulations that draw them. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import { changedSettings, type Ranges } from '../settings.js';
 

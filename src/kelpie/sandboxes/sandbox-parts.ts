@@ -1,8 +1,8 @@
 /** The replaceable parts of sandboxes. */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
-import type { SandboxState } from '../../kelpie-events.js';
-import type { Bytes } from '../../ports.js';
+import type { SandboxState } from '../events/kelpie-events.js';
+import type { Bytes } from '../../core/ports.js';
 
 /** The state of one slot. */
 export interface StateCell {

@@ -2,7 +2,7 @@
  * The sandboxes of a node. An actor keeps its sandbox between commands while there is room for others, and nobody else ever gets it: a sandbox that
  * had a user is ended, not passed on. Its files are committed with every command, so it can be ended at any time between two.
  */
-import { type Bytes, type Micros, type NodeId, SandboxError, type SandboxHost } from '../../ports.js';
+import { type Bytes, type Micros, type NodeId, SandboxError, type SandboxHost } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxOptions } from './sandbox-options.js';

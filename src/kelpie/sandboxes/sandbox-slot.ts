@@ -2,7 +2,7 @@
  * A place for one sandbox of the node. Its user, the pool and the end of an activation may act on it at the same time, so every change of its state
  * goes through `changeSandbox`.
  */
-import type { SandboxState } from '../../kelpie-events.js';
+import type { SandboxState } from '../events/kelpie-events.js';
 import {
   type Bytes,
   type Micros,
@@ -12,7 +12,7 @@ import {
   SandboxError,
   type SandboxHost,
   type SandboxResult,
-} from '../../ports.js';
+} from '../../core/ports.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxParts, StateCell } from './sandbox-parts.js';
 import type { Snapshot } from './snapshot.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Micros, transact } from '../../ports.js';
+import { type Micros, transact } from '../../core/ports.js';
 import { AgentNode } from '../agents/agent-node.js';
 import { AgentService } from '../agents/agent-service.js';
 import { KelpieClient } from '../client.js';

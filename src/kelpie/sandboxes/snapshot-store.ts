@@ -1,6 +1,6 @@
 /** The bytes of a snapshot in the key-value space of its actor, in pieces that fit into a value. */
 import { bytesToHex, concatBytes, hexToBytes } from '@noble/hashes/utils.js';
-import type { Bytes } from '../../ports.js';
+import type { Bytes } from '../../core/ports.js';
 import type { ActorKv } from '../actor.js';
 import type { ActorKey } from '../ids.js';
 import { ActorKeys } from '../keys.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Bytes, transact } from '../../ports.js';
+import { type Bytes, transact } from '../../core/ports.js';
 import { SECOND, type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
 import { type Json, utf8 } from '../json.js';
 import { ActorKeys } from '../keys.js';

@@ -2,7 +2,7 @@
  * Snapshots: the files of a sandbox with a header that says what they are. A node takes only what it can run. Whatever does not fit is refused with
  * its name and the reason.
  */
-import type { Bytes, NodeId, SandboxHost } from '../../ports.js';
+import type { Bytes, NodeId, SandboxHost } from '../../core/ports.js';
 import { KelpieError, type KelpieErrorCode } from '../errors.js';
 import type { Json } from '../json.js';
 import type { SandboxParts } from './sandbox-parts.js';

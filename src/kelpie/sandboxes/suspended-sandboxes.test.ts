@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readFully, writeFully } from '../../ports.js';
+import { readFully, writeFully } from '../../core/ports.js';
 import { SECOND, type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
 import { fromUtf8, utf8 } from '../json.js';
 import { sandboxRef } from './commands.js';

@@ -4,7 +4,7 @@
  */
 import { sha256 as hash } from '@noble/hashes/sha2.js';
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
-import { type Bytes, type DiskFile, type OpenMode, PortError, readFully, type SandboxHost, writeFully } from '../../ports.js';
+import { type Bytes, type DiskFile, type OpenMode, PortError, readFully, type SandboxHost, writeFully } from '../../core/ports.js';
 import { makeDurableDirectory, removeIfThere } from '../durable-directory.js';
 import { KelpieError } from '../errors.js';
 import { fromUtf8, utf8 } from '../json.js';

@@ -2,7 +2,7 @@
  * The files of the write-ahead log, oldest first. This class appends batches to the newest segment, begins and removes segments, undoes
  * failed batches, and reads everything at the start. It does not interpret the records.
  */
-import { type Buggify, type Disk, type DiskFile, readFully, type Tracer, writeFully } from '../../ports.js';
+import { type Buggify, type Disk, type DiskFile, readFully, type Tracer, writeFully } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
 import { makeDurableDirectory, removeIfThere } from '../durable-directory.js';
 import { KelpieError } from '../errors.js';

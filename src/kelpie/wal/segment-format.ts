@@ -8,7 +8,7 @@
  * Integers are big-endian. `batch` counts over all segments without a gap, so stale bytes of an earlier file are never taken for the next
  * batch.
  */
-import { crc32c } from '../../frame.js';
+import { crc32c } from '../../core/frame.js';
 import { KelpieError } from '../errors.js';
 
 const MAGIC = 0x4b57_4c31; // "KWL1"

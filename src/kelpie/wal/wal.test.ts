@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { WalEvent } from '../../kelpie-events.js';
-import type { Buggify, ProgramEvent } from '../../ports.js';
-import type { CrashBehaviour, DiskEvent } from '../../sim/seams.js';
+import type { WalEvent } from '../events/kelpie-events.js';
+import type { Buggify, ProgramEvent } from '../../core/ports.js';
+import type { CrashBehaviour, DiskEvent } from '../../core/seams.js';
 import { KelpieError } from '../errors.js';
 import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';

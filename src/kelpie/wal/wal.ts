@@ -3,8 +3,8 @@
  * again in order. An idempotency key is applied at most once while its record is kept. Records that wait at the same time are written and
  * synced as one batch (group commit).
  */
-import type { WalEvent } from '../../kelpie-events.js';
-import { type Buggify, type Clock, type Disk, type DiskFile, type Micros, neverBuggify, type Tracer } from '../../ports.js';
+import type { WalEvent } from '../events/kelpie-events.js';
+import { type Buggify, type Clock, type Disk, type DiskFile, type Micros, neverBuggify, type Tracer } from '../../core/ports.js';
 import { buggified } from '../buggify.js';
 import { KelpieError } from '../errors.js';
 import { MESSAGE_BYTES_MAX, REQUEST_ID_BYTES_MAX, WAL_KEPT_MICROS } from '../limits.js';

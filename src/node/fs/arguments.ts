@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isDate } from 'node:util/types';
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { OpenFlags } from '../../sim/disk/system-calls.js';
 import { outOfRange, wrongType, wrongValue } from './errors.js';
 

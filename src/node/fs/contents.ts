@@ -1,5 +1,5 @@
 /** Functions on open files and whole contents, as steps that run at once or in simulated time. */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { Call, Status, SystemCalls } from '../../sim/disk/system-calls.js';
 import {
   boolean,

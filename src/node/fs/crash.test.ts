@@ -1,8 +1,8 @@
 /** Files of ordinary programs meet crashes, full disks, and the verdicts of faults. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { inOneIncarnation, judged, outcomesOf, Rig, type RigOptions } from '../../sim/disk/rig.js';
-import type { CrashBehaviour, DiskOperation, DiskVerdict } from '../../sim/seams.js';
+import { inOneIncarnation, judged, outcomesOf, Rig, type RigOptions } from '../../sim/disk/fixtures/rig.js';
+import type { CrashBehaviour, DiskOperation, DiskVerdict } from '../../core/seams.js';
 import { type Fs, fsOf } from './fixtures/both.js';
 import { anyStep, outcomes, treeOf } from './fixtures/calls.js';
 import { simulatedFs } from './simulated-fs.js';

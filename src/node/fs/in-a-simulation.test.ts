@@ -1,5 +1,5 @@
 /** Files of hosts in a whole simulation, where a guard refuses Node's own `fs`. */
-import { simTest } from '../../vitest.js';
+import { simTest } from '../../../runner/entries/vitest.js';
 import { simulatedFs } from './simulated-fs.js';
 
 simTest('a host keeps a log on its simulated disk', { seeds: 5, faults: 'none' }, async (sim) => {

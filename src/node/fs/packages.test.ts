@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { build } from 'esbuild';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { inOneIncarnation, Rig } from '../../sim/disk/rig.js';
-import type { Disk } from '../../ports.js';
+import { inOneIncarnation, Rig } from '../../sim/disk/fixtures/rig.js';
+import type { Disk } from '../../core/ports.js';
 import type { Process } from '../../sim/process.js';
 import { type Fs, fsOf } from './fixtures/both.js';
 

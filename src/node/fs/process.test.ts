@@ -1,7 +1,7 @@
 /** How file functions belong to their process: its events, its output and its end. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect, test } from 'vitest';
-import { inOneIncarnation, Rig } from '../../sim/disk/rig.js';
+import { inOneIncarnation, Rig } from '../../sim/disk/fixtures/rig.js';
 import { fsOf } from './fixtures/both.js';
 import { simulatedFs } from './simulated-fs.js';
 

@@ -4,10 +4,10 @@
  * ones take none.
  */
 import * as nodeFs from 'node:fs';
-import type { Clock, Disk, Micros } from '../../ports.js';
+import type { Clock, Disk, Micros } from '../../core/ports.js';
 import { Session } from '../../sim/disk/session.js';
 import { SystemCalls } from '../../sim/disk/system-calls.js';
-import { UsageError } from '../../usage-error.js';
+import { UsageError } from '../../core/usage-error.js';
 import { bytesOf, dataOf, descriptor, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
 import { contentFunctions } from './contents.js';
 import { copyFunctions } from './copies.js';

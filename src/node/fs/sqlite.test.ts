@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { build } from 'esbuild';
 import { beforeAll, expect, test } from 'vitest';
-import { Rig } from '../../sim/disk/rig.js';
-import type { Disk } from '../../ports.js';
-import type { CrashBehaviour, DiskVerdict } from '../../sim/seams.js';
+import { Rig } from '../../sim/disk/fixtures/rig.js';
+import type { Disk } from '../../core/ports.js';
+import type { CrashBehaviour, DiskVerdict } from '../../core/seams.js';
 import type { Fs } from './fixtures/both.js';
 import { simulatedFs } from './simulated-fs.js';
 

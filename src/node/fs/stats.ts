@@ -1,6 +1,6 @@
 /** Node's `Stats`, `BigIntStats`, `Dirent` and `StatFs` of simulated files. */
 import { constants, Dirent, Stats } from 'node:fs';
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 import type { Entry, FileKind, Status } from '../../sim/disk/system-calls.js';
 
 const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFIFO, S_IFCHR, S_IFBLK, S_IFSOCK } = constants;

@@ -2,7 +2,7 @@
  * FoundationDB's atomic operations on a value, as its `Atomic.h` defines them for API version 510 and later. There, `min` and `bit-and` on
  * an absent value return the operand.
  */
-import type { AtomicOperation, Bytes } from '../../ports.js';
+import type { AtomicOperation, Bytes } from '../../core/ports.js';
 import { compareKeys } from './key-order.js';
 
 export const VALUE_BYTES_MAX = 100_000;

@@ -2,7 +2,7 @@
  * The writes of recent commits, by which a later commit finds conflicts with its reads. The log itself is in LMDB, where every process sees
  * it. `ConflictWindow` is this process's decoded copy of its end.
  */
-import { type Bytes, DatabaseError, databaseErrorCode } from '../../ports.js';
+import { type Bytes, DatabaseError, databaseErrorCode } from '../../core/ports.js';
 import { compareKeys, copyOf, countBefore, holds, type KeyRange, keyAfter, meets, mergeRanges, nameOf } from './key-order.js';
 
 /** A written range, or a single key without `end`. */

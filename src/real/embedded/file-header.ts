@@ -4,7 +4,7 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
-import { DatabaseError, databaseErrorCode } from '../../ports.js';
+import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
 
 const MAGIC = 0xbeefc0de;
 const DATA_VERSION = 2;

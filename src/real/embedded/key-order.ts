@@ -1,5 +1,5 @@
 /** The order of keys: bytes compared as unsigned numbers, and a prefix before its extensions. */
-import type { Bytes } from '../../ports.js';
+import type { Bytes } from '../../core/ports.js';
 
 /** `[begin, end)`. */
 export interface KeyRange {

@@ -1,5 +1,5 @@
 /** Checks of keys, values, ranges and selectors, with FoundationDB's limits and error codes. */
-import { type Bytes, DatabaseError, databaseErrorCode as code, type KeySelector } from '../../ports.js';
+import { type Bytes, DatabaseError, databaseErrorCode as code, type KeySelector } from '../../core/ports.js';
 import { VALUE_BYTES_MAX } from './atomics.js';
 import { compareKeys, copyOf, END_KEY } from './key-order.js';
 

@@ -1,5 +1,5 @@
 /** The size of stored ranges. The transaction's own writes do not matter, and nothing counts as read. */
-import { type Bytes, DatabaseError, databaseErrorCode, type KeyValue } from '../../ports.js';
+import { type Bytes, DatabaseError, databaseErrorCode, type KeyValue } from '../../core/ports.js';
 import { compareKeys, copyOf, type KeyRange } from './key-order.js';
 import { checkBound, checkOrder } from './legal.js';
 import { ITEMS_A_TURN, type ReadScope } from './reads.js';

@@ -1,5 +1,5 @@
 /** The reads of a transaction: merges stored items with the transaction's own writes and records what each read depends on. */
-import { type Bytes, type KeySelector, type KeyValue, type RangeOptions, type RangeResult } from '../../ports.js';
+import { type Bytes, type KeySelector, type KeyValue, type RangeOptions, type RangeResult } from '../../core/ports.js';
 import { firstItem, type ReadCache, type ReadItem } from '../../database-client/read-cache.js';
 import { ITEM_BYTES, rangeBytesMax } from '../../database-client/sizes.js';
 import { compareKeys, copyOf, earlier, END_KEY, FIRST_KEY, type KeyRange, keyAfter, keyOf, later, nameOf } from './key-order.js';

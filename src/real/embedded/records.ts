@@ -6,7 +6,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Database as Store, Transaction as Snapshot } from 'lmdb';
-import { type Bytes, DatabaseError, databaseErrorCode, type KeyValue } from '../../ports.js';
+import { type Bytes, DatabaseError, databaseErrorCode, type KeyValue } from '../../core/ports.js';
 import { compareKeys, copyOf, countBefore, type KeyRange, keyAfter, pooledCopyOf } from './key-order.js';
 
 /** Longest key with a record of its own. A write of a longer key rewrites all keys with the same first 4,000 bytes. */

@@ -4,7 +4,7 @@
  * reusing freed pages.
  */
 import type { Transaction as LmdbSnapshot, RootDatabase } from 'lmdb';
-import { type Clock, DatabaseError, databaseErrorCode, type Micros, type Timer } from '../../ports.js';
+import { type Clock, DatabaseError, databaseErrorCode, type Micros, type Timer } from '../../core/ports.js';
 
 /** Age at which FoundationDB forgets a version. */
 export const VERSION_LIFE_MICROS: Micros = 5_000_000;

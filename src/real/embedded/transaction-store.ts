@@ -1,5 +1,5 @@
 /** The embedded store as its transactions use it. */
-import type { Bytes, Clock, DatabaseError, Random, Watch } from '../../ports.js';
+import type { Bytes, Clock, DatabaseError, Random, Watch } from '../../core/ports.js';
 import type { KeyRange } from './key-order.js';
 import type { Records } from './records.js';
 import type { Snapshot } from './snapshots.js';

@@ -15,7 +15,7 @@ import {
   type Transaction,
   type TransactionOptions,
   type Watch,
-} from '../../ports.js';
+} from '../../core/ports.js';
 import { type Deferred, deferred } from '../deferred.js';
 import { checkedOptions } from '../transaction-options.js';
 import { ReadCache } from '../../database-client/read-cache.js';

@@ -2,7 +2,7 @@
  * Watches on keys. Commits of this process are checked at once. Commits of other processes are found by polling, which costs one read of
  * the version while nothing changes.
  */
-import { type Bytes, type Clock, DatabaseError, databaseErrorCode as code, type Micros, type Timer } from '../../ports.js';
+import { type Bytes, type Clock, DatabaseError, databaseErrorCode as code, type Micros, type Timer } from '../../core/ports.js';
 import { type Deferred, deferred } from '../deferred.js';
 import { compareKeys } from './key-order.js';
 import type { Snapshot } from './snapshots.js';

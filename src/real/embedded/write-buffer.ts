@@ -1,5 +1,5 @@
 /** The writes of a transaction. They are kept twice: in order for the commit, and by key for the transaction's own reads. */
-import { type AtomicOperation, type Bytes, DatabaseError, databaseErrorCode } from '../../ports.js';
+import { type AtomicOperation, type Bytes, DatabaseError, databaseErrorCode } from '../../core/ports.js';
 import { MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
 import { applyOperation, type ValueOperation } from './atomics.js';
 import { compareKeys, copyOf, countBefore, earlier, holds, type KeyRange, keyAfter, later, meets, nameOf } from './key-order.js';

@@ -1,5 +1,5 @@
 /** The contract of what runs the commands of sandboxes: processes or WebAssembly. */
-import type { SandboxCommand, SandboxResult } from '../../ports.js';
+import type { SandboxCommand, SandboxResult } from '../../core/ports.js';
 
 export type Finished = Pick<SandboxResult, 'exitCode' | 'output' | 'errors'>;
 

@@ -9,7 +9,7 @@ import { join, posix } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { z } from 'zod';
-import { type PackedFiles, SandboxError } from '../../ports.js';
+import { type PackedFiles, SandboxError } from '../../core/ports.js';
 
 const ENTRIES_MAX = 10_000;
 /** Largest content of packed files, so that a few bytes cannot fill the disk. */

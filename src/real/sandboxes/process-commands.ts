@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import { type SandboxCommand, SandboxError } from '../../ports.js';
+import { type SandboxCommand, SandboxError } from '../../core/ports.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import type { ProcessSettings } from './sandbox-settings.js';
 

@@ -12,7 +12,7 @@ import {
   type SandboxHost,
   type SandboxImage,
   type SandboxResult,
-} from '../../ports.js';
+} from '../../core/ports.js';
 import type { CommandRunner } from './command-runner.js';
 import { packHome, unpackHome } from './packed-home.js';
 import { ProcessCommands } from './process-commands.js';

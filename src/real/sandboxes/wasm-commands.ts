@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
-import { type Bytes, type SandboxCommand, SandboxError } from '../../ports.js';
+import { type Bytes, type SandboxCommand, SandboxError } from '../../core/ports.js';
 import { withMemoryBound } from '../wasm-memory.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import type { WasmSettings } from './sandbox-settings.js';

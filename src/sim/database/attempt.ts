@@ -2,7 +2,7 @@
  * One attempt of a transaction, from its first use to its commit: its read version, its reads and writes, and its outcome. A retry or a
  * reset starts a new attempt, and the old one can never commit.
  */
-import { type AtomicOperation, type Bytes, type DatabaseError, databaseErrorCode as code, type RangeResult } from '../../ports.js';
+import { type AtomicOperation, type Bytes, type DatabaseError, databaseErrorCode as code, type RangeResult } from '../../core/ports.js';
 import { ReadCache } from '../../database-client/read-cache.js';
 import { MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
 import { KEY_BYTES_MAX, stampOffset, VALUE_BYTES_MAX, versionstamp } from './atomic.js';

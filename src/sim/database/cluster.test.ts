@@ -1,12 +1,12 @@
 /** The cluster and its clients when messages are lost, faults are active and processes die. */
 import { describe, expect, test } from 'vitest';
-import { bytes, text } from '../../contract/database-model.js';
-import { type Database, DatabaseError, databaseErrorCode as code, type Transaction } from '../../ports.js';
+import { bytes, text } from '../../fixtures/database-model.js';
+import { type Database, DatabaseError, databaseErrorCode as code, type Transaction } from '../../core/ports.js';
 import type { StreamMessage } from '../host.js';
-import { DATABASE_ADDRESS, type DatabaseEvent, type DatabaseVerdict } from '../seams.js';
+import { DATABASE_ADDRESS, type DatabaseEvent, type DatabaseVerdict } from '../../core/seams.js';
 import { SimCluster, type SimClusterOptions } from './cluster.js';
 import { WATCHES_MAX } from './attempt.js';
-import { FakeHost, FakeProcess, type Fate } from './fake-host.js';
+import { FakeHost, FakeProcess, type Fate } from './fixtures/fake-host.js';
 import { CommitRequest, Reply } from './requests.js';
 
 const SECOND = 1_000_000;

@@ -5,9 +5,9 @@
  * Versions follow simulated time, at a million a second. Like the batches of FoundationDB, commits at almost the same time share a version,
  * unless a transaction has read at it. Their order within the version is the last two bytes of their versionstamps.
  */
-import { type Bytes, type Database, DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../ports.js';
+import { type Bytes, type Database, DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
 import type { EventDetails, Host, Incarnation, StreamLink } from '../host.js';
-import type { DatabaseVerdict } from '../seams.js';
+import type { DatabaseVerdict } from '../../core/seams.js';
 import { applyAtomic, stamped, versionstamp } from './atomic.js';
 import { equalBytes, fromBinary, toBinary } from './binary.js';
 import { databaseError } from './codes.js';

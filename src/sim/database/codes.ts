@@ -1,5 +1,5 @@
 /** Messages for the error codes of FoundationDB, the same wherever an error is thrown. */
-import { DatabaseError, databaseErrorCode as code } from '../../ports.js';
+import { DatabaseError, databaseErrorCode as code } from '../../core/ports.js';
 
 /**
  * A program asked for the versionstamp of a commit that failed. Programs need not handle this code, so `databaseErrorCode` does not list

@@ -1,5 +1,5 @@
 /** What the trace of a commit says besides its hashed fields. */
-import type { TraceValue } from '../../ports.js';
+import type { TraceValue } from '../../core/ports.js';
 import type { CommitPayload } from './requests.js';
 
 const KEYS_MAX = 8;

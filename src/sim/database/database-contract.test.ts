@@ -1,7 +1,7 @@
 /** The simulated database fulfils the contract of the Database port, like every other implementation. */
-import { databaseContract } from '../../contract/database-contract.js';
+import { databaseContract } from '../../fixtures/database-contract.js';
 import { SimCluster } from './cluster.js';
-import { FakeHost, FakeProcess } from './fake-host.js';
+import { FakeHost, FakeProcess } from './fixtures/fake-host.js';
 
 databaseContract('simulated', {
   historyRounds: 60,

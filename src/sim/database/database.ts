@@ -1,5 +1,5 @@
 /** The database client of one incarnation of a process: its connection to the cluster, its requests and its watches. */
-import { type Database, databaseErrorCode as code, type Random, type Transaction, type TransactionOptions } from '../../ports.js';
+import { type Database, databaseErrorCode as code, type Random, type Transaction, type TransactionOptions } from '../../core/ports.js';
 import type { Host, Incarnation, StreamLink } from '../host.js';
 import type { SimCluster } from './cluster.js';
 import { databaseError } from './codes.js';

@@ -2,7 +2,7 @@
  * Merges a range read of the store with what the transaction has read before and with its own writes. The merge says which part of the store
  * it needs next, takes the store's answer, and stops at its limits or at the end of the range. It never waits itself.
  */
-import { databaseErrorCode } from '../../ports.js';
+import { databaseErrorCode } from '../../core/ports.js';
 import { firstItem, type KnownRange, type ReadCache } from '../../database-client/read-cache.js';
 import { ANSWER_BYTES_MAX } from '../../database-client/sizes.js';
 import { earlier, keyAfter, later } from './binary.js';

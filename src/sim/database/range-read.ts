@@ -1,5 +1,5 @@
 /** A read of a range or of a key selector: it merges what the store answers with own writes, and knows which keys its result depends on. */
-import type { Bytes, RangeResult } from '../../ports.js';
+import type { Bytes, RangeResult } from '../../core/ports.js';
 import type { ReadCache } from '../../database-client/read-cache.js';
 import { earlier, fromBinary, KEYS_END, keyAfter } from './binary.js';
 import { Merge, type Stretch } from './merge.js';

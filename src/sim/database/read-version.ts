@@ -1,5 +1,5 @@
 /** The read version of one attempt. The first read asks the cluster for it, and requests wait until it has arrived. */
-import type { DatabaseError, Micros } from '../../ports.js';
+import type { DatabaseError, Micros } from '../../core/ports.js';
 import type { Attempt } from './attempt.js';
 import type { LazyError } from './codes.js';
 import { ReadVersionRequest, type VersionedRequest } from './requests.js';

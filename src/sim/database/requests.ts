@@ -2,9 +2,9 @@
  * The requests of a client to the cluster. Each takes one message there and one back. The server's part of a request runs in the world and
  * the client's part in the process that sent it, so a dead process receives no answer.
  */
-import { type Bytes, type DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../ports.js';
+import { type Bytes, type DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
 import type { Incarnation, StreamMessage } from '../host.js';
-import { DATABASE_ADDRESS, type DatabaseOperation } from '../seams.js';
+import { DATABASE_ADDRESS, type DatabaseOperation } from '../../core/seams.js';
 import type { Attempt } from './attempt.js';
 import type { Committed, SimCluster } from './cluster.js';
 import { databaseError } from './codes.js';

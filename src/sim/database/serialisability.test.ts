@@ -6,7 +6,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { bytes, DatabaseModel, text } from '../../contract/database-model.js';
+import { bytes, DatabaseModel, text } from '../../fixtures/database-model.js';
 import {
   type AtomicOperation,
   type Database,
@@ -16,11 +16,11 @@ import {
   type Random,
   type Transaction,
   transact,
-} from '../../ports.js';
+} from '../../core/ports.js';
 import type { StreamMessage } from '../host.js';
-import type { DatabaseEvent, DatabaseVerdict } from '../seams.js';
+import type { DatabaseEvent, DatabaseVerdict } from '../../core/seams.js';
 import { SimCluster } from './cluster.js';
-import { FakeHost, FakeProcess, type Fate } from './fake-host.js';
+import { FakeHost, FakeProcess, type Fate } from './fixtures/fake-host.js';
 
 const END = '\xff';
 const TRANSACTIONS_MIN = 20_000;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bytes, DatabaseModel, text } from '../../contract/database-model.js';
+import { bytes, DatabaseModel, text } from '../../fixtures/database-model.js';
 import { type ScanLimits, Store } from './store.js';
 
 const UNBOUND: ScanLimits = { items: 0, bytes: 0 };

@@ -3,7 +3,7 @@
  * superseded versions says what to delete when they are too old to be read. So pruning costs a constant share of each write and never scans
  * the store.
  */
-import type { Bytes } from '../../ports.js';
+import type { Bytes } from '../../core/ports.js';
 import { ITEM_BYTES } from '../../database-client/sizes.js';
 import type { ReadItem } from '../../database-client/read-cache.js';
 import { OrderedIndex } from './ordered-index.js';

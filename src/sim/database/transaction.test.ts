@@ -1,7 +1,7 @@
 /** A single transaction: what it reads of the store and its own writes, and which keys it counts as read. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bytes, DatabaseModel, text } from '../../contract/database-model.js';
+import { bytes, DatabaseModel, text } from '../../fixtures/database-model.js';
 import {
   type AtomicOperation,
   type Database,
@@ -11,9 +11,9 @@ import {
   keySelector,
   type ReadTransaction,
   type Transaction,
-} from '../../ports.js';
+} from '../../core/ports.js';
 import { SimCluster } from './cluster.js';
-import { FakeHost, FakeProcess } from './fake-host.js';
+import { FakeHost, FakeProcess } from './fixtures/fake-host.js';
 
 const END = '\xff';
 

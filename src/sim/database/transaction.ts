@@ -12,7 +12,7 @@ import {
   type Transaction,
   type TransactionOptions,
   type Watch,
-} from '../../ports.js';
+} from '../../core/ports.js';
 import { rangeBytesMax } from '../../database-client/sizes.js';
 import type { Scheduled } from '../host.js';
 import { Attempt } from './attempt.js';

@@ -1,5 +1,5 @@
 /** A watch: it reads the value to compare with, waits for its transaction to commit, and then for a change. */
-import { type Bytes, type DatabaseError, databaseErrorCode as code, type Watch } from '../../ports.js';
+import { type Bytes, type DatabaseError, databaseErrorCode as code, type Watch } from '../../core/ports.js';
 import { equalBytes } from './binary.js';
 import { databaseError } from './codes.js';
 import type { SimDatabase } from './database.js';

@@ -2,7 +2,7 @@
  * The writes of one attempt of a transaction, in two forms: the mutations in their order, for the commit, and their result for each key,
  * for reading one's own writes. Callers must not change the bytes that they pass in.
  */
-import type { Bytes } from '../../ports.js';
+import type { Bytes } from '../../core/ports.js';
 import { applyAtomic, stampedKeyBounds, type ValueOperation } from './atomic.js';
 import { fromBinary, KEYS_END, keyAfter, toBinary, earlier } from './binary.js';
 import { RangeSet } from './range-set.js';

@@ -2,7 +2,7 @@
  * What `stat` reports about a file or directory beside its length. The latest values survive a crash, which a journal permits: it may commit
  * them at any moment.
  */
-import type { Micros } from '../../ports.js';
+import type { Micros } from '../../core/ports.js';
 
 export interface Attributes {
   /** Unlike any other on the disk. */

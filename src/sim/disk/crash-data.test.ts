@@ -1,10 +1,10 @@
 /** Every outcome of a crash for data is legal, and every legal outcome occurs. The brute force of `legal.ts` is the oracle. */
 import { describe, expect, test } from 'vitest';
-import { type Disk, type DiskFile, type Random, readFully } from '../../ports.js';
+import { type Disk, type DiskFile, type Random, readFully } from '../../core/ports.js';
 import { randomOf } from '../random.js';
-import type { CrashBehaviour, DiskVerdict, SeamEvent } from '../seams.js';
-import { type FileStep, legalContents } from './legal.js';
-import { contentOf, failing, Rig } from './rig.js';
+import type { CrashBehaviour, DiskVerdict, SeamEvent } from '../../core/seams.js';
+import { type FileStep, legalContents } from './fixtures/legal.js';
+import { contentOf, failing, Rig } from './fixtures/rig.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 

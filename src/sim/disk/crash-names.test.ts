@@ -1,10 +1,10 @@
 /** Every outcome of a crash for names is legal, and every legal outcome occurs. The brute force of `legal.ts` is the oracle. */
 import { describe, expect, test } from 'vitest';
-import { type Disk, PortError, type Random } from '../../ports.js';
+import { type Disk, PortError, type Random } from '../../core/ports.js';
 import { randomOf } from '../random.js';
-import type { CrashBehaviour } from '../seams.js';
-import { NameOracle, type NameStep } from './legal.js';
-import { contentOf, Rig } from './rig.js';
+import type { CrashBehaviour } from '../../core/seams.js';
+import { NameOracle, type NameStep } from './fixtures/legal.js';
+import { contentOf, Rig } from './fixtures/rig.js';
 
 const BEHAVIOURS: readonly (CrashBehaviour | undefined)[] = [undefined, 'mixed', 'lose', 'keep', 'tear', 'reorder', 'lose-names'];
 

@@ -10,8 +10,8 @@
  *   name. Moving or removing a directory requires everything before it. Moving a file requires the names of the directories that it moves
  *   into. So no rename loses a durable file.
  */
-import type { Random } from '../../ports.js';
-import type { CrashBehaviour } from '../seams.js';
+import type { Random } from '../../core/ports.js';
+import type { CrashBehaviour } from '../../core/seams.js';
 import type { DataOperation, DataWrite, Fate } from './file.js';
 import { SECTOR_BYTES } from './pages.js';
 import type { Directory, NameOperation } from './tree.js';

@@ -1,6 +1,6 @@
 /** What reading, writing and syncing a file do under each verdict. */
-import type { Random } from '../../ports.js';
-import type { DiskVerdict } from '../seams.js';
+import type { Random } from '../../core/ports.js';
+import type { DiskVerdict } from '../../core/seams.js';
 import type { SimulatedFile, WriteDamage } from './file.js';
 import { failure, type Tree } from './tree.js';
 

@@ -3,8 +3,8 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Disk, type DiskFile, PortError, writeFully } from '../../ports.js';
-import { Rig } from './rig.js';
+import { type Disk, type DiskFile, PortError, writeFully } from '../../core/ports.js';
+import { Rig } from './fixtures/rig.js';
 
 interface ModelFile {
   bytes: Uint8Array;

@@ -2,7 +2,7 @@
  * One file: the content that readers see (the cache), the content after a power loss (the platter), and the list of operations in between.
  * A sync applies whole operations to the platter. A crash applies as much of each as its fate says.
  */
-import type { Random } from '../../ports.js';
+import type { Random } from '../../core/ports.js';
 import type { Attributes } from './attributes.js';
 import { Content, PAGE_BYTES, type Page, pageBytes, SECTOR_BYTES } from './pages.js';
 

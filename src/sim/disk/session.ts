@@ -2,9 +2,9 @@
  * The Disk port of one incarnation. Faults judge every operation. It takes its time, has its effect when it completes, and settles as an
  * event of its process, so a dead incarnation never continues.
  */
-import { type Disk, type DiskFile, type Micros, type OpenMode, PortError, type Random } from '../../ports.js';
+import { type Disk, type DiskFile, type Micros, type OpenMode, PortError, type Random } from '../../core/ports.js';
 import type { Host, Incarnation } from '../host.js';
-import type { DiskOperation, DiskVerdict } from '../seams.js';
+import type { DiskOperation, DiskVerdict } from '../../core/seams.js';
 import type { CrashDraw } from './crash.js';
 import { type Damaged, readWith, syncWith, writeWith } from './effects.js';
 import type { SimulatedFile } from './file.js';

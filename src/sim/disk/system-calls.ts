@@ -4,7 +4,7 @@
  *
  * Errors: `PortError` with a DiskErrorCode, or `PathError`.
  */
-import type { Micros, Random } from '../../ports.js';
+import type { Micros, Random } from '../../core/ports.js';
 import type { Attributes } from './attributes.js';
 import { readWith, syncWith, writeWith } from './effects.js';
 import { SimulatedFile } from './file.js';

@@ -2,7 +2,7 @@
  * Names: the tree of directories as programs see it, the tree on the platter, and the journal of name operations in between. Names and data
  * become durable separately: data by `sync` of the file, a name by `syncDirectory` of its directory.
  */
-import { type DiskErrorCode, type OpenMode, PortError } from '../../ports.js';
+import { type DiskErrorCode, type OpenMode, PortError } from '../../core/ports.js';
 import type { Attributes } from './attributes.js';
 import type { CrashDraw } from './crash.js';
 import { SimulatedFile } from './file.js';

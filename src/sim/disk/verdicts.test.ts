@@ -1,8 +1,8 @@
 /** Every verdict of the disk seam: its effect on the program now and after a crash. */
 import { describe, expect, test } from 'vitest';
-import { type Disk, type DiskErrorCode, type DiskFile, readFully, writeFully } from '../../ports.js';
-import type { DiskOperation } from '../seams.js';
-import { contentOf, expecting, failing, filled, inOneIncarnation, judged, keep, put, outcomesOf } from './rig.js';
+import { type Disk, type DiskErrorCode, type DiskFile, readFully, writeFully } from '../../core/ports.js';
+import type { DiskOperation } from '../../core/seams.js';
+import { contentOf, expecting, failing, filled, inOneIncarnation, judged, keep, put, outcomesOf } from './fixtures/rig.js';
 
 const PAGE = 4096;
 const utf8 = new TextEncoder();

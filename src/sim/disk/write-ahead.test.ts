@@ -1,8 +1,8 @@
 /** The disk as programs use it: a small log that is killed at any moment, in a correct and in incorrect versions. */
 import { describe, expect, test } from 'vitest';
-import { type Disk, readFully, writeFully } from '../../ports.js';
+import { type Disk, readFully, writeFully } from '../../core/ports.js';
 import { randomOf } from '../random.js';
-import { Rig } from './rig.js';
+import { Rig } from './fixtures/rig.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 

@@ -4,7 +4,7 @@ import timersPromises from 'node:timers/promises';
 import { promisify } from 'node:util';
 import zlib from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { OneProcessWorld } from './one-process-world.js';
+import { OneProcessWorld } from './fixtures/one-process-world.js';
 
 const noop = (): void => undefined;
 

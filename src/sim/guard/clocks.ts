@@ -3,8 +3,8 @@
  * process has its own marks and measures. The platform has one timeline for the whole thread, where a run would see the entries of an
  * earlier one.
  */
-import { Attached } from '../../attached.js';
-import type { Random } from '../../ports.js';
+import { Attached } from '../../core/attached.js';
+import type { Random } from '../../core/ports.js';
 import { type Ambient, builtin, classPrototype, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
 

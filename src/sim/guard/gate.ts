@@ -3,7 +3,7 @@
  * first. If no guard is installed or no simulated process is running, the original is called. Otherwise the simulation serves or refuses
  * the call. Each thread has its own state, because each has its own globals.
  */
-import type { Random, Timer } from '../../ports.js';
+import type { Random, Timer } from '../../core/ports.js';
 import type { Entry, Section } from './swap.js';
 
 /**

@@ -8,7 +8,7 @@ import { hrtime } from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import zlib from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
-import { OneProcessWorld } from './one-process-world.js';
+import { OneProcessWorld } from './fixtures/one-process-world.js';
 
 const require = createRequire(import.meta.url);
 

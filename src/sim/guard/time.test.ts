@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import os from 'node:os';
 import timersPromises, { scheduler } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { OneProcessWorld, WALL_START_MICROS } from './one-process-world.js';
+import { OneProcessWorld, WALL_START_MICROS } from './fixtures/one-process-world.js';
 
 /** As modules of Node hold it that were loaded before. */
 const clearBefore = clearTimeout;

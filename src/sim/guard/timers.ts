@@ -2,8 +2,8 @@
  * Timers of simulated processes: the global functions, `node:timers`, `node:timers/promises` and `AbortSignal.timeout`, all on the
  * simulated monotonic clock. On every platform the handles have the methods of Node's, because the programs are written for Node.
  */
-import { Attached } from '../../attached.js';
-import type { Random } from '../../ports.js';
+import { Attached } from '../../core/attached.js';
+import type { Random } from '../../core/ports.js';
 import {
   type Ambient,
   builtin,

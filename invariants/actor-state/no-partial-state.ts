@@ -1,0 +1,52 @@
+/**
+ * The store contains what complete commits wrote, and nothing of uncommitted invocations. Lists of keys show this: a list contains every
+ * key that complete commits left, changed by the writes of its own invocation, and no other key.
+ */
+import { inRange } from '../bookkeeping/key-range.js';
+import { listed } from '../bookkeeping/message-text.js';
+import { CONTENT_TYPES, overlaid, StoreContents } from '../bookkeeping/store-contents.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const noPartialState: Invariant<EventBody> = {
+  id: 'no-partial-state',
+  statement: 'A list of keys shows everything that is committed, and of uncommitted writes only those of its own invocation.',
+  kind: 'always',
+  spec: 'KelpieActorState!NoPartialState',
+  eventTypes: [...CONTENT_TYPES, 'kv.list'],
+  start() {
+    const store = new StoreContents();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        const reading = store.observe(event);
+        // `transaction-atomicity` reports reads that match no possible content. Here reads only narrow the possible contents.
+        if (reading !== undefined) store.narrow(reading.actor, (content) => reading.valueOf(content) === reading.seen);
+        if (body.type !== 'kv.list' || !store.isCurrent(body.actor, body.token)) return undefined;
+        const { actor, token, begin, end, keys, limited } = body;
+        const buffer = store.buffer(actor, token);
+        const inList = (stored: ReadonlyMap<string, unknown>): string[] => [...stored.keys()].filter((key) => inRange(key, begin, end));
+        const shown = new Set(keys);
+        const agrees = store.narrow(actor, (content) => {
+          const expected = inList(overlaid(content.keys, buffer));
+          return limited
+            ? keys.every((key) => expected.includes(key))
+            : expected.length === shown.size && expected.every((key) => shown.has(key));
+        });
+        if (agrees) return undefined;
+        const [content] = store.contents(actor) ?? [];
+        const expected = inList(overlaid(content?.keys ?? new Map(), buffer));
+        const missing = limited ? [] : expected.filter((key) => !shown.has(key));
+        const extra = keys.filter((key) => !expected.includes(key));
+        return violationAt(
+          event,
+          `the list of ${actor} from '${begin}' shows exactly the keys of all commits and of this invocation (${expected.length})`,
+          `missing keys: ${listed(missing)}; unexpected keys: ${listed(extra)}`,
+          undefined,
+          [store.latestCommit(actor, missing[0] ?? extra[0])],
+        );
+      },
+      finish: () => (store.incomplete ? 'unknown' : undefined),
+    };
+  },
+};

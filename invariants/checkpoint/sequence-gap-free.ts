@@ -1,0 +1,55 @@
+/**
+ * Checkpoints beside a log have consecutive numbers, starting after the restored one. A checkpoint that could not be saved is reported, and
+ * its number counts. A program without a log may number its checkpoints in any way.
+ */
+import { incarnationOf } from '../bookkeeping/event-keys.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const sequenceGapFree: Invariant<EventBody> = {
+  id: 'sequence-gap-free',
+  statement: 'Checkpoints have no gaps: each one continues from the previous one, or from the restored one.',
+  kind: 'always',
+  spec: 'KelpieCheckpoint!SequenceGapFree',
+  eventTypes: ['wal.recover', 'checkpoint.save', 'checkpoint.restore', 'journal.unusable'],
+  start() {
+    /** Number of the latest checkpoint, by incarnation. */
+    const last = new Map<string, number>();
+    const latest = new Map<string, number>();
+    /** Incarnations with a log. */
+    const logged = new Set<string>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        const incarnation = incarnationOf(event);
+        const before = last.get(incarnation) ?? 0;
+        const witness = latest.get(incarnation);
+        latest.set(incarnation, event.index);
+        switch (body.type) {
+          case 'wal.recover':
+            logged.add(incarnation);
+            return undefined;
+          case 'checkpoint.restore':
+            last.set(incarnation, body.sequence);
+            return undefined;
+          case 'journal.unusable':
+            // The number of the checkpoint that could not be saved is used up.
+            if (body.what === 'checkpoint') last.set(incarnation, before + 1);
+            return undefined;
+          case 'checkpoint.save':
+            last.set(incarnation, body.sequence);
+            if (body.sequence === before + 1 || !logged.has(incarnation)) return undefined;
+            return violationAt(
+              event,
+              `the next checkpoint of ${incarnation} has number ${before + 1}`,
+              `it has number ${body.sequence}`,
+              undefined,
+              [witness],
+            );
+          default:
+            return undefined;
+        }
+      },
+    };
+  },
+};

@@ -1,0 +1,56 @@
+/**
+ * The commits of an actor form a chain: each builds on exactly one other, which an activation loaded or the previous commit wrote. Two
+ * commits that build on the same one are a lost update, and so is a commit that the next activation does not find.
+ */
+import { COMMIT_TYPES, type Commit, CommitTracker } from '../bookkeeping/commits.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { counted } from '../bookkeeping/message-text.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const serializableIsolation: Invariant<EventBody> = {
+  id: 'serializable-isolation',
+  statement: 'The commits of an actor take effect one after the other, each on the result of the previous one: no update is lost.',
+  kind: 'always',
+  spec: 'KelpieFDBTransaction!SerializableIsolation',
+  eventTypes: [...COMMIT_TYPES, 'activate.load'],
+  start() {
+    const commits = new CommitTracker();
+    /** The applied commits of each actor by number. */
+    const orders = new Map<string, Map<number, Commit>>();
+    /** The newest activation of each actor, and how many commits it found. */
+    const loads = new Map<string, { readonly token: number; readonly stateVersion: number; readonly event: number }>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        if (body.type === 'activate.load') {
+          const { actor, token, stateVersion } = body;
+          if ((loads.get(actor)?.token ?? -1) < token) loads.set(actor, { token, stateVersion, event: event.index });
+          const missed = [...commits.of(actor).values()].find(
+            (commit) => commit.fate === 'applied' && commit.token < token && commit.stateVersion > stateVersion,
+          );
+          if (missed === undefined) return undefined;
+          const expected = `the activation under token ${token} finds at least ${counted(missed.stateVersion, 'commit')} of ${actor}, up to ${missed.commit}`;
+          return violationAt(event, expected, `it finds ${stateVersion}`, undefined, [missed.event]);
+        }
+        const { actor, commit } = commits.observe(event) ?? {};
+        if (actor === undefined || commit === undefined || commit.fate !== 'applied') return undefined;
+        const order = getOrInsert(orders, actor, () => new Map<number, Commit>());
+        const other = getOrInsert(order, commit.stateVersion, () => commit);
+        if (other.commit !== commit.commit) {
+          return violationAt(
+            event,
+            `only one commit of ${actor} has number ${commit.stateVersion}`,
+            `${other.commit} and ${commit.commit} have this number`,
+            undefined,
+            [other.event],
+          );
+        }
+        const load = loads.get(actor);
+        if (load === undefined || commit.token >= load.token || commit.stateVersion <= load.stateVersion) return undefined;
+        const expected = `the activation under token ${load.token} found all commits of ${actor} under older tokens (${load.stateVersion})`;
+        return violationAt(event, expected, `${commit.commit} took effect as number ${commit.stateVersion}`, undefined, [load.event]);
+      },
+    };
+  },
+};

@@ -1,0 +1,69 @@
+/**
+ * A node that keeps one record too many for each call runs out of memory after days, and no run is that long. So each node reports the sizes
+ * of its collections when all clients are done, and again until its own work has ended too.
+ */
+import { bodyOf, type CollectionSize, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { incarnationOf } from '../bookkeeping/event-keys.js';
+import { type Invariant, violationAt } from '../../src/core/invariant.js';
+
+const REASONS = {
+  work: 'no work is under way',
+  actor: 'the run has no more actors',
+  peer: 'the run has no more processes',
+} as const satisfies Record<CollectionSize['per'], string>;
+
+/** Agents work on messages after their clients have left. Each step makes further work for at most this long. */
+const STEP_MICROS: Micros = 35_000_000;
+
+/** A node commits a sign of life more often than this. One that has no answer for so long still waits behind the backlog of a narrow link. */
+const SILENCE_MICROS: Micros = 15_000_000;
+
+interface Excess {
+  readonly event: TraceEvent;
+  /** Its work may wait for the database. */
+  readonly isCutOff: boolean;
+  /** Collections that were above their base line in every report of the node. */
+  readonly collections: readonly CollectionSize[];
+}
+
+export const memoryReturns: Invariant<EventBody> = {
+  id: 'memory-returns',
+  statement: 'After healing, the collections in the memory of a node return to their base line: none grows with the number of calls.',
+  kind: 'eventually',
+  eventTypes: ['boot', 'request.accept', 'message.step', 'database', 'node.sizes', 'kill', 'exit'],
+  start() {
+    const actors = new Set<string>();
+    let processes = 0;
+    let workUntil: Micros = 0;
+    const excesses = new Map<string, Excess>();
+    const answeredAt = new Map<NodeId, Micros>();
+    const baseLine = ({ per }: CollectionSize): number => ({ work: 0, actor: actors.size, peer: processes })[per];
+    return {
+      observe(event): undefined {
+        const body = bodyOf(event);
+        if (body.type === 'boot') processes += 1;
+        else if (body.type === 'database') answeredAt.set(event.node, event.at);
+        else if (body.type === 'request.accept') actors.add(body.actor);
+        else if (body.type === 'message.step') workUntil = body.how === 'new' ? event.at + STEP_MICROS : workUntil;
+        else if (body.type !== 'node.sizes') excesses.delete(incarnationOf(event));
+        else {
+          const before = excesses.get(incarnationOf(event))?.collections ?? body.collections;
+          const collections = body.collections.filter((one) => one.entries > baseLine(one) && before.some(({ name }) => name === one.name));
+          const isCutOff = event.at - (answeredAt.get(event.node) ?? event.at) > SILENCE_MICROS;
+          excesses.set(incarnationOf(event), { event, isCutOff, collections });
+        }
+      },
+      finish() {
+        for (const { event, isCutOff, collections } of excesses.values()) {
+          const first = collections.find(({ per }) => per !== 'work' || (event.at >= workUntil && !isCutOff));
+          if (first === undefined) continue;
+          const expected = `${event.node} has at most ${baseLine(first)} ${first.name} in memory, since ${REASONS[first.per]}`;
+          return violationAt(event, expected, `it keeps ${first.entries} ${first.name}`);
+        }
+        return undefined;
+      },
+    };
+  },
+};

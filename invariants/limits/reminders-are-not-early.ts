@@ -1,0 +1,63 @@
+/**
+ * A reminder does not fire before its time, although wall clocks jump. Monotonic clocks may differ, by at most `leaseSkewMicros` during one lease.
+ * After the whole cluster was down, a wall clock says how much time has passed, so nothing is known about reminders from before.
+ */
+import type { Micros } from '../../src/core/ports.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+interface Setting {
+  readonly at: Micros;
+  readonly event: number;
+  readonly afterMicros: Micros;
+  readonly everyMicros: Micros | null;
+  readonly dueMicros: Micros;
+}
+
+/** Whether this setting has planned the due time, directly or by its repetition. */
+const hasPlanned = ({ dueMicros, everyMicros }: Setting, due: Micros): boolean =>
+  everyMicros === null ? due === dueMicros : due >= dueMicros && (due - dueMicros) % everyMicros === 0;
+
+export const remindersAreNotEarly: Invariant<EventBody> = {
+  id: 'reminders-are-not-early',
+  statement: 'A reminder does not fire before its time, whatever the wall clocks of the nodes say.',
+  kind: 'always',
+  eventTypes: ['reminder.set', 'reminder.fire', 'reminder.clock'],
+  start(knobs = {}) {
+    const { leaseMicros, leaseSkewMicros } = { ...KNOB_MAXIMA, ...knobs };
+    const settings = new Map<string, Setting[]>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        switch (body.type) {
+          case 'reminder.clock':
+            if (body.how === 'wall-clock') settings.clear();
+            return undefined;
+          case 'reminder.set':
+            getOrInsert(settings, `${body.name} of ${body.actor}`, () => []).push({ ...body, at: event.at, event: event.index });
+            return undefined;
+          case 'reminder.fire': {
+            const reminder = `${body.name} of ${body.actor}`;
+            const setting = settings.get(reminder)?.findLast((one) => hasPlanned(one, body.dueMicros));
+            if (setting === undefined) return undefined;
+            const expectedMicros = setting.afterMicros + body.dueMicros - setting.dueMicros;
+            const waitedMicros = event.at - setting.at;
+            const skewMicros = Math.ceil((expectedMicros / leaseMicros + 1) * leaseSkewMicros);
+            if (waitedMicros + skewMicros >= expectedMicros) return undefined;
+            return violationAt(
+              event,
+              `reminder ${reminder} fires ${expectedMicros} us after it was set, or up to ${skewMicros} us earlier`,
+              `it fires after ${waitedMicros} us`,
+              undefined,
+              [setting.event],
+            );
+          }
+          default:
+            return undefined;
+        }
+      },
+    };
+  },
+};

@@ -1,0 +1,174 @@
+/**
+ * A call that succeeds after 20 seconds breaks no other invariant. Its whole time has no tight bound, since it waits for other calls and for
+ * the code of its actor. But each step of the runtime is a known number of messages in a row.
+ */
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { counted } from '../bookkeeping/message-text.js';
+import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+
+/** Messages in a row that each step may take. A read, a commit and the read version of a transaction are two each. */
+const MESSAGES = {
+  'the first attempt': 0,
+  // A sender that does not know the incarnation of the receiver learns it and sends again.
+  'the delivery': 3,
+  // A repeated call looks for its outcome, the chunks of that, and its digest.
+  'the start of the next call': 8,
+  // The same reads, or those of reminders, and the commit.
+  'the commit': 10,
+  'the answer': 0,
+  'the way back': 1,
+  // A node changes the registry in one transaction at a time. Four may be ahead of this one, and the load follows it.
+  'the activation': 60,
+  'the release': 60,
+  'the transfer': 4,
+  'the move': 10,
+  'the handover': 3,
+} as const;
+type Step = keyof typeof MESSAGES;
+
+/** These may conflict, or wait for a transaction that did. */
+const OF_REGISTRY: ReadonlySet<Step> = new Set(['the activation', 'the release', 'the move']);
+/** The longest pause of a transaction after a conflict. */
+const BACK_OFF_MICROS: Micros = 1_000_000;
+/** With more actors, one transaction may not have room for all. */
+const CROWD = 200;
+
+/** For the batches in which the database commits, in each transaction. */
+const SLACK_MICROS: Micros = 2_000;
+const TRANSACTION_MESSAGES = 10;
+
+class StepsArePromptChecker implements Checker {
+  readonly #messageMicros: Micros;
+  /** A step that begins again counts from then, so repeated requests and lost races only make it look shorter. */
+  readonly #begun = new Map<string, TraceEvent>();
+  /** When a request of each node to the database failed last. */
+  readonly #failedAt = new Map<NodeId, Micros>();
+  readonly #actors = new Set<string>();
+
+  constructor(messageMicros: Micros) {
+    this.#messageMicros = messageMicros;
+  }
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    const on = (name: string, node = event.node): string => `${name} on ${node}`;
+    const begin = (step: Step, of: string): undefined => void this.#begun.set(`${step} of ${of}`, event);
+    const end = (step: Step, of: string): ViolationDetails | undefined => this.#end(step, `${step} of ${of}`, event);
+    switch (body.type) {
+      case 'client.invoke':
+        return begin('the first attempt', body.request);
+      case 'client.attempt':
+        begin('the delivery', on(body.request, body.to));
+        return end('the first attempt', body.request);
+      case 'forward':
+        return begin('the delivery', on(body.request, body.to));
+      case 'request.refuse':
+        return end('the delivery', on(body.request));
+      case 'request.accept':
+        begin('the start of the next call', on(body.actor));
+        return end('the delivery', on(body.request));
+      case 'activate.done':
+      case 'request.duplicate':
+      case 'forward.fail':
+      case 'invoke.code-end':
+      case 'invoke.overrun':
+        return begin('the start of the next call', on(body.actor));
+      case 'invoke.start':
+        return body.tries === 1 ? end('the start of the next call', on(body.actor)) : undefined;
+      case 'commit.start':
+        return begin('the commit', on(body.actor));
+      case 'commit.done':
+        return end('the commit', on(body.actor));
+      case 'invoke.end':
+        if (body.outcome === 'ok') begin('the answer', on(`${body.actor} to ${body.request}`));
+        return begin('the start of the next call', on(body.actor));
+      case 'request.answer':
+        begin('the start of the next call', on(body.actor));
+        begin('the way back', body.request);
+        return end('the answer', on(`${body.actor} to ${body.request}`));
+      case 'client.answer':
+        return body.outcome === 'ok' ? end('the way back', body.request) : undefined;
+      case 'database':
+        return body.outcome === 'committed' ? undefined : void this.#failedAt.set(event.node, event.at);
+      case 'activate.start':
+        this.#actors.add(body.actor);
+        return begin('the activation', on(body.actor));
+      case 'activate.load':
+      case 'claim.lost':
+        return end('the activation', on(body.actor));
+      case 'deactivate.done':
+        return begin('the release', `${body.actor} with token ${body.token}`);
+      case 'claim.release':
+        return end('the release', `${body.actor} with token ${body.token}`);
+      case 'migrate.stop':
+        this.#begun.delete(`the release of ${body.actor} with token ${body.token}`);
+        return begin('the transfer', body.actor);
+      case 'migrate.transfer':
+        begin('the move', body.actor);
+        return end('the transfer', body.actor);
+      case 'migrate.move':
+        begin('the handover', body.actor);
+        return end('the move', body.actor);
+      case 'migrate.start':
+        return end('the handover', body.actor);
+      default:
+        return undefined;
+    }
+  }
+
+  #end(step: Step, what: string, event: TraceEvent): ViolationDetails | undefined {
+    const begun = this.#begun.get(what);
+    this.#begun.delete(what);
+    const transactions = Math.max(1, MESSAGES[step] / TRANSACTION_MESSAGES);
+    const boundMicros = MESSAGES[step] * this.#messageMicros + transactions * SLACK_MICROS;
+    if (begun === undefined || event.at - begun.at <= boundMicros) return undefined;
+    const hasConflicted = (this.#failedAt.get(event.node) ?? Number.NEGATIVE_INFINITY) >= begun.at - BACK_OFF_MICROS;
+    if (OF_REGISTRY.has(step) && (hasConflicted || this.#actors.size > CROWD)) return undefined;
+    return violationAt(
+      event,
+      `${what} takes at most ${boundMicros} us, since it needs ${counted(MESSAGES[step], 'message')} in a row`,
+      `${step} takes ${event.at - begun.at} us without any fault`,
+      undefined,
+      [begun.index],
+    );
+  }
+}
+
+export const stepsArePrompt: Invariant<EventBody> = {
+  id: 'steps-are-prompt',
+  statement: 'Before the first fault, each step of a call, an activation, a release and a migration takes no longer than its messages.',
+  kind: 'always',
+  eventTypes: [
+    ...DISTURBANCES,
+    'client.invoke',
+    'client.attempt',
+    'client.answer',
+    'forward',
+    'forward.fail',
+    'request.refuse',
+    'request.accept',
+    'request.duplicate',
+    'request.answer',
+    'activate.done',
+    'invoke.start',
+    'invoke.end',
+    'invoke.code-end',
+    'invoke.overrun',
+    'commit.start',
+    'commit.done',
+    'database',
+    'activate.start',
+    'activate.load',
+    'claim.lost',
+    'deactivate.done',
+    'claim.release',
+    'migrate.stop',
+    'migrate.transfer',
+    'migrate.move',
+    'migrate.start',
+  ],
+  start: (_, messageMicros) => whileUndisturbed(messageMicros, (micros) => new StepsArePromptChecker(micros)),
+};

@@ -1,0 +1,94 @@
+/**
+ * A node that wants an actor takes it over after the lease record has not changed for the length of the lease. Otherwise the actors of a
+ * hanging node would stay unavailable, and no safety invariant would notice.
+ *
+ * Nodes measure this time with their own clocks. Over the length of a lease these may differ by grace and skew, which the checker allows
+ * for. If clocks differ by more, the run is outside its fault budget and the invariant is not required.
+ */
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { type ViolationDetails, violationAt, type Checker, type Knobs, type Invariant } from '../../src/core/invariant.js';
+
+type ClaimRead = Extract<EventBody, { readonly type: 'claim.read' }>;
+
+/** A lease record, and when a node read it first. */
+interface Observed {
+  readonly token: number;
+  readonly leaseVersion: number;
+  readonly at: Micros;
+  readonly readVersion: number;
+  /** Index of that event. */
+  readonly event: number;
+}
+
+class LeasesAreTakenOverChecker implements Checker {
+  /** How much clocks may differ over the length of a lease. */
+  readonly #differenceMicros: Micros;
+  /** By node and actor. */
+  readonly #observed = new Map<NodeId, Map<string, Observed>>();
+  #violation: ViolationDetails | undefined;
+
+  constructor(knobs: Knobs) {
+    const { leaseGraceMicros, leaseSkewMicros } = { ...KNOB_MAXIMA, ...knobs };
+    this.#differenceMicros = leaseGraceMicros + leaseSkewMicros;
+  }
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    switch (body.type) {
+      case 'boot':
+        this.#observed.delete(event.node);
+        return undefined;
+      case 'claim.read':
+        if (body.decision === 'existing') this.#violation ??= this.#judge(event, body);
+        else this.#forget(event.node, body.actor);
+        return undefined;
+      // The lease has changed. A read that started before may still have its event later, so the time starts again.
+      case 'failover.actor':
+      case 'claim.commit':
+        this.#forget(event.node, body.actor);
+        return undefined;
+      default:
+        return undefined;
+    }
+  }
+
+  finish(): ViolationDetails | undefined {
+    return this.#violation;
+  }
+
+  #forget(node: NodeId, actor: string): void {
+    this.#observed.get(node)?.delete(actor);
+  }
+
+  #judge(event: TraceEvent, { actor, owner, token, leaseVersion, leaseMicros, readVersion }: ClaimRead): ViolationDetails | undefined {
+    const observed = this.#observed.get(event.node) ?? new Map<string, Observed>();
+    this.#observed.set(event.node, observed);
+    const first = observed.get(actor);
+    if (first === undefined || first.token !== token || first.leaseVersion !== leaseVersion) {
+      observed.set(actor, { token, leaseVersion, at: event.at, readVersion, event: event.index });
+      return undefined;
+    }
+    // The event of a slow read comes late. The database counts a million versions a second, so they say when the lease was read.
+    const unchangedMicros = Math.min(event.at - first.at, readVersion - first.readVersion);
+    const limitMicros = leaseMicros + this.#differenceMicros;
+    if (unchangedMicros < limitMicros) return undefined;
+    return violationAt(
+      event,
+      `${event.node} takes ${actor} over from ${owner ?? 'no node'} after its lease has not changed for ${limitMicros} us`,
+      `it has seen version ${leaseVersion} of the lease (token ${token}) for ${unchangedMicros} us and does not take the actor over`,
+      undefined,
+      [first.event],
+    );
+  }
+}
+
+export const leasesAreTakenOver: Invariant<EventBody> = {
+  id: 'leases-are-taken-over',
+  statement: 'If a lease is not renewed for its whole length, a node that wants the actor takes it over.',
+  kind: 'eventually',
+  eventTypes: ['boot', 'claim.read', 'claim.commit', 'failover.actor'],
+  start: (knobs = {}) => new LeasesAreTakenOverChecker(knobs),
+};

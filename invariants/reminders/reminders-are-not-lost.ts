@@ -1,0 +1,81 @@
+/**
+ * A reminder that was set fires or is cancelled. The system has time to recover after the due time and after healing, and to wait for the pauses
+ * after failures.
+ */
+import type { Micros } from '../../src/core/ports.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { COMMIT_TYPES, CommitTracker } from '../bookkeeping/commits.js';
+import { TIME_SINCE_HEAL_TYPES, TimeSinceHeal } from '../bookkeeping/time-since-heal.js';
+import { violationAt, type Checker, type Invariant, type ViolationDetails } from '../../src/core/invariant.js';
+
+type Write = Extract<EventBody, { readonly type: 'reminder.write' }>;
+
+/** Longer than a cluster needs to take over the actors of a dead node, and the search for due reminders. */
+const LATE_MICROS_MAX: Micros = 60_000_000;
+/** Pause after the first failure. Each further one doubles it, so all pauses together are shorter than the next one. */
+const PAUSE_MICROS: Micros = 1_000_000;
+
+class RemindersAreNotLostChecker implements Checker {
+  readonly #time = new TimeSinceHeal();
+  readonly #commits = new CommitTracker();
+  /** The changes of each commit whose result is open, by actor and commit. */
+  readonly #writes = new Map<string, { readonly write: Write; readonly event: TraceEvent }[]>();
+  /** The last change of each reminder, with the number of its commit. */
+  readonly #stored = new Map<string, { readonly write: Write; readonly event: TraceEvent; readonly version: number }>();
+  /** The clock of reminders minus the time of the run, as an invocation saw it last. */
+  #offset: number | undefined;
+  #now: Micros = 0;
+
+  observe(event: TraceEvent): undefined {
+    this.#time.observe(event);
+    this.#now = event.at;
+    const body = bodyOf(event);
+    if (body.type === 'reminder.set') this.#offset = body.dueMicros - body.afterMicros - event.at;
+    if (body.type === 'reminder.write') {
+      const key = `${body.actor} ${body.commit}`;
+      this.#writes.set(key, [...(this.#writes.get(key) ?? []), { write: body, event }]);
+      return;
+    }
+    const { actor, commit } = this.#commits.observe(event) ?? {};
+    if (actor === undefined || commit?.fate !== 'applied') return;
+    for (const change of this.#writes.get(`${actor} ${commit.commit}`) ?? []) {
+      const reminder = `${change.write.name} of ${actor}`;
+      // The event of an earlier commit may come later.
+      if ((this.#stored.get(reminder)?.version ?? 0) < commit.stateVersion) {
+        this.#stored.set(reminder, { ...change, version: commit.stateVersion });
+      }
+    }
+  }
+
+  finish(): ViolationDetails | undefined {
+    for (const [reminder, { write, event, version }] of this.#stored) {
+      const { after } = write;
+      if (after === null || this.#offset === undefined || this.#changedUnseen(write.actor, version)) continue;
+      const overdue = this.#time.until(this.#now, after.dueMicros - this.#offset);
+      const limit = LATE_MICROS_MAX + PAUSE_MICROS * 2 ** after.failures;
+      if (overdue <= limit) continue;
+      return violationAt(
+        event,
+        `reminder ${reminder} fires or is cancelled within ${limit} us after its due time and after healing`,
+        `it has not done so ${overdue} us later`,
+      );
+    }
+    return undefined;
+  }
+
+  /** Whether a later commit may have changed the reminder without an event, because its node died. */
+  #changedUnseen(actor: string, version: number): boolean {
+    return [...this.#commits.of(actor).values()].some(({ fate, stateVersion }) => fate === 'open' && stateVersion > version);
+  }
+}
+
+export const remindersAreNotLost: Invariant<EventBody> = {
+  id: 'reminders-are-not-lost',
+  statement: 'A reminder that was set fires after its due time, unless it is cancelled before, whichever nodes fail or restart.',
+  kind: 'eventually',
+  spec: 'KelpieReminders!NoLostReminder',
+  // A running process renews its leases regularly, so their events serve as a clock.
+  eventTypes: [...COMMIT_TYPES, ...TIME_SINCE_HEAL_TYPES, 'reminder.set', 'reminder.write', 'lease.renew'],
+  start: () => new RemindersAreNotLostChecker(),
+};

@@ -1,0 +1,20 @@
+/**
+ * Some of an answer follows from its request alone: its form, and values that no other operation changes. The client judges that when it
+ * records the answer, because only the scenario knows what it asked for.
+ */
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const answersFitRequests: Invariant<EventBody> = {
+  id: 'answers-fit-requests',
+  statement: 'A successful answer has the form that its operation promises, and contradicts nothing that the request said.',
+  kind: 'always',
+  eventTypes: ['op.ok'],
+  start: () => ({
+    observe(event) {
+      const body = bodyOf(event);
+      if (body.type !== 'op.ok' || body.flaw === undefined) return undefined;
+      return violationAt(event, `the answer to ${body.op} fits its request`, body.flaw);
+    },
+  }),
+};

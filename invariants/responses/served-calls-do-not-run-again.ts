@@ -1,0 +1,73 @@
+/**
+ * The commit of a repeated request finds the stored outcome, so a second run has no effect in Kelpie. But it is paid for, and so is every model or
+ * service that it asks. Only the first copy of a request may run without a look for the outcome. It may arrive after its repetitions, so a request
+ * is judged only if its first copy started before another one was sent.
+ */
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+
+interface Request {
+  /** `unknown`: a second copy was sent before the first one started. */
+  first: 'sent' | 'started' | 'unknown';
+  committed: TraceEvent | undefined;
+}
+
+class ServedCallsDoNotRunAgainChecker implements Checker {
+  /** By id and actor. Requests to different actors may have the same id. */
+  readonly #requests = new Map<string, Map<string, Request>>();
+  /** Half of the shortest time for which a node keeps outcomes, which leaves room for wrong clocks. */
+  #keptMicros = Number.POSITIVE_INFINITY;
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    switch (body.type) {
+      case 'node.settings':
+        this.#keptMicros = Math.min(this.#keptMicros, (body.settings['outcomeKeptMicros'] ?? Number.POSITIVE_INFINITY) / 2);
+        return undefined;
+      case 'client.invoke': {
+        this.#repeated(body.request);
+        const actors = getOrInsert(this.#requests, body.request, () => new Map<string, Request>());
+        if (!actors.has(body.actor)) actors.set(body.actor, { first: 'sent', committed: undefined });
+        return undefined;
+      }
+      case 'client.attempt':
+        return body.attempt > 1 ? this.#repeated(body.request) : undefined;
+      case 'forward.fail':
+        return this.#repeated(body.request);
+      case 'invoke.end': {
+        const request = this.#requests.get(body.request)?.get(body.actor);
+        if (request !== undefined && body.commit !== null) request.committed ??= event;
+        return undefined;
+      }
+      case 'invoke.start': {
+        const request = this.#requests.get(body.request)?.get(body.actor);
+        if (request?.first === 'sent') request.first = 'started';
+        const committed = request?.first === 'started' && body.tries === 1 ? request.committed : undefined;
+        if (committed === undefined || event.at - committed.at >= this.#keptMicros) return undefined;
+        return violationAt(
+          event,
+          `a repetition of request ${body.request} to ${body.actor} gets the stored outcome`,
+          `${event.node} runs '${body.operation}' again`,
+          undefined,
+          [committed.index],
+        );
+      }
+      default:
+        return undefined;
+    }
+  }
+
+  #repeated(id: string): undefined {
+    for (const request of this.#requests.get(id)?.values() ?? []) if (request.first === 'sent') request.first = 'unknown';
+  }
+}
+
+export const servedCallsDoNotRunAgain: Invariant<EventBody> = {
+  id: 'served-calls-do-not-run-again',
+  statement: 'The code of an actor does not run again for a request of a client that has committed.',
+  kind: 'always',
+  eventTypes: ['node.settings', 'client.invoke', 'client.attempt', 'forward.fail', 'invoke.start', 'invoke.end'],
+  start: () => new ServedCallsDoNotRunAgainChecker(),
+};

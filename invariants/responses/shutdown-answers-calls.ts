@@ -1,0 +1,59 @@
+/** Before a node stops in order it answers every call that it accepted, if only with `shutting-down`. */
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { listed } from '../bookkeeping/message-text.js';
+import { type ViolationDetails, violationAt, type Checker, type Invariant } from '../../src/core/invariant.js';
+
+class ShutdownAnswersCallsChecker implements Checker {
+  /** Open requests of the running incarnation of each node, with how many responses each needs. */
+  readonly #open = new Map<string, Map<string, number>>();
+  /** The event that accepted each of them. */
+  readonly #accepted = new Map<string, number>();
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    const { node } = event;
+    switch (body.type) {
+      case 'kill':
+        this.#open.delete(node);
+        return undefined;
+      case 'request.accept':
+      case 'request.answer': {
+        const open = this.#open.get(node) ?? new Map<string, number>();
+        this.#open.set(node, open);
+        const times = (open.get(body.request) ?? 0) + (body.type === 'request.accept' ? 1 : -1);
+        if (times < 0) return violationAt(event, `${node} answers ${body.request} as often as it accepted it`, 'it answers it again');
+        if (times === 0) {
+          open.delete(body.request);
+          this.#accepted.delete(`${node} ${body.request}`);
+        } else {
+          open.set(body.request, times);
+          this.#accepted.set(`${node} ${body.request}`, event.index);
+        }
+        return undefined;
+      }
+      case 'exit': {
+        const unanswered = [...(this.#open.get(node)?.keys() ?? [])];
+        this.#open.delete(node);
+        if (unanswered.length === 0) return undefined;
+        return violationAt(
+          event,
+          `${node} answers every accepted call before it stops`,
+          `unanswered calls (${unanswered.length}): ${listed(unanswered)}`,
+          undefined,
+          unanswered.map((request) => this.#accepted.get(`${node} ${request}`)),
+        );
+      }
+      default:
+        return undefined;
+    }
+  }
+}
+
+export const shutdownAnswersCalls: Invariant<EventBody> = {
+  id: 'shutdown-answers-calls',
+  statement: 'A node answers each accepted call exactly once. When it stops in order, no accepted call is left without a response.',
+  kind: 'always',
+  eventTypes: ['kill', 'exit', 'request.accept', 'request.answer'],
+  start: () => new ShutdownAnswersCallsChecker(),
+};

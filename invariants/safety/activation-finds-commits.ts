@@ -1,0 +1,40 @@
+/**
+ * Each commit carries the number of commits that the actor has had, and each activation reports how many it found. An activation must find
+ * at least those of all earlier claims, even if the store was hard to read.
+ */
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { counted } from '../bookkeeping/message-text.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const activationFindsCommits: Invariant<EventBody> = {
+  id: 'activation-finds-commits',
+  statement: 'An activation finds everything that was committed before. An actor that cannot be read does not start with an empty state.',
+  kind: 'always',
+  eventTypes: ['commit.done', 'activate.load'],
+  start() {
+    /** The highest commit number under each token of each actor, and its event. */
+    const actors = new Map<string, Map<number, { readonly commits: number; readonly event: number }>>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        if (body.type !== 'commit.done' && body.type !== 'activate.load') return undefined;
+        const { actor, token, stateVersion } = body;
+        const claims = getOrInsert(actors, actor, () => new Map());
+        if (body.type === 'commit.done') {
+          if (stateVersion > (claims.get(token)?.commits ?? 0)) claims.set(token, { commits: stateVersion, event: event.index });
+          return undefined;
+        }
+        const missed = [...claims].find(([claim, { commits }]) => claim < token && commits > stateVersion)?.[1];
+        if (missed === undefined) return undefined;
+        return violationAt(
+          event,
+          `${event.node} finds at least ${counted(missed.commits, 'commit')} of ${actor}`,
+          `it finds ${stateVersion}`,
+          undefined,
+          [missed.event],
+        );
+      },
+    };
+  },
+};

@@ -1,0 +1,50 @@
+/**
+ * A caller that is overtaken again and again only looks slow to all other invariants. Calls that arrive before their actor is active may take
+ * a detour over other nodes, and a repeated one joins its first copy. So only the others have a place in line.
+ */
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { actorOf, localKey } from '../bookkeeping/event-keys.js';
+import { type Invariant, violationAt } from '../../src/core/invariant.js';
+
+interface Mailbox {
+  /** Index of the event that accepted each waiting call. */
+  readonly waiting: Map<string, number>;
+  /** The call that started last. */
+  last?: { readonly request: string; readonly accepted: number; readonly started: TraceEvent };
+}
+
+export const callsAreNotOvertaken: Invariant<EventBody> = {
+  id: 'calls-are-not-overtaken',
+  statement: 'An active actor starts its calls in the order in which its node accepted them.',
+  kind: 'always',
+  eventTypes: ['activate.done', 'request.accept', 'request.duplicate', 'request.answer', 'invoke.start'],
+  start() {
+    const mailboxes = new Map<string, Mailbox>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        const key = localKey(event, actorOf(body) ?? '');
+        if (body.type === 'activate.done') mailboxes.set(key, { waiting: new Map() });
+        const mailbox = mailboxes.get(key);
+        if (mailbox === undefined) return undefined;
+        const { waiting, last } = mailbox;
+        if (body.type === 'request.accept') waiting.set(body.request, event.index);
+        if (body.type === 'request.duplicate' || body.type === 'request.answer') waiting.delete(body.request);
+        if (body.type !== 'invoke.start') return undefined;
+        const accepted = waiting.get(body.request);
+        if (accepted === undefined) return undefined;
+        waiting.delete(body.request);
+        mailbox.last = { request: body.request, accepted, started: event };
+        if (last === undefined || last.accepted < accepted) return undefined;
+        return violationAt(
+          event,
+          `${body.actor} starts ${body.request} before ${last.request}, which ${event.node} accepted later`,
+          'the later call started first',
+          undefined,
+          [accepted, last.accepted, last.started.index],
+        );
+      },
+    };
+  },
+};

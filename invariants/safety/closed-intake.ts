@@ -1,0 +1,30 @@
+/** A node refuses new calls from the moment when it announces its shutdown. */
+import { incarnationOf } from '../bookkeeping/event-keys.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const closedIntake: Invariant<EventBody> = {
+  id: 'closed-intake',
+  statement: 'A node that is shutting down accepts no new calls. It refuses them at once, so that callers can try another node.',
+  kind: 'always',
+  eventTypes: ['node.stop', 'request.accept'],
+  start() {
+    /** Incarnations that are shutting down, with the event that announced it. */
+    const stopping = new Map<string, number>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        if (body.type === 'node.stop') stopping.set(incarnationOf(event), event.index);
+        const stop = stopping.get(incarnationOf(event));
+        if (body.type !== 'request.accept' || stop === undefined) return undefined;
+        return violationAt(
+          event,
+          `${event.node}, which is shutting down, refuses ${body.request}`,
+          `it accepts it for ${body.actor}`,
+          undefined,
+          [stop],
+        );
+      },
+    };
+  },
+};

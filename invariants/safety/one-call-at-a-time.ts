@@ -1,0 +1,45 @@
+/**
+ * A node runs the code of an actor for one call at a time, also when a call was stopped at its deadline and its code has not ended. Its
+ * effects on the world outside would mix with those of the next call.
+ */
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { incarnationOf } from '../bookkeeping/event-keys.js';
+import { type Invariant, violationAt } from '../../src/core/invariant.js';
+
+export const oneCallAtATime: Invariant<EventBody> = {
+  id: 'one-call-at-a-time',
+  statement: 'An actor begins a call only when the code of the call before has ended, or was given up as hanging.',
+  kind: 'always',
+  eventTypes: ['invoke.start', 'invoke.end', 'invoke.code-end', 'invoke.overrun'],
+  start() {
+    /** Stopped calls whose code runs, by incarnation and actor, with the event that ended them. */
+    const running = new Map<string, number>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        switch (body.type) {
+          case 'invoke.end':
+            if (body.codeRuns === true) running.set(`${incarnationOf(event)} ${body.actor}`, event.index);
+            return undefined;
+          case 'invoke.code-end':
+          case 'invoke.overrun':
+            running.delete(`${incarnationOf(event)} ${body.actor}`);
+            return undefined;
+          case 'invoke.start': {
+            const stopped = running.get(`${incarnationOf(event)} ${body.actor}`);
+            if (stopped === undefined) return undefined;
+            return violationAt(
+              event,
+              `${body.actor} begins ${body.request} when the code of the call before has ended`,
+              'that code still runs',
+              undefined,
+              [stopped],
+            );
+          }
+          default:
+            return undefined;
+        }
+      },
+    };
+  },
+};

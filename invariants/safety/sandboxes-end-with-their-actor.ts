@@ -1,0 +1,48 @@
+/**
+ * When a node has stopped an actor, another one may start it. A sandbox that still runs here would go on beside the new one: after a teleport, the
+ * actor would exist twice.
+ */
+import { localKey } from '../bookkeeping/event-keys.js';
+import { bodyOf, type EventBody, type SandboxState } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+interface Held {
+  readonly actor: string;
+  readonly state: SandboxState;
+  readonly event: number;
+}
+
+export const sandboxesEndWithTheirActor: Invariant<EventBody> = {
+  id: 'sandboxes-end-with-their-actor',
+  statement: 'When a node has stopped an actor, also to teleport it, the sandbox of the actor there has ended before.',
+  kind: 'always',
+  eventTypes: ['sandbox.change', 'deactivate.done'],
+  start() {
+    const slots = new Map<string, Held>();
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        if (body.type === 'sandbox.change') {
+          const key = localKey(event, body.slot);
+          if (body.actor === null || body.to === 'stopped') slots.delete(key);
+          else slots.set(key, { actor: body.actor, state: body.to, event: event.index });
+          return undefined;
+        }
+        // A hook that failed says that the end took too long. The sandbox can no longer change anything that counts.
+        if (body.type !== 'deactivate.done' || body.outcome === 'failed') return undefined;
+        const prefix = localKey(event);
+        for (const [key, { actor, state, event: witness }] of slots) {
+          if (actor !== body.actor || !key.startsWith(prefix)) continue;
+          return violationAt(
+            event,
+            `${event.node} ends the sandbox of ${actor} before it has stopped the actor`,
+            `it is ${state}`,
+            undefined,
+            [witness],
+          );
+        }
+        return undefined;
+      },
+    };
+  },
+};

@@ -1,0 +1,47 @@
+/**
+ * The registry names the node that was granted the token stored beside it. A reader may learn of a grant before its holder does, so the
+ * events may come in any order.
+ */
+import type { TraceEvent } from '../../src/core/trace.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { PLACEMENT_TYPES, PlacementTracker } from '../bookkeeping/placements.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { type ViolationDetails, violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const consistentHolder: Invariant<EventBody> = {
+  id: 'consistent-holder',
+  statement: 'The registry names the node with the newest fencing token of an actor as its holder.',
+  kind: 'always',
+  spec: 'KelpieSingleActivation!ConsistentHolder',
+  eventTypes: [...PLACEMENT_TYPES, 'claim.read'],
+  start() {
+    const placements = new PlacementTracker();
+    /** The owner that reads found beside each token. */
+    const reads = new Map<string, { readonly owner: string; readonly event: number }>();
+    const differs = (event: TraceEvent, actor: string, token: number, granted: string, owner: string, other: number): ViolationDetails =>
+      violationAt(
+        event,
+        `the registry names ${granted}, which was granted token ${token} of ${actor}`,
+        `it names ${owner} for this token`,
+        granted === owner ? [owner] : [granted, owner],
+        [other],
+      );
+    return {
+      observe(event) {
+        const body = bodyOf(event);
+        if (body.type === 'claim.read') {
+          const { actor, token, owner } = body;
+          if (owner === null) return undefined;
+          const before = getOrInsert(reads, `${actor} ${token}`, () => ({ owner, event: event.index }));
+          if (before.owner !== owner) return differs(event, actor, token, before.owner, owner, before.event);
+          const other = placements.of(actor).grants.find((grant) => grant.token === token && grant.node !== owner);
+          return other === undefined ? undefined : differs(event, actor, token, other.node, owner, other.event);
+        }
+        const { actor = '', grant } = placements.observe(event) ?? {};
+        const read = grant === undefined ? undefined : reads.get(`${actor} ${grant.token}`);
+        if (grant === undefined || read === undefined || read.owner === grant.node) return undefined;
+        return differs(event, actor, grant.token, grant.node, read.owner, read.event);
+      },
+    };
+  },
+};

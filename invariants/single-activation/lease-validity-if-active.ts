@@ -1,0 +1,29 @@
+/** A node starts invocations only under a valid lease: no other node has judged the lease expired since its last renewal. */
+import { LEASE_TERM_TYPES, LeaseTermTracker } from '../bookkeeping/lease-terms.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const leaseValidityIfActive: Invariant<EventBody> = {
+  id: 'lease-validity-if-active',
+  statement: 'A node serves an actor only while its lease is valid: when another node judges the lease expired, the holder has stopped.',
+  kind: 'always',
+  spec: 'KelpieSingleActivation!LeaseValidityIfActive',
+  eventTypes: LEASE_TERM_TYPES,
+  start() {
+    const terms = new LeaseTermTracker();
+    return {
+      observe(event) {
+        const judged = terms.observe(event)?.judged;
+        const body = bodyOf(event);
+        if (judged === undefined || body.type !== 'invoke.start') return undefined;
+        return violationAt(
+          event,
+          `no node serves ${body.actor} under token ${body.token} after ${judged.node} judged its lease expired at ${judged.at} us`,
+          `${event.node} starts ${body.operation} under it`,
+          [event.node, judged.node],
+          [judged.index],
+        );
+      },
+    };
+  },
+};

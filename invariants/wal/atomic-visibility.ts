@@ -1,0 +1,38 @@
+/**
+ * A step must be durable in the log of its node before the node calls a peer for it. Otherwise a crash could undo a step whose effect
+ * others have seen. A node whose log is reported unusable works without it.
+ */
+import { WAL_TYPES, WalTracker } from '../bookkeeping/wal-log.js';
+import { incarnationOf } from '../bookkeeping/event-keys.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { violationAt, type Invariant } from '../../src/core/invariant.js';
+
+export const atomicVisibility: Invariant<EventBody> = {
+  id: 'atomic-visibility',
+  statement: 'A step of an agent is durable in the log before its node calls a peer for it, so that no crash can undo a visible effect.',
+  kind: 'always',
+  spec: 'KelpieWAL!AtomicVisibility',
+  eventTypes: [...WAL_TYPES, 'journal.unusable', 'peer.call'],
+  start() {
+    const logs = new WalTracker();
+    /** Incarnations with an open, usable log. */
+    const journaled = new Set<string>();
+    return {
+      observe(event) {
+        logs.before(event);
+        logs.apply(event);
+        const body = bodyOf(event);
+        if (body.type === 'wal.recover') journaled.add(incarnationOf(event));
+        if (body.type === 'journal.unusable' && body.what === 'journal') journaled.delete(incarnationOf(event));
+        if (body.type !== 'peer.call' || !journaled.has(incarnationOf(event))) return undefined;
+        const { entries, hasUnknownEntries } = logs.of(event.node);
+        if (hasUnknownEntries || [...entries.values()].some(({ key }) => key === body.key)) return undefined;
+        return violationAt(
+          event,
+          `${event.node} calls ${body.service} under key ${body.key} after this key is durable in its log`,
+          'the log has no entry for this key',
+        );
+      },
+    };
+  },
+};

@@ -1,9 +1,0 @@
-/** All parts of Kelpie's own simulations. It takes long to load, so programs of users do without it. */
-import { faults } from '../../faults/index.js';
-import { invariants } from '../../invariants/index.js';
-import { bugs } from '../../scenarios/bugs/index.js';
-import { scenarios } from '../../scenarios/index.js';
-import { mappings } from '../../specs/index.js';
-import type { Catalogue } from './catalogue.js';
-
-export const catalogue: Catalogue = { scenarios, faults, invariants, bugs, mappings };

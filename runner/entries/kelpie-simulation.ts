@@ -1,0 +1,20 @@
+/** `kelpie-dst/kelpie/simulation`: runs the actors of a user on a simulated cluster. */
+import { fileOfCaller } from '../../src/node/loader/entry-file.js';
+import { nodeEnvironment } from '../../src/node/environment.js';
+import type { ActorSimulationOptions } from '../../scenarios/user-actors/options.js';
+import { type ActorSimulation, kelpieSimulation as withoutNode } from '../../scenarios/user-actors/simulation.js';
+
+export type { OperationEvent, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+export type { CodeEvent } from '../../scenarios/user-actors/call-events.js';
+export { type ActorModel, actorModel, type ActorModelOptions, type ModelStep } from '../../scenarios/user-actors/model.js';
+export type { ActorSimulation, ActorSimulationOptions };
+export type { ClientOperation, SimulatedClient } from '../../scenarios/user-actors/options.js';
+
+/**
+ * A simulation that every command takes, and `simTest`: a cluster runs the actors, clients call them, and all of Kelpie's invariants are
+ * checked. Throws UsageError for options that would make a run pass without doing anything.
+ */
+export function kelpieSimulation<Notes = undefined>(name: string, options: ActorSimulationOptions<Notes>): ActorSimulation {
+  const definedIn = fileOfCaller(kelpieSimulation);
+  return { ...withoutNode(name, options), environment: nodeEnvironment, ...(definedIn === undefined ? {} : { definedIn }) };
+}

@@ -1,0 +1,28 @@
+/** `kelpie-dst/real`: the ports on a real machine, so that a program which was simulated runs in production unchanged. */
+import type { DestinationStream } from 'pino';
+import { withOptionalPackages } from '../../src/core/optional-package.js';
+import { hostContext } from '../../src/simulation/host-context.js';
+import type { HostContext } from '../../src/simulation/sim.js';
+import { checkNodeConfig, type NodeConfig, type NodeSettings } from '../../src/real/node-config.js';
+import type { RealPlatform } from '../../src/real/platform.js';
+
+export type { NodeConfig, NodeSettings, RealPlatform };
+
+/** The ports, and requests between hosts, as `sim.host` hands them to a program. */
+export type RealHost = HostContext & Pick<RealPlatform, 'stopped' | 'close'>;
+
+/**
+ * Opens the ports of this machine: TCP, files, and the database that the settings name. Close the platform when the program ends. Throws
+ * ConfigError for wrong settings.
+ */
+export async function realPlatform(settings: NodeSettings, logs?: DestinationStream): Promise<RealPlatform> {
+  const { realPlatform: open } = await withOptionalPackages('a real node', () => import('../../src/real/platform.js'));
+  return open(checkNodeConfig('settings', settings), { logs });
+}
+
+/** Opens the ports for a program that was written for `sim.host`. `peers` in the settings has the addresses of the other hosts. */
+export async function realHost(settings: NodeSettings, logs?: DestinationStream): Promise<RealHost> {
+  const platform = await realPlatform(settings, logs);
+  const names = [settings.node, ...Object.keys(settings.peers ?? {})];
+  return { ...hostContext(platform, () => names).context, stopped: platform.stopped, close: () => platform.close() };
+}

@@ -1,0 +1,72 @@
+import { describe, expect, test } from 'vitest';
+import type { Checker } from '../../src/core/invariant.js';
+import { defineActor } from '../../src/kelpie/define-actor.js';
+import type { ProgramEvent } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { actorModel } from './model.js';
+
+const Counter = defineActor({
+  name: 'counter',
+  state: () => ({ value: 0 }),
+  operations: { add: (ctx, amount: number) => (ctx.state.value += amount), reset: () => null, value: (ctx) => ctx.state.value },
+});
+
+const { invariant } = actorModel(Counter, {
+  initial: () => 0,
+  operations: {
+    add: (value, amount) => ({ state: value + amount, answer: value + amount }),
+    value: (value) => ({ state: value, answer: value }),
+  },
+});
+
+/** Judges events in the order in which they are given. */
+function judged(...events: readonly object[]): ReturnType<NonNullable<Checker['finish']>> {
+  const checker = invariant.start();
+  for (const [index, body] of events.entries()) {
+    checker.observe({ index, at: index, node: 'c1', incarnation: 1, cause: -1, body: body as ProgramEvent } as TraceEvent);
+  }
+  return checker.finish?.();
+}
+
+const call = (operation: string, argument: number | null = null, actor = 'counter:a'): object => ({ actor, operation, argument });
+const asks = (op: string, ...args: Parameters<typeof call>): object => ({ type: 'op.invoke', op, client: 'c1', args: call(...args) });
+const gets = (op: string, result: number): object => ({ type: 'op.ok', op, result });
+const codeAsks = (name: string | null, ...args: Parameters<typeof call>): object => ({
+  type: 'code.call',
+  by: 'other:b',
+  call: name,
+  ...call(...args),
+});
+
+describe('a model of an actor', () => {
+  test('accepts answers that some order gives', () => {
+    expect(judged(asks('1', 'add', 1), asks('2', 'add', 2), gets('2', 2), gets('1', 3), asks('3', 'value'), gets('3', 3))).toBeUndefined();
+  });
+
+  test('names the answer that no order gives, and the right one', () => {
+    const violation = judged(asks('1', 'add', 1), gets('1', 1), asks('2', 'add', 2), gets('2', 2));
+    expect(violation).toMatchObject({ seen: 'c1 gets 2 for add(2) of counter:a, but the model answers 3', event: 3, witnesses: [0] });
+  });
+
+  test('judges each actor alone, and ignores operations that it leaves out', () => {
+    expect(
+      judged(asks('1', 'add', 1), gets('1', 1), asks('2', 'reset'), gets('2', 7), asks('3', 'add', 5, 'counter:b'), gets('3', 5)),
+    ).toBeUndefined();
+  });
+
+  test('knows that an unanswered call may take effect late or never, and a refused one never does', () => {
+    const late = [asks('1', 'add', 1), { type: 'op.info', op: '1', code: 'timeout' }, asks('2', 'value'), gets('2', 0), asks('3', 'value')];
+    expect(judged(...late, gets('3', 1))).toBeUndefined();
+    expect(judged(...late, gets('3', 0))).toBeUndefined();
+    expect(judged(...late, gets('3', 2))).toBeDefined();
+    expect(judged(asks('1', 'add', 1), { type: 'op.fail', op: '1', code: 'actor-error' }, asks('2', 'value'), gets('2', 1))).toBeDefined();
+  });
+
+  test('counts a call of another actor once, also when the code that made it ran again', () => {
+    const twice = [codeAsks('r/0', 'add', 1), { type: 'code.result', call: 'r/0', result: 1 }, codeAsks('r/0', 'add', 1)];
+    expect(judged(...twice, asks('1', 'value'), gets('1', 1))).toBeUndefined();
+    expect(judged(...twice, asks('1', 'value'), gets('1', 2))).toBeDefined();
+    // Calls in hooks have no names.
+    expect(judged(codeAsks(null, 'add', 1), codeAsks(null, 'add', 1), asks('1', 'value'), gets('1', 2))).toBeUndefined();
+  });
+});

@@ -1,0 +1,218 @@
+/**
+ * Checks the answers of actors against a sequential model: there must be an order of all calls of an actor, each between its call and its answer,
+ * in which the model gives the same answers.
+ */
+import { type Checker, type Invariant, type ViolationDetails, violationAt } from '../../src/core/invariant.js';
+import { historyEvidence } from '../../src/checkers/histories/history-evidence.js';
+import { checkLinearizability } from '../../src/checkers/linearizability/checker.js';
+import type { HistoryOperation, SequentialModel } from '../../src/checkers/linearizability/sequential-model.js';
+import type { CallableActor } from '../../src/kelpie/actor-proxy.js';
+import type { Json } from '../../src/kelpie/json.js';
+import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { TraceValue } from '../../src/core/ports.js';
+import { canonical, type TraceEvent, type WorldEvent } from '../../src/core/trace.js';
+import { answerText, asJson, type CallArguments, callText, type CodeEvent, shortJson } from './call-events.js';
+
+/** The state after an operation, and its answer. Without `answer` every answer is right. */
+export interface ModelStep<State> {
+  readonly state: State;
+  readonly answer?: unknown;
+}
+
+/** The argument that an operation of an actor gets. */
+type ArgumentOf<Operation> = Operation extends (ctx: never, ...argument: infer Argument) => unknown ? Argument[0] : never;
+
+export interface ActorModelOptions<Type extends CallableActor, State> {
+  /** The state of an actor that no call has changed. Plain JSON, as all states of the model. */
+  readonly initial: (id: string) => State;
+  /** What each operation does. It must return a new state instead of changing the given one. Calls of operations that are left out are ignored. */
+  readonly operations: {
+    readonly [Name in keyof Type['operations']]?: (state: State, argument: ArgumentOf<Type['operations'][Name]>) => ModelStep<State>;
+  };
+}
+
+export interface ActorModel {
+  readonly namespace: string;
+  readonly invariant: Invariant;
+}
+
+type Step = (state: Json, argument: Json | undefined) => ModelStep<Json>;
+
+/** Placements tried in one run. Longer searches say nothing. */
+const STEPS_MAX = 200_000;
+/** Calls that explain the state of the model: the last ones that changed it. */
+const SHOWN_MAX = 3;
+
+/**
+ * A model of what clients see of an actor. It knows calls only: state that an actor changes in hooks such as `onActivate` must not show in the
+ * answers that it describes.
+ */
+export const actorModel = <Type extends CallableActor, State>(
+  { namespace }: Type,
+  { initial, operations }: ActorModelOptions<Type, State>,
+): ActorModel => {
+  const steps = new Map<string, Step>(Object.entries(operations));
+  const model: SequentialModel<Json, CallArguments, TraceValue | undefined> = {
+    name: namespace,
+    initial: (actor) => frozen(initial(actor.slice(namespace.length + 1)) as Json),
+    apply(state, { operation, argument }) {
+      // Only calls of known operations are in the history.
+      const { state: next, answer } = (steps.get(operation) as Step)(state, argument ?? undefined);
+      return { state: frozen(next), output: answer === undefined ? undefined : asJson(answer) };
+    },
+    agrees: (specified, seen) => specified === undefined || canonical(specified) === canonical(seen),
+    fingerprint: canonical,
+    text: (state) => shortJson(state),
+    part: ({ actor }) => actor,
+  };
+  return {
+    namespace,
+    invariant: {
+      id: `model-of-${namespace}`,
+      statement: `The answers of ${namespace} actors are those of their model, in some order of the calls`,
+      kind: 'always',
+      eventTypes: ['phase', 'op.invoke', 'op.ok', 'op.fail', 'op.info', 'code.call', 'code.result'],
+      start: () => new ModelChecker(model, ({ actor, operation }) => actor.startsWith(`${namespace}:`) && steps.has(operation)),
+    },
+  };
+};
+
+/** A model that changed the state it was given would give wrong verdicts. */
+function frozen(value: Json): Json {
+  if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) Object.values(Object.freeze(value)).forEach(frozen);
+  return value;
+}
+
+interface ModelOperation extends HistoryOperation<CallArguments, TraceValue | undefined> {
+  readonly event: TraceEvent;
+}
+
+/** A call, as its events tell. */
+interface SeenCall {
+  readonly client: string;
+  readonly input: CallArguments;
+  readonly begin: TraceEvent;
+  end?: { readonly event: TraceEvent; readonly result: TraceValue };
+  /** It had no effect and never will. */
+  refused?: true;
+  /** The code that made it ran again, and could get another answer. */
+  repeated?: true;
+}
+
+class ModelChecker implements Checker {
+  readonly #model: SequentialModel<Json, CallArguments, TraceValue | undefined>;
+  readonly #isModelled: (call: CallArguments) => boolean;
+  readonly #calls = new Map<string, SeenCall>();
+  #isUnknown = false;
+
+  constructor(model: SequentialModel<Json, CallArguments, TraceValue | undefined>, isModelled: (call: CallArguments) => boolean) {
+    this.#model = model;
+    this.#isModelled = isModelled;
+  }
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = event.body as OperationEvent | CodeEvent | WorldEvent;
+    switch (body.type) {
+      // Before the check of the user, which may fail for the same reason and says less about it.
+      case 'phase':
+        return body.phase === 'verify' ? this.#judge() : undefined;
+      case 'op.invoke':
+        if (isCall(body.args)) this.#begin(body.op, { client: body.client, input: body.args, begin: event });
+        return undefined;
+      case 'code.call':
+        this.#begin(body.call ?? `event ${event.index}`, { client: body.by, input: body, begin: event });
+        return undefined;
+      case 'op.ok':
+        this.#end(body.op, event, body.result);
+        return undefined;
+      case 'code.result':
+        this.#end(body.call, event, body.result);
+        return undefined;
+      case 'op.fail': {
+        const call = this.#calls.get(body.op);
+        if (call !== undefined) call.refused = true;
+        return undefined;
+      }
+      default:
+        return undefined;
+    }
+  }
+
+  finish(): ViolationDetails | 'unknown' | undefined {
+    return this.#judge() ?? (this.#isUnknown ? 'unknown' : undefined);
+  }
+
+  #judge(): ViolationDetails | undefined {
+    const history = [...this.#calls.values()].flatMap(({ client, input, begin, end, refused, repeated }): readonly ModelOperation[] => {
+      if (refused === true) return [];
+      const isKnown = end !== undefined && repeated !== true;
+      return [
+        {
+          client,
+          input,
+          call: begin.index,
+          end: isKnown ? end.event.index : undefined,
+          output: isKnown ? end.result : undefined,
+          event: begin,
+        },
+      ];
+    });
+    const result = checkLinearizability(history, this.#model, { stepsMax: STEPS_MAX });
+    this.#isUnknown = result.verdict === 'unknown';
+    if (result.verdict !== 'no') return undefined;
+    const eventOf = (operation: HistoryOperation<CallArguments, unknown>): TraceEvent => (operation as ModelOperation).event;
+    const { part, prefix, stuck } = result;
+    const { state, changes } = this.#replay(part, prefix);
+    const answer = this.#model.apply(state, stuck.input).output ?? null;
+    return {
+      ...violationAt(
+        this.#endOf(stuck) ?? eventOf(stuck),
+        `an order of the calls of ${part} that gives every answer`,
+        `${inWords(stuck)}, but the model answers ${answerText(answer)}`,
+        undefined,
+        changes.slice(-SHOWN_MAX).map((operation) => eventOf(operation).index),
+      ),
+      history: historyEvidence(
+        result,
+        history.filter(({ input }) => input.actor === result.part),
+        inWords,
+      ),
+    };
+  }
+
+  #begin(id: string, call: SeenCall): void {
+    if (!this.#isModelled(call.input)) return;
+    const known = this.#calls.get(id);
+    if (known === undefined) this.#calls.set(id, call);
+    else known.repeated = true;
+  }
+
+  #end(id: string, event: TraceEvent, result: TraceValue): void {
+    const call = this.#calls.get(id);
+    if (call !== undefined) call.end ??= { event, result };
+  }
+
+  /** The state after these calls, and those that changed it. */
+  #replay<Operation extends HistoryOperation<CallArguments, unknown>>(
+    part: string,
+    operations: readonly Operation[],
+  ): { readonly state: Json; readonly changes: readonly Operation[] } {
+    let state = this.#model.initial(part);
+    const changes = operations.filter(({ input }) => {
+      const before = this.#model.fingerprint(state);
+      state = this.#model.apply(state, input).state;
+      return this.#model.fingerprint(state) !== before;
+    });
+    return { state, changes };
+  }
+
+  #endOf({ call }: HistoryOperation<CallArguments, unknown>): TraceEvent | undefined {
+    return [...this.#calls.values()].find(({ begin }) => begin.index === call)?.end?.event;
+  }
+}
+
+const isCall = (args: TraceValue): args is CallArguments & { readonly [field: string]: TraceValue } =>
+  typeof args === 'object' && args !== null && 'actor' in args && 'operation' in args && 'argument' in args;
+
+const inWords = ({ client, input, end, output }: HistoryOperation<CallArguments, TraceValue | undefined>): string =>
+  `${client} gets ${end === undefined ? 'no answer' : answerText(output ?? null)} for ${callText(input)}`;

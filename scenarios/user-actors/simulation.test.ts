@@ -1,0 +1,109 @@
+/** Bugs that users plant in actors, and how a simulation finds them. */
+import { createServer } from 'node:http';
+import { describe, expect, test } from 'vitest';
+import { faults } from '../../faults/index.js';
+import { draw } from '../../runner/cases/draw.js';
+import { runHere } from '../../runner/testing/run-here.js';
+import { defineActor } from '../../src/kelpie/define-actor.js';
+import type { Simulated } from '../../src/sim/simulate.js';
+import { type ActorSimulation, type ActorSimulationOptions, actorModel, kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
+
+/** The first run that does not pass, of the seeds from 0. */
+async function firstFailure(scenario: ActorSimulation, seeds: number): Promise<Simulated | undefined> {
+  for (let seed = 0; seed < seeds; seed++) {
+    const simulated = await runHere(draw(seed, scenario, { faults }), { scenario, faults, record: true });
+    if (simulated.run.verdict !== 'pass') return simulated;
+  }
+  return undefined;
+}
+const seenIn = (failure: Simulated | undefined): string | undefined => failure?.run.violations[0]?.seen ?? failure?.run.reason;
+
+/** Kept between calls by mistake, as a variable of a module would be. */
+let total = 0;
+
+const counterWith = (add: (value: { sum: number }, amount: number) => Promise<number>) =>
+  defineActor({ name: 'counter', state: () => ({ sum: 0 }), operations: { add: (ctx, amount: number) => add(ctx.state, amount) } });
+
+const addTo = (counter: ReturnType<typeof counterWith>): ActorSimulationOptions => ({
+  actors: [counter],
+  notes: () => void (total = 0),
+  operations: { add: ({ actor, random }) => actor(counter, random.pick(['a', 'b'])).add(random.between(1, 3)) },
+  models: [
+    actorModel(counter, {
+      initial: () => 0,
+      operations: { add: (sum, amount) => ({ state: sum + amount, answer: sum + amount }) },
+    }),
+  ],
+});
+
+describe('a simulation of actors', () => {
+  test('passes where the actors are right', async () => {
+    const counter = counterWith((state, amount) => Promise.resolve((state.sum += amount)));
+    expect(seenIn(await firstFailure(kelpieSimulation('right', addTo(counter)), 10))).toBeUndefined();
+  });
+
+  test('finds an await between the read and the write of a variable', async () => {
+    const counter = counterWith(async (state, amount) => {
+      const before = total;
+      await Promise.resolve();
+      total = before + amount;
+      state.sum = total;
+      return total;
+    });
+    expect(seenIn(await firstFailure(kelpieSimulation('variable', addTo(counter)), 10))).toMatch(
+      /gets \d+ for add\(\d\) of counter:\w, but the model answers \d+/,
+    );
+  });
+
+  test('finds an effect outside of the context that a conflict repeats', async () => {
+    const Order = defineActor({
+      name: 'order',
+      state: () => ({ paid: false }),
+      operations: {
+        async pay(ctx) {
+          if (ctx.state.paid) return;
+          await fetch('http://bank/pay', { method: 'POST', body: ctx.self.id });
+          ctx.state.paid = true;
+        },
+      },
+    });
+    const simulation = kelpieSimulation('payments', {
+      actors: [Order],
+      faults: ['database/conflict'],
+      notes: () => [] as string[],
+      hosts: {
+        bank: (_host, payments) =>
+          void createServer((request, response) => {
+            request.on('data', (order: Buffer) => payments.push(String(order)));
+            request.on('end', () => response.end());
+          }).listen(80),
+      },
+      operations: { pay: ({ actor, random }) => actor(Order, `o${random.int(1_000)}`).pay() },
+      check: ({ notes, assert }) => {
+        const twice = notes.find((order, index) => notes.indexOf(order) !== index);
+        assert(twice === undefined, `order ${twice} was paid twice`);
+        return Promise.resolve();
+      },
+    });
+    expect(seenIn(await firstFailure(simulation, 40))).toMatch(/order o\d+ was paid twice/);
+  });
+
+  test('fails where an actor refuses a call that the simulation expects to succeed', async () => {
+    const counter = counterWith(() => Promise.reject(new TypeError('a mistake')));
+    const failure = await firstFailure(kelpieSimulation('throwing', addTo(counter)), 1);
+    expect(failure?.run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('KelpieError: a mistake') as string });
+    expect(failure?.trace.map(({ words }) => words)).toContainEqual(
+      expect.stringMatching(/^add of counter:\w throws TypeError: a mistake$/),
+    );
+  });
+
+  test('refuses options with which a run would do nothing', () => {
+    const right = addTo(counterWith(() => Promise.resolve(0)));
+    expect(() => kelpieSimulation('!', right)).toThrow('needs a name with letters or digits');
+    expect(() => kelpieSimulation('it', { ...right, actors: [] })).toThrow("simulation 'it' needs actors");
+    expect(() => kelpieSimulation('it', { ...right, operations: {} })).toThrow("simulation 'it' needs operations");
+    expect(() => kelpieSimulation('it', { ...right, nodes: 0 })).toThrow('needs 1 to 20 nodes, not 0');
+    const other = defineActor({ name: 'other', state: () => 0, operations: {} });
+    expect(() => kelpieSimulation('it', { ...right, actors: [other] })).toThrow('has a model of counter and no such actors; it has other');
+  });
+});

@@ -1,0 +1,233 @@
+/** `kelpieSimulation()`: a scenario in which a Kelpie cluster runs the actors of a user, under all faults that it must survive. */
+import { Attached } from '../../src/core/attached.js';
+import { ClusterConvergence } from '../builders/cluster-convergence.js';
+import { KELPIE_CHAOS_MICROS, KELPIE_CONVERGENCE_MICROS, KELPIE_KNOBS, KELPIE_OFFERS } from '../builders/kelpie-scenario.js';
+import {
+  allInvariantsExcept,
+  clientContext,
+  KELPIE_VARIANTS,
+  kelpieBudget,
+  kelpieTopicOf,
+  performOnSchedule,
+  serveKelpie,
+  VERIFY_SERIES,
+} from '../builders/kelpie-system.js';
+import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
+import { auditDatabase } from '../../src/kelpie/audit.js';
+import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
+import { type Calls, callsThrough } from '../../src/kelpie/calls.js';
+import { clusterServices } from '../../src/kelpie/cluster-services.js';
+import type { KelpieClient } from '../../src/kelpie/client.js';
+import { KelpieError } from '../../src/kelpie/errors.js';
+import type { ActorRef } from '../../src/kelpie/ids.js';
+import { OUTCOME_KEPT_MICROS } from '../../src/kelpie/limits.js';
+import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
+import type { Micros, Platform, Random, TraceValue } from '../../src/core/ports.js';
+import { statedChecks } from '../../src/simulation/checks.js';
+import { hostStarter } from '../../src/simulation/host-starter.js';
+import { idOf } from '../../src/simulation/id.js';
+import { Checks } from '../../src/simulation/running-checks.js';
+import { micros } from '../../src/simulation/sim.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { type CallArguments, callText, CODE_SENTENCES } from './call-events.js';
+import type { ActorSimulationOptions, ClientOperation } from './options.js';
+import { recordedClient } from './recorded-client.js';
+import { watchedActors } from './watched-actors.js';
+import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
+
+/** The notes of a user have a type that only the functions of the user know. */
+type Program = ActorSimulationOptions<unknown>;
+
+export interface ActorSimulationParts {
+  readonly kelpie: KelpieParts;
+  /** Called by each process, so that each may have module variables of its own. */
+  readonly program: () => Program | Promise<Program>;
+}
+
+export interface ActorSimulation extends Scenario<ActorSimulationParts> {
+  readonly name: string;
+}
+
+/** What the clients of one run share. */
+interface SharedRun {
+  readonly program: Program;
+  readonly notes: unknown;
+  readonly requests: Set<string>;
+  /** Actors that clients have called, for migrations. */
+  readonly called: Map<string, ActorRef>;
+}
+
+/** Throws UsageError for options that would make a run pass without doing anything. */
+export function kelpieSimulation<Notes = undefined>(name: string, options: ActorSimulationOptions<Notes>): ActorSimulation {
+  const id = idOf(name);
+  checkOptions(name, options);
+  const sizes: Sizes = { nodes: options.nodes, clients: options.clients, operations: Object.keys(options.operations) };
+  const runs = new Attached<object, Promise<SharedRun>>();
+  const sharedBy = (stage: Stage<ActorSimulationParts>): Promise<SharedRun> => {
+    const known = runs.get(stage);
+    if (known !== undefined) return known;
+    const begun = beginRun(stage);
+    runs.set(stage, begun);
+    return begun;
+  };
+  return {
+    id,
+    name,
+    summary: name,
+    offers: [...KELPIE_OFFERS, 'membership'],
+    invariants: [
+      // Only the bank of Kelpie's own scenarios has money to conserve.
+      ...allInvariantsExcept('conservation'),
+      statedChecks,
+      ...(options.models ?? []).map(({ invariant }) => invariant),
+      ...(options.invariants ?? []),
+    ],
+    sometimes: options.sometimes ?? {},
+    sentences: SENTENCES,
+    ...(options.faults === undefined ? {} : { faults: options.faults }),
+    chaosMicros: KELPIE_CHAOS_MICROS,
+    knobs: KELPIE_KNOBS,
+    buggify: BUGGIFY_POINTS,
+    variants: KELPIE_VARIANTS,
+    parts: { kelpie: correctParts, program: () => options as unknown as Program },
+    convergenceMicros: KELPIE_CONVERGENCE_MICROS,
+    topicOf: kelpieTopicOf,
+    ambient: 'adopt',
+    keepsLogs: true,
+    runsKelpie: true,
+    draw: (random, chaosMicros) => drawActorWorkload(random, chaosMicros, sizes),
+    small: () => smallActorWorkload(sizes),
+    budget: kelpieBudget,
+    async serve(platform, stage) {
+      const { actors } = await stage.parts.program();
+      await serveKelpie(
+        platform,
+        { ...stage, parts: stage.parts.kelpie },
+        {
+          actors: watchedActors(actors, platform.tracer),
+          services: clusterServices(serverIds(stage.workload)),
+        },
+      );
+    },
+    async setUp(platform, stage) {
+      const run = await sharedBy(stage);
+      const { setUp, hosts = {} } = run.program;
+      const start = hostStarter(stage.hosts, this.environment);
+      for (const [host, program] of Object.entries(hosts)) start(host, (context) => program(context, run.notes));
+      if (setUp !== undefined) await new Client(platform, stage, run).certainly('set-up', setUp);
+    },
+    async client(platform, stage, operations) {
+      const client = new Client(platform, stage, await sharedBy(stage));
+      await performOnSchedule(platform, operations as readonly ActorOperation[], (operation) => client.perform(operation));
+    },
+    async verify(platform, stage) {
+      const run = await sharedBy(stage);
+      const { check } = run.program;
+      if (check !== undefined) await new Client(platform, stage, run, VERIFY_SERIES).certainly('check', check);
+      await auditDatabase(platform);
+    },
+    convergence: () => new ClusterConvergence(),
+  };
+}
+
+async function beginRun({ parts }: Stage<ActorSimulationParts>): Promise<SharedRun> {
+  const program = await parts.program();
+  return { program, notes: program.notes?.(), requests: new Set(), called: new Map() };
+}
+
+/** One machine of a client. */
+class Client {
+  readonly #platform: Platform;
+  readonly #run: SharedRun;
+  readonly #client: KelpieClient;
+  readonly #checks: Checks;
+  readonly #series: string;
+  #calls = 0;
+
+  constructor(platform: Platform, stage: Stage<ActorSimulationParts>, run: SharedRun, series = '') {
+    this.#platform = platform;
+    this.#run = run;
+    this.#series = series;
+    this.#client = clientContext(platform, stage.workload).client;
+    this.#checks = new Checks(platform, stage);
+  }
+
+  async perform({ kind, op, deadlineMicros, to }: ActorOperation): Promise<void> {
+    const random = this.#platform.random.fork(`operation ${op}`);
+    if (kind === MIGRATE) {
+      const called = [...this.#run.called.values()];
+      // A refusal is legal: the actor may be inactive, or on this node already.
+      if (called.length > 0) await this.#client.migrate(random.pick(called), to ?? 'n1');
+      return;
+    }
+    const operation = this.#run.program.operations[kind];
+    if (operation === undefined) throw new UsageError(`there is no operation '${kind}'; the case is of another version of the simulation`);
+    try {
+      await this.#call(operation, random, deadlineMicros);
+    } catch (error) {
+      if (!(error instanceof KelpieError) || !(error.retriable || error.unsure)) throw error;
+    }
+  }
+
+  /** Runs a function whose calls are repeated until they are answered. */
+  certainly(what: string, operation: ClientOperation<unknown>): Promise<unknown> {
+    return this.#call(operation, this.#platform.random.fork(what), OUTCOME_KEPT_MICROS);
+  }
+
+  #call(operation: ClientOperation<unknown>, random: Random, deadlineMicros: Micros): Promise<unknown> {
+    const { clock, node } = this.#platform;
+    return operation({
+      name: node,
+      random,
+      notes: this.#run.notes,
+      sleep: (ms) => clock.sleep(micros(ms)),
+      assert: (condition, message) => this.#checks.assert(condition, message),
+      ...this.#recordedCalls(deadlineMicros),
+    });
+  }
+
+  #recordedCalls(deadlineMicros: Micros): Pick<Calls, 'actor' | 'call'> {
+    const names = (): string => `${this.#platform.node}-${this.#series}${++this.#calls}`;
+    const { requests, called } = this.#run;
+    const recorded = recordedClient(this.#platform, this.#client, { names, requests, deadlineMicros });
+    const { actor, call } = callsThrough(
+      {
+        invoke(target, ...others) {
+          called.set(target.key, target);
+          return recorded.invoke(target, ...others);
+        },
+      },
+      this.#platform.clock,
+    );
+    return { actor, call };
+  }
+}
+
+/** What the calls of clients say in reports, in place of the words for operations of Kelpie's own scenarios. */
+const SENTENCES: NonNullable<Scenario['sentences']> = {
+  ...(CODE_SENTENCES as unknown as NonNullable<Scenario['sentences']>),
+  'op.invoke': ({ args }) => `calls ${callText(args as unknown as CallArguments)}`,
+  'op.ok': ({ result }) => `gets the answer${result === null ? '' : `: ${JSON.stringify(result satisfies TraceValue | undefined)}`}`,
+};
+
+const COUNT_MAX = 20;
+
+type Checked = Pick<ActorSimulationOptions<never>, 'actors' | 'operations' | 'nodes' | 'clients' | 'models'>;
+
+function checkOptions(name: string, { actors, operations, nodes, clients, models = [] }: Checked): void {
+  const refuse = (why: string): never => {
+    throw new UsageError(`simulation '${name}' ${why}`);
+  };
+  if (!Array.isArray(actors) || actors.length === 0) refuse('needs actors, as in { actors: [Cart] }');
+  if (typeof operations !== 'object' || operations === null || Object.keys(operations).length === 0) {
+    refuse('needs operations, as in { operations: { add: ({ actor }) => actor(Cart, "c1").add(item) } }');
+  }
+  for (const [field, count] of Object.entries({ nodes, clients })) {
+    if (count !== undefined && !(Number.isInteger(count) && count >= 1 && count <= COUNT_MAX)) {
+      refuse(`needs 1 to ${COUNT_MAX} ${field}, not ${String(count)}`);
+    }
+  }
+  const known = actors.map(({ namespace }) => namespace);
+  const foreign = models.find(({ namespace }) => !known.includes(namespace));
+  if (foreign !== undefined) refuse(`has a model of ${foreign.namespace} and no such actors; it has ${known.join(', ')}`);
+}

@@ -1,0 +1,77 @@
+/**
+ * Actors whose code emits what it does, so that a report can show the lines of a user that led to a failure. Nothing else about them changes.
+ */
+import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
+import type { Json } from '../../src/kelpie/json.js';
+import type { Tracer } from '../../src/core/ports.js';
+import { keepStack } from '../../src/simulation/event-stacks.js';
+import { asJson, type CodeEvent } from './call-events.js';
+
+export const watchedActors = (types: readonly ActorType[], tracer: Tracer): readonly ActorType[] =>
+  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), tracer) }));
+
+function watched(actor: Actor<unknown>, tracer: Tracer): Actor<unknown> {
+  const emit = (event: CodeEvent): void => tracer.emit(event);
+  const within = async <T>(ctx: ActorContext<unknown>, operation: string, code: (ctx: ActorContext<unknown>) => T): Promise<Awaited<T>> => {
+    try {
+      return await code(watchedContext(ctx, emit));
+    } catch (error) {
+      const event: CodeEvent = { type: 'code.error', actor: ctx.actor.key, operation, error: textOf(error) };
+      if (error instanceof Error) keepStack(event, error.stack ?? '');
+      emit(event);
+      throw error;
+    }
+  };
+  return new Proxy(actor, {
+    get(target, key) {
+      const value: unknown = Reflect.get(target, key, target);
+      if (typeof value !== 'function') return value;
+      if (key === 'invoke') {
+        return (ctx: ActorContext<unknown>, operation: string, payload: Json) =>
+          within(ctx, operation, async (watching) => {
+            const answer = await target.invoke(watching, operation, payload);
+            emit({ type: 'code.answer', actor: ctx.actor.key, operation, argument: payload, answer: asJson(answer) });
+            return answer;
+          });
+      }
+      const hook = value.bind(target) as (...given: readonly unknown[]) => unknown;
+      // Hooks take a context first.
+      if (typeof key !== 'string' || !key.startsWith('on')) return hook;
+      return (ctx: ActorContext<unknown>, ...given: readonly unknown[]) => within(ctx, key, (watching) => hook(watching, ...given));
+    },
+  });
+}
+
+const textOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
+
+function watchedContext(ctx: ActorContext<unknown>, emit: (event: CodeEvent) => void): ActorContext<unknown> {
+  const { request } = ctx;
+  const actor = ctx.actor.key;
+  let usesState = false;
+  let calls = 0;
+  const used = (): void => {
+    if (usesState) return;
+    usesState = true;
+    emit({ type: 'code.state', actor, request });
+  };
+  const call: ActorContext<unknown>['call'] = async (target, operation, payload, options) => {
+    // The runtime numbers the calls of a request in the same way. Two actors may have requests with the same id.
+    const name = request === null ? null : `${actor} ${request}/${calls++}`;
+    emit({ type: 'code.call', by: actor, call: name, actor: target.key, operation, argument: asJson(payload) });
+    const result = await ctx.call(target, operation, payload, options);
+    if (name !== null) emit({ type: 'code.result', by: actor, call: name, actor: target.key, result });
+    return result;
+  };
+  return new Proxy(ctx, {
+    get(target, key) {
+      if (key === 'call') return call;
+      if (key === 'state') used();
+      const value: unknown = Reflect.get(target, key, target);
+      return typeof value === 'function' ? (value.bind(target) as unknown) : value;
+    },
+    set(target, key, value) {
+      if (key === 'state') used();
+      return Reflect.set(target, key, value, target);
+    },
+  });
+}

@@ -1,0 +1,211 @@
+/** Checks histories against the models for them. */
+import { checkLinearizability, isLinearizable } from '../linearizability/checker.js';
+import type { HistoryOperation, SequentialModel } from '../linearizability/sequential-model.js';
+import { type Json, valueText } from '../linearizability/value-text.js';
+import { firstValues } from './first-values.js';
+import { type Checked, type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
+import { historyEvidence } from './history-evidence.js';
+import { hasIndependentKeys, withoutKey } from './independent-keys.js';
+import { hasTransactions } from './transaction-history.js';
+import { type Complaint, type HistoryModel, OBJECTS } from './model-functions.js';
+import { UsageError } from '../../core/usage-error.js';
+
+/** An operation that returned has no output if its answer only says that it was done. */
+interface ModelOperation<Input> extends HistoryOperation<Input, Json> {
+  readonly part: string;
+  readonly invocation: Invocation;
+}
+
+/** The checker returns the operations that it was given. */
+const invocationOf = (operation: HistoryOperation<unknown, unknown>): Invocation => (operation as ModelOperation<unknown>).invocation;
+
+const checks = {
+  register: checkWith(OBJECTS.register),
+  cas: checkWith(OBJECTS.cas),
+  kv: checkWith(OBJECTS.kv),
+  'list-append': checkWith(OBJECTS['list-append']),
+  set: checkWith(OBJECTS.set),
+  ledger: checkWith(OBJECTS.ledger),
+  agent: checkWith(OBJECTS.agent),
+  counter: checkWith(OBJECTS.counter),
+  mutex: checkWith(OBJECTS.mutex),
+  'fifo-queue': checkWith(OBJECTS['fifo-queue']),
+  'unordered-queue': checkWith(OBJECTS['unordered-queue']),
+} as const;
+
+/** What Jepsen calls these models and its workloads for them. */
+const JEPSEN_NAMES = {
+  'cas-register': 'cas',
+  bank: 'ledger',
+  'set-full': 'set',
+  queue: 'unordered-queue',
+  'total-queue': 'unordered-queue',
+  'rw-register': 'register',
+  'multi-register': 'register',
+  'long-fork': 'register',
+} as const;
+
+type ModelName = keyof typeof checks;
+export type HistoryModelName = ModelName | keyof typeof JEPSEN_NAMES;
+export const HISTORY_MODELS = [...Object.keys(checks), ...Object.keys(JEPSEN_NAMES)] as readonly HistoryModelName[];
+
+/** Models whose histories may also have transactions. */
+const TRANSACTIONAL: readonly HistoryModelName[] = ['list-append', 'register', 'rw-register', 'multi-register', 'long-fork'];
+
+/** Whether `checkTransactionHistory` is the right check for a history of this model. */
+export const areTransactions = (model: HistoryModelName, invocations: readonly Invocation[]): boolean =>
+  TRANSACTIONAL.includes(model) && hasTransactions(invocations);
+
+export interface HistoryBounds {
+  readonly stepsMax: number;
+  /** The value before the first operation, of each key; that of the model when absent. */
+  readonly initial?: Json;
+  /** Whether values have an independent key in front. The invocations show it when absent. */
+  readonly isIndependent?: boolean;
+}
+
+/** A history whose keys are divided into shares. */
+export interface DividedHistory {
+  readonly isIndependent: boolean;
+  /** None is empty. One has everything if an operation concerns several keys. */
+  readonly shares: readonly (readonly Invocation[])[];
+}
+
+/** Throws UsageError when the model does not have an operation, or a value has the wrong type. */
+export function checkHistory(
+  model: HistoryModelName,
+  file: string,
+  invocations: readonly Invocation[],
+  bounds: number | HistoryBounds,
+): Checked {
+  return checks[nameOf(model)].check(file, invocations, typeof bounds === 'number' ? { stepsMax: bounds } : bounds);
+}
+
+/** Divides the keys of a history into shares with about as many operations each. Throws as `checkHistory`. */
+export const divideHistory = (model: HistoryModelName, file: string, invocations: readonly Invocation[], shares: number): DividedHistory =>
+  checks[nameOf(model)].divide(file, invocations, shares);
+
+const nameOf = (model: HistoryModelName): ModelName =>
+  model in JEPSEN_NAMES ? JEPSEN_NAMES[model as keyof typeof JEPSEN_NAMES] : (model as ModelName);
+
+/** Steps within which a history of this length is decided, unless it is a hard one. */
+export const ordinarySteps = (operations: number): number => 100_000 + 16 * operations;
+
+function checkWith<State, Input>(object: HistoryModel<State, Input>) {
+  const model: SequentialModel<State, Input, Json> = {
+    ...object.model,
+    agrees: (specified, seen: Json | undefined) => seen === undefined || object.model.agrees(specified, seen),
+  };
+  const startingAt = (initial: Json | undefined): typeof model =>
+    initial === undefined ? model : { ...model, initial: () => initialOf(object, initial) };
+  const areIndependent = (invocations: readonly Invocation[]): boolean => object.isKeyed !== true && hasIndependentKeys(invocations);
+  const divide = (file: string, invocations: readonly Invocation[], count: number): DividedHistory => {
+    const isIndependent = areIndependent(invocations);
+    const parts = new Map<string, Invocation[]>();
+    for (const invocation of invocations) {
+      const names = new Set(operationsOf(object, file, [invocation], isIndependent).map(({ part }) => part));
+      const [name] = names;
+      if (names.size > 1) return { isIndependent, shares: [invocations] };
+      if (name === undefined) continue;
+      const own = parts.get(name);
+      if (own === undefined) parts.set(name, [invocation]);
+      else own.push(invocation);
+    }
+    // The largest first, each to the smallest share.
+    const shares: Invocation[][] = Array.from({ length: Math.min(count, parts.size) }, () => []);
+    for (const own of [...parts.values()].sort((a, b) => b.length - a.length)) {
+      const smallest = shares.reduce((least, share) => (share.length < least.length ? share : least));
+      for (const invocation of own) smallest.push(invocation);
+    }
+    for (const share of shares) share.sort((a, b) => a.callAt - b.callAt);
+    return { isIndependent, shares };
+  };
+  const check = (file: string, invocations: readonly Invocation[], bounds: HistoryBounds): Checked => {
+    const { stepsMax, initial, isIndependent = areIndependent(invocations) } = bounds;
+    const history = operationsOf(object, file, invocations, isIndependent);
+    const result = checkLinearizability(history, startingAt(initial), { stepsMax });
+    const operations = invocations.reduce((count, { answer }) => (answer?.type === 'fail' ? count : count + 1), 0);
+    const checked = { result, operations, invocationOf };
+    if (result.verdict !== 'no') return checked;
+    const own = history.filter(({ part }) => part === result.part);
+    // Most guesses fail in the same part.
+    const isValidFrom = (value: Json): boolean =>
+      [own, history].every((some) => isLinearizable(some, startingAt(value), Math.min(stepsMax, ordinarySteps(some.length))));
+    const observations = own.map((operation) => ({ operation, seen: stateSeen(object, operation, isIndependent) }));
+    const validInitial = initial === undefined ? firstValues(object, observations).find(isValidFrom) : undefined;
+    return {
+      ...checked,
+      evidence: historyEvidence(result, own, (operation) => shortText(invocationOf(operation))),
+      ...(validInitial === undefined ? {} : { validInitial }),
+    };
+  };
+  return { check, divide };
+}
+
+function initialOf<State, Input>({ model, initialOf: read }: HistoryModel<State, Input>, initial: Json): State {
+  if (read === undefined) throw new UsageError(`--initial does not work with the model ${model.name}, which has only one first state`);
+  return read(initial, (expected) => new UsageError(`--initial '${valueText(initial)}' is not valid; this model needs ${expected}`));
+}
+
+/** The whole state that a successful operation found; null if it does not show one. */
+function stateSeen<State, Input>(
+  { isKeyed, reads = [], expectedBy }: HistoryModel<State, Input>,
+  { input, invocation: { call, answer } }: ModelOperation<Input>,
+  isIndependent: boolean,
+): Json {
+  if (answer?.type !== 'ok') return null;
+  if (!reads.includes(call.f)) return expectedBy?.(input) ?? null;
+  return (isKeyed === true || isIndependent ? withoutKey(answer).event : answer).value;
+}
+
+/** Invocations as operations of the model: nearly always one each, and none for a failed one. */
+function operationsOf<State, Input>(
+  { model, functions }: HistoryModel<State, Input>,
+  file: string,
+  invocations: readonly Invocation[],
+  isIndependent: boolean,
+): readonly ModelOperation<Input>[] {
+  const byName = new Map(Object.entries(functions));
+  const operations: ModelOperation<Input>[] = [];
+  const add = (invocation: Invocation, key: string, input: Input, output: Json | undefined): void => {
+    const { call, callAt, answer, answerAt } = invocation;
+    const end = answer?.type === 'ok' ? answerAt : undefined;
+    operations.push({ client: call.process, input, call: callAt, end, output, part: key === '' ? model.part(input) : key, invocation });
+  };
+  invocations.forEach((invocation) => {
+    const { call, answer } = invocation;
+    const known = byName.get(call.f);
+    if (known === undefined) {
+      throw misread(
+        call.file ?? file,
+        call.line,
+        `field f: this model has no operation ${call.f}; it has ${Object.keys(functions).join(', ')}; choose another model with --model${call.f === 'txn' ? ': transactions need list-append or rw-register' : ''}`,
+      );
+    }
+    if (answer?.type === 'fail') return;
+    const { key, event: asked } = isIndependent ? withoutKey(call) : { key: '', event: call };
+    const success = answer?.type === 'ok' ? (isIndependent ? withoutKey(answer).event : answer) : undefined;
+    if (success !== undefined && known.inputs !== undefined) {
+      for (const input of known.inputs(success, complaint(file, success))) add(invocation, key, input, true);
+    } else {
+      add(
+        invocation,
+        key,
+        known.input(asked, complaint(file, asked), success),
+        success && known.output?.(success, complaint(file, success)),
+      );
+    }
+  });
+  return operations;
+}
+
+/** An answer that only repeats the value of the call says nothing more. */
+const shortText = ({ answer, ...invocation }: Invocation): string => {
+  const repeats = answer !== undefined && valueText(answer.value) === valueText(invocation.call.value);
+  return invocationText({ ...invocation, answer: repeats ? { ...answer, value: null } : answer });
+};
+
+const complaint =
+  (file: string, { line, f, value, file: own = file }: HistoryEvent): Complaint =>
+  (field, expected) =>
+    misread(own, line, `field ${field} of ${f} is ${valueText(value).slice(0, 60)}; it must be ${expected}`);

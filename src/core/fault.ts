@@ -1,0 +1,84 @@
+/**
+ * The contract of the catalogue. A fault answers at one seam of the simulation (`judge`: drop this message, fail this read), or acts on the
+ * world when its episode begins (`strike`: kill this server) and undoes that when the episode ends.
+ */
+import type { Micros, Random, TraceValue } from './ports.js';
+import type { Episode } from './run.js';
+import type { Budget, Capability, Held, Seam, SeamEvent, Seams, SeamVerdict, World } from './seams.js';
+
+export const FAMILIES = ['network', 'disk', 'crash', 'clock', 'schedule', 'database', 'resource', 'service', 'sandbox', 'cluster'] as const;
+export type Family = (typeof FAMILIES)[number];
+
+/** Parameters of a drawn fault, as plain JSON. They always include begin and length of the episode. */
+export type FaultParams = Episode & { readonly [name: string]: TraceValue };
+
+/** The node that holds a role now; see `World.role`. */
+export type RoleOf = World['role'];
+
+/** A fault that is added to the case together with another one. */
+export interface CompanionFault {
+  readonly id: Fault['id'];
+  readonly params: FaultParams;
+}
+
+export interface Fault<Params extends FaultParams = FaultParams> {
+  readonly id: `${Family}/${string}`;
+  /** One line, shown by `list faults`. */
+  readonly summary: string;
+  /** The fault is drawn only for scenarios that offer all of these. Elsewhere it would have no effect. */
+  readonly needs: readonly Capability[];
+  /** It acts on single messages. Connections repair what it does, so it is not drawn where hosts have nothing else. */
+  readonly onlyDatagrams?: boolean;
+  /** The profile `calm` draws core faults only. */
+  readonly core: boolean;
+  /** The protocol need not survive it. Only the profile `beyond-budget` draws it. */
+  readonly beyondBudget?: boolean;
+  /** Seeds never draw it. Commands such as `explore` write it into cases. */
+  readonly scripted?: boolean;
+  /** Whether the budget permits this fault at all, such as a server that is down. Always when left out. */
+  allowed?(budget: Budget): boolean;
+  /** Draws targets, strength and episode. Called only if `allowed` returns true. */
+  draw(random: Random, budget: Budget): Params;
+  /** Simpler parameters, simplest first. Empty when there are none. */
+  shrink(params: Params): Iterable<Params>;
+  /** What is wrong with the parameters of a stored case, or undefined when they are valid. */
+  check(params: FaultParams): string | undefined;
+  /** Replaces a role by its holder when the episode begins. `judge` and `strike` get the parameters that it returns. */
+  target?(params: Params, roleOf: RoleOf): Params;
+  /** Faults that give this one something to affect. They are added to the case unless the scenario or its budget rules them out. */
+  companions?(params: NoInfer<Params>, random: Random, budget: Budget): readonly CompanionFault[];
+  /** The seam at which `judge` answers. */
+  readonly seam?: Seam;
+  /** Returns undefined to let the event pass. `elapsedMicros` is the time since the episode began. */
+  judge?(event: SeamEvent, params: Params, random: Random, elapsedMicros: Micros): SeamVerdict | undefined;
+  /** Returns a function that heals what it did. */
+  strike?(world: World, params: Params): void | (() => void);
+  /** Receives what the last `hold` verdict of `judge` holds back, to release it early. Healing releases the rest. */
+  held?(held: Held): void;
+}
+
+/** The part of a fault that runs a case. */
+export type RunnableFault = Omit<Pick<Fault, 'id' | 'seam' | 'target' | 'judge' | 'strike' | 'held'>, 'id'> & {
+  readonly id: string;
+  check?: Fault['check'];
+};
+
+/** A fault that answers at a seam. `judge` receives the events of that seam and returns its verdicts. */
+export type JudgingFault<S extends Seam, Params extends FaultParams> = Omit<Fault<Params>, 'seam' | 'judge'> & {
+  readonly seam: S;
+  judge(event: Seams[S][0], params: Params, random: Random, elapsedMicros: Micros): Seams[S][1] | undefined;
+};
+
+/** A fault that acts on the world when its episode begins. */
+export type StrikingFault<Params extends FaultParams> = Omit<Fault<Params>, 'seam' | 'judge'> & {
+  strike(world: World, params: Params): void | (() => void);
+};
+
+/** Defines a fault whose `judge` has the types of its seam. It may have a `strike` too. */
+export const judging = <S extends Seam, Params extends FaultParams>(seam: S, fault: Omit<JudgingFault<S, Params>, 'seam'>): Fault => ({
+  ...(fault as Fault),
+  seam,
+});
+
+/** Defines a fault that only strikes. */
+export const striking = <Params extends FaultParams>(fault: StrikingFault<Params>): Fault => fault;

@@ -1,0 +1,74 @@
+/**
+ * The contract of the catalogue: an invariant starts a checker that reads the trace event by event, so a stored run can be judged again.
+ */
+import type { Micros, NodeId, ProgramEvent } from './ports.js';
+import type { Judgement, Violation } from './run.js';
+import type { TraceEvent, WorldEvent } from './trace.js';
+
+/** What a checker reports. The run adds which invariant it was. */
+export interface ViolationDetails extends Pick<Violation, 'expected' | 'seen' | 'atMicros' | 'nodes' | 'event' | 'witnesses' | 'history'> {
+  /** Names what is violated where one invariant stands for many checks, as those that a simulation states itself. */
+  readonly invariant?: string;
+  readonly statement?: string;
+}
+
+/** Judges one run. `Body` is the union of the events that it reads. */
+export interface Checker<Body extends ProgramEvent = ProgramEvent | WorldEvent> {
+  /** Reads every event of the invariant's `eventTypes`, in order. Returns the violation that an event shows. */
+  observe(event: TraceEvent<Body>): ViolationDetails | undefined;
+  /** Called once at the end of the run. May report a late violation, or that the run is too short to judge. */
+  finish?(): ViolationDetails | 'unknown' | undefined;
+}
+
+/** Limits and time-outs of the program under test, by name. */
+export type Knobs = Readonly<Record<string, number>>;
+
+export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent> {
+  readonly id: string;
+  /** What must hold, in words that a user of the system understands. */
+  readonly statement: string;
+  /** `always`: judged on every event. `eventually`: judged at the end, and demanded only within the fault budget. */
+  readonly kind: 'always' | 'eventually';
+  /** `Module!Operator` of the spec that states the same. */
+  readonly spec?: string;
+  /** The types of events that the checker reads. All when left out. */
+  readonly eventTypes?: readonly Body['type'][];
+  /**
+   * The arguments are for invariants that bound how long something may take.
+   * @param knobs the values drawn for this run.
+   * @param messageMicros the longest time of a message without faults. Undefined on a network that has no such bound.
+   */
+  start(knobs?: Knobs, messageMicros?: Micros): Checker<Body>;
+}
+
+export type { Judgement };
+
+/** Few are enough to understand a violation. */
+const WITNESSES_MAX = 8;
+
+function witnessed({ index: own }: TraceEvent, witnesses: Witnesses): Pick<ViolationDetails, 'witnesses'> {
+  const known = [...new Set(witnesses)].filter((index): index is number => index !== undefined && index >= 0 && index !== own);
+  return known.length === 0 ? {} : { witnesses: known.sort((a, b) => a - b).slice(-WITNESSES_MAX) };
+}
+
+/** Indices of events; -1 for one that is not known. */
+type Witnesses = readonly (number | undefined)[];
+
+/**
+ * A violation at this event. `nodes` are the nodes concerned, by default the node of the event. `witnesses` are the events that contradict
+ * this one.
+ */
+export const violationAt = (
+  event: TraceEvent,
+  expected: string,
+  seen: string,
+  nodes?: readonly NodeId[],
+  witnesses: Witnesses = [],
+): ViolationDetails => ({
+  ...witnessed(event, witnesses),
+  expected,
+  seen,
+  atMicros: event.at,
+  nodes: nodes ?? (event.node === '' ? [] : [event.node]),
+  event: event.index,
+});

@@ -1,0 +1,47 @@
+/**
+ * The contract of every `mapping.ts` here: it translates the events of a run into steps of a TLA+ module. Code and spec meet only here.
+ *
+ * A run contains several instances of a protocol, such as one per actor. Each is compared with the module's graph of reachable states,
+ * starting at an initial state. Hidden actions have no event and may happen before any observation. So an instance has a set of candidate
+ * states, and diverges when no candidate is left.
+ */
+import type { EventBody } from '../kelpie/events/kelpie-events.js';
+import type { TraceEvent } from './trace.js';
+
+/** An action with its arguments, as in `Next` of the module: `{ action: 'ClaimRead', args: ['n1'] }`. */
+export interface Step {
+  readonly action: string;
+  readonly args?: readonly (string | number | boolean)[];
+}
+
+/** The variables of the module in one state, as plain JSON. `runner/spec-checking/model-checkers/tla-value.ts` defines the encoding. */
+export type SpecState = Readonly<Record<string, unknown>>;
+
+/** What one event shows about one instance: after any hidden steps either one of `steps` happened, or none did and `still` holds. */
+export interface Observation {
+  /** Describes the observation in messages. Results are cached by it, so observations of a module with equal keys must be equal. */
+  readonly key: string;
+  /** Exactly one of them happened. Empty if the observation only checks the state. */
+  readonly steps: readonly Step[];
+  /** States in which no step needs to have happened. */
+  readonly still?: (state: SpecState) => boolean;
+}
+
+/** Receives the observations of a mapping. */
+export interface Instances {
+  /** Adds an observation to an instance. The first one starts the instance. */
+  see(instance: string, observation: Observation): void;
+  /** Stops judging an instance that the model cannot represent, such as a fourth node where it has three. The report counts the reasons. */
+  leave(instance: string, why: string): void;
+}
+
+export interface Mapping {
+  /** Name of the module: `KelpieLease`. */
+  readonly module: string;
+  /** Actions without an event. All other actions must be observed whenever they happen. */
+  readonly hidden: readonly string[];
+  /** The types of events that the mapping receives. All if absent. */
+  readonly eventTypes?: readonly EventBody['type'][];
+  /** Starts the mapping of one run. It keeps what the run has shown so far, such as which node has which place in the model. */
+  start(instances: Instances): { observe(event: TraceEvent): void };
+}

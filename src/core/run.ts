@@ -1,0 +1,193 @@
+/** A run takes a `Case` and returns a `Run`. Both are plain data that can be stored, sent, shrunk and judged again. */
+import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
+import type { Micros, NodeId, TraceValue } from './ports.js';
+
+/** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
+export type Seed = number | string;
+
+/** Which faults a seed draws. */
+export const PROFILES = ['none', 'calm', 'swarm', 'all', 'beyond-budget'] as const;
+export type Profile = (typeof PROFILES)[number];
+
+/** Which event runs first when several are ready at the same time. */
+export type Strategy =
+  | { readonly kind: 'fifo' }
+  | { readonly kind: 'random' }
+  /** Probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010) with `depth - 1` priority change points. */
+  | { readonly kind: 'pct'; readonly depth: number; readonly horizon: number }
+  /** Partial order sampling (Yuan et al., CAV 2018). */
+  | { readonly kind: 'pos' }
+  /** Follows recorded decisions. After the last one, the first ready event runs. */
+  | { readonly kind: 'replay'; readonly decisions: readonly number[] };
+
+/** Times of a fault, counted from the start of the chaos phase. */
+export interface Episode {
+  readonly startMicros: Micros;
+  readonly durationMicros: Micros;
+}
+
+/** One drawn fault. `label` names its random stream, so removing another fault from the case does not change this one. */
+export interface FaultDraw {
+  readonly id: string;
+  readonly label: string;
+  readonly params: Episode & { readonly [name: string]: TraceValue };
+}
+
+/** The limits of a run. A run that reaches one ends with a verdict that names it. */
+export interface Limits {
+  readonly events: number;
+  readonly simMicros: Micros;
+  readonly queueLength: number;
+}
+
+/** The complete input of one run: plain JSON. Nothing else influences the run. */
+export interface Case {
+  readonly version: 1;
+  readonly seed: Seed;
+  readonly scenario: string;
+  readonly profile: Profile;
+  /** Id of a known bug that is built into the program under test. */
+  readonly bug?: string;
+  readonly strategy: Strategy;
+  /** Times are rounded up to this grid. So more events are ready at the same time, and the strategy has more to decide. */
+  readonly quantumMicros: Micros;
+  readonly faults: readonly FaultDraw[];
+  readonly network: NetworkShape;
+  /** The sizes and operations that the scenario drew. */
+  readonly workload: Workload;
+  /** Drawn values of the limits and time-outs of the program under test. */
+  readonly knobs: Readonly<Record<string, number>>;
+  /** Buggify points that may return true during the chaos phase, each with a chance of one in so many. None when absent. */
+  readonly choices?: Readonly<Record<string, number>>;
+  readonly chaosMicros: Micros;
+  readonly limits: Limits;
+}
+
+/** The healthy network. Latencies are one-way. */
+export interface NetworkShape {
+  readonly latencyMicrosMin: Micros;
+  readonly latencyMicrosMax: Micros;
+  /** Random addition to the permanent base latency of a pair of nodes. */
+  readonly jitterMicros: Micros;
+  /** One message in `tailOneIn` takes `tailMicros` longer; 0 means none. */
+  readonly tailOneIn: number;
+  readonly tailMicros: Micros;
+  /** Bandwidth of each ordered pair of nodes; 0 means no limit. */
+  readonly bytesPerSecond: number;
+  /** Number of peers with which a node may have connections at once. Messages to further peers are lost. No limit when absent or 0. */
+  readonly connectionsMax?: number;
+  /** Datagrams of 1,000 that get lost on their way; absent or 0 is none. Streams send theirs again. */
+  readonly lossPerMille?: number;
+}
+
+/** One operation of a workload. `client` performs it not earlier than `atMicros` of the chaos phase. */
+export interface Operation {
+  readonly client: number;
+  readonly atMicros: Micros;
+  readonly kind: string;
+  readonly [name: string]: TraceValue;
+}
+
+export interface Workload {
+  readonly nodes: number;
+  readonly clients: number;
+  readonly operations: readonly Operation[];
+  readonly [name: string]: TraceValue | readonly Operation[];
+}
+
+export const VERDICTS = ['pass', 'violation', 'liveness', 'crash', 'hang', 'nondeterminism', 'spec-divergence', 'unknown'] as const;
+export type Verdict = (typeof VERDICTS)[number];
+
+/** A violated invariant, described so that it can be understood without the code. */
+export interface Violation extends FormerViolationFields {
+  readonly invariant: string;
+  /** The invariant in words. */
+  readonly statement: string;
+  readonly expected: string;
+  readonly seen: string;
+  readonly atMicros: Micros;
+  readonly nodes: readonly NodeId[];
+  /** Index of the trace event that showed the violation. */
+  readonly event: number;
+  /** Indices of the events that contradict it: the other half of the violation, such as the claim of another owner. */
+  readonly witnesses?: readonly number[];
+  /** `Module!Operator` if a spec states the same invariant. */
+  readonly spec?: string;
+  /** The operations that contradict each other, if the invariant is about the order of operations. */
+  readonly history?: HistoryEvidence;
+}
+
+/** Operations that have no valid order, for a drawing. */
+export interface HistoryEvidence {
+  /** The object that they are about; empty when there is only one. */
+  readonly part: string;
+  readonly operations: readonly {
+    readonly client: string;
+    /** What the client asked and what it got. */
+    readonly text: string;
+    /** Positions on one time line; `end` is absent without an answer. */
+    readonly begin: number;
+    readonly end?: number;
+    /** Its place, from 1, in the longest valid order, or in the cycle. */
+    readonly place?: number;
+  }[];
+  /** Position in `operations` of the one that fits nowhere in the order; absent for a cycle, in which each must come before the next. */
+  readonly stuck?: number;
+  /** Why it does not fit, one sentence each. */
+  readonly reasons: readonly string[];
+}
+
+/** What one fault did in a run. */
+export interface FaultReport {
+  readonly id: string;
+  readonly drawn: number;
+  readonly fired: number;
+}
+
+/**
+ * What the conformance check of a spec found in one run. An instance is one execution of its protocol, such as an actor, a log or a
+ * migration.
+ */
+export interface SpecReport extends FormerSpecReportFields {
+  /** Events of the spec's protocol that were checked. */
+  readonly steps: number;
+  /** Number of distinct states of the spec in all executions that are consistent with the run. */
+  readonly states: number;
+  /** Instances whose events the spec does not allow. */
+  readonly divergences: number;
+  /** Instances of the protocol in the run. */
+  readonly instances: number;
+  /** Instances that were not checked completely, by reason. */
+  readonly left: Readonly<Record<string, number>>;
+}
+
+/** Three-valued verdict of one invariant. */
+export type Judgement = 'holds' | 'violated' | 'unknown';
+
+/** The output of one run: plain JSON. */
+export interface Run {
+  readonly seed: Seed;
+  readonly scenario: string;
+  readonly case: Case;
+  readonly verdict: Verdict;
+  /** True when the drawn faults are within the scenario's budget. Liveness was then checked too. */
+  readonly withinBudget: boolean;
+  /** One sentence that explains a verdict without a violation (crash, hang, limits). */
+  readonly reason?: string;
+  readonly violations: readonly Violation[];
+  /** What had not converged at the end, in one sentence each. */
+  readonly pending: readonly string[];
+  readonly judgements: Readonly<Record<string, Judgement>>;
+  readonly simMicros: Micros;
+  readonly events: number;
+  readonly traceEvents: number;
+  readonly traceHash: string;
+  readonly counts: Readonly<Record<string, number>>;
+  readonly faults: readonly FaultReport[];
+  readonly sometimes: Readonly<Record<string, number>>;
+  readonly spec: Readonly<Record<string, SpecReport>>;
+  /** The decision at each step where several events were ready. Present if recorded. */
+  readonly decisions?: readonly number[];
+}
+
+export const EXIT = { clean: 0, bug: 1, usage: 2, undecided: 3, interrupted: 130 } as const;

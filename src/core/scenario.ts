@@ -1,0 +1,157 @@
+/** The contract of the catalogue. A scenario says which system runs, what its clients do, and which invariants must hold. */
+import type { Invariant } from './invariant.js';
+import type { Micros, NodeId, Platform, ProgramEvent, Random, TraceValue } from './ports.js';
+import type { NetworkShape, Operation, Profile, Workload } from './run.js';
+import type { Environment } from '../sim/environment.js';
+import type { GuardMode } from '../sim/guard/gate.js';
+import type { Hosts, RestartPolicy } from '../sim/hosts.js';
+import type { Budget, Capability } from './seams.js';
+import type { Peer } from '../sim/services.js';
+import type { Watching } from '../sim/simulate.js';
+import type { TraceEvent, WorldEvent } from './trace.js';
+
+/** Follows the trace and says what has not converged yet, in one sentence each. */
+export interface Convergence {
+  observe(event: TraceEvent): void;
+  /** Empty when everything has converged. */
+  pending(): readonly string[];
+  /** The node that holds a role now, for faults that target roles. */
+  role?(name: string): NodeId | undefined;
+}
+
+/** What each program of a scenario is started with. */
+export interface Stage<Parts> {
+  readonly workload: Workload;
+  /** Drawn limits and time-outs by name. */
+  readonly knobs: Readonly<Record<string, number>>;
+  /** The parts of the program under test. A known bug replaces some of them. */
+  readonly parts: Parts;
+  /** Starts, stops, crashes and cuts off machines by hand. */
+  readonly hosts: Hosts;
+  /** Since when no fault has been active, in simulated time. Undefined while one is, or may still begin. */
+  quietSinceMicros(): Micros | undefined;
+}
+
+export interface KnobRange {
+  readonly min: number;
+  readonly max: number;
+  readonly normal: number;
+}
+
+/** Whether an event reaches the goal. Called for events of `eventTypes` only; for all when left out. */
+export type GoalPredicate<Body extends ProgramEvent = ProgramEvent | WorldEvent> = ((event: TraceEvent<Body>) => boolean) & {
+  readonly eventTypes?: readonly Body['type'][];
+};
+
+/**
+ * Something that should happen in some runs (a "sometimes" property). `watch` starts anew for each run, for goals that take several events.
+ */
+export type CoverageGoal = GoalPredicate | { readonly watch: () => GoalPredicate };
+
+/** A workload small enough for `explore` to try every schedule of its beginning. */
+export interface SmallCase {
+  readonly workload: Workload;
+  readonly chaosMicros: Micros;
+  /** How long nodes need to start, from the beginning of the chaos phase. Schedules are varied after that. */
+  readonly readyMicros: Micros;
+  /** Seeds the random streams of the programs. */
+  readonly seed: number;
+}
+
+/** What storms should try of a system. Their reports name the rest. */
+export interface Means {
+  /** Each should be a knob that some run draws with another value than the normal one. */
+  readonly settings: readonly string[];
+  /** The types of events that show each subsystem at work. Every family of faults should be active at one of them. */
+  readonly subsystems: Readonly<Record<string, readonly string[]>>;
+  /** Each is used by a run that counts `api.NAME`. */
+  readonly api: readonly string[];
+}
+
+/** The part of a scenario that runs a case. */
+export interface RunnableScenario<Parts = unknown> {
+  readonly id: string;
+  readonly invariants: readonly Invariant[];
+  /** Coverage goals by name. A storm lists those that no run reached. */
+  readonly sometimes?: Readonly<Record<string, CoverageGoal>>;
+  /** The correct parts of the program under test. */
+  readonly parts: Parts;
+  /** How long after healing everything must have converged. */
+  readonly convergenceMicros: Micros;
+  /**
+   * Timers, randomness and I/O that bypass the ports: refused (`strict`, the default), or time and randomness served by the simulation
+   * (`adopt`).
+   */
+  readonly ambient?: GuardMode;
+  /** Serves what the simulator itself refuses, such as sockets of Node. */
+  readonly environment?: Environment;
+  /** What happens when the program of a server throws or returns. `never` when left out: an error fails the run. */
+  readonly restart?: RestartPolicy;
+  /** True where clients start the servers themselves, by `stage.hosts`. `serve` is not called then. */
+  readonly startsHosts?: boolean;
+  /** Keeps what programs print for the report. Otherwise it is printed, except where `startsHosts` is set. */
+  readonly keepsLogs?: boolean;
+  /** Ends the chaos phase as soon as every client has finished. */
+  readonly endsWithClients?: boolean;
+  /** What the events of the scenario's own types say in plain words, for reports. Kelpie's events have theirs. */
+  readonly sentences?: Readonly<Record<string, (event: Readonly<Record<string, TraceValue>>) => string>>;
+  /** Simulated peers behind the Services port, by name. */
+  readonly peers?: Readonly<Record<string, Peer>>;
+  /** Named settings with which faults may restart a server. They replace the drawn knobs. */
+  readonly variants?: Readonly<Record<string, Readonly<Record<string, number>>>>;
+  /** The kind of a message, for faults that target kinds. Undefined for bytes that are not the program's own. */
+  topicOf?(bytes: Uint8Array): string | undefined;
+  budget(workload: Workload, chaosMicros: Micros): Budget;
+  /** The program of one server. Runs again after every restart of the node. */
+  serve(platform: Platform, stage: Stage<Parts>): Promise<void>;
+  /** Resolves when the system is ready for the chaos phase. Runs on a client's platform, without faults. */
+  setUp?(platform: Platform, stage: Stage<Parts>): Promise<void>;
+  /** The program of one client: performs its operations, none before its time. Clients are never killed. */
+  client(platform: Platform, stage: Stage<Parts>, operations: readonly Operation[]): Promise<void>;
+  /** Name of a client's machine; `c1`... when left out. */
+  clientName?(client: number): NodeId;
+  /** Reads everything back after healing, on a client's platform, for the final checks. */
+  verify?(platform: Platform, stage: Stage<Parts>): Promise<void>;
+  convergence?(): Convergence;
+  /** For a system with a safeguard switched off. The run ends, and passes, at the first event from which only that safeguard would help. */
+  readonly endsAt?: () => GoalPredicate;
+  /** Called after every step of the run. What it throws fails the run. */
+  settled?(stage: Stage<Parts>): void;
+}
+
+/** A scenario with everything that `list`, `explore` and the drawing of cases need. */
+export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
+  readonly summary: string;
+  /** What faults can act on in this scenario. */
+  readonly offers: readonly Capability[];
+  /** False if hosts reach each other by connections only, as programs of Node do. */
+  readonly sendsDatagrams?: boolean;
+  /** Lengths of the chaos phase to draw from. The runner has its own when left out. */
+  readonly chaosMicros?: readonly Micros[];
+  /** Multiplies how often each fault is drawn, for scenarios that few kinds of faults can affect. 1 when left out. */
+  readonly faultFactor?: number;
+  /** Limits and time-outs of the program, drawn by the seed. */
+  readonly knobs?: Readonly<Record<string, KnobRange>>;
+  readonly means?: Means;
+  /** Modules of specs that do not describe this system, because it lacks a safeguard. */
+  readonly withoutSpecs?: readonly string[];
+  /** Buggify points of the program under test, each with what happens there. */
+  readonly buggify?: Readonly<Record<string, string>>;
+  /** Draws sizes and operations. Servers are `n1`..., clients are `c1`... */
+  draw(random: Random, chaosMicros: Micros): Workload;
+  /** The case that `explore` searches. */
+  small?(): SmallCase;
+  /** Called once, before the first case is drawn. */
+  prepare?(watching?: Watching): Promise<void>;
+  /** Which faults a seed draws unless a flag says so; `swarm` when left out. */
+  readonly faults?: Profile | readonly string[];
+  /** Settings of the network that no seed draws. */
+  readonly network?: Partial<NetworkShape>;
+  /** Whether its servers are Kelpie nodes, whose runs are checked against the specs of Kelpie. Its own scenarios all are. */
+  readonly runsKelpie?: boolean;
+  /** The module that defines it, where each process of a run needs module variables of its own. Tests load that module anew for each. */
+  readonly definedIn?: string;
+}
+
+/** Names of the servers of a workload. */
+export const serverIds = (workload: Workload): NodeId[] => Array.from({ length: workload.nodes }, (_, i) => `n${i + 1}`);

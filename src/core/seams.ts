@@ -1,0 +1,354 @@
+/**
+ * The points at which faults may change what the world does. Each seam has an event (what is about to happen) and verdicts (what happens
+ * instead). The world knows verdicts, never faults. `undefined` lets the event happen normally.
+ */
+import type { DiskErrorCode, Micros, NodeId, OpenMode, Random, ServiceErrorCode, TraceValue } from './ports.js';
+
+/** Address of the simulated database on the network. No node has this name. */
+export const DATABASE_ADDRESS: NodeId = 'database';
+
+/** Address of simulated peers (`model`, `tools`, ...) on the network. */
+export const serviceAddress = (service: string): NodeId => `service:${service}`;
+
+/** A message, judged when it is sent and again when it would arrive. */
+export interface PacketEvent {
+  readonly seam: 'packet';
+  readonly phase: 'send' | 'arrive';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly bytes: number;
+  /** A stream (database, services) repairs loss by retransmission and never reorders. A datagram does neither. */
+  readonly carrier: 'datagram' | 'stream';
+  /** Number of the message in this run. */
+  readonly message: number;
+  /** The drawn latency of the message (phase `send`), or the time that it took (phase `arrive`). */
+  readonly latencyMicros: Micros;
+  /** The scenario's name for messages of this kind (`heartbeat`, `reply`), if it has one. Datagrams only. */
+  readonly topic?: string | undefined;
+}
+
+export type PacketVerdict =
+  | { readonly kind: 'drop' }
+  | { readonly kind: 'delay'; readonly micros: Micros }
+  /** `copies` additional messages arrive, each up to `spreadMicros` later. Datagrams only. */
+  | { readonly kind: 'duplicate'; readonly copies: number; readonly spreadMicros: Micros }
+  /** Flips this many bits of the frame. Datagrams only. */
+  | { readonly kind: 'corrupt'; readonly bitFlips: number }
+  /** Cuts the frame to `keepNumerator / keepDenominator` of its length. Datagrams only. */
+  | { readonly kind: 'truncate'; readonly keepNumerator: number; readonly keepDenominator: number }
+  | { readonly kind: 'misdeliver'; readonly to: NodeId }
+  /** Limits the bandwidth of the link, so the message waits for earlier ones. Phase `send`. */
+  | { readonly kind: 'throttle'; readonly bytesPerSecond: number }
+  /** The message arrives when the fault heals. */
+  | { readonly kind: 'hold' };
+
+export type DiskOperation =
+  | 'open'
+  | 'read'
+  | 'write'
+  | 'truncate'
+  | 'sync'
+  | 'rename'
+  | 'remove'
+  | 'make-directory'
+  | 'list'
+  | 'sync-directory';
+
+export interface DiskEvent {
+  readonly seam: 'disk';
+  readonly node: NodeId;
+  readonly operation: DiskOperation;
+  readonly path: string;
+  readonly offset: number;
+  readonly length: number;
+  /** For `open` only. */
+  readonly mode?: OpenMode;
+}
+
+export type DiskVerdict =
+  | { readonly kind: 'fail'; readonly code: DiskErrorCode }
+  | { readonly kind: 'delay'; readonly micros: Micros }
+  /** The operation completes only after the fault heals. */
+  | { readonly kind: 'hold' }
+  /** Carries out only `numerator / denominator` of the length (at least one byte). read, write. */
+  | { readonly kind: 'short'; readonly numerator: number; readonly denominator: number }
+  /** Reports success and does nothing. write, sync (fsync-lie), rename, sync-directory. */
+  | { readonly kind: 'phantom' }
+  /** Acts on the same file at an offset that is `pages` away (wraps inside the file). read, write. */
+  | { readonly kind: 'misdirect'; readonly pages: number }
+  /** Reads the content of each page from before its latest durable change. read. */
+  | { readonly kind: 'stale' }
+  /** Fails with EIO and marks the dirty pages as clean. sync. */
+  | { readonly kind: 'fail-and-forget' }
+  /** The process dies immediately before or after the operation takes effect. */
+  | { readonly kind: 'crash'; readonly when: 'before' | 'after' };
+
+export type DatabaseOperation = 'read-version' | 'read' | 'commit' | 'watch';
+
+export interface DatabaseEvent {
+  readonly seam: 'database';
+  readonly node: NodeId;
+  readonly operation: DatabaseOperation;
+  /** True for a commit that has nothing to write. */
+  readonly readOnly: boolean;
+  /**
+   * Number of the commit in the run, from 1, in the order in which the store receives them. Only for a commit that has something to write.
+   */
+  readonly commit?: number;
+}
+
+export type DatabaseVerdict =
+  | { readonly kind: 'delay'; readonly micros: Micros }
+  /** Fails with this error code of FoundationDB. For `commit` with 1021, `applied` says whether it took effect. */
+  | { readonly kind: 'fail'; readonly code: number; readonly applied: boolean }
+  /** The answer arrives only after the fault heals. */
+  | { readonly kind: 'hold' }
+  /** The process dies after it sent the request. For `commit`, `applied` says whether the store received it. */
+  | { readonly kind: 'crash'; readonly applied: boolean };
+
+export interface ServiceEvent {
+  readonly seam: 'service';
+  readonly node: NodeId;
+  readonly service: string;
+  readonly operation: string;
+}
+
+export type ServiceVerdict =
+  | { readonly kind: 'fail'; readonly code: ServiceErrorCode; readonly acted: boolean }
+  | { readonly kind: 'status'; readonly status: number; readonly headers: Readonly<Record<string, string>>; readonly acted: boolean }
+  | { readonly kind: 'delay'; readonly micros: Micros }
+  | { readonly kind: 'garble' }
+  /** The peer acts, but the answer is 200 with this body: well-formed, but not what the request asked for. */
+  | { readonly kind: 'answer'; readonly body: TraceValue }
+  | { readonly kind: 'inflate'; readonly bytes: number }
+  /** The peer acts twice on one request. */
+  | { readonly kind: 'duplicate' };
+
+/**
+ * A step in the life of a sandbox. `host`: a node asks where its sandboxes run. `create`, `receive` (files travel to the sandbox), `boot` and
+ * `unpack` make one. `start` and `run` are those of a command, with `compile` and `instantiate` between them if its program is WebAssembly. `pack`
+ * and `send` take the files out again.
+ */
+export type SandboxOperation =
+  | 'host'
+  | 'create'
+  | 'receive'
+  | 'boot'
+  | 'unpack'
+  | 'start'
+  | 'compile'
+  | 'instantiate'
+  | 'run'
+  | 'pause'
+  | 'resume'
+  | 'pack'
+  | 'send'
+  | 'destroy';
+
+export interface SandboxEvent {
+  readonly seam: 'sandbox';
+  readonly node: NodeId;
+  readonly operation: SandboxOperation;
+  /** Number of sandboxes that the node has now. */
+  readonly sandboxes: number;
+  /** Whether the program is WebAssembly. For the operations of commands. */
+  readonly isWasm?: boolean;
+}
+
+export type SandboxVerdict =
+  /** The operation fails. A command that fails while it runs has done its work halfway. */
+  | { readonly kind: 'fail' }
+  /** The operation never ends. Commands have a time-out. */
+  | { readonly kind: 'hang' }
+  /** The sandbox ends, with everything in it. run. */
+  | { readonly kind: 'end' }
+  /** The bytes arrive damaged. send. */
+  | { readonly kind: 'garble' }
+  /** The sandbox has a further file of this size. pack. */
+  | { readonly kind: 'grow'; readonly bytes: number }
+  /** Another sandbox of the node runs the command. start. */
+  | { readonly kind: 'misdirect' }
+  /** Reports success and leaves the sandbox as it is. destroy. */
+  | { readonly kind: 'phantom' }
+  /** The compiled programs are gone and must be compiled again. start. */
+  | { readonly kind: 'evict' }
+  /** The node has moved to a machine of this architecture, or has an image of this version. host. */
+  | { readonly kind: 'replace'; readonly architecture?: string; readonly imageVersion?: string };
+
+/** A program sets a timer or sleeps. */
+export interface TimerEvent {
+  readonly seam: 'timer';
+  readonly node: NodeId;
+  readonly micros: Micros;
+}
+
+export type TimerVerdict = { readonly kind: 'late'; readonly micros: Micros } | { readonly kind: 'early'; readonly micros: Micros };
+
+/** A program is about to continue after it waited: a port answered, a timer fired, or a message arrived. */
+export interface StepEvent {
+  readonly seam: 'step';
+  readonly node: NodeId;
+  /** Number of steps of this incarnation of the node so far. */
+  readonly step: number;
+  readonly what: string;
+}
+
+export type StepVerdict =
+  /** The process dies instead of continuing. */
+  | { readonly kind: 'crash' }
+  /** The process continues later. Other events run first. */
+  | { readonly kind: 'delay'; readonly micros: Micros };
+
+/** Several events are ready. `nodes` are their owners, in the order in which the events became ready. */
+export interface ScheduleEvent {
+  readonly seam: 'schedule';
+  readonly nodes: readonly NodeId[];
+}
+
+/** Runs the ready event at this index, instead of asking the strategy. */
+export type ScheduleVerdict = { readonly kind: 'choose'; readonly index: number };
+
+/** The event and the verdicts of each seam. */
+export interface Seams {
+  packet: [PacketEvent, PacketVerdict];
+  disk: [DiskEvent, DiskVerdict];
+  database: [DatabaseEvent, DatabaseVerdict];
+  service: [ServiceEvent, ServiceVerdict];
+  sandbox: [SandboxEvent, SandboxVerdict];
+  timer: [TimerEvent, TimerVerdict];
+  step: [StepEvent, StepVerdict];
+  schedule: [ScheduleEvent, ScheduleVerdict];
+}
+export type Seam = keyof Seams;
+export type SeamEvent = Seams[Seam][0];
+export type SeamVerdict = Seams[Seam][1];
+
+/** A message or operation that a fault holds back. `release` lets it continue. The fault plan calls it when the fault heals. */
+export interface Held {
+  release(): void;
+}
+
+/** Asks the active faults. Returns `undefined` quickly while none is active at that seam. */
+export interface Judge {
+  /** Returns the first verdict of the active faults, in the order of the case. */
+  ask<S extends Seam>(event: Seams[S][0] & { readonly seam: S }): Seams[S][1] | undefined;
+  /** Whether an active fault judges at this seam. If not, a hot path need not create the event. */
+  active(seam: Seam): boolean;
+  /** Passes on the message or operation that the last `hold` verdict holds back. */
+  hold(held: Held): void;
+  /** Whether any message or operation is held back. */
+  readonly isHolding?: boolean;
+}
+
+/** Things in the world that a fault needs in order to have an effect. */
+export const CAPABILITIES = [
+  'network',
+  'disk',
+  'process',
+  'clock',
+  'schedule',
+  'database',
+  'service',
+  'resource',
+  'cluster',
+  'membership',
+  'sandbox',
+] as const;
+export type Capability = (typeof CAPABILITIES)[number];
+
+/** The faults that a scenario must survive. Under faults within this budget, the system must be safe and, after healing, live. */
+export interface Budget {
+  /** Servers that faults may target, in boot order. */
+  readonly nodes: readonly NodeId[];
+  /** Clients. Faults may partition them but never kill them. */
+  readonly clients?: readonly NodeId[];
+  /** Most servers that may be down at once (killed, paused, or isolated by a strike). */
+  readonly downMax: number;
+  /** Most servers whose disk may lie or lose data that it reported as durable. 0 where a disk has the only copy. */
+  readonly lyingDisksMax: number;
+  /** The servers whose disks may lie in this run, at most `lyingDisksMax` for all faults together. If absent, any server's disk may. */
+  readonly lyingDisks?: readonly NodeId[];
+  /** Largest difference between a node's clocks and true time that the protocol tolerates. */
+  readonly clockSkewMicrosMax: Micros;
+  /** Largest drift of a monotonic clock, in parts per million. */
+  readonly clockDriftPpmMax: number;
+  /** Length of the chaos phase. Episodes start and end within it. */
+  readonly chaosMicros: Micros;
+}
+
+/**
+ * What a strike can do. A call returns true if it changed the world, which counts as fired. It returns false if there was nothing to do or
+ * the budget forbids it.
+ */
+export interface World {
+  now(): Micros;
+  readonly nodes: readonly NodeId[];
+  readonly random: Random;
+  /** The node that holds a role now (`primary`, `lease-holder`), as the scenario derives it from the trace. */
+  role(name: string): NodeId | undefined;
+  isUp(node: NodeId): boolean;
+  /** With `power`, the machine dies too: peers learn nothing, while that of a dead process closes its connections. */
+  kill(node: NodeId, reason: string, lost?: 'process' | 'power'): boolean;
+  /** Asks the program to stop (SIGTERM). It is killed if it does not stop in time. */
+  stop(node: NodeId): boolean;
+  /** Boots a dead node again from its disk. A node that is stopping boots after it has stopped. */
+  restart(node: NodeId): boolean;
+  /** Pauses the node (SIGSTOP). The world and the node's clocks continue, and its events wait. */
+  pause(node: NodeId): boolean;
+  resume(node: NodeId): boolean;
+  /**
+   * From its next boot, the node runs with this variant of its settings, by the scenario's name for it. Undefined means the drawn settings.
+   */
+  reconfigure(node: NodeId, variant: string | undefined): boolean;
+  readonly clock: WorldClock;
+  readonly disk: WorldDisk;
+  readonly network: WorldNetwork;
+  readonly database: WorldDatabase;
+  /** Calls back later, unless the fault has healed by then. */
+  after(micros: Micros, callback: () => void): void;
+  /** Records in the trace what a strike did. */
+  note(action: string, detail?: Readonly<Record<string, TraceValue>>): void;
+}
+
+export interface WorldClock {
+  /** Moves the wall clock by this time. The monotonic clock is not affected. */
+  jump(node: NodeId, micros: Micros): boolean;
+  /** From now on, both clocks run faster (positive) or slower by this many parts per million. */
+  drift(node: NodeId, partsPerMillion: number): boolean;
+  /** Stops the wall clock, or lets it continue from where it stopped. */
+  freeze(node: NodeId, frozen: boolean): boolean;
+}
+
+export interface WorldNetwork {
+  /** Limits the number of peers with which a node has connections at once. Undefined removes the limit. */
+  limitConnections(node: NodeId, max: number | undefined): boolean;
+  /** Sends an empty but valid frame to a node, as a port scanner would. Returns false if the node does not listen. */
+  stray(node: NodeId): boolean;
+}
+
+export interface WorldDatabase {
+  /** Stalls or resumes the commits of a node at the store. Resumed commits may run in any order. Returns false if that changes nothing. */
+  stallCommits(node: NodeId, stalled: boolean): boolean;
+}
+
+export interface WorldDisk {
+  /** Flips bits in durable data. Returns false if the node has none. */
+  rot(node: NodeId, bitFlips: number, random: Random): boolean;
+  /** Deletes everything on the disk. The node must be down. */
+  wipe(node: NodeId): boolean;
+  /** Exchanges the disks of two nodes. Both must be down. */
+  swap(a: NodeId, b: NodeId): boolean;
+  /** Bytes that its files take, in whole pages; 0 for a node without a disk. */
+  usedBytes(node: NodeId): number;
+  /** Limits the bytes that the disk may hold. Undefined removes the limit. */
+  limit(node: NodeId, bytesMax: number | undefined): boolean;
+  /** Sets what crashes do to data that is not durable. Undefined restores the random default. */
+  crashBehaviour(node: NodeId, behaviour: CrashBehaviour | undefined): boolean;
+}
+
+/**
+ * What happens to unsynced writes in a crash. `mixed` draws for each write whether it is kept, lost or torn. `lose`, `keep` and `tear` do
+ * the same to every write. `reorder` keeps a later write without an earlier one. `lose-names` treats writes like `mixed`, and keeps or
+ * loses each change of a name independently.
+ */
+export type CrashBehaviour = 'mixed' | 'lose' | 'keep' | 'tear' | 'reorder' | 'lose-names';

@@ -1,0 +1,267 @@
+/**
+ * The trace of a run: a list of events, each with its time, node, incarnation of the node and cause. Its rolling hash identifies the run.
+ * Equal seeds must give equal hashes on every machine.
+ */
+import type { FormerTraceEventFields } from './former-fields.js';
+import type { Micros, NodeId, ProgramEvent, TraceValue } from './ports.js';
+
+/** Emitted by the simulated world, not by the program. */
+export type WorldEvent =
+  | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end' }
+  | { readonly type: 'boot'; readonly reason: 'start' | 'restart' }
+  | { readonly type: 'kill'; readonly reason: string }
+  | { readonly type: 'stop' }
+  | { readonly type: 'exit'; readonly code?: number }
+  | { readonly type: 'crash'; readonly error: string }
+  | { readonly type: 'pause' }
+  | { readonly type: 'resume' }
+  | {
+      readonly type: 'fault';
+      readonly fault: string;
+      readonly label: string;
+      readonly action: string;
+      readonly [detail: string]: TraceValue;
+    }
+  | {
+      readonly type: 'send';
+      readonly to: NodeId;
+      readonly message: number;
+      readonly bytes: number;
+      /** Port and checksum of what a TCP connection sends. */
+      readonly port?: number | string;
+      readonly sum?: number;
+    }
+  /** A TCP connection failed. */
+  | { readonly type: 'connection'; readonly to: NodeId; readonly port: number | string; readonly outcome: 'refused' | 'reset' | 'timeout' }
+  | { readonly type: 'deliver'; readonly from: NodeId; readonly message: number }
+  | { readonly type: 'lose'; readonly from: NodeId; readonly to: NodeId; readonly message: number; readonly why: string }
+  | {
+      readonly type: 'disk';
+      readonly operation: string;
+      readonly path: string;
+      readonly outcome: string;
+      readonly [detail: string]: TraceValue;
+    }
+  | { readonly type: 'database'; readonly operation: string; readonly outcome: string; readonly [detail: string]: TraceValue }
+  | { readonly type: 'service'; readonly service: string; readonly operation: string; readonly outcome: string }
+  | { readonly type: 'sandbox'; readonly sandbox: string; readonly operation: string; readonly outcome: string }
+  /** A buggify point of the program returned true. */
+  | { readonly type: 'choice'; readonly site: string }
+  | { readonly type: 'log' }
+  | { readonly type: 'clock'; readonly change: string; readonly micros: Micros };
+
+/** The members of a union of events that have this type. */
+type EventOfType<Body, Type> = Body extends { readonly type: infer Types } ? (Type extends Types ? Body : never) : never;
+
+/** What each type of event says in plain words, after the name of the node: `n1` + `starts again`. */
+export type Sentences<Body extends ProgramEvent> = { readonly [Type in Body['type']]: (event: EventOfType<Body, Type>) => string };
+
+/** `1.2 s`, `20 ms`, `50 µs`: a time for readers, with two digits. */
+export function roughly(micros: Micros): string {
+  const [amount, unit] = micros >= 1_000_000 ? [micros / 1_000_000, 's'] : micros >= 1_000 ? [micros / 1_000, 'ms'] : [micros, 'µs'];
+  return `${amount >= 100 ? Math.round(amount) : Number(amount.toPrecision(2))} ${unit}`;
+}
+
+const PHASES = {
+  setup: 'the run begins',
+  chaos: 'clients and faults begin',
+  heal: 'all faults end',
+  verify: 'everything is read back',
+  end: 'the run ends',
+} as const;
+
+const CLOCK_CHANGES: Readonly<Record<string, (micros: Micros) => string>> = {
+  jump: (micros) => `has its clock set ${micros < 0 ? 'back' : 'forward'} by ${roughly(Math.abs(micros))}`,
+  drift: (partsPerMillion) =>
+    partsPerMillion === 0
+      ? 'has a clock of normal speed again'
+      : `has a clock that runs ${Math.abs(partsPerMillion)} ppm too ${partsPerMillion < 0 ? 'slow' : 'fast'}`,
+  freeze: () => 'has a clock that stands still',
+  thaw: () => 'has a running clock again',
+};
+
+const FAULT_ACTIONS: Readonly<Record<string, string>> = { begins: 'begins', heals: 'ends' };
+
+export const WORLD_SENTENCES: Sentences<WorldEvent> = {
+  phase: ({ phase }) => PHASES[phase],
+  boot: ({ reason }) => (reason === 'restart' ? 'starts again' : 'starts'),
+  kill: ({ reason }) => `is killed: ${reason.replace(/^disk: killed /, '')}`,
+  stop: () => 'is asked to stop',
+  exit: ({ code }) => (code === undefined ? 'has finished' : `exits with code ${code}`),
+  crash: ({ error }) => `throws ${error}`,
+  pause: () => 'is paused',
+  resume: () => 'continues after a pause',
+  fault: ({ fault, action, nodes }) =>
+    `fault ${fault} ${FAULT_ACTIONS[action] ?? action}${Array.isArray(nodes) ? ` on ${nodes.join(', ')}` : ''}`,
+  send: ({ to, bytes }) => `sends ${bytes} bytes to ${to}`,
+  deliver: ({ from }) => `gets a message from ${from}`,
+  lose: ({ from, to, why }) => `the message from ${from} to ${to} is lost: ${why}`,
+  connection: ({ to, port, outcome }) => `loses its connection to ${to}:${port}: ${outcome}`,
+  disk: ({ operation, path, outcome, disk }) =>
+    `asks ${typeof disk === 'string' ? `the disk of ${disk}` : 'its disk'} for ${operation}${path === '' ? '' : ` ${path}`}${outcome === 'ok' ? '' : `: ${outcome}`}`,
+  database: ({ operation, outcome, code }) =>
+    outcome === 'committed'
+      ? 'has committed its transaction'
+      : code === 1020
+        ? 'may not commit, because another transaction has changed what it read'
+        : outcome === 'unknown' || code === 1021
+          ? `does not learn whether the database did its ${operation}`
+          : `gets an error of the database for its ${operation}${typeof code === 'number' ? ` (error ${code})` : ''}`,
+  service: ({ service, operation, outcome }) => `service ${service}: ${operation}: ${outcome}`,
+  sandbox: ({ sandbox, operation, outcome }) => `sandbox ${sandbox}: ${operation}: ${outcome}`,
+  choice: ({ site }) => `takes the rare path ${site}`,
+  log: () => 'prints a line',
+  clock: ({ change, micros }) => CLOCK_CHANGES[change]?.(micros) ?? `clock: ${change}`,
+};
+
+/** One event of the trace. `body` is a `WorldEvent` or an event of the program. */
+export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> extends FormerTraceEventFields {
+  readonly index: number;
+  readonly at: Micros;
+  /** The node on which it happened; empty for the world. */
+  readonly node: NodeId;
+  /** Incarnation of the node, from 1; 0 for the world. */
+  readonly incarnation: number;
+  /** Index of the event that caused this one; -1 for none. */
+  readonly cause: number;
+  readonly body: Body;
+  /** File and line of the program's code that emitted the event, if the run was recorded with sources. Not part of the hash. */
+  source?: string;
+  /** More about the event, such as the keys that a database commit writes. Not part of the hash. */
+  readonly details?: Readonly<Record<string, TraceValue>>;
+  /** The event in plain words, by the scenario's own `sentences`. Not part of the hash. */
+  words?: string;
+  /** What the program printed. Not part of the hash, because errors print paths of their machine. */
+  readonly text?: string;
+}
+
+/** Called once for each event, in order. */
+export type TraceListener = (event: TraceEvent) => void;
+
+/** One listener that passes each event to all of these. */
+export const toEach =
+  (listeners: readonly TraceListener[]): TraceListener =>
+  (event) => {
+    for (const listener of listeners) listener(event);
+  };
+
+/** Canonical text of a plain value: JSON with the keys of every object sorted by code unit, without `undefined` fields. */
+export function canonical(value: unknown): string {
+  if (value === null || typeof value !== 'object') {
+    const text = JSON.stringify(value);
+    if (text === undefined) throw new TypeError(`a trace carries plain JSON values, not ${typeof value}`);
+    return text;
+  }
+  if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
+  const record = value as Readonly<Record<string, unknown>>;
+  const parts: string[] = [];
+  for (const key of Object.keys(record).sort()) {
+    if (record[key] !== undefined) parts.push(`${JSON.stringify(key)}:${canonical(record[key])}`);
+  }
+  return `{${parts.join(',')}}`;
+}
+
+/** One line of a stored trace. */
+export function encodeEvent(event: TraceEvent): string {
+  return canonical(event);
+}
+
+/**
+ * Rolling hash of 64 bits in two lanes. Each event is hashed field by field, and the hashes of an object's fields are added up. So the
+ * order of fields in a literal does not matter, and the hot path sorts nothing. Finaliser constants from MurmurHash3 (Austin Appleby,
+ * public domain).
+ */
+export class RollingHash {
+  #a = 0x9e3779b9 | 0;
+  #b = 0x85ebca6b | 0;
+
+  /** Adds one integer. */
+  int(value: number): void {
+    // Times exceed 32 bits, so the high part must count too.
+    const low = value | 0;
+    const high = Math.floor(value / 4294967296) | 0;
+    this.#a = mix(this.#a ^ low, high);
+    this.#b = mix(this.#b + low, this.#a);
+  }
+
+  /** Adds that the event with this sequence number ran at this time. This is the hot path, in two mixes. */
+  step(at: number, sequence: number): void {
+    const a = mix(this.#a ^ (at | 0), sequence);
+    this.#b = mix(this.#b + Math.floor(at / 4294967296), a);
+    this.#a = a;
+  }
+
+  /** Adds one plain value. */
+  value(value: unknown): void {
+    const h = hashValue(value);
+    this.#a = mix(this.#a ^ h, 0x27d4eb2f);
+    this.#b = mix(this.#b + h, this.#a);
+  }
+
+  /** 32 bits of the digest as an integer, to compare two runs step by step. */
+  lane(): number {
+    return this.#b;
+  }
+
+  /** 16 hex digits. */
+  digest(): string {
+    return hex(this.#a) + hex(this.#b);
+  }
+}
+
+const hex = (n: number): string => (n >>> 0).toString(16).padStart(8, '0');
+
+/** Mixes two integers into one of 32 bits. */
+export function mix(h: number, k: number): number {
+  let x = Math.imul(h ^ k, 0x85ebca6b);
+  x ^= x >>> 13;
+  x = Math.imul(x, 0xc2b2ae35);
+  return x ^ (x >>> 16);
+}
+
+const doubles = new Float64Array(1);
+const halves = new Uint32Array(doubles.buffer);
+
+function hashValue(value: unknown): number {
+  switch (typeof value) {
+    case 'string':
+      return hashString(value);
+    case 'number':
+      if (Number.isSafeInteger(value)) return mix(value | 0, Math.floor(value / 4294967296) | 0x51ed270b);
+      doubles[0] = value;
+      return mix((halves[0] ?? 0) | 0, (halves[1] ?? 0) | 0);
+    case 'boolean':
+      return value ? 0x2545f491 : 0x1b873593;
+    case 'undefined':
+      return 0;
+    case 'object': {
+      if (value === null) return 0x7feb352d;
+      if (Array.isArray(value)) {
+        let h = 0x165667b1;
+        for (const item of value) h = mix(h, hashValue(item));
+        return h;
+      }
+      let sum = 0x3c6ef372;
+      const record = value as Readonly<Record<string, unknown>>;
+      let isEmpty = true;
+      for (const key in record) {
+        isEmpty = false;
+        const field = record[key];
+        if (field !== undefined) sum = (sum + mix(hashString(key), hashValue(field))) | 0;
+      }
+      // A Map, a Set or a Date has no enumerable fields. Without this check its content would be ignored silently.
+      if (isEmpty && Object.prototype.toString.call(value) !== '[object Object]') {
+        throw new TypeError(`a trace carries plain JSON values, not ${Object.prototype.toString.call(value).slice(8, -1)}`);
+      }
+      return mix(sum, 0x68e31da4);
+    }
+    default:
+      throw new TypeError(`a trace carries plain JSON values, not ${typeof value}`);
+  }
+}
+
+function hashString(text: string): number {
+  let h = 0x811c9dc5 | 0;
+  for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);
+  return mix(h, text.length);
+}

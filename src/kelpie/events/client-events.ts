@@ -1,0 +1,64 @@
+/** Events of clients: their calls to a Kelpie cluster, and the operations of a scenario. */
+import type { NodeId, TraceValue } from '../../core/ports.js';
+import type { Sentences } from '../../core/trace.js';
+
+/** Emitted by a client of the cluster. */
+export type ClientEvent =
+  | { readonly type: 'client.invoke'; readonly request: string; readonly actor: string; readonly operation: string }
+  | { readonly type: 'client.attempt'; readonly request: string; readonly attempt: number; readonly to: NodeId }
+  | {
+      readonly type: 'client.answer';
+      readonly request: string;
+      readonly outcome: 'ok' | 'error' | 'unknown';
+      readonly code: string | null;
+    };
+
+export const CLIENT_SENTENCES: Sentences<ClientEvent> = {
+  'client.invoke': ({ actor, operation }) => `calls '${operation}' of ${actor}`,
+  'client.attempt': ({ to, attempt }) => `sends its call to ${to}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
+  'client.answer': ({ outcome, code }) =>
+    outcome === 'ok' ? 'gets the answer: ok' : `gets ${outcome === 'error' ? 'an error' : 'no clear answer'}: ${code}`,
+};
+
+/**
+ * Operations of a scenario's client on any system under test. They are the history by which guarantees to users are judged. `op` is unique
+ * in a run. An operation takes effect between `op.invoke` and its end; after `op.info` it may never do so, or much later.
+ */
+export type OperationEvent =
+  | {
+      readonly type: 'op.invoke';
+      readonly op: string;
+      readonly client: string;
+      readonly kind: string;
+      readonly args: TraceValue;
+      /**
+       * Targets that the operation writes to, in order; empty for a read. A success leaves a mark with the name of the operation on each.
+       */
+      readonly writes: readonly string[];
+      /** Error codes by which the operation may be refused, because its arguments justify them; none when absent. */
+      readonly refusals?: readonly string[];
+      /** The actor that it calls, where it is a single call. */
+      readonly actor?: string;
+    }
+  | {
+      readonly type: 'op.ok';
+      readonly op: string;
+      readonly actor?: string;
+      readonly result: TraceValue;
+      /** All marks that a target had at one moment of the operation. `inOrder`: sorted, the oldest first. */
+      readonly shows?: { readonly target: string; readonly marks: readonly string[]; readonly inOrder?: true };
+      /** Why the request alone says that this answer cannot be right. */
+      readonly flaw?: string;
+    }
+  /** It had no effect and never will. */
+  | { readonly type: 'op.fail'; readonly op: string; readonly code: string }
+  /** It may have taken effect, or may still. */
+  | { readonly type: 'op.info'; readonly op: string; readonly code: string };
+
+export const OPERATION_SENTENCES: Sentences<OperationEvent> = {
+  'op.invoke': ({ kind, args }) =>
+    `asks for '${kind}'${typeof args === 'object' && args !== null && 'node' in args && typeof args['node'] === 'string' ? ` on ${args['node']}` : ''}`,
+  'op.ok': () => 'gets the answer: done',
+  'op.fail': ({ code }) => `gets a refusal: ${code}`,
+  'op.info': ({ code }) => `does not learn whether it was done: ${code}`,
+};

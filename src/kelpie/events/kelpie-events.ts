@@ -1,0 +1,360 @@
+/**
+ * Events of Kelpie: one for every step that decides something. Production uses them as telemetry, and invariants and spec mappings read
+ * nothing else. All fields are plain JSON. The surrounding `TraceEvent` says when, on which node and in which
+ * incarnation of its process an event was emitted.
+ *
+ * `version` is the version at which the database committed, `readVersion` the one at which it was read. A node emits an event when it
+ * learns of a step, which is after the step itself, so checkers that need the true order sort by these. `token` is the fencing token of a
+ * claim. It grows with every claim, so it identifies one activation of an actor. Fields named `life`, `nodeLife` and so on hold the
+ * incarnation of a node: the number of its registration under its name.
+ */
+import {
+  AGENT_SENTENCES,
+  type AgentEvent,
+  CHECKPOINT_SENTENCES,
+  type CheckpointEvent,
+  MEMORY_SENTENCES,
+  type MemoryEvent,
+  WAL_SENTENCES,
+  type WalEvent,
+} from './agent-events.js';
+import { AUDIT_SENTENCES, type AuditEvent, type StoredValue } from './audit-events.js';
+import { CLAIM_SENTENCES, type ClaimDecision, type ClaimEvent, LEASE_SENTENCES, type LeaseEvent } from './claim-events.js';
+import { CLIENT_SENTENCES, type ClientEvent, OPERATION_SENTENCES, type OperationEvent } from './client-events.js';
+import {
+  type CollectionSize,
+  MEMBERSHIP_SENTENCES,
+  type MembershipEvent,
+  MIGRATION_SENTENCES,
+  type MigrationEvent,
+  NODE_SENTENCES,
+  type NodeEvent,
+} from './cluster-events.js';
+import type { Micros, NodeId } from '../../core/ports.js';
+import { REMINDER_SENTENCES, type ReminderEvent } from './reminder-events.js';
+import { SANDBOX_SENTENCES, type SandboxEvent, type SandboxState } from './sandbox-events.js';
+import { type Sentences, type TraceEvent, WORLD_SENTENCES, type WorldEvent } from '../../core/trace.js';
+
+/** An actor as `namespace:id`. */
+type ActorName = string;
+
+export type ActivationEvent =
+  | { readonly type: 'activate.start'; readonly actor: ActorName }
+  /** The activation has read the actor. `state` is the checksum of its state, null when it has none. */
+  | {
+      readonly type: 'activate.load';
+      readonly actor: ActorName;
+      readonly token: number;
+      readonly stateVersion: number;
+      readonly state: number | null;
+    }
+  /** `onActivate` has committed, and invocations may start. `idleMicros` is present if the type of the actor has its own. */
+  | {
+      readonly type: 'activate.done';
+      readonly actor: ActorName;
+      readonly token: number;
+      readonly stateVersion: number;
+      readonly idleMicros?: Micros;
+    }
+  | { readonly type: 'activate.fail'; readonly actor: ActorName; readonly code: string }
+  | {
+      readonly type: 'deactivate.start';
+      readonly actor: ActorName;
+      readonly token: number;
+      readonly reason: 'idle' | 'shutdown' | 'asked' | 'migration';
+      readonly pending: number;
+      /** For `idle`: the actor has had no call for at least this long. */
+      readonly idleMicros?: Micros | null;
+    }
+  | {
+      readonly type: 'deactivate.done';
+      readonly actor: ActorName;
+      readonly token: number;
+      /** `clean`: there was nothing to write. `failed`: the changes of `onDeactivate` were dropped. */
+      readonly outcome: 'committed' | 'clean' | 'failed';
+    }
+  /** The activation ended early and wrote nothing more. `codeRuns`: its claim is released when the code of its last call has ended. */
+  | {
+      readonly type: 'activate.drop';
+      readonly actor: ActorName;
+      readonly token: number;
+      readonly reason: string;
+      readonly codeRuns?: true;
+    };
+
+const ACTIVATION_SENTENCES: Sentences<ActivationEvent> = {
+  'activate.start': ({ actor }) => `begins to start ${actor}`,
+  'activate.load': ({ actor, state, stateVersion }) => `loads ${actor}: ${state === null ? 'no state' : `state version ${stateVersion}`}`,
+  'activate.done': ({ actor }) => `has started ${actor}`,
+  'activate.fail': ({ actor, code }) => `cannot start ${actor}: ${code}`,
+  'deactivate.start': ({ actor, reason }) =>
+    `begins to stop ${actor}: ${{ idle: 'it has had no calls', shutdown: 'the node stops', asked: 'the program asked for it', migration: 'it moves to another node' }[reason]}`,
+  'deactivate.done': ({ actor, outcome }) => `has stopped ${actor}${outcome === 'failed' ? ', and its last changes were not saved' : ''}`,
+  'activate.drop': ({ actor, reason }) => `drops ${actor} from memory: ${reason.replaceAll('-', ' ')}`,
+};
+
+export type RequestEvent =
+  /** The node accepted a call. `pending` counts the open calls of the actor, this one included. */
+  | {
+      readonly type: 'request.accept';
+      readonly actor: ActorName;
+      readonly request: string;
+      readonly pending: number;
+      /** Limit of `pending`. */
+      readonly limit: number;
+      /** Actors that wait for this call. */
+      readonly depth?: number;
+    }
+  | { readonly type: 'request.refuse'; readonly actor: ActorName; readonly request: string; readonly code: string; readonly depth?: number }
+  /** A repeated request joined the open one, or got the stored outcome. */
+  | { readonly type: 'request.duplicate'; readonly actor: ActorName; readonly request: string; readonly how: 'joined' | 'stored' }
+  /** Exactly one for every accepted request. `outcome` is `ok` or an error code. */
+  | { readonly type: 'request.answer'; readonly actor: ActorName; readonly request: string; readonly outcome: string }
+  | {
+      readonly type: 'forward';
+      readonly actor: ActorName;
+      readonly request: string;
+      readonly to: NodeId;
+      readonly hops: number;
+      /** Whether the target should claim the actor. Otherwise it is expected to own it. */
+      readonly place: boolean;
+    }
+  | {
+      readonly type: 'forward.fail';
+      readonly actor: ActorName;
+      readonly request: string;
+      readonly to: NodeId;
+      readonly why: 'timeout' | 'not-owner' | 'unsendable' | 'no-type';
+    }
+  /** An actor calls another one. */
+  | {
+      readonly type: 'call.start';
+      readonly actor: ActorName;
+      readonly request: string;
+      readonly target: ActorName;
+      readonly depth: number;
+      readonly inFlight: number;
+    }
+  | { readonly type: 'call.end'; readonly actor: ActorName; readonly request: string; readonly target: ActorName; readonly outcome: string }
+  | { readonly type: 'call.reject'; readonly actor: ActorName; readonly target: ActorName; readonly chain: readonly ActorName[] };
+
+const REQUEST_SENTENCES: Sentences<RequestEvent> = {
+  'request.accept': ({ actor }) => `accepts a call to ${actor}`,
+  'request.refuse': ({ actor, code }) => `refuses a call to ${actor}: ${code}`,
+  'request.duplicate': ({ actor, how }) => `gets a call to ${actor} again${how === 'stored' ? ', and repeats its answer' : ''}`,
+  'request.answer': ({ actor, outcome }) => `answers the call to ${actor}: ${outcome}`,
+  forward: ({ actor, to }) => `passes the call to ${actor} on to ${to}`,
+  'forward.fail': ({ actor, to, why }) => `could not pass the call to ${actor} on to ${to}: ${why}`,
+  'call.start': ({ actor, target }) => `${actor} calls ${target}`,
+  'call.end': ({ actor, target, outcome }) => `${actor} gets the answer of ${target}: ${outcome}`,
+  'call.reject': ({ actor, target }) => `${actor} may not call ${target}, which waits for it`,
+};
+
+export type InvocationEvent =
+  /** `tries` counts the attempts from 1. A conflict runs the invocation again from the committed state. */
+  | {
+      readonly type: 'invoke.start';
+      readonly actor: ActorName;
+      readonly request: string;
+      readonly operation: string;
+      readonly token: number;
+      readonly tries: number;
+    }
+  /** `commit` is null when nothing was written. */
+  | {
+      readonly type: 'invoke.end';
+      readonly actor: ActorName;
+      readonly request: string;
+      readonly token: number;
+      readonly outcome: string;
+      readonly commit: string | null;
+      /** For an answer without a commit: how much longer this node may serve the actor, on its own clock. */
+      readonly leftMicros?: Micros;
+      /** The call was stopped, and its code has not ended yet. `invoke.code-end` follows. */
+      readonly codeRuns?: true;
+    }
+  /** Code that was stopped has ended. */
+  | { readonly type: 'invoke.code-end'; readonly actor: ActorName; readonly token: number }
+  /** Code that was stopped has not ended in all this time, so the actor goes on beside it. */
+  | { readonly type: 'invoke.overrun'; readonly actor: ActorName; readonly token: number; readonly waitedMicros: Micros }
+  /** A read from the database and not from the buffer. `value` is the checksum of the stored value, null when there is none. */
+  | { readonly type: 'kv.read'; readonly actor: ActorName; readonly token: number; readonly key: string; readonly value: number | null }
+  /** `keys` is the merged result. */
+  | {
+      readonly type: 'kv.list';
+      readonly actor: ActorName;
+      readonly token: number;
+      readonly begin: string;
+      /** Null for a list of the keys with the prefix `begin`. */
+      readonly end: string | null;
+      readonly keys: readonly string[];
+      /** The limit may have left out keys. */
+      readonly limited: boolean;
+    }
+  /** A write to the buffer. `value` is the checksum of the new value, null for a deletion. */
+  | { readonly type: 'kv.write'; readonly actor: ActorName; readonly token: number; readonly key: string; readonly value: number | null }
+  /** Deletes all keys of the actor, in the buffer. */
+  | { readonly type: 'kv.clear'; readonly actor: ActorName; readonly token: number }
+  /** The state and the buffer are as they were last committed. */
+  | {
+      readonly type: 'rollback';
+      readonly actor: ActorName;
+      readonly token: number;
+      readonly request: string | null;
+      readonly reason: string;
+      /** Checksum of the state in memory; null for no state, -1 for one that cannot be stored. */
+      readonly state?: number | null;
+    };
+
+const INVOCATION_SENTENCES: Sentences<InvocationEvent> = {
+  'invoke.start': ({ actor, operation, tries }) => `runs '${operation}' of ${actor}${tries > 1 ? `, attempt ${tries}` : ''}`,
+  'invoke.end': ({ actor, outcome }) => `ends the call of ${actor}: ${outcome}`,
+  'invoke.code-end': ({ actor }) => `ends the code of a call of ${actor} that was stopped before`,
+  'invoke.overrun': ({ actor, waitedMicros }) =>
+    `stops waiting for a call of ${actor}, whose code runs on ${waitedMicros / 1_000_000} s after its end`,
+  'kv.read': ({ actor, key, value }) => `reads key ${key} of ${actor}${value === null ? ': not there' : ''}`,
+  'kv.list': ({ actor, keys }) => `lists ${keys.length} keys of ${actor}`,
+  'kv.write': ({ actor, key, value }) => `${value === null ? 'deletes' : 'sets'} key ${key} of ${actor}, in memory`,
+  'kv.clear': ({ actor }) => `deletes all keys of ${actor}, in memory`,
+  rollback: ({ actor, reason }) => `undoes the changes to ${actor}: ${reason}`,
+};
+
+/** `commit` is unique among the commits of an actor. */
+export type CommitEvent =
+  | {
+      readonly type: 'commit.start';
+      readonly actor: ActorName;
+      readonly request: string | null;
+      readonly commit: string;
+      readonly token: number;
+      readonly stateVersion: number;
+      /** Number of keys read from the database, and the keys to write. */
+      readonly reads: number;
+      /** Some of them were read in a transaction that had become too old. */
+      readonly renewed?: true;
+      readonly writes: readonly string[];
+      /** Checksum of the new state; null when it is unchanged or deleted. */
+      readonly state: number | null;
+      readonly stateDeleted: boolean;
+      /** Of its outcome; 0 when absent. The first commit of an epoch deletes the outcomes of the last but one. */
+      readonly epoch?: number;
+    }
+  | {
+      readonly type: 'commit.done';
+      readonly actor: ActorName;
+      readonly commit: string;
+      readonly token: number;
+      readonly stateVersion: number;
+      /** -1 when the answer was lost and a later read found the commit applied. */
+      readonly version: number;
+    }
+  | { readonly type: 'commit.conflict'; readonly actor: ActorName; readonly commit: string; readonly code: number }
+  /** The transaction found another owner and wrote nothing. */
+  | {
+      readonly type: 'commit.fenced';
+      readonly actor: ActorName;
+      readonly commit: string;
+      readonly token: number;
+      readonly newestToken: number;
+    }
+  | { readonly type: 'commit.unknown'; readonly actor: ActorName; readonly commit: string; readonly token: number; readonly code: number }
+  | {
+      readonly type: 'commit.resolved';
+      readonly actor: ActorName;
+      readonly commit: string;
+      readonly token: number;
+      readonly applied: boolean;
+    };
+
+const COMMIT_SENTENCES: Sentences<CommitEvent> = {
+  'commit.start': ({ actor, writes, state, stateDeleted }) => {
+    const parts = [
+      ...(stateDeleted ? ['the deletion of the state'] : state === null ? [] : ['the state']),
+      ...(writes.length === 0 ? [] : [writes.length === 1 ? `key ${writes[0]}` : `${writes.length} keys`]),
+    ];
+    return `commits ${parts.length === 0 ? 'nothing new' : parts.join(' and ')} of ${actor}`;
+  },
+  'commit.done': ({ actor, stateVersion }) => `has committed version ${stateVersion} of ${actor}`,
+  'commit.conflict': ({ actor }) => `cannot commit ${actor}: something else has changed it`,
+  'commit.fenced': ({ actor, newestToken }) => `cannot commit ${actor}: another node has taken it with token ${newestToken}`,
+  'commit.unknown': ({ actor }) => `does not learn whether its commit of ${actor} took effect`,
+  'commit.resolved': ({ actor, applied }) => `finds out that its commit of ${actor} ${applied ? 'took effect' : 'had no effect'}`,
+};
+
+export type RpcEvent = {
+  readonly type: 'rpc.drop';
+  readonly from: NodeId;
+  readonly why: 'misdelivered' | 'malformed' | 'unexpected' | 'repeated';
+};
+
+const RPC_SENTENCES: Sentences<RpcEvent> = {
+  'rpc.drop': ({ from, why }) => `ignores a ${why} message from ${from}`,
+};
+
+export type {
+  AgentEvent,
+  AuditEvent,
+  CheckpointEvent,
+  ClaimDecision,
+  CollectionSize,
+  MembershipEvent,
+  MemoryEvent,
+  MigrationEvent,
+  NodeEvent,
+  OperationEvent,
+  ReminderEvent,
+  SandboxEvent,
+  SandboxState,
+  StoredValue,
+  WalEvent,
+};
+
+/** Every event of Kelpie. */
+export type KelpieEvent =
+  | AuditEvent
+  | AgentEvent
+  | MemoryEvent
+  | MembershipEvent
+  | MigrationEvent
+  | WalEvent
+  | CheckpointEvent
+  | NodeEvent
+  | ClaimEvent
+  | LeaseEvent
+  | ActivationEvent
+  | RequestEvent
+  | InvocationEvent
+  | CommitEvent
+  | ReminderEvent
+  | SandboxEvent
+  | ClientEvent
+  | RpcEvent;
+
+/** Every event of a run: of the runtime, its clients and the simulated world. */
+export type EventBody = KelpieEvent | OperationEvent | WorldEvent;
+
+/** The body of an event with its type, for a switch. */
+export const bodyOf = (event: TraceEvent): EventBody => event.body as EventBody;
+
+export const SENTENCES: Sentences<EventBody> = {
+  ...WORLD_SENTENCES,
+  ...OPERATION_SENTENCES,
+  ...AUDIT_SENTENCES,
+  ...AGENT_SENTENCES,
+  ...MEMORY_SENTENCES,
+  ...MEMBERSHIP_SENTENCES,
+  ...MIGRATION_SENTENCES,
+  ...WAL_SENTENCES,
+  ...CHECKPOINT_SENTENCES,
+  ...NODE_SENTENCES,
+  ...CLAIM_SENTENCES,
+  ...LEASE_SENTENCES,
+  ...ACTIVATION_SENTENCES,
+  ...REQUEST_SENTENCES,
+  ...INVOCATION_SENTENCES,
+  ...COMMIT_SENTENCES,
+  ...REMINDER_SENTENCES,
+  ...SANDBOX_SENTENCES,
+  ...CLIENT_SENTENCES,
+  ...RPC_SENTENCES,
+};

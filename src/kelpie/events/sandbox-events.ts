@@ -1,0 +1,47 @@
+/** Events of the sandboxes of Kelpie. A node has numbered slots, and each holds one sandbox after the other. */
+import type { Sentences } from '../../core/trace.js';
+
+export type SandboxState = 'stopped' | 'creating' | 'running' | 'paused' | 'failed' | 'destroying';
+
+export type SandboxEvent =
+  /** `actor` is null for a sandbox that waits for its first user. `sandbox` is its name on the host once it has one. */
+  | {
+      readonly type: 'sandbox.change';
+      readonly slot: number;
+      readonly from: SandboxState;
+      readonly to: SandboxState;
+      readonly actor: string | null;
+      readonly sandbox: string | null;
+    }
+  /** An actor gets a sandbox that nobody has used. */
+  | { readonly type: 'sandbox.assign'; readonly slot: number; readonly actor: string; readonly sandbox: string }
+  /** A command starts. `files` is the digest of the files in the sandbox, `kept` that of the files that its actor has committed; null for none. */
+  | {
+      readonly type: 'sandbox.run';
+      readonly slot: number;
+      readonly actor: string;
+      readonly sandbox: string;
+      readonly program: string;
+      readonly files: string | null;
+      readonly kept: string | null;
+    }
+  /** The files of an ended sandbox are on the disk of the node. */
+  | { readonly type: 'sandbox.suspend'; readonly actor: string; readonly bytes: number }
+  /** The node has read them back. */
+  | { readonly type: 'sandbox.restore'; readonly actor: string }
+  /** The node cannot use them, and reads the files from the database. */
+  | { readonly type: 'sandbox.refuse'; readonly actor: string; readonly code: string; readonly reason: string }
+  /** The host still had a sandbox that no slot holds. */
+  | { readonly type: 'sandbox.sweep'; readonly sandbox: string };
+
+const about = (actor: string | null): string => (actor === null ? '' : ` of ${actor}`);
+
+export const SANDBOX_SENTENCES: Sentences<SandboxEvent> = {
+  'sandbox.change': ({ slot, from, to, actor }) => `its sandbox ${slot}${about(actor)} is ${to}, after it was ${from}`,
+  'sandbox.assign': ({ slot, actor }) => `gives sandbox ${slot} to ${actor}`,
+  'sandbox.run': ({ slot, actor, program }) => `runs ${program} in sandbox ${slot} of ${actor}`,
+  'sandbox.suspend': ({ actor }) => `has written the suspended sandbox of ${actor} to its disk`,
+  'sandbox.restore': ({ actor }) => `reads the suspended sandbox of ${actor} from its disk`,
+  'sandbox.refuse': ({ actor, reason }) => `cannot use the suspended sandbox of ${actor}: ${reason}`,
+  'sandbox.sweep': ({ sandbox }) => `removes sandbox ${sandbox}, which nobody uses`,
+};

@@ -1,0 +1,39 @@
+/** The types of actors that a node serves: values, or modules that export `actors`. */
+import { pathToFileURL } from 'node:url';
+import type { ActorType } from '../actor.js';
+import { AGENTS } from '../agents/agent-state.js';
+import { AGENT_DIRECTORY } from '../agents/directory.js';
+import { ConfigError } from '../../real/node-config.js';
+
+/** Namespaces of the runtime's own actors. */
+export const RESERVED: readonly string[] = [AGENTS, AGENT_DIRECTORY];
+
+/** Throws ConfigError; `source` is the name of the configuration in its message. */
+export async function actorTypes(source: string, actors: readonly (ActorType | string)[]): Promise<readonly ActorType[]> {
+  const found: ActorType[] = [];
+  for (const [index, one] of actors.entries()) {
+    const refuse = (problem: string): never => {
+      throw new ConfigError(source, [{ field: `actors.${index}`, problem }]);
+    };
+    if (typeof one === 'string') found.push(...(await exportedBy(one, refuse)));
+    else if (isActorType(one)) found.push(one);
+    else refuse('expected a type of actors, { namespace, create }, or the path of a module that exports some');
+  }
+  const reserved = found.find(({ namespace }) => RESERVED.includes(namespace));
+  if (reserved === undefined) return found;
+  throw new ConfigError(source, [{ field: 'actors', problem: `namespace ${reserved.namespace} is reserved for agents; use another one` }]);
+}
+
+async function exportedBy(path: string, refuse: (problem: string) => never): Promise<readonly ActorType[]> {
+  const module = (await import(pathToFileURL(path).href).catch((error: unknown) =>
+    refuse(`${path} cannot be loaded: ${error instanceof Error ? error.message : String(error)}`),
+  )) as { readonly actors?: unknown };
+  const list: unknown = module.actors;
+  if (Array.isArray(list) && list.every(isActorType)) return list;
+  return refuse(`expected ${path} to export \`actors\`, a list of { namespace, create }`);
+}
+
+function isActorType(value: unknown): value is ActorType {
+  const type = value as Partial<ActorType> | null | undefined;
+  return typeof type?.namespace === 'string' && typeof type.create === 'function';
+}

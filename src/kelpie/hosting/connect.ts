@@ -1,0 +1,77 @@
+/** A client of a Kelpie cluster on a real machine. It loads nothing that only nodes need. */
+import { type Calls, callsThrough } from '../calls.js';
+import { type CallResult, type ClientOptions, KelpieClient } from '../client.js';
+import { KelpieError, type KelpieErrorCode } from '../errors.js';
+import type { ActorRef } from '../ids.js';
+import { type Micros, neverBuggify, type NodeId, type Tracer } from '../../core/ports.js';
+import { RealClock } from '../../real/clock.js';
+import { CLIENT_NAME, readIdentity, type TlsFiles } from '../../real/node-identity.js';
+import { RealRandom } from '../../real/random.js';
+import { openTcpTransport, type PeerAddress } from '../../real/tcp-transport.js';
+
+export interface ConnectOptions extends Omit<ClientOptions, 'nodes'> {
+  /** Nodes of the cluster by name, some of them or all. The client turns to the next one when one does not answer. */
+  readonly nodes: Readonly<Record<NodeId, PeerAddress>>;
+  /** For nodes with the setting `tls`. The certificate is for the name `client`. */
+  readonly tls?: TlsFiles;
+}
+
+export interface Client extends Calls {
+  /**
+   * Moves an active actor to another node. Errors: `not-found` for an actor that is not active, `invalid-argument` for one that is there already,
+   * and those of calls.
+   */
+  migrate(actor: ActorRef, to: NodeId, options?: { readonly deadlineMicros?: Micros }): Promise<void>;
+  /** Ends open calls with what is known of them, and closes the connections. */
+  close(): Promise<void>;
+}
+
+const SILENT: Tracer = { emit: () => undefined, count: () => undefined };
+/** Names tell the clients of a node apart, so two must not have the same. */
+const NAMES = 2 ** 48;
+
+const UNANSWERED: ReadonlySet<KelpieErrorCode> = new Set<KelpieErrorCode>(['timeout', 'node-unavailable']);
+
+function checkAddress(node: NodeId, address: Partial<PeerAddress> | undefined): void {
+  const { host, port } = address ?? {};
+  if (typeof host === 'string' && host !== '' && Number.isInteger(port) && Number(port) >= 1 && Number(port) <= 65_535) return;
+  throw new KelpieError('invalid-argument', `node ${node} needs an address { host, port } with a port from 1 to 65535`);
+}
+
+/** Errors: `invalid-argument`. */
+export async function connectFromHere({ nodes, tls, ...options }: ConnectOptions): Promise<Client> {
+  for (const [node, address] of Object.entries(nodes)) checkAddress(node, address);
+  const [clock, random] = [new RealClock(), new RealRandom()];
+  const node = `client-${random.int(NAMES).toString(36)}`;
+  const addresses = new Map(Object.entries(nodes));
+  const unreachable = new Map<NodeId, string>();
+  const identity = tls === undefined ? undefined : await readIdentity(tls, CLIENT_NAME);
+  const transport = await openTcpTransport({
+    self: node,
+    addressOf: (one) => addresses.get(one),
+    identity,
+    clock,
+    random,
+    tracer: SILENT,
+    peerChanged: (peer, reason) => void (reason === undefined ? unreachable.delete(peer) : unreachable.set(peer, reason)),
+  });
+  const client = new KelpieClient(
+    { node, clock, random, transport, tracer: SILENT, buggify: neverBuggify },
+    { nodes: [...addresses.keys()], ...options },
+  );
+  /** The runtime knows only that no answer came. */
+  const explained = (result: CallResult): CallResult => {
+    if (result.kind === 'ok' || unreachable.size === 0 || !UNANSWERED.has(result.error.code)) return result;
+    const reasons = [...unreachable].map(([peer, reason]) => `${peer} cannot be reached: ${reason}`);
+    const { code, message, unsure } = result.error;
+    return { kind: result.kind, error: new KelpieError(code, [message, ...reasons].join('; '), { cause: result.error, unsure }) };
+  };
+  return {
+    ...callsThrough({ invoke: async (...call) => explained(await client.invoke(...call)) }, clock),
+    async migrate(actor, to, given) {
+      const result = explained(await client.migrate(actor, to, given));
+      if (result.kind !== 'ok') throw result.error;
+    },
+    close: () => client.close(),
+  };
+}

@@ -1,0 +1,105 @@
+/** Nodes and clients as a program uses them, on real ports. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { freePort } from '../../fixtures/free-ports.js';
+import { connect, defineActor, type KelpieError, type NodeOptions, type RunningNode, startNode } from '../../../runner/entries/kelpie.js';
+
+const Counter = defineActor({
+  name: 'counter',
+  state: () => ({ value: 0 }),
+  operations: {
+    add: (ctx, amount: number) => (ctx.state.value += amount),
+    async addTo(ctx, other: string) {
+      return ctx.actor<typeof Counter>('counter', other).add(ctx.state.value);
+    },
+  },
+});
+
+let folder: string;
+let ports: readonly [number, number];
+const open: { stop(): Promise<unknown> }[] = [];
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'kelpie-hosting-'));
+  ports = [await freePort(), await freePort()];
+});
+afterEach(async () => {
+  await Promise.all(open.splice(0).map((one) => one.stop()));
+  await rm(folder, { recursive: true });
+});
+
+const optionsOf = (index: 0 | 1): NodeOptions => {
+  const other = 1 - index;
+  return {
+    node: `n${index + 1}`,
+    listen: { host: '127.0.0.1', port: ports[index] },
+    peers: { [`n${other + 1}`]: { host: '127.0.0.1', port: ports[other] ?? 0 } },
+    dataDirectory: join(folder, `n${index + 1}`),
+    database: { kind: 'embedded', directory: join(folder, 'store') },
+    actors: [Counter],
+    log: { level: 'silent' },
+  };
+};
+
+async function start(options: NodeOptions): Promise<RunningNode> {
+  const node = await startNode(options);
+  open.push(node);
+  return node;
+}
+
+describe('a node in a program', () => {
+  test('serves clients and its own program, and leaves the process as it was', async () => {
+    const signals = process.listenerCount('SIGTERM') + process.listenerCount('SIGINT');
+    const node = await start(optionsOf(0));
+    const client = await connect({ nodes: { n1: node.address } });
+    open.push({ stop: () => client.close() });
+
+    expect(await client.actor(Counter, 'a').add(2)).toBe(2);
+    expect(await node.actor(Counter, 'a').add(3, { requestId: 'r1' })).toBe(5);
+    expect(await client.actor(Counter, 'a').add(3, { requestId: 'r1' })).toBe(5);
+    expect(await client.actor(Counter, 'a').addTo('b')).toBe(5);
+    expect(await node.agents.create('ada', { name: 'Ada' })).toMatchObject({ kind: 'ok' });
+    expect(await client.agents.list()).toMatchObject({ result: { agents: ['ada'] } });
+    expect(process.listenerCount('SIGTERM') + process.listenerCount('SIGINT')).toBe(signals);
+
+    expect(await node.stop()).toEqual({ kind: 'clean' });
+    const refused = await client
+      .actor(Counter, 'a')
+      .add(1, { deadlineMicros: 200_000 })
+      .catch((error: KelpieError) => error);
+    expect(refused).toMatchObject({ name: 'KelpieError', retriable: true });
+  });
+
+  test('reaches the actors of other nodes', async () => {
+    const [first, second] = [await start(optionsOf(0)), await start(optionsOf(1))];
+    expect(await first.actor(Counter, 'a').add(1)).toBe(1);
+    expect(await second.actor(Counter, 'a').add(1)).toBe(2);
+  });
+
+  test('refuses wrong settings, and names them', async () => {
+    const wrong = {
+      ...optionsOf(0),
+      listen: { host: '127.0.0.1', port: -1 },
+      kelpie: { leaseMicros: -1 },
+      actors: [{}],
+    } as unknown as NodeOptions;
+    await expect(startNode(wrong)).rejects.toThrow('startNode: listen.port: ');
+    await expect(startNode({ ...wrong, listen: optionsOf(0).listen })).rejects.toThrow('startNode: kelpie: config.leaseMicros');
+    await expect(startNode({ ...optionsOf(0), actors: wrong.actors })).rejects.toThrow('startNode: actors.0: expected a type of actors');
+  });
+});
+
+describe('a client', () => {
+  test('says why no node answers', async () => {
+    const client = await connect({ nodes: { n1: { host: '127.0.0.1', port: ports[0] } } });
+    open.push({ stop: () => client.close() });
+    await expect(client.actor(Counter, 'a').add(1, { deadlineMicros: 200_000 })).rejects.toThrow(/n1 cannot be reached: .*ECONNREFUSED/);
+  });
+
+  test('refuses an address that cannot work', async () => {
+    await expect(connect({ nodes: { n1: { host: '127.0.0.1', port: 70_000 } } })).rejects.toThrow('node n1 needs an address');
+    await expect(connect({ nodes: {} })).rejects.toThrow('a client needs at least one node to call');
+  });
+});

@@ -1,0 +1,98 @@
+/**
+ * Assembles a Kelpie node on a real machine: the runtime with membership, migration, reminders and agents. The command `kelpie-node` and `startNode` both
+ * run it.
+ */
+import type { ActorType } from '../actor.js';
+import { AgentNode } from '../agents/agent-node.js';
+import { clusterServices } from '../cluster-services.js';
+import { LocalCaller } from '../local-caller.js';
+import { KelpieNode } from '../node.js';
+import type { NodeAccess } from '../node-service.js';
+import { correctParts } from '../parts.js';
+import { SandboxNode } from '../sandboxes/sandbox-node.js';
+import type { Micros } from '../../core/ports.js';
+import type { StopOutcome } from '../../real/lifecycle.js';
+import type { NodeConfig } from '../../real/node-config.js';
+import type { RealPlatform } from '../../real/platform.js';
+import type { OpenHttpFront } from './http-front/open-front.js';
+import type { RuntimeSettings } from './runtime-settings.js';
+
+/** How a node ended: as it was asked to, or because no member let it into the cluster. */
+export type NodeEnd = StopOutcome | { readonly kind: 'not-admitted'; readonly reason: string };
+
+export interface ServedNode {
+  /** Calls actors from the program of the node. Undefined when the node was asked to stop before it served. */
+  readonly caller: LocalCaller | undefined;
+  /** Resolves when the node has stopped. Its platform is still open then. */
+  readonly ended: Promise<NodeEnd>;
+}
+
+export interface NodeProgram {
+  readonly config: NodeConfig;
+  readonly settings: RuntimeSettings;
+  readonly actors: readonly ActorType[];
+  /** Undefined for a node without an HTTP front. */
+  readonly openFront: OpenHttpFront | undefined;
+}
+
+const COUNTERS_EVERY_MICROS: Micros = 60_000_000;
+
+const notAdmitted: NodeEnd = {
+  kind: 'not-admitted',
+  reason: 'no member admitted this node to the cluster; check the field peers of the configuration, and that one of them runs',
+};
+
+/** Starts a node. Resolves when it serves, or has been asked to stop before. */
+export async function serveNode(platform: RealPlatform, { config, settings, actors: own, openFront }: NodeProgram): Promise<ServedNode> {
+  const { log } = platform.tracer;
+  const agents = new AgentNode(platform, correctParts, settings.agents);
+  const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
+  const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
+  let access: NodeAccess | undefined;
+  const front = await openFront?.(platform);
+  const services = [
+    ...clusterServices(Object.keys(config.peers)),
+    agents,
+    ...(sandboxes === undefined ? [] : [sandboxes]),
+    { name: 'calls', start: (started: NodeAccess) => void (access = started) },
+    ...(front === undefined ? [] : [front]),
+  ];
+  const node = new KelpieNode(platform, { config: settings.kelpie, parts: correctParts, actors, services });
+  const counters = logCounters(platform);
+  try {
+    await node.start();
+  } catch (error) {
+    counters.stop();
+    await front?.close();
+    throw error;
+  }
+  if (node.phase === 'serving') {
+    log.info(
+      { address: platform.transport.address, database: config.database.kind, actors: actors.map(({ namespace }) => namespace) },
+      'serving',
+    );
+  }
+  const ended = async (): Promise<NodeEnd> => {
+    // A node that no member admits stops by itself.
+    const outcome = await Promise.race([
+      platform.stopped,
+      node.ended.then((): NodeEnd | Promise<NodeEnd> => (platform.lifecycle.stopping ? platform.stopped : notAdmitted)),
+    ]);
+    counters.stop();
+    platform.tracer.logCounters();
+    log[outcome.kind === 'clean' ? 'info' : 'error']({ outcome }, 'stopped');
+    return outcome;
+  };
+  return { caller: access === undefined ? undefined : new LocalCaller(access), ended: ended() };
+}
+
+/** Logs the counters once a minute. */
+function logCounters({ clock, tracer }: RealPlatform): { stop(): void } {
+  const next = (): ReturnType<typeof clock.after> =>
+    clock.after(COUNTERS_EVERY_MICROS, () => {
+      tracer.logCounters();
+      timer = next();
+    });
+  let timer = next();
+  return { stop: () => timer.cancel() };
+}

@@ -1,0 +1,74 @@
+/** A Kelpie node inside of a program that also does other things: it leaves the process, its signals and its exit code alone. */
+import type { ActorType } from '../actor.js';
+import type { DestinationStream } from 'pino';
+import { type Calls, callsThrough } from '../calls.js';
+import { KelpieError } from '../errors.js';
+import type { NodeId } from '../../core/ports.js';
+import { checkNodeConfig, type NodeSettings } from '../../real/node-config.js';
+import { realPlatform } from '../../real/platform.js';
+import type { PeerAddress } from '../../real/tcp-transport.js';
+import { actorTypes } from './actor-modules.js';
+import { prepareHttpFront } from './http-front/open-front.js';
+import { runtimeSettings } from './runtime-settings.js';
+import { type NodeEnd, serveNode } from './serve-node.js';
+
+/** The settings of `kelpie-node`, with actors as values. Relative paths start from the current folder. */
+export interface NodeOptions extends Omit<NodeSettings, 'actors'> {
+  /** Types of actors, or paths of modules that export `actors`. */
+  readonly actors: readonly (ActorType | string)[];
+  /** Takes the log, one JSON text for each line. Standard output when absent. */
+  readonly logs?: DestinationStream;
+  /** Whether SIGTERM and SIGINT stop the node. Otherwise only `stop` does. */
+  readonly stopsOnSignals?: boolean;
+}
+
+/** A node that serves. Its calls reach the actors of the whole cluster. */
+export interface RunningNode extends Calls {
+  readonly name: NodeId;
+  /** Where the other nodes and clients reach it. */
+  readonly address: PeerAddress;
+  /** Resolves when the node has stopped and closed everything: also when no member let it into the cluster (`not-admitted`). */
+  readonly ended: Promise<NodeEnd>;
+  /** Stops gracefully: answers the calls that it has accepted, and gives its actors back. Resolves as `ended` does. */
+  stop(): Promise<NodeEnd>;
+}
+
+const NO_SIGNALS = { on: () => undefined, off: () => undefined };
+
+/** The function behind `startNode`. */
+export async function startHere({ actors, logs, stopsOnSignals = false, ...given }: NodeOptions): Promise<RunningNode> {
+  const config = checkNodeConfig('startNode', given);
+  const program = {
+    config,
+    settings: runtimeSettings('startNode', config),
+    actors: await actorTypes('startNode', actors),
+    openFront: await prepareHttpFront('startNode', config),
+  };
+  const platform = await realPlatform(config, { logs, signals: stopsOnSignals ? undefined : NO_SIGNALS });
+  const served = await serveNode(platform, program).catch(async (error: unknown) => {
+    await platform.close();
+    throw error;
+  });
+  const closing = async (): Promise<NodeEnd> => {
+    try {
+      return await served.ended;
+    } finally {
+      await platform.close();
+    }
+  };
+  const ended = closing();
+  if (served.caller === undefined) {
+    await ended;
+    throw new KelpieError('shutting-down', `node ${config.node} was stopped before it served`);
+  }
+  return {
+    ...callsThrough(served.caller, platform.clock),
+    name: config.node,
+    address: platform.transport.address ?? config.listen,
+    ended,
+    stop() {
+      platform.lifecycle.stop();
+      return ended;
+    },
+  };
+}

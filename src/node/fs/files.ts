@@ -1,0 +1,21 @@
+/** The module `fs` of a process: files on the simulated disk of its host. What it writes to the descriptors 1 and 2 goes to the log of the host. */
+import type fs from 'node:fs';
+import { resolve } from 'node:path';
+import type { RunningProcess } from '../../sim/environment.js';
+import { WORKING_DIRECTORY } from '../loader/entry-file.js';
+import { simulatedFs } from './simulated-fs.js';
+
+/** @param files on the disk before the first program of the host runs, by paths that start in the working directory. */
+export function filesOf(
+  { platform }: RunningProcess,
+  print: (text: string, stream: 'stdout' | 'stderr') => void,
+  files: Readonly<Record<string, string | Uint8Array>> = {},
+): typeof fs {
+  return simulatedFs({
+    disk: platform.disk,
+    clock: platform.clock,
+    workingDirectory: () => WORKING_DIRECTORY,
+    installed: Object.fromEntries(Object.entries(files).map(([path, content]) => [resolve(WORKING_DIRECTORY, path), content])),
+    print: (stream, bytes) => print(Buffer.from(bytes).toString(), stream),
+  });
+}

@@ -1,0 +1,188 @@
+/**
+ * `fetch` and its classes, evaluated anew for each process. Node has one copy for a thread, whose connections, timers and caches would pass from
+ * one host to another, and from run to run.
+ */
+import { createRequire } from 'node:module';
+import { compileFunction } from 'node:vm';
+import { unguarded } from '../../sim/guard/gate.js';
+import { ownGlobal } from '../process/own-global.js';
+import { afterRun, beginRun } from '../previous-run.js';
+
+/** What Node's own copy of undici exports. */
+export interface WebFetch {
+  readonly fetch: typeof globalThis.fetch;
+  readonly Request: unknown;
+  readonly Response: unknown;
+  readonly Headers: unknown;
+  readonly FormData: unknown;
+  readonly WebSocket: new (...args: readonly unknown[]) => object;
+  readonly EventSource: new (...args: readonly unknown[]) => object;
+}
+
+type Evaluate = (...parameters: readonly unknown[]) => void;
+
+const PARAMETERS = [
+  'exports',
+  'require',
+  'module',
+  'globalThis',
+  'global',
+  'WeakRef',
+  'FinalizationRegistry',
+  'WebAssembly',
+  'performance',
+  'resets',
+] as const;
+
+const require = createRequire(import.meta.url);
+
+/** Holds its object, so that the garbage collector changes nothing in a run. It dies with the process. */
+class StrongRef<T extends object> {
+  readonly #target: T;
+  constructor(target: T) {
+    this.#target = target;
+  }
+  deref(): T {
+    return this.#target;
+  }
+}
+
+class NoFinalization {
+  register(): void {}
+  unregister(): boolean {
+    return false;
+  }
+}
+
+/** Node keeps the times of requests for the whole thread. */
+const timeline = { markResourceTiming: (): void => undefined };
+
+/** The part of `WebAssembly` that undici uses, which Node's types lack. */
+interface WebAssemblyLike {
+  readonly Module: new (bytes: Uint8Array) => object;
+  readonly Instance: new (module: object, imports: object) => object;
+}
+
+const { Module, Instance } = (globalThis as unknown as { readonly WebAssembly: WebAssemblyLike }).WebAssembly;
+
+/** Undici's parsers by their length, compiled once for the thread. */
+const compiled = new Map<number, object>();
+
+function compile(bytes: Uint8Array): object {
+  const module = compiled.get(bytes.length) ?? new Module(bytes);
+  compiled.set(bytes.length, module);
+  return module;
+}
+
+/** What returns an object makes it the result of `new`. Later versions of undici compile in this way. */
+function CompiledModule(bytes: Uint8Array): object {
+  return compile(bytes);
+}
+
+const webAssembly = {
+  Module: CompiledModule,
+  Instance,
+  compile: async (bytes: Uint8Array): Promise<object> => compile(bytes),
+  instantiate: async (module: object, imports: object): Promise<object> => new Instance(module, imports),
+};
+
+/**
+ * Undici keeps little besides its agent, and evaluating it anew takes longer than a short run. So a copy serves again in a later run if these
+ * variables could be given their first values.
+ */
+const RESETS: readonly (readonly [declaration: string, reset: string])[] = [
+  ['var fastTimers = [];', 'fastNow = 0; fastNowTimeout = undefined; fastTimers = [];'],
+  [
+    'var currentBufferRef = null;',
+    "currentParser = null; currentBufferRef = null; if (typeof llhttpPromise !== 'undefined' && llhttpInstance) { llhttpPromise = Promise.resolve(llhttpInstance); llhttpInstance = null; }",
+  ],
+];
+/** Parsers of killed processes stay in the memory of a copy. */
+const RUNS_MAX = 1_000;
+
+/** The source of undici as it is in this version of Node. */
+function nodesSource(): string {
+  const { binding } = process as unknown as { binding(name: 'natives'): Readonly<Record<string, string>> };
+  const source = binding('natives')['internal/deps/undici/undici'];
+  if (source === undefined) throw new Error(`Node ${process.version} does not contain its source of fetch; use node:http`);
+  return source;
+}
+
+interface Source {
+  readonly evaluate: Evaluate;
+  readonly canReset: boolean;
+}
+
+let source: Source | undefined;
+
+function compiledSource(): Source {
+  let text = nodesSource();
+  let canReset = true;
+  for (const [declaration, reset] of RESETS) {
+    canReset &&= text.split(declaration).length === 2;
+    text = text.replace(declaration, `${declaration} resets.push(() => { ${reset} });`);
+  }
+  return { evaluate: compileFunction(text, [...PARAMETERS], { filename: 'node:internal/deps/undici/undici' }) as Evaluate, canReset };
+}
+
+interface Dispatching {
+  getGlobalDispatcher?(): { readonly constructor: new () => object };
+  setGlobalDispatcher?(dispatcher: object): void;
+}
+
+/** `fetch` of one process, and what belongs to it. */
+export interface OwnWeb {
+  readonly exports: WebFetch;
+  /** Its dispatcher under one of `DISPATCHER_KEYS`. Undefined for a version of the interface that Node does not know. */
+  dispatcher(key: symbol): object | undefined;
+}
+
+class Copy implements OwnWeb {
+  readonly exports: WebFetch & Dispatching;
+  readonly #global: object;
+  readonly #resets: (() => void)[] = [];
+  readonly #canReset: boolean;
+  #runs = 0;
+
+  constructor({ evaluate, canReset }: Source) {
+    const module = { exports: {} };
+    const own = ownGlobal({ WeakRef: StrongRef, FinalizationRegistry: NoFinalization });
+    evaluate(module.exports, require, module, own, own, StrongRef, NoFinalization, webAssembly, timeline, this.#resets);
+    this.#global = own;
+    this.exports = module.exports as WebFetch;
+    this.#canReset = canReset && this.exports.getGlobalDispatcher !== undefined && this.exports.setGlobalDispatcher !== undefined;
+  }
+
+  dispatcher(key: symbol): object | undefined {
+    return Object.getOwnPropertyDescriptor(this.#global, key)?.value as object | undefined;
+  }
+
+  /** Makes the copy as good as new. Returns false if that is not possible. */
+  reset(): boolean {
+    if (!this.#canReset || ++this.#runs >= RUNS_MAX) return false;
+    for (const reset of this.#resets) reset();
+    const Agent = this.exports.getGlobalDispatcher?.().constructor;
+    if (Agent !== undefined) this.exports.setGlobalDispatcher?.(new Agent());
+    return true;
+  }
+}
+
+/** Copies that no process of the current run has. */
+const free: Copy[] = [];
+
+/** A copy for one process. `run` is any object that belongs to its run only. */
+export function webFetch(run: object): OwnWeb {
+  beginRun(run);
+  source ??= unguarded(compiledSource);
+  const copy = free.pop() ?? new Copy(source);
+  afterRun(run, () => {
+    if (copy.reset()) free.push(copy);
+  });
+  return copy;
+}
+
+/** A copy that is not used again: sockets of the Web keep random bytes for later. */
+export function webSockets(): WebFetch {
+  source ??= unguarded(compiledSource);
+  return new Copy(source).exports;
+}

@@ -1,0 +1,53 @@
+/**
+ * Evaluates the modules of a simulation anew for each run, so that caches, pools and singletons of one run are unknown to the next. Their
+ * top-level code runs in the simulated process that asks for them. Time and randomness are simulated there, but files are read from the real disk,
+ * because packages keep data beside their code.
+ */
+import { createRequire } from 'node:module';
+import { dirname } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { actingAs, NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
+import { type Bundle, MODULE_URL } from './bundling.js';
+import { type CompiledBundle, compileBundle } from './compiled-bundle.js';
+
+const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname', MODULE_URL] as const;
+/** Only what returns at once: time stands still for the others. */
+const FILE_FUNCTION = /^fs\.\w+Sync$/;
+
+export class OwnModules {
+  readonly #path: string;
+  readonly #bundle: Bundle;
+  readonly #shared: ReadonlyMap<string, object>;
+  #compiled: CompiledBundle | undefined;
+
+  /** @param shared modules that all runs have in common, by the names under which the bundle requires them */
+  constructor(path: string, bundle: Bundle, shared: ReadonlyMap<string, object>) {
+    this.#path = path;
+    this.#bundle = bundle;
+    this.#shared = shared;
+  }
+
+  /** What the entry module exports. */
+  async exports(): Promise<Readonly<Record<string, unknown>>> {
+    const path = this.#path;
+    this.#compiled ??= unguarded(() => compileBundle(path, this.#bundle, PARAMETERS));
+    const compiled = this.#compiled;
+    const nodes = unguarded(() => createRequire(path));
+    const require = Object.assign((name: string): unknown => this.#shared.get(name) ?? nodes(name), nodes);
+    const module = { exports: {} as Readonly<Record<string, unknown>>, id: path, filename: path, require };
+    const { exports } = module;
+    await actingAs(
+      ({ provide, ...ambient }) => ({
+        ...ambient,
+        // Programs that draw nothing at their top level must have the same randomness afterwards.
+        random: ambient.random.fork('modules'),
+        provide: (api, call) => {
+          if (FILE_FUNCTION.test(api)) return unguarded(() => through(call.original, call.receiver, call.args, call.newTarget));
+          return provide === undefined ? NOT_PROVIDED : provide(api, call);
+        },
+      }),
+      () => compiled(exports, require, module, path, dirname(path), pathToFileURL(path).href),
+    );
+    return module.exports;
+  }
+}

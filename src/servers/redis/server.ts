@@ -1,0 +1,59 @@
+/** A stand-in for a Redis server. Unmodified clients reach it over the simulated network. */
+import net from 'node:net';
+import { UsageError } from '../../core/usage-error.js';
+import { APPEND_ONLY, type AppendOnly, AppendOnlyFile } from './append-only-file.js';
+import { RedisState } from './redis-state.js';
+import { Session } from './session.js';
+
+const PORT = 6379;
+/** Characters of a command that the log shows. */
+const LOGGED_MAX = 60;
+
+export interface RedisOptions {
+  /** 6379 when left out. */
+  readonly port?: number;
+  /**
+   * Keeps the keys on the disk of the host, for a restart. Changes are synced before they are answered (`'always'`), within a second, or never
+   * (`'no'`). Without it the server begins empty.
+   */
+  readonly appendOnly?: AppendOnly;
+}
+
+/** Puts the keys of the file back. */
+function restore(state: RedisState): void {
+  const session = new Session(
+    state,
+    () => undefined,
+    () => undefined,
+  );
+  state.replay((database, commands) => {
+    session.database = database;
+    for (const words of commands) session.runNow(words);
+  });
+  session.close();
+}
+
+/** A program for `sim.host` that answers as a Redis server does: `sim.host('redis', redis())`. Throws UsageError for an unknown option. */
+export function redis({ port = PORT, appendOnly }: RedisOptions = {}): () => void {
+  if (appendOnly !== undefined && !APPEND_ONLY.includes(appendOnly)) {
+    throw new UsageError(`redis() has no appendOnly '${appendOnly}'; use one of '${APPEND_ONLY.join("', '")}'`);
+  }
+  return () => {
+    const state = new RedisState(port, appendOnly === undefined ? undefined : new AppendOnlyFile(appendOnly));
+    restore(state);
+    const server = net.createServer((socket) => {
+      const session = new Session(
+        state,
+        (bytes) => void socket.write(bytes),
+        () => void socket.end(),
+        (words) => void server.emit('service-command', socket, words.join(' ').slice(0, LOGGED_MAX)),
+      );
+      socket.setNoDelay(true);
+      socket.on('data', (bytes) => session.receive(bytes));
+      // A connection that broke is closed, and its client connects again.
+      socket.on('error', () => undefined);
+      socket.on('close', () => session.close());
+    });
+    server.listen(port);
+  };
+}
