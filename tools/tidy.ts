@@ -3,176 +3,12 @@
  * and tests each rule with a violation.
  */
 import { posix } from 'node:path';
-
-export interface SourceFile {
-  /** From the root of the project, with `/`. */
-  readonly path: string;
-  readonly text: string;
-}
+import { importsOf, type SourceFile } from './imports.js';
+import { CORE, LAYERS, type Layer } from './layers.js';
 
 /** A sentence that names the file and the rule. */
 export type Finding = string;
 
-interface Import {
-  readonly specifier: string;
-  /** Path of the imported file; undefined for packages. */
-  readonly target: string | undefined;
-  readonly typesOnly: boolean;
-}
-
-/** What a room may import from this project, beside its own files: paths of files, or of folders with `/` at their end. */
-interface Room {
-  readonly values: readonly string[];
-  readonly types?: readonly string[];
-}
-
-const KELPIE_EVENTS = 'src/kelpie-events.ts';
-const CLUSTER_EVENTS = 'src/cluster-events.ts';
-const CLAIM_EVENTS = 'src/claim-events.ts';
-const AUDIT_EVENTS = 'src/audit-events.ts';
-const AGENT_EVENTS = 'src/agent-events.ts';
-const CLIENT_EVENTS = 'src/client-events.ts';
-const REMINDER_EVENTS = 'src/reminder-events.ts';
-const SANDBOX_EVENTS = 'src/sandbox-events.ts';
-const SIMULATION_EVENTS = 'src/simulation/simulation-events.ts';
-const PORTS = 'src/ports.ts';
-/** Only `src/ports.ts` imports it, and exports it again. */
-const SANDBOX_PORT = 'src/sandbox-port.ts';
-const TRACE = 'src/trace.ts';
-const RUN = 'src/run.ts';
-const FRAME = 'src/frame.ts';
-/** What the simulated database and the embedded store share of FoundationDB's client. */
-const DATABASE_CLIENT = 'src/database-client/';
-const USAGE_ERROR = 'src/usage-error.ts';
-const ATTACHED = 'src/attached.ts';
-const DISK_TRUST = 'src/disk-trust.ts';
-const REPLAY_PROGRESS = 'src/replay-progress.ts';
-const PLACED_ACTORS = 'src/placed-actors.ts';
-const SEAMS = 'src/sim/seams.ts';
-const DEPRECATED_FIELDS = 'src/deprecated/fields.ts';
-/** The types of what the simulator runs. */
-const CONTRACTS = ['faults/fault.ts', 'invariants/invariant.ts', 'scenarios/scenario.ts'];
-const EVERYTHING: Room = { values: [''] };
-
-/** The import rules of ARCHITECTURE.md. The longest matching prefix of a path is its room. */
-const ROOMS: Readonly<Record<string, Room>> = {
-  'src/ports.ts': { values: [SANDBOX_PORT], types: [DEPRECATED_FIELDS] },
-  [SANDBOX_PORT]: { values: [], types: [PORTS] },
-  'src/trace.ts': { values: [], types: [PORTS, DEPRECATED_FIELDS] },
-  'src/run.ts': { values: [], types: [PORTS, DEPRECATED_FIELDS] },
-  'src/kelpie-events.ts': {
-    values: [TRACE, CLAIM_EVENTS, CLUSTER_EVENTS, AUDIT_EVENTS, AGENT_EVENTS, CLIENT_EVENTS, REMINDER_EVENTS, SANDBOX_EVENTS],
-    types: [PORTS],
-  },
-  'src/cluster-events.ts': { values: [TRACE], types: [PORTS] },
-  [CLAIM_EVENTS]: { values: [TRACE], types: [PORTS] },
-  'src/audit-events.ts': { values: [TRACE], types: [PORTS] },
-  'src/agent-events.ts': { values: [TRACE], types: [PORTS] },
-  'src/client-events.ts': { values: [], types: [PORTS, TRACE] },
-  'src/reminder-events.ts': { values: [TRACE], types: [PORTS] },
-  [SANDBOX_EVENTS]: { values: [], types: [TRACE] },
-  'src/frame.ts': { values: [PORTS] },
-  [DATABASE_CLIENT]: { values: [PORTS] },
-  [DISK_TRUST]: { values: [], types: [TRACE] },
-  [REPLAY_PROGRESS]: { values: [], types: [PORTS, TRACE, KELPIE_EVENTS] },
-  [PLACED_ACTORS]: { values: [], types: [TRACE, KELPIE_EVENTS] },
-  [USAGE_ERROR]: { values: [] },
-  [ATTACHED]: { values: [] },
-  'src/optional-package.ts': { values: [USAGE_ERROR] },
-  'src/deprecated/fields.ts': { values: [] },
-  // Translates the arguments of the public functions.
-  'src/deprecated/library.ts': EVERYTHING,
-  // Also for simulations in a page, so without the runner.
-  'src/definitions.ts': {
-    values: ['faults/fault.ts', 'scenarios/scenario.ts', 'src/deprecated/library.ts'],
-    types: ['src/', 'invariants/'],
-  },
-  'src/library.ts': EVERYTHING,
-  'src/vitest.ts': EVERYTHING,
-  'src/simulation/': {
-    values: [
-      PORTS,
-      TRACE,
-      RUN,
-      USAGE_ERROR,
-      ATTACHED,
-      'src/sim/',
-      'invariants/histories/',
-      'invariants/transactions/transaction.ts',
-      ...CONTRACTS,
-    ],
-  },
-  // Contains only the exports of the library.
-  'src/index.ts': EVERYTHING,
-  'src/kelpie/': { values: [PORTS, TRACE, KELPIE_EVENTS, FRAME] },
-  'src/real/': {
-    values: [PORTS, FRAME, DATABASE_CLIENT, DEPRECATED_FIELDS, 'src/optional-package.ts', 'src/simulation/host-context.ts'],
-    types: ['src/simulation/'],
-  },
-  // Runs the actors of a user as Kelpie's own scenarios run theirs.
-  'src/actor-simulation/': {
-    values: [
-      PORTS,
-      TRACE,
-      RUN,
-      KELPIE_EVENTS,
-      USAGE_ERROR,
-      ATTACHED,
-      'src/kelpie/',
-      'src/simulation/',
-      'src/node/',
-      'invariants/',
-      'scenarios/',
-    ],
-    types: ['src/'],
-  },
-  // Runs Kelpie on the real ports.
-  'src/hosting/': { values: [PORTS, USAGE_ERROR, 'src/optional-package.ts', 'src/kelpie/', 'src/real/'] },
-  'src/sim/': { values: [PORTS, TRACE, RUN, FRAME, DATABASE_CLIENT, USAGE_ERROR, ATTACHED, DEPRECATED_FIELDS], types: CONTRACTS },
-  // Adapts Node's own interfaces to the simulator.
-  'src/node/': { values: [PORTS, TRACE, RUN, USAGE_ERROR, ATTACHED, 'src/sim/', 'src/simulation/'] },
-  'src/contract/': { values: [PORTS, FRAME] },
-  'faults/': { values: [PORTS, RUN, SEAMS, 'src/sim/random.ts'] },
-  'invariants/': { values: [PORTS, TRACE, RUN, KELPIE_EVENTS, DISK_TRUST, REPLAY_PROGRESS, PLACED_ACTORS, USAGE_ERROR] },
-  'scenarios/': { values: [PORTS, TRACE, RUN, KELPIE_EVENTS, ATTACHED, 'src/kelpie/', 'invariants/'], types: ['src/sim/'] },
-  'specs/': { values: [PORTS, TRACE, RUN, KELPIE_EVENTS, DISK_TRUST, REPLAY_PROGRESS, PLACED_ACTORS] },
-  'reports/': { values: [RUN, TRACE, KELPIE_EVENTS, SIMULATION_EVENTS, DEPRECATED_FIELDS], types: [PORTS] },
-  // Runs in a worker of the page, so that a reader can simulate a failure again.
-  'reports/page/simulator/': { values: [RUN, TRACE, 'src/', 'reports/', 'faults/', 'scenarios/'] },
-  'runner/': EVERYTHING,
-  'tools/': EVERYTHING,
-  'bench/': EVERYTHING,
-  // Imports the package by its name, as a user does.
-  'examples/': { values: [] },
-};
-
-/** Code that also runs in browsers, with the same results: no `node:` modules, and only `PURE_PACKAGES`. */
-const PURE_ROOMS = [
-  'src/sim/',
-  'src/simulation/',
-  'src/kelpie/',
-  KELPIE_EVENTS,
-  CLUSTER_EVENTS,
-  AUDIT_EVENTS,
-  AGENT_EVENTS,
-  CLIENT_EVENTS,
-  REMINDER_EVENTS,
-  SANDBOX_EVENTS,
-  FRAME,
-  ATTACHED,
-  DATABASE_CLIENT,
-  DISK_TRUST,
-  REPLAY_PROGRESS,
-  PLACED_ACTORS,
-  PORTS,
-  SANDBOX_PORT,
-  TRACE,
-  RUN,
-  'faults/',
-  'scenarios/',
-  'invariants/',
-  'specs/',
-];
 const PURE_PACKAGES = ['@noble/hashes', 'zod', 'fast-check', '@cfworker/json-schema', '@standard-schema/spec'];
 /** These files wrap what the other pure files may not use. */
 const PURE_EXCEPTIONS = ['src/sim/drain.ts', 'src/sim/rejections.ts', 'src/sim/guard.ts', 'src/sim/guard/'];
@@ -180,77 +16,53 @@ const PURE_EXCEPTIONS = ['src/sim/drain.ts', 'src/sim/rejections.ts', 'src/sim/g
 /** Tests and their fixtures. */
 const isTest = (path: string): boolean => /\.test(?:-d)?\.ts$/.test(path) || /(?:^|\/)fixtures\//.test(path);
 const isUnder = (path: string, places: readonly string[]): boolean =>
-  places.some((place) => path === place || ((place === '' || place.endsWith('/')) && path.startsWith(place)));
+  places.some((place) => path === place || (place.endsWith('/') && path.startsWith(place)));
 const codeOf = (files: readonly SourceFile[]): SourceFile[] => files.filter(({ path }) => path.endsWith('.ts'));
 /** Files without the tests, which may import everything. */
 const shipped = (files: readonly SourceFile[]): SourceFile[] => codeOf(files).filter(({ path }) => !isTest(path));
 
-/** Rule: a room imports only what `ROOMS` allows. */
+/** Rule: a file imports only what its layer may, and never from a layer above. */
 export function directions(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = [];
   for (const file of shipped(files)) {
-    const prefix = roomOf(file.path);
-    const room = prefix === undefined ? undefined : ROOMS[prefix];
-    if (prefix === undefined || room === undefined) {
-      if (file.path.includes('/')) findings.push(`${file.path} belongs to no room; add its folder to ROOMS in tidy.ts`);
+    const layer = layerOf(file.path);
+    if (layer === undefined) {
+      if (file.path.includes('/')) findings.push(`${file.path} belongs to no layer; add its directory to tools/layers.ts`);
       continue;
     }
+    const { imports, types = [] } = layer;
+    const values = layer.path === 'examples/' ? imports : [CORE, ...imports];
     for (const { specifier, target, typesOnly } of importsOf(file)) {
-      if (target === undefined || isUnder(target, [prefix])) continue;
-      if (isTest(target) && !isUnder(file.path, ['bench/']))
-        findings.push(`${file.path} imports the test ${target}; move the shared code out of the test`);
-      else if (target.startsWith('src/contract/')) findings.push(`${file.path} imports ${target}, which only tests may import`);
-      else if (
-        target.startsWith('runner/') &&
-        !isUnder(file.path, ['src/index.ts', 'src/library.ts', 'src/vitest.ts', 'src/deprecated/library.ts', 'bench/', 'tools/'])
-      ) {
-        findings.push(`${file.path} imports ${target}; no room may import the runner`);
-      } else if (!isUnder(target, room.values) && !(typesOnly && isUnder(target, room.types ?? []))) {
-        findings.push(
-          `${file.path} imports '${specifier}'; ${prefix} may import ${[...room.values, ...(room.types ?? []).map((types) => `types of ${types}`)].join(', ') || 'nothing of this project'}`,
-        );
+      if (target === undefined) continue;
+      const other = layerOf(target);
+      if (isTest(target) && layer.path !== 'bench/') {
+        findings.push(`${file.path} imports the test support ${target}; move the shared code out of it`);
+      } else if (other !== undefined && LAYERS.indexOf(other) > LAYERS.indexOf(layer)) {
+        findings.push(`${file.path} imports ${target} from a layer above it; move what it needs down, or pass it in`);
+      } else if (other !== layer && !isUnder(target, values) && !(typesOnly && isUnder(target, types))) {
+        const allowed = [...values, ...types.map((one) => `types of ${one}`)].join(', ') || 'nothing of this project';
+        findings.push(`${file.path} imports '${specifier}'; ${layer.path} may import ${allowed}`);
       }
     }
   }
   return findings;
 }
 
-/**
- * Rule: no file imports itself through others: not by values anywhere, since a circle makes the order of evaluation matter, and not by types in
- * `src/kelpie/` either. `excepted` are folders whose files may still do so.
- */
-export function circles(files: readonly SourceFile[], excepted: readonly string[] = []): Finding[] {
-  const code = shipped(files);
-  const found = [
-    ...circlesOf(code, ({ typesOnly }) => !typesOnly),
-    ...circlesOf(
-      code.filter(({ path }) => isUnder(path, ['src/kelpie/'])),
-      () => true,
-    ),
-  ];
-  const counted = found.filter((circle) => !circle.every((path) => isUnder(path, excepted)));
-  const findings = counted.map((circle) => `${circle.join(' -> ')} is a circle of imports; move what its files share into one of its own`);
-  const stale = excepted.filter((folder) => !found.some((circle) => circle.every((path) => isUnder(path, [folder]))));
-  return [
-    ...new Set(findings),
-    ...stale.map((folder) => `${folder} has no circle of imports any more; take it off the list of exceptions`),
-  ];
-}
-
-/** At least one circle of each group of files that reach each other, from a file back to itself. */
-function circlesOf(files: readonly SourceFile[], counts: (one: Import) => boolean): readonly (readonly string[])[] {
-  const targets = new Map(files.map((file) => [file.path, importsOf(file).flatMap((one) => (counts(one) ? (one.target ?? []) : []))]));
-  const found: (readonly string[])[] = [];
+/** Rule: no file imports itself through others, not even by types. Reports at least one cycle of each group of files that reach each other. */
+export function cycles(files: readonly SourceFile[]): Finding[] {
+  const targets = new Map(shipped(files).map((file) => [file.path, importsOf(file).flatMap(({ target }) => target ?? [])]));
+  const found = new Set<Finding>();
   const visited = new Set<string>();
   const visit = (path: string, above: readonly string[]): void => {
     const start = above.indexOf(path);
-    if (start >= 0) found.push([...above.slice(start), path]);
+    if (start >= 0)
+      found.add(`${[...above.slice(start), path].join(' -> ')} is an import cycle; move what its files share into one of its own`);
     if (visited.has(path)) return;
     visited.add(path);
     for (const target of targets.get(path) ?? []) visit(target, [...above, path]);
   };
   for (const path of targets.keys()) visit(path, []);
-  return found;
+  return [...found];
 }
 
 /** Rule: parts of a catalogue do not import each other. `catalogues`: the files of the registered parts of each catalogue. */
@@ -269,23 +81,22 @@ export function strangers(files: readonly SourceFile[], catalogues: readonly (re
   return findings;
 }
 
-/** Rule: pure rooms import only `PURE_PACKAGES`, and no module whose name is computed at run time. */
+/** Rule: pure layers import only `PURE_PACKAGES`, and no module whose name is computed at run time. */
 export function packages(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = [];
   for (const file of pure(files)) {
     for (const { specifier, target } of importsOf(file)) {
-      if (target !== undefined) continue;
-      if (PURE_PACKAGES.some((name) => specifier === name || specifier.startsWith(`${name}/`))) continue;
-      findings.push(`${file.path} imports '${specifier}'; pure rooms may import only the packages ${PURE_PACKAGES.join(', ')}`);
-    }
-    if (/\bimport\s*\(\s*(?!['"])/.test(withoutComments(file.text))) {
-      findings.push(`${file.path} imports a module whose name is computed at run time, which this check cannot follow`);
+      if (specifier === undefined) {
+        findings.push(`${file.path} imports a module whose name is computed at run time, which this check cannot follow`);
+      } else if (target === undefined && !PURE_PACKAGES.some((name) => specifier === name || specifier.startsWith(`${name}/`))) {
+        findings.push(`${file.path} imports '${specifier}'; pure layers may import only the packages ${PURE_PACKAGES.join(', ')}`);
+      }
     }
   }
   return findings;
 }
 
-/** Rule: pure rooms do not circumvent the linter's ban on ambient time and chance, and do not depend on the locale. */
+/** Rule: pure layers do not circumvent the linter's ban on ambient time and chance, and do not depend on the locale. */
 export function ambient(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = [];
   for (const file of pure(files)) {
@@ -418,28 +229,10 @@ export function workplace(files: readonly SourceFile[]): Finding[] {
 }
 
 const pure = (files: readonly SourceFile[]): SourceFile[] =>
-  shipped(files).filter(({ path }) => isUnder(path, PURE_ROOMS) && !isUnder(path, PURE_EXCEPTIONS));
+  shipped(files).filter(({ path }) => layerOf(path)?.isPure === true && !isUnder(path, PURE_EXCEPTIONS));
 
-function roomOf(path: string): string | undefined {
-  const rooms = Object.keys(ROOMS).filter((prefix) => isUnder(path, [prefix]));
-  return rooms.sort((a, b) => b.length - a.length)[0];
-}
-
-/** All imports and re-exports of a file, including types and dynamic imports. */
-function importsOf({ path, text }: SourceFile): Import[] {
-  const bare = withoutComments(text);
-  const found: Import[] = [];
-  const add = (specifier: string, typesOnly: boolean): void => {
-    const target = specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier).replace(/\.js$/, '.ts') : undefined;
-    found.push({ specifier, target, typesOnly });
-  };
-  for (const [, keyword, clause = '', specifier = ''] of bare.matchAll(/^\s*(import|export)\b([^'"`;]*?)\bfrom\s*['"]([^'"]+)['"]/gm)) {
-    add(specifier, (keyword !== undefined && /^\s+type\b/.test(clause)) || /^\s*\{(?:\s*type\s[^,}]+,?)+\s*\}\s*$/.test(clause));
-  }
-  for (const [, specifier = ''] of bare.matchAll(/^\s*import\s*['"]([^'"]+)['"]/gm)) add(specifier, false);
-  for (const [, specifier = ''] of bare.matchAll(/\bimport\s*\(\s*['"]([^'"]+)['"]/g)) add(specifier, false);
-  return found;
-}
+const layerOf = (path: string): Layer | undefined =>
+  LAYERS.filter((layer) => isUnder(path, [layer.path])).sort((a, b) => b.path.length - a.path.length)[0];
 
 /** Replaces comments with spaces, but not text in strings that looks like a comment. */
 export const withoutComments = (text: string): string => text.replace(TOKENS, (token) => (token.startsWith('/') ? ' ' : token));

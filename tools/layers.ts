@@ -1,0 +1,65 @@
+/** The import rules of ARCHITECTURE.md as data. `tidy.ts` checks the project against them. */
+
+export interface Layer {
+  /** A directory with `/` at its end, or a file. A file belongs to the layer with the longest matching path. */
+  readonly path: string;
+  /** What it may import besides its own files and `src/core/`: layers that are listed before it, or parts of them. */
+  readonly imports: readonly string[];
+  /** Of these it may import only types. */
+  readonly types?: readonly string[];
+  /** Behaves alike everywhere, browsers included: no `node:` module, and no time, randomness or locale of the machine. */
+  readonly isPure?: true;
+  /** Belongs to Kelpie, the first project of the framework. */
+  readonly isKelpie?: true;
+}
+
+export const CORE = 'src/core/';
+const CHECKERS = 'src/checkers/';
+const DATABASE_CLIENT = 'src/database-client/';
+const SIM = 'src/sim/';
+const SIMULATION = 'src/simulation/';
+const REAL = 'src/real/';
+const NODE = 'src/node/';
+const SERVERS = 'src/servers/';
+const FAULTS = 'faults/';
+const REPORTS = 'reports/';
+const KELPIE_EVENTS = 'src/kelpie/events/';
+const KELPIE = 'src/kelpie/';
+const INVARIANTS = 'invariants/';
+const SPECS = 'specs/';
+const SCENARIOS = 'scenarios/';
+const RUNNER = 'runner/';
+const FRAMEWORK = [CHECKERS, SIM, SIMULATION, REAL, NODE, SERVERS, FAULTS, REPORTS];
+const ALL_OF_KELPIE = [KELPIE, INVARIANTS, SPECS, SCENARIOS];
+const EVERYTHING = [...FRAMEWORK, ...ALL_OF_KELPIE, RUNNER];
+
+/** From the bottom up. */
+export const LAYERS: readonly Layer[] = [
+  { path: CORE, imports: [], isPure: true },
+  { path: CHECKERS, imports: [], isPure: true },
+  { path: DATABASE_CLIENT, imports: [], isPure: true },
+  { path: SIM, imports: [DATABASE_CLIENT], isPure: true },
+  { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
+  { path: REAL, imports: [DATABASE_CLIENT] },
+  { path: NODE, imports: [SIM, SIMULATION] },
+  { path: SERVERS, imports: [SIM, NODE] },
+  { path: KELPIE_EVENTS, imports: [], isPure: true, isKelpie: true },
+  { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true, isKelpie: true },
+  { path: 'src/kelpie/hosting/', imports: [KELPIE, REAL], isKelpie: true },
+  { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
+  { path: SPECS, imports: [KELPIE_EVENTS], isPure: true, isKelpie: true },
+  { path: INVARIANTS, imports: [KELPIE_EVENTS, CHECKERS], isPure: true, isKelpie: true },
+  { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS], types: [SIM], isPure: true, isKelpie: true },
+  { path: 'scenarios/counterexamples/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIM], isPure: true, isKelpie: true },
+  { path: 'scenarios/user-actors/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM], isKelpie: true },
+  { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true, isKelpie: true },
+  { path: REPORTS, imports: [KELPIE_EVENTS, 'src/simulation/simulation-events.ts'] },
+  { path: RUNNER, imports: [...FRAMEWORK, ...ALL_OF_KELPIE] },
+  { path: 'runner/entries/', imports: EVERYTHING },
+  // A page has the library without Node.
+  { path: 'runner/pages/simulator/', imports: EVERYTHING },
+  { path: 'tools/', imports: EVERYTHING },
+  { path: 'bench/', imports: EVERYTHING },
+  // They import the package by its name, as a user does.
+  { path: 'examples/', imports: [] },
+];
