@@ -28,3 +28,15 @@ export function flagWords(name: string, value: string | undefined): readonly str
   if (value === undefined) return [];
   return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value];
 }
+
+const WORD = /(?:'[^']*'|"[^"]*"|\\.|[^\s'"\\])+/g;
+const DIRECTORIES = /^('?)(?:[A-Za-z]:)?[\\/].*(?:\/|\\(?!'))(?=.)/s;
+
+/** The command for readers on other machines. An absolute path becomes relative if it is below `directory`, and else the name of its file. */
+export function withoutLocalPaths(command: string, directory: string): string {
+  const below = `${directory.replaceAll("'", "'\\''")}/`;
+  return command.replace(WORD, (word) => {
+    const quote = word.startsWith("'") ? "'" : '';
+    return word.startsWith(below, quote.length) ? `${quote}./${word.slice(quote.length + below.length)}` : word.replace(DIRECTORIES, '$1');
+  });
+}

@@ -81,6 +81,7 @@ const CASE_FILE = z.strictObject({
   }),
   reproduce: z.string(),
   module: z.string().optional(),
+  moduleInProject: z.string().optional(),
   log: z.array(z.string()).optional(),
 });
 

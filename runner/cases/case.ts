@@ -53,6 +53,8 @@ export interface CaseFile {
   readonly reproduce: string;
   /** The module that exports the scenario, relative to the file. Absent for Kelpie's own. */
   readonly module?: string;
+  /** The same module, relative to the root of the project, so that the file can be moved. */
+  readonly moduleInProject?: string;
   /** Events of the run, see `logOf`; absent where they were not recorded. */
   readonly log?: readonly string[];
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-const CONFIG_NAMES = ['ts', 'mts', 'js', 'mjs'].map((ending) => `kelpie-dst.config.${ending}`);
+export const CONFIG_NAMES = ['ts', 'mts', 'js', 'mjs'].map((ending) => `kelpie-dst.config.${ending}`);
 
 /** The config file of the project in which the command runs: the nearest folder with a package.json. */
 export function configFile(): string | undefined {

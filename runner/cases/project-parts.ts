@@ -31,7 +31,7 @@ export interface ProjectParts {
 
 /** What `kelpie-dst.config.ts` exports as default. */
 export interface Config {
-  /** Simulations and scenarios, or paths of modules that export them. */
+  /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
   readonly scenarios?: readonly (Scenario | string)[];
   readonly faults?: readonly Fault[];
   readonly invariants?: readonly Invariant[];

@@ -1,11 +1,10 @@
 /**
  * The scenarios and other parts that a command uses: Kelpie's catalogue, or the modules that `--scenario FILE` or the project's
- * `kelpie-dst.config` names.
+ * `kelpie-dst.config` names, or else the project's `*.sim.*` files.
  */
 import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
-import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { bundle, isModulePath } from './bundle.js';
 import { type Catalogue, DEFAULT_SCENARIO, find } from './catalogue.js';
@@ -13,6 +12,8 @@ import { configFile } from './config-file.js';
 import { bundleProgram } from './program-bundle.js';
 import type { Config, ProjectModules } from './project-parts.js';
 import { whileCatchingOutput } from '../output/program-output.js';
+import { flagWords, shellCommand } from '../../reports/shell-command.js';
+import { simulationFiles, simulationFilesLike } from './simulation-files.js';
 
 export interface Project {
   readonly catalogue: Catalogue;
@@ -22,6 +23,8 @@ export interface Project {
   readonly scenarios: readonly Scenario[];
   /** The value of `--scenario` that selects a scenario. */
   flagOf(id: string): string;
+  /** The words that select a scenario in a printed command. None for the built-in default where a command falls back to it. */
+  flagsOf(id: string): readonly string[];
   /** The module of a scenario, relative to the current folder. Undefined for Kelpie's own. */
   moduleOf(id: string): string | undefined;
 }
@@ -31,7 +34,14 @@ const shown = (path: string): string => {
   return near.startsWith('.') ? near : `./${near}`;
 };
 
-type Module = ProjectModules['modules'][number];
+/** `addsFaults`: a config with faults, which a command that names only a file would not load. */
+type Module = ProjectModules['modules'][number] & { readonly addsFaults?: boolean };
+
+/** Splits `PATH#ID`. A path may contain `#` itself. */
+function fileAndId(text: string): readonly [file: string, id?: string] {
+  const at = text.lastIndexOf('#');
+  return at < 0 || existsSync(text) ? [text] : [text.slice(0, at), text.slice(at + 1)];
+}
 
 async function moduleAt(path: string): Promise<Module> {
   const entry = resolve(path);
@@ -50,14 +60,23 @@ async function load<Exports>({ url, path }: Module): Promise<Exports> {
   }
 }
 
-/** The config module, and the modules that it names by their paths. */
-async function configModules(): Promise<readonly Module[]> {
+/** The files that an entry of the config names. Throws UsageError for a pattern without a match. */
+function filesOf(entry: string, config: string): readonly string[] {
+  if (!entry.includes('*')) return [resolve(dirname(config), entry)];
+  const files = simulationFilesLike(entry, dirname(config));
+  if (files.length === 0) throw new UsageError(`'${entry}' in ${shown(config)} matches no *.sim.* file; add one, or correct the pattern`);
+  return files;
+}
+
+/** The config module and the modules that it names. Without a config, the project's simulation files. */
+async function projectModules(): Promise<readonly Module[]> {
   const path = configFile();
-  if (path === undefined) return [];
+  if (path === undefined) return Promise.all(simulationFiles().map(moduleAt));
   const own = await moduleAt(path);
   const { default: config = {} } = await load<{ readonly default?: Config }>(own);
-  const paths = (config.scenarios ?? []).filter((one) => typeof one === 'string');
-  return [own, ...(await Promise.all(paths.map((one) => moduleAt(resolve(dirname(path), one)))))];
+  const files = (config.scenarios ?? []).filter((one) => typeof one === 'string').flatMap((one) => filesOf(one, path));
+  const addsFaults = (config.faults ?? []).length > 0;
+  return [{ ...own, addsFaults }, ...(await Promise.all([...new Set(files)].map(moduleAt)))];
 }
 
 /** Loaded only where it is needed, since that takes longer than most runs of a user's program. */
@@ -68,6 +87,8 @@ const kelpieOnly = (catalogue: Catalogue, scenarios: readonly Scenario[]): Proje
   workers: {},
   scenarios,
   flagOf: (id) => id,
+  flagsOf: (id) =>
+    id === DEFAULT_SCENARIO && configFile() === undefined && simulationFiles().length === 0 ? [] : flagWords('scenario', id),
   moduleOf: () => undefined,
 });
 
@@ -84,6 +105,12 @@ export interface ProjectPlace {
  */
 type Named = readonly string[] | 'all' | undefined;
 
+/** What the flags of a command name. Known bugs exist only in the built-in scenarios, so `--bug` alone selects their default. */
+export function namedBy(flags: { readonly scenario: string | readonly string[] | undefined; readonly bug: string | undefined }): Named {
+  if (flags.scenario !== undefined) return [flags.scenario].flat();
+  return flags.bug === undefined ? undefined : [DEFAULT_SCENARIO];
+}
+
 const textsOf = (named: Named): readonly string[] => (named === 'all' || named === undefined ? [] : named);
 const idsOf = (named: Named): readonly string[] => textsOf(named).filter((text) => !isModulePath(text));
 
@@ -97,13 +124,12 @@ export const openProject = async (named: Named): Promise<Project> => loadProject
 export async function findProject(named: Named): Promise<ProjectPlace> {
   const paths = textsOf(named).filter(isModulePath);
   const ids = idsOf(named);
-  if (paths.length === 0 && ids.length > 0 && configFile() !== undefined) {
-    const ofKelpie = await kelpieScenarios(ids);
-    // Kelpie's own scenarios need no config, so they start without loading it.
-    if (ids.every((id) => ofKelpie.some((one) => one.id === id))) return { named, modules: [] };
-  }
-  const modules = paths.length > 0 && ids.length === 0 ? [] : [...(await configModules())];
-  for (const path of new Set(paths.map((text) => text.replace(/#[^#]*$/, '')))) {
+  const ofKelpie = await kelpieScenarios(ids);
+  const needsOwn = ids.some((id) => !ofKelpie.some((one) => one.id === id));
+  const needsConfig = paths.length > 0 && ids.length > 0 && configFile() !== undefined;
+  // Files and built-in scenarios start without loading the rest of the project.
+  const modules = textsOf(named).length === 0 || needsOwn || needsConfig ? [...(await projectModules())] : [];
+  for (const path of new Set(paths.map((text) => fileAndId(text)[0]))) {
     if (!modules.some((one) => one.path === shown(resolve(path)))) modules.push(await moduleAt(path));
   }
   return { named, modules };
@@ -130,55 +156,34 @@ export async function loadProject({ named, modules }: ProjectPlace): Promise<Pro
   const own = catalogue.scenarios.filter(({ id }) => pathOf.has(id));
   const scenarios = asked.length === 0 ? own : asked.flatMap((text) => selected(text, catalogue.scenarios, pathOf));
   if (scenarios.length === 0) throw new UsageError(`the config file ${modules[0]?.path ?? ''} lists no scenario; name one with --scenario`);
+  const flagOf = (id: string): string => {
+    const path = pathOf.get(id);
+    if (path === undefined || (modules[0]?.addsFaults === true && !asked.some(isModulePath))) return id;
+    return [...pathOf.values()].filter((one) => one === path).length === 1 ? path : `${path}#${id}`;
+  };
   return {
     catalogue,
     workers: { catalogueUrl },
     scenarios: [...new Set(scenarios)],
-    flagOf(id) {
-      const path = pathOf.get(id);
-      if (path === undefined) return id;
-      return [...pathOf.values()].filter((one) => one === path).length === 1 ? path : `${path}#${id}`;
-    },
+    flagOf,
+    flagsOf: (id) => flagWords('scenario', flagOf(id)),
     moduleOf: (id) => pathOf.get(id),
   };
 }
 
 function selected(text: string, scenarios: readonly Scenario[], pathOf: ReadonlyMap<string, string>): readonly Scenario[] {
   if (!isModulePath(text)) return [find('scenario', scenarios, text)];
-  const [, file = text, id] = /^(.*?)(?:#([^#]*))?$/.exec(text) ?? [];
+  const [file, id] = fileAndId(text);
   const own = scenarios.filter((one) => pathOf.get(one.id) === shown(resolve(file)));
   return id === undefined ? own : [find('scenario', own, id)];
 }
 
-/**
- * The project of a saved case. A case names the module that it needs, and may come from anywhere: its code is loaded only from the project
- * in which the command runs, or where `--scenario` names it. Throws UsageError otherwise.
- */
-export async function projectOfCase(path: string, module: string | undefined, named: string | undefined): Promise<Project> {
-  if (named !== undefined) return openProject([named]);
-  if (module === undefined) return kelpieOnly(await loadKelpie(), []);
-  const file = resolve(dirname(path), module);
-  const inside = relative(projectFolder(process.cwd()), file);
-  if (!existsSync(file) || inside.startsWith('..') || resolve(inside) === inside) {
-    throw new UsageError(
-      `'${path}' needs the code of '${module}', which is not in this project; name the module that has its scenario by --scenario FILE`,
-    );
-  }
-  return openProject([file]);
-}
-
-/** The field of a case file that names the module of its scenario. */
-export function moduleFor(path: string, { moduleOf }: Pick<Project, 'moduleOf'>, scenario: string): { readonly module?: string } {
-  const module = moduleOf(scenario);
-  return module === undefined ? {} : { module: relative(dirname(resolve(path)), resolve(module)).replaceAll('\\', '/') };
-}
-
 /** The one scenario that a command of one run needs. Throws UsageError where several were named. */
-export function onlyScenario({ scenarios, flagOf }: Project): Scenario {
+export function onlyScenario({ scenarios, flagsOf }: Project): Scenario {
   const [first, ...others] = scenarios;
   if (first === undefined || others.length > 0) {
     throw new UsageError(
-      `this command takes one scenario, and there are ${scenarios.length}: --scenario ${scenarios.map(({ id }) => flagOf(id)).join(', or --scenario ')}`,
+      `this command takes one scenario, and there are ${scenarios.length}: ${scenarios.map(({ id }) => shellCommand(flagsOf(id))).join(', or ')}`,
     );
   }
   return first;

@@ -3,7 +3,10 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { checkCase } from './case-check.js';
 import type { CaseFile } from './case.js';
 import { readCaseFile } from './case-file.js';
-import { type Project, projectOfCase } from './project.js';
+import { moduleCandidates } from './case-module.js';
+import { DEFAULT_SCENARIO } from './catalogue.js';
+import { configFile } from './config-file.js';
+import { openProject, type Project } from './project.js';
 
 export interface SavedCase {
   readonly file: CaseFile;
@@ -16,7 +19,7 @@ export interface SavedCase {
  */
 export async function readSavedCase(path: string, named?: string): Promise<SavedCase> {
   const file = await readCaseFile(path);
-  const project = await projectOfCase(path, file.module, named);
+  const project = named === undefined ? await projectOfCase(path, file) : await openProject([named]);
   try {
     checkCase(file.case, project.catalogue);
   } catch (error) {
@@ -26,4 +29,34 @@ export async function readSavedCase(path: string, named?: string): Promise<Saved
     );
   }
   return { file, project };
+}
+
+const hasScenario = ({ catalogue }: Project, file: CaseFile): boolean => catalogue.scenarios.some(({ id }) => id === file.case.scenario);
+
+/** Throws UsageError unless exactly one module of the project fits. */
+async function projectOfCase(path: string, file: CaseFile): Promise<Project> {
+  if (file.module === undefined) return openProject([DEFAULT_SCENARIO]);
+  const remedy = 'name the module that has its scenario by --scenario FILE';
+  let withoutScenario: Project | undefined;
+  for (const candidates of moduleCandidates(path, file.module, file)) {
+    const projects: Project[] = [];
+    for (const candidate of candidates) projects.push(await openProject([candidate]));
+    const [first, ...others] = projects.filter((project) => hasScenario(project, file));
+    if (first !== undefined && others.length > 0) {
+      const modules = [first, ...others].map((project) => project.moduleOf(file.case.scenario));
+      throw new UsageError(`'${path}' needs the code of '${file.module}', which may be ${modules.join(' or ')}; ${remedy}`);
+    }
+    if (first !== undefined) return withConfigFaults(first, file);
+    withoutScenario ??= projects[0];
+  }
+  // The check of the case then names the missing scenario.
+  if (withoutScenario !== undefined) return withoutScenario;
+  throw new UsageError(`'${path}' needs the code of '${file.module}', which is not in this project; ${remedy}`);
+}
+
+/** The module together with the config, if the case has a fault that the module alone lacks. */
+async function withConfigFaults(project: Project, { case: run }: CaseFile): Promise<Project> {
+  const config = configFile();
+  const isComplete = run.faults.every(({ id }) => project.catalogue.faults.some((fault) => fault.id === id));
+  return config === undefined || isComplete ? project : openProject([config, project.flagOf(run.scenario)]);
 }

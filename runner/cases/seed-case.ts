@@ -1,17 +1,18 @@
 /** Draws the case of a seed for `shrink` and `replay`, which take a seed or a file. */
 import type { Case } from '../../src/core/run.js';
-import { DEFAULT_SCENARIO, find } from './catalogue.js';
+import { find } from './catalogue.js';
 import { onlyScenario, type Project } from './project.js';
 import { isModulePath } from './bundle.js';
 import { draw } from './draw.js';
 import { once } from '../commands/flags.js';
 import { parseSeed } from './seed.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { flagWords } from '../../reports/shell-command.js';
 
 export const SEED_CASE_FLAGS = {
   scenario: {
     type: 'string',
-    describe: `A file that exports a simulation, or the id of a scenario; ${DEFAULT_SCENARIO} when left out`,
+    describe: "A file that exports a simulation, or the id of a scenario; by default, the project's only simulation",
     coerce: once('scenario'),
   },
   bug: { type: 'string', describe: "Known bug to run the seed with; 'list bugs' shows them", coerce: once('bug') },
@@ -36,7 +37,7 @@ export function refuseSeedFlags(path: string, { scenario, bug }: SeedCaseArgumen
 }
 
 /** The flags that a command needs to draw this case again from its seed. */
-export const seedFlagsOf = ({ scenario, bug }: Case, { flagOf }: Pick<Project, 'flagOf'>): readonly string[] => [
-  ...(scenario === DEFAULT_SCENARIO ? [] : [`--scenario ${flagOf(scenario)}`]),
-  ...(bug === undefined ? [] : [`--bug ${bug}`]),
+export const seedFlagsOf = ({ scenario, bug }: Case, project: Pick<Project, 'flagsOf'>): readonly string[] => [
+  ...project.flagsOf(scenario),
+  ...flagWords('bug', bug),
 ];

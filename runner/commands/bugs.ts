@@ -30,6 +30,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
+import { flagWords, toolCommand } from '../../reports/shell-command.js';
 
 const SEEDS_DEFAULT = 100;
 const SEEDS_MAX = 1_000_000;
@@ -182,7 +183,7 @@ function bugsOf({ ids = [], gate, ...args }: BugsArguments, seeds: number): read
   });
   if (quick.length === 0)
     throw new UsageError(
-      `--gate '${gate}' has no bug that was found within ${QUICK_RUNS_MAX} runs and ${counted(seeds, 'seed')}; write the file with 'kelpie-dst bugs --out ${gate}'`,
+      `--gate '${gate}' has no bug that was found within ${QUICK_RUNS_MAX} runs and ${counted(seeds, 'seed')}; write the file with: ${toolCommand('bugs', ...flagWords('out', gate))}`,
     );
   return quick;
 }
@@ -192,7 +193,7 @@ function readPage(path: string): string {
     return decodeText(readFileSync(path));
   } catch (error) {
     throw new UsageError(
-      `--gate '${path}' cannot be read: ${(error as Error).message}; write the file with 'kelpie-dst bugs --out ${path}'`,
+      `--gate '${path}' cannot be read: ${(error as Error).message}; write the file with: ${toolCommand('bugs', ...flagWords('out', path))}`,
     );
   }
 }

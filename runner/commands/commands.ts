@@ -11,7 +11,7 @@ interface Entry {
 export const COMMANDS: Readonly<Record<string, Entry>> = {
   init: {
     command: 'init [folder]',
-    describe: 'Write a first simulation, its test and a CI workflow into a project',
+    describe: 'Write a first simulation, its test, a config and a CI workflow into a project',
     load: async () => (await import('./init.js')).initCommand,
   },
   run: {

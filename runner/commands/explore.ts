@@ -4,8 +4,8 @@ import type { RunReportInput } from '../../reports/reporter.js';
 import { grouped } from '../../reports/text.js';
 import { EXIT, type Verdict } from '../../src/core/run.js';
 import { expectedOf } from '../runs/case-verdict.js';
-import { DEFAULT_SCENARIO, find } from '../cases/catalogue.js';
-import { moduleFor, onlyScenario, openProject, type Project } from '../cases/project.js';
+import { find } from '../cases/catalogue.js';
+import { namedBy, onlyScenario, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { explore, type ExploreReport } from '../campaigns/explore/explore.js';
 import type { Search } from '../campaigns/explore/explored-run.js';
@@ -21,6 +21,8 @@ import { jsonDocument } from '../../reports/json-document.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
+import { openWithNotice } from './built-in-notice.js';
+import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 
 const DEPTH_DEFAULT = 12;
 const DEPTH_MAX = 10_000;
@@ -31,7 +33,11 @@ const RUNS_MAX = 10_000_000;
 const PRINT_EVERY_MS = 2_000;
 
 const EXPLORE_FLAGS = {
-  scenario: { type: 'string', describe: `Scenario with a small case; ${DEFAULT_SCENARIO} when left out`, coerce: once('scenario') },
+  scenario: {
+    type: 'string',
+    describe: "A file, or a scenario with a small case; by default, the project's only simulation",
+    coerce: once('scenario'),
+  },
   depth: {
     type: 'string',
     describe: `Schedule decisions of each run that are varied; ${DEPTH_DEFAULT} when left out`,
@@ -67,7 +73,7 @@ export const exploreCommand: Command<ExploreArguments> = {
 async function exploreWhat(args: ExploreArguments, signal: AbortSignal): Promise<number> {
   const number = (flag: 'depth' | 'faults' | 'runs', normal: number, min: number, max: number): number =>
     args[flag] === undefined ? normal : wholeNumber(flag, args[flag], min, max);
-  const project = await openProject(args.scenario === undefined ? undefined : [args.scenario]);
+  const project = await openWithNotice(namedBy(args), args.json);
   const { catalogue, workers } = project;
   const scenario = onlyScenario(project);
   const bug = args.bug === undefined ? undefined : find('bug', catalogue.bugs, args.bug).id;
@@ -89,7 +95,11 @@ async function exploreWhat(args: ExploreArguments, signal: AbortSignal): Promise
   const wallMs = performance.now() - begunMs;
   const unwritten = await errorOf(save(found, path, project));
   const again = await ranAgain(found, project);
-  const outcome = again && { ...again, ...(await specStateOf(again, catalogue)), reproduce: commandOf(path) };
+  const outcome = again && {
+    ...again,
+    ...(await specStateOf(again, catalogue)),
+    reproduce: replayCommandOf(path, project.moduleOf(scenario.id)),
+  };
   if (args.json) printJson(documentOf(found, search, wallMs, outcome, path));
   else printText(textOf(found, search, wallMs, outcome, path, args.color));
   if (unwritten !== undefined) throw unwritten;
@@ -115,7 +125,7 @@ async function save({ failure }: ExploreReport, path: string, project: Project):
   await writeCaseFile(path, {
     case: run,
     expected: expectedOf(verdict),
-    reproduce: commandOf(path),
+    reproduce: replayCommandOf(path, project.moduleOf(run.scenario)),
     ...moduleFor(path, project, run.scenario),
   });
 }
@@ -139,8 +149,6 @@ function verdictOfSearch({ cutShort, failure }: ExploreReport): Verdict {
   if (failure !== undefined) return failure.found?.verdict.verdict ?? 'crash';
   return cutShort === undefined ? 'pass' : 'unknown';
 }
-
-const commandOf = (path: string): string => `npx kelpie-dst replay ${path}`;
 
 function documentOf(found: ExploreReport, search: Search, wallMs: number, outcome: RunReportInput | undefined, path: string): string {
   const { runs, cut, states, routes, turns, decisions, beyond, longest, cutShort, failure } = found;
@@ -167,7 +175,7 @@ function documentOf(found: ExploreReport, search: Search, wallMs: number, outcom
     route: failure?.route ?? null,
     traceHash: outcome?.run.traceHash ?? null,
     wallMs: Math.round(wallMs),
-    ...(outcome === undefined ? {} : { saved: path, reproduce: commandOf(path) }),
+    ...(outcome === undefined ? {} : { saved: path, reproduce: outcome.reproduce }),
   };
   return jsonDocument(document);
 }

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -22,13 +22,38 @@ test('writes a simulation that runs, and keeps what is there', () => {
   const { code, stdout } = kelpie('init');
   expect(code).toBe(0);
   expect(stdout).toMatch(/written {2}sim\/counter\.sim\.ts/);
-  expect(stdout).toMatch(/npm install --save-dev kelpie-dst vitest/);
+  expect(stdout).toMatch(/npm pack --silent .*\n {2}pnpm add --save-dev \.\/kelpie-dst-[\d.]+\.tgz vitest/);
   expect(readFileSync(join(folder, '.github/workflows/simulation.yml'), 'utf8')).toContain('pnpm install --frozen-lockfile');
   expect(kelpie('storm', '--scenario', './sim/counter.sim.ts', '--seeds', '20')).toMatchObject({ code: 0 });
 
   writeFileSync(join(folder, 'sim/counter.test.ts'), 'mine');
   expect(kelpie('init').stdout).toMatch(/kept {5}sim\/counter\.test\.ts/);
   expect(readFileSync(join(folder, 'sim/counter.test.ts'), 'utf8')).toBe('mine');
+});
+
+test('writes a config that also finds later simulations', () => {
+  writeFileSync(join(folder, 'package.json'), '{}');
+  expect(kelpie('init').stdout).toContain('written  kelpie-dst.config.ts');
+  const later = "import { simulation } from 'kelpie-dst'; export default simulation('later', async (sim) => sim.assert(false, 'no'));";
+  writeFileSync(join(folder, 'later.sim.ts'), later);
+  const { code, stdout } = kelpie('storm', '--seeds', '1', '--workers', '1');
+  expect(stdout).toContain('1 of 2 runs passed');
+  expect(code).toBe(1);
+});
+
+test('writes the workflow of a package at the root of its repository, and keeps its config', () => {
+  const project = join(folder, 'packages', 'my api');
+  mkdirSync(project, { recursive: true });
+  mkdirSync(join(folder, '.git'));
+  writeFileSync(join(folder, 'package-lock.json'), '{}');
+  writeFileSync(join(project, 'package.json'), '{}');
+  writeFileSync(join(project, 'kelpie-dst.config.mjs'), '');
+  expect(kelpie('init', 'packages/my api').stdout).toContain("  cd 'packages/my api'\n");
+  const workflow = readFileSync(join(folder, '.github/workflows/simulation-packages-my-api.yml'), 'utf8');
+  expect(workflow).toContain('timeout-minutes: 30');
+  expect(workflow).toMatch(/run: npm ci\n +- run: npx kelpie-dst storm --seeds .*\n +working-directory: "packages\/my api"\n/);
+  expect(workflow).toContain('path: "packages/my api/found"');
+  expect(['.github', 'kelpie-dst.config.ts'].filter((name) => existsSync(join(project, name)))).toEqual([]);
 });
 
 test('needs a project', () => {

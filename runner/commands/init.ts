@@ -1,11 +1,15 @@
-/** `init`: a first simulation, its test and a CI workflow in the user's project. */
+/** `init`: a first simulation, its test, a config and a CI workflow in the user's project. */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { decodeText, parseJson } from '../../src/real/text-file.js';
 import { unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Command } from './command.js';
+import { pathWord, shellCommand } from '../../reports/shell-command.js';
+import { CONFIG_NAMES } from '../cases/config-file.js';
+import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { repositoryOf, workflowOf } from './init-workflow.js';
 
 const SIMULATION = `import { type HostContext, simulation } from 'kelpie-dst';
 
@@ -24,38 +28,14 @@ import counter from './counter.sim.js';
 simTest(counter, { seeds: 100 });
 `;
 
-/** Commands that install the packages of a project, by its lock file. */
-const INSTALLS: Readonly<Record<string, string>> = {
-  'package-lock.json': 'npm ci',
-  'pnpm-lock.yaml': 'corepack enable && pnpm install --frozen-lockfile',
-  'yarn.lock': 'corepack enable && yarn install --immutable',
-};
+const CONFIG = `import { defineConfig } from 'kelpie-dst';
 
-const workflow = (install: string): string => `# New seeds for every commit. A failure names the seed that repeats it.
-name: simulation
-on: [push, pull_request]
-
-permissions:
-  contents: read
-
-jobs:
-  storm:
-    runs-on: ubuntu-latest
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
-      - run: ${install}
-      - run: npx kelpie-dst storm --scenario ./sim/counter.sim.ts --seeds 1000 --from-git --out found
-      - uses: actions/upload-artifact@v4
-        if: failure()
-        with:
-          name: storm
-          path: found
+// The simulations that the commands run when none is named.
+export default defineConfig({ scenarios: ['**/*.sim.*'] });
 `;
 
 interface Manifest {
+  readonly version?: string;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
@@ -74,21 +54,31 @@ export const initCommand: Command<{ folder: string }> = {
 function init(folder: string): string {
   const { dependencies, devDependencies } = manifestOf(folder);
   const installed = { ...dependencies, ...devDependencies };
-  const install = Object.entries(INSTALLS).find(([lock]) => existsSync(join(folder, lock)))?.[1] ?? 'npm install';
+  const project = resolve(folder);
+  const repository = repositoryOf(project);
+  const workflow = workflowOf(project, repository);
   const files = [
     ['sim/counter.sim.ts', SIMULATION, 'a server with a counter, and two clients'],
     ['sim/counter.test.ts', TEST, 'the same simulation as a test of Vitest'],
-    ['.github/workflows/simulation.yml', workflow(install), '1000 new seeds for every commit'],
+    [CONFIG_NAMES.find((name) => existsSync(join(folder, name))) ?? 'kelpie-dst.config.ts', CONFIG, 'tells the commands what to run'],
+    [relative(project, workflow.path), workflow.text, '1000 new seeds of each simulation for every commit'],
   ] as const;
-  const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${path.padEnd(34)}${summary}\n`);
-  const missing = ['kelpie-dst', 'vitest'].filter((name) => installed[name] === undefined);
-  return [
-    ...lines,
-    '\nTry it:\n',
-    ...(missing.length === 0 ? [] : [`  npm install --save-dev ${missing.join(' ')}\n`]),
-    '  npx kelpie-dst run --scenario ./sim/counter.sim.ts\n',
-    '  npx vitest run sim\n',
-  ].join('');
+  const width = Math.max(...files.map(([path]) => path.length));
+  const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${path.padEnd(width)}  ${summary}\n`);
+  // The package is in no registry, so a project without it gets a tarball of the copy that is running.
+  const hasTool = installed['kelpie-dst'] !== undefined;
+  const missing = [
+    ...(hasTool ? [] : [`./kelpie-dst-${manifestOf(packageRoot()).version}.tgz`]),
+    ...(installed['vitest'] === undefined ? ['vitest'] : []),
+  ];
+  const commands = [
+    ...(project === process.cwd() ? [] : [['cd', pathWord(folder)]]),
+    ...(hasTool ? [] : [['npm', 'pack', '--silent', packageRoot()]]),
+    ...(missing.length === 0 ? [] : [[...repository.manager.add, ...missing]]),
+    ['npx', 'kelpie-dst', 'run', '--scenario', './sim/counter.sim.ts'],
+    ['npx', 'vitest', 'run', 'sim'],
+  ];
+  return [...lines, '\nTry it:\n', ...commands.map((words) => `  ${shellCommand(words)}\n`)].join('');
 }
 
 function manifestOf(folder: string): Manifest {
@@ -109,8 +99,8 @@ function write(path: string, text: string): 'written' | 'kept   ' {
     return 'written';
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(path)) return 'kept   ';
-    // On a full disk, a part of it may be there, and the next call would keep that.
-    if ((error as NodeJS.ErrnoException).code === 'ENOSPC') rmSync(path, { force: true });
+    // After a short write, a part of it may be there, and the next call would keep that.
+    if ((error as NodeJS.ErrnoException).syscall === 'write') rmSync(path, { force: true });
     throw unwritten(path, 'file', error);
   }
 }

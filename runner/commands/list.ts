@@ -1,8 +1,10 @@
 /** `list`: the catalogues. */
 import { checked } from '../../faults/checked.js';
-import type { Catalogue } from '../cases/catalogue.js';
+import { type Catalogue, DEFAULT_SCENARIO } from '../cases/catalogue.js';
 import { nearest } from '../cases/nearest.js';
-import { openProject } from '../cases/project.js';
+import { configFile } from '../cases/config-file.js';
+import { openProject, type Project } from '../cases/project.js';
+import { openWithNotice } from './built-in-notice.js';
 import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
@@ -83,7 +85,7 @@ export const listCommand: Command<ListArguments> = {
       .example('$0 list faults', 'every fault that a seed may draw, one a line'),
   handler: async (args) => {
     const print = args.json ? printJson : printText;
-    print(textOf(await rowsOf(args.catalogue), args));
+    print(textOf(await rowsOf(args), args));
   },
 };
 
@@ -97,9 +99,15 @@ export const listingsOf = (parts: Catalogue): (readonly [readonly string[], stri
     [['list', catalogue, '--json'], textOf(rows(parts), { catalogue, json: true })],
   ]);
 
-async function rowsOf(name: string): Promise<readonly Row[]> {
+/** Only a config adds faults and invariants, and only the built-in scenarios have known bugs. */
+function projectFor(name: string, json: boolean): Promise<Project> {
+  if (name === 'scenarios') return openWithNotice('all', json);
+  return openProject(name === 'bugs' || configFile() === undefined ? [DEFAULT_SCENARIO] : 'all');
+}
+
+async function rowsOf({ catalogue: name, json }: ListArguments): Promise<readonly Row[]> {
   const rows = Object.hasOwn(CATALOGUES, name) ? CATALOGUES[name] : undefined;
-  if (rows !== undefined) return rows((await openProject('all')).catalogue);
+  if (rows !== undefined) return rows((await projectFor(name, json)).catalogue);
   const names = Object.keys(CATALOGUES);
   const near = nearest(name, names);
   throw new UsageError(

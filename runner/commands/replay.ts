@@ -6,7 +6,7 @@ import type { TerminalOptions } from '../../reports/terminal.js';
 import { printable } from '../../reports/text.js';
 import { type Case, EXIT } from '../../src/core/run.js';
 import { type Expected, expectedOf, verdictOf } from '../runs/case-verdict.js';
-import { openProject, type Project } from '../cases/project.js';
+import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
 import { interruptible } from './interrupt.js';
@@ -26,6 +26,8 @@ import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
+import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
+import { openWithNotice } from './built-in-notice.js';
 
 const REPLAY_FLAGS = {
   ...SEED_CASE_FLAGS,
@@ -58,7 +60,7 @@ export const replayCommand: Command<ReplayArguments> = {
 
 async function replay({ what, scenario, bug, html, json, color, verbose, when }: ReplayArguments, signal: AbortSignal): Promise<number> {
   const page = html === undefined ? undefined : await FailureFile.probe(html);
-  const { run, expected, log, project, ...commands } = await beforeOf(what, { scenario, bug }, signal);
+  const { run, expected, log, project, ...commands } = await beforeOf(what, { scenario, bug, json }, signal);
   const { workers } = project;
   await exploreFirst(signal, project.catalogue);
   const ran = await runCase(run, { ...workers, signal });
@@ -108,37 +110,34 @@ interface Before {
   readonly log?: readonly string[] | undefined;
 }
 
-async function beforeOf(
-  what: string,
-  flags: { readonly scenario: string | undefined; readonly bug: string | undefined },
-  signal: AbortSignal,
-): Promise<Before> {
+async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 'bug' | 'json'>, signal: AbortSignal): Promise<Before> {
   if (isWrittenAsSeed(what)) {
     // A seed has nothing saved: what it does first is what it must do again.
-    const project = await openProject(flags.scenario === undefined ? undefined : [flags.scenario]);
+    const project = await openWithNotice(namedBy(flags), flags.json);
     const run = seedCase(what, flags, project);
     await exploreFirst(signal, project.catalogue);
     const { run: first } = await runCase(run, { ...project.workers, signal });
-    const same = [what, ...seedFlagsOf(run, project)].join(' ');
+    const same = [what, ...seedFlagsOf(run, project)];
     return {
       project,
       run,
       expected: expectedOf(verdictOf(first)),
-      reproduce: `npx kelpie-dst replay ${same}`,
-      shrink: `npx kelpie-dst shrink ${same}`,
+      reproduce: toolCommand('replay', ...same),
+      shrink: toolCommand('shrink', ...same),
     };
   }
   refuseSeedFlags(what, flags);
   const { file, project } = await readSavedCase(what, flags.scenario);
   const { case: run, expected, log } = file;
+  const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
   const isSmall = what.endsWith('.min.json');
   return {
     project,
     run,
     expected,
-    reproduce: `npx kelpie-dst replay ${what}`,
+    reproduce: toolCommand('replay', ...same),
     log,
-    ...(isSmall ? {} : { shrink: `npx kelpie-dst shrink ${what}` }),
+    ...(isSmall ? {} : { shrink: toolCommand('shrink', ...same) }),
   };
 }
 

@@ -48,12 +48,12 @@ export const reportCommand: Command<ReportArguments> = {
 
 async function report({ folders, out, scenario, json, color }: ReportArguments): Promise<number> {
   const { plan, tally, stopped, wallMs, runs, machines, faultEffects } = await readStorms(folders);
-  const { catalogue, flagOf } = await openStorm(plan, scenario);
+  const { catalogue, flagsOf } = await openStorm(plan, scenario);
   const document = tally.report(plan, catalogue, {
     stopped,
     wallMs,
     runs,
-    commandOf: (id, seed, isGuided) => (isGuided ? guidedCommandOf(folders[0] ?? '', id, seed) : runCommandOf(plan, flagOf(id), seed)),
+    commandOf: (id, seed, isGuided) => (isGuided ? guidedCommandOf(folders[0] ?? '', id, seed) : runCommandOf(plan, flagsOf(id), seed)),
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });

@@ -5,8 +5,7 @@ import { json } from '../../reports/json.js';
 import type { RunReporter } from '../../reports/reporter.js';
 import { type Case, EXIT, PROFILES, type Run } from '../../src/core/run.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
-import { DEFAULT_SCENARIO } from '../cases/catalogue.js';
-import { findProject, loadProject, type Project } from '../cases/project.js';
+import { findProject, loadProject, namedBy, type Project } from '../cases/project.js';
 import { DRAWN_STRATEGIES } from '../cases/draw.js';
 import { parseDuration } from './duration.js';
 import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, oneOf, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
@@ -20,11 +19,13 @@ import { withTrace } from '../runs/with-trace.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import { printError, printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
+import { flagWords, toolCommand } from '../../reports/shell-command.js';
+import { noticeFallback } from './built-in-notice.js';
 
 const RUN_FLAGS = {
   scenario: {
     type: 'string',
-    describe: `A file that exports a simulation, or the id of a scenario ('list scenarios'); ${DEFAULT_SCENARIO} when left out`,
+    describe: "A file that exports a simulation, or the id of a scenario ('list scenarios'); by default, the project's only simulation",
     coerce: once('scenario'),
   },
   seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; drawn and printed when left out', coerce: once('seed') },
@@ -84,6 +85,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
   const page = args.html === undefined ? undefined : await (await import('../pages/failure-file.js')).FailureFile.probe(args.html);
+  noticeFallback(asked.project, args.json);
   const reporter: RunReporter = args.json
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
@@ -146,7 +148,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
 /** Throws UsageError for a flag that is wrong, and for a module that does not compile. */
 async function askedCaseOf(args: RunArguments): Promise<AskedCase> {
   return {
-    project: await findProject(args.scenario === undefined ? undefined : [args.scenario]),
+    project: await findProject(namedBy(args)),
     options: {
       ...(args.profile === undefined ? {} : { profile: oneOf('profile', PROFILES, args.profile) }),
       ...(args.fault === undefined ? {} : { only: args.fault }),
@@ -168,17 +170,15 @@ function commandOf(args: RunArguments, drawn: Case): string {
     ['strategy', args.strategy],
     ['sim-time', args['sim-time']],
     ['bug', args.bug],
+    ['hang-timeout', args['hang-timeout']],
   ];
   const modes = [...(args['check-determinism'] ? ['--check-determinism'] : []), ...(args['fault-effects'] ? ['--fault-effects'] : [])];
-  return ['npx kelpie-dst run', ...modes, ...flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`]))].join(
-    ' ',
-  );
+  return toolCommand('run', ...modes, ...flags.flatMap(([name, value]) => flagWords(name, value)));
 }
 
 /** Only what `shrink` can draw by itself; what differs elsewhere is not in the case. */
 function shrinkCommandOf(args: RunArguments, { verdict, seed }: Run): { readonly shrink?: string } {
   const drawnOtherwise = [args.profile, args.fault, args.strategy, args['sim-time']].some((flag) => flag !== undefined);
   if (drawnOtherwise || verdict === 'pass' || verdict === 'nondeterminism') return {};
-  const flags = (['scenario', 'bug'] as const).flatMap((name) => (args[name] === undefined ? [] : [`--${name} ${args[name]}`]));
-  return { shrink: ['npx kelpie-dst shrink', seed, ...flags].join(' ') };
+  return { shrink: toolCommand('shrink', String(seed), ...flagWords('scenario', args.scenario), ...flagWords('bug', args.bug)) };
 }

@@ -8,7 +8,7 @@ import { type Case, EXIT } from '../../src/core/run.js';
 import { CasePool } from '../runs/case-pool.js';
 import { expectedOf } from '../runs/case-verdict.js';
 import { find } from '../cases/catalogue.js';
-import { moduleFor, openProject, type Project } from '../cases/project.js';
+import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { parseDuration } from './duration.js';
 import {
@@ -44,6 +44,9 @@ import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
+import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
+import { openWithNotice } from './built-in-notice.js';
+import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 
 const RUNS_DEFAULT = 1_500;
 const RUNS_MAX = 1_000_000;
@@ -105,7 +108,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
       : { onStep: (pass: string, sizes: Sizes, runs: number) => process.stderr.write(`${stepText(pass, sizes, runs)}\n`) };
     const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal, ...threads, ...telling });
     const rows = await unlessAborted(necessities(shrunk.case, shrunk.verdict, pool, scenario), signal);
-    const reproduce = `npx kelpie-dst replay ${path}`;
+    const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
     // Records the events of the smallest case so far, also after an interruption.
     const outcome = await runCase(shrunk.case, { ...threads, record: true });
     const unwritten = await errorOf(
@@ -121,7 +124,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     const explanation = signal.aborted
       ? explain(outcome.run, outcome.trace)
       : await explainRun(outcome, pool, { whenMs: args.when ? WHEN_MS : undefined, signal });
-    const repeats = unwritten === undefined ? reproduce : `npx kelpie-dst shrink ${args.what}`;
+    const repeats = unwritten === undefined ? reproduce : commandOf(args);
     const input = { ...outcome, explanation, ...(await specStateOf(outcome, catalogue)), reproduce: repeats };
     await page?.write({ outcome, reproduce: repeats, explanation }, project);
     if (args.json) printJson(documentOf(shrunk, rows, input, path));
@@ -152,9 +155,9 @@ interface Given {
   readonly flags: string;
 }
 
-async function given({ what, scenario, bug, out }: ShrinkArguments): Promise<Given> {
+async function given({ what, scenario, bug, out, json }: ShrinkArguments): Promise<Given> {
   if (isWrittenAsSeed(what)) {
-    const project = await openProject(scenario === undefined ? undefined : [scenario]);
+    const project = await openWithNotice(namedBy({ scenario, bug }), json);
     const run = seedCase(what, { bug }, project);
     const name = [run.scenario, ...(run.bug === undefined ? [] : [run.bug]), what].join('-');
     return { project, run, path: out ?? `${name}.min.json`, flags: run.bug === undefined ? '' : ` with bug ${run.bug}` };
@@ -164,6 +167,9 @@ async function given({ what, scenario, bug, out }: ShrinkArguments): Promise<Giv
   const run = file.case;
   return { project, run, path: out ?? `${what.replace(/\.json$/, '')}.min.json`, flags: '; the code has changed since it was saved' };
 }
+
+const commandOf = ({ what, scenario, bug }: ShrinkArguments): string =>
+  toolCommand('shrink', isWrittenAsSeed(what) ? what : pathWord(what), ...flagWords('scenario', scenario), ...flagWords('bug', bug));
 
 const stepText = (pass: string, { operations, faults, nodes, clients }: Sizes, runs: number): string =>
   `${grouped(runs).padStart(6)} runs  ${counted(operations, 'operation')}, ${counted(faults, 'fault')}, ${counted(nodes, 'node')}, ${counted(clients, 'client')}  (${pass})`;

@@ -19,6 +19,7 @@ import { formatState, type TlaState } from '../spec-checking/model-checkers/tla-
 import { specsAsked } from './spec-names.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
+import { printBuiltInNotice } from './built-in-notice.js';
 
 const SEEDS_DEFAULT = 200;
 const SEEDS_MAX = 100_000_000;
@@ -73,6 +74,7 @@ interface ModuleCoverage {
 
 async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<number> {
   const specs = specsAsked(args.names);
+  if (args.scenario === undefined) printBuiltInNotice(`Using the built-in scenario ${DEFAULT_SCENARIO}, not your code.`, args.json);
   const asked = (args.scenario ?? [DEFAULT_SCENARIO]).map((id) => find('scenario', catalogue.scenarios, id).id);
   const plan: Plan = {
     scenarios: [...new Set(asked)],

@@ -25,6 +25,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { JSON_FLAG } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
+import { toolCommand } from '../../reports/shell-command.js';
 
 export const REPLAY_SPEC_FLAGS = {
   json: JSON_FLAG,
@@ -98,7 +99,9 @@ async function search(spec: Spec, config: SpecConfig, { id }: KnownBug, json: bo
     printText(
       `  ${isSame ? `the same violation: the run violates ${invariant}` : `another violation of the same bug, and not ${invariant}`}\n${violationText(violation)}`,
     );
-    printText(`    in: kelpie-dst run --scenario ${scenario} --seed ${seed} --bug ${id}\nthe correct runtime passes this seed\n`);
+    printText(
+      `    in: ${toolCommand('run', '--scenario', scenario, '--seed', String(seed), '--bug', id)}\nthe correct runtime passes this seed\n`,
+    );
   }
   return faults.length === 0 ? EXIT.clean : EXIT.bug;
 }

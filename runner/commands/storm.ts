@@ -10,8 +10,8 @@ import type { StormReport } from '../../reports/storm-report.js';
 import { counted } from '../../reports/text.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { EXIT, PROFILES, type Profile, type Seed } from '../../src/core/run.js';
-import { DEFAULT_SCENARIO, find } from '../cases/catalogue.js';
-import { openProject, type Project } from '../cases/project.js';
+import { find } from '../cases/catalogue.js';
+import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { parseDuration } from './duration.js';
 import { COLOUR_FLAG, JSON_FLAG, WORKERS_FLAG, once, oneOf, pageText, wantsColour, wholeNumber, workersOf } from './flags.js';
@@ -39,6 +39,8 @@ import { WatchedPool } from '../runs/watched-pool.js';
 import { printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
+import { openWithNotice } from './built-in-notice.js';
+import { replayCommandOf } from '../cases/case-module.js';
 
 const SEEDS_DEFAULT = 1_000;
 const SEEDS_MAX = 100_000_000;
@@ -53,7 +55,8 @@ const STORM_FLAGS = {
     type: 'string',
     array: true,
     requiresArg: true,
-    describe: `A file that exports simulations, or the id of a scenario ('list scenarios'); may be repeated; ${DEFAULT_SCENARIO} when left out`,
+    describe:
+      "A file that exports simulations, or the id of a scenario ('list scenarios'); may be repeated; by default, all simulations of the project",
   },
   all: { type: 'boolean', default: false, describe: 'Every scenario, in turns' },
   seeds: { type: 'string', describe: `How many seeds, each in every scenario; ${SEEDS_DEFAULT} when left out`, coerce: once('seeds') },
@@ -104,7 +107,7 @@ export const stormCommand: Command<StormArguments> = {
   builder: (yargs) =>
     yargs
       .options(STORM_FLAGS)
-      .example('$0 storm --seeds 200', 'two hundred seeds of the whole cluster')
+      .example('$0 storm --seeds 200', 'two hundred seeds of each simulation')
       .example('$0 storm --all --from-git --budget 10m --json', 'as CI does for a commit')
       .example('$0 storm --seeds 100000 --queue redis://redis.lan:6379 --out found', 'one storm, on each machine that says so'),
   handler: async (args) => {
@@ -113,7 +116,7 @@ export const stormCommand: Command<StormArguments> = {
 };
 
 async function storm(args: StormArguments, signal: AbortSignal): Promise<number> {
-  const project = await openProject(args.all ? 'all' : args.scenario);
+  const project = await openWithNotice(args.all ? 'all' : namedBy(args), args.json);
   const plan = await planOf(args, project);
   const gathered = new Gathered(plan.scenarios);
   if (args.queue === undefined) return stormOn(args, plan, project, gathered, signal);
@@ -160,7 +163,7 @@ async function stormOn(
   const view = progressView(runsOf(plan), before, process.stderr, args.json);
   const showing = setInterval(() => view.update(tally.runs, tally.failed), SHOW_EVERY_MS);
   const reproduce = (scenario: string, seed: Seed, isGuided: boolean): string =>
-    isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagOf(scenario), seed);
+    isGuided ? guidedCommandOf(args.out ?? '', scenario, seed) : runCommandOf(plan, project.flagsOf(scenario), seed);
   const begunMs = performance.now();
   const ends = shared === undefined ? signal : AbortSignal.any([signal, shared.lost]);
   const pool = new WatchedPool({ workers, signal: ends });
@@ -234,8 +237,9 @@ async function stormOn(
       ...(args.shrink ? { shrinkWorkers: workers } : {}),
       ...(shrinkers === undefined ? {} : { claims: (example) => shrinkers.claims(example) }),
     });
+    const commands = saved.map((path, at) => replayCommandOf(path, project.moduleOf(tally.examples()[at]?.scenario ?? '')));
     const index = await writeStormPage(store.folder, report);
-    if (!args.json) printText(`${savedText(store.folder, saved, [...(shrinkers?.others ?? [])])}${pageText(index)}`);
+    if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])])}${pageText(index)}`);
   }
   if (!args.json) printText(continuation(report, store?.folder));
   if (signal.aborted) return EXIT.interrupted;
@@ -294,7 +298,7 @@ function savedText(folder: string, saved: readonly string[], shrinkers: readonly
   return [
     '',
     `Reports are in ${folder}. The smallest failure of each group; the .txt beside it explains it:`,
-    ...saved.map((path) => `  npx kelpie-dst replay ${path}`),
+    ...saved.map((command) => `  ${command}`),
     ...(shrinkers.length === 0
       ? []
       : [`Made smaller on ${shrinkers.join(', ')}, if --out names a folder there; or by kelpie-dst shrink FILE.`]),

@@ -12,6 +12,7 @@ import { probeWritable, writeResult } from '../files/write-whole.js';
 import type { CaseOutcome } from '../runs/run-case.js';
 import { type OwnSimulator, ownSimulator } from './own-simulator.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { withoutLocalPaths } from '../../reports/shell-command.js';
 
 export interface ExplainedRun {
   readonly outcome: CaseOutcome;
@@ -72,16 +73,13 @@ async function pageOf(
     run,
     trace,
     explanation: explanation ?? explain(run, trace),
-    reproduce: withFileNames(reproduce),
-    ...(shrink === undefined ? {} : { shrink: withFileNames(shrink) }),
+    reproduce: withoutLocalPaths(reproduce, process.cwd()),
+    ...(shrink === undefined ? {} : { shrink: withoutLocalPaths(shrink, process.cwd()) }),
     normalKnobs: Object.fromEntries(Object.entries(ranges).map(([name, { normal }]) => [name, normal])),
     rerun,
   };
   return failurePage(failure, { ...assets, simulator: 'why' in simulator ? '' : simulator.script }, ownFolders());
 }
-
-/** The command for readers on other machines: a file that it names is beside the page, or sent with it. */
-const withFileNames = (command: string): string => command.replace(/(?<=\s)(?:[A-Za-z]:)?[\\/]\S*[\\/](?=\S)/g, '');
 
 /** The script that simulates this run in the page, or why there is none. */
 async function simulatorOf(run: Run, { moduleOf }: Pick<Project, 'moduleOf'>, { simulator }: PageAssets): Promise<OwnSimulator> {

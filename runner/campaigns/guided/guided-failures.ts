@@ -3,15 +3,17 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Seed } from '../../../src/core/run.js';
 import { writeCaseFile } from '../../cases/case-file.js';
-import { moduleFor, type Project } from '../../cases/project.js';
+import type { Project } from '../../cases/project.js';
 import { expectedOf } from '../../runs/case-verdict.js';
 import type { SeedResult } from '../storm/seed-result.js';
+import { pathWord, toolCommand } from '../../../reports/shell-command.js';
+import { moduleFor } from '../../cases/case-module.js';
 
 const pathOf = (folder: string, scenario: string, seed: Seed): string =>
   join(folder, 'guided', `${encodeURIComponent(scenario)}-${seed}.json`);
 
 export const guidedCommandOf = (folder: string, scenario: string, seed: Seed): string =>
-  `npx kelpie-dst replay ${pathOf(folder, scenario, seed)}`;
+  toolCommand('replay', pathWord(pathOf(folder, scenario, seed)));
 
 export async function saveGuidedFailures(
   folder: string,

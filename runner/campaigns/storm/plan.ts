@@ -2,9 +2,10 @@
 import { type Case, PROFILES, type Profile, type Seed } from '../../../src/core/run.js';
 import { z } from 'zod';
 import type { Catalogue } from '../../cases/catalogue.js';
-import { DEFAULT_SCENARIO, find } from '../../cases/catalogue.js';
+import { find } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { seedAfter } from '../../cases/seed.js';
+import { flagWords, toolCommand } from '../../../reports/shell-command.js';
 
 /** Is stored with the results. A storm can only be resumed with an equal plan. */
 export interface Plan {
@@ -94,14 +95,17 @@ export function caseAt(plan: Plan, position: number, catalogue: Catalogue): Case
 /** The command that runs one seed of a storm again. */
 export function runCommandOf(
   { profile, bug, ownFaults }: Pick<Plan, 'profile' | 'bug' | 'ownFaults'>,
-  scenario: string,
+  scenarioFlags: readonly string[],
   seed: Seed,
 ): string {
-  return [
-    'npx kelpie-dst run',
-    ...(scenario === DEFAULT_SCENARIO ? [] : [`--scenario ${scenario}`]),
-    `--seed ${seed}`,
-    ...(profile === 'swarm' || ownFaults === true ? [] : [`--profile ${profile}`]),
-    ...(bug === null ? [] : [`--bug ${bug}`]),
-  ].join(' ');
+  // A user's simulation has faults of its own unless the flag is given.
+  const isDefault = ownFaults ?? profile === 'swarm';
+  return toolCommand(
+    'run',
+    ...scenarioFlags,
+    '--seed',
+    String(seed),
+    ...(isDefault ? [] : ['--profile', profile]),
+    ...flagWords('bug', bug ?? undefined),
+  );
 }

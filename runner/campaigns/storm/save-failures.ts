@@ -10,7 +10,7 @@ import type { Seed } from '../../../src/core/run.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { expectedOf } from '../../runs/case-verdict.js';
 import { type Catalogue, find } from '../../cases/catalogue.js';
-import { moduleFor } from '../../cases/project.js';
+import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { explainAlone, explainRun, WHEN_IN_STORM_MS } from '../likelihood/explain-run.js';
 import { necessities } from '../shrink/necessity.js';
@@ -113,7 +113,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
     }
     const bounds = { runs: SHRINK_RUNS, wallMs: Number.POSITIVE_INFINITY };
     const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, ...runOptions(options) });
-    const reproduce = `npx kelpie-dst replay ${path}`;
+    const reproduce = replayCommandOf(path, options.moduleOf?.(run.scenario));
     const small: SavedCase = { ...saved, case: shrunk.case, expected: expectedOf(shrunk.verdict), reproduce };
     await writeCaseFile(path, small);
     smallest = path;

@@ -12,6 +12,7 @@ import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
 import { areOf, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
+import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';
@@ -74,7 +75,7 @@ export class Store {
   /** The plan of the storm in a folder. Throws UsageError when there is none. */
   static async planIn(folder: string): Promise<Plan> {
     if (!(await exists(join(folder, 'storm.json')))) {
-      throw new UsageError(`'${folder}' has no storm; 'kelpie-dst storm --out ${folder}' runs one`);
+      throw new UsageError(`'${folder}' has no storm; run one with: ${toolCommand('storm', ...flagWords('out', folder))}`);
     }
     return readHeader(folder);
   }
@@ -101,7 +102,7 @@ export class Store {
       // Later lines must not continue half a line.
       ftruncateSync(descriptor, size);
       throw new UsageError(
-        `the storm ends, because its results cannot be written to '${this.path(RESULTS)}': ${(error as Error).message}\nFree some space, and add --resume to the same command; 'kelpie-dst report ${this.folder}' shows the results so far`,
+        `the storm ends, because its results cannot be written to '${this.path(RESULTS)}': ${(error as Error).message}\nFree some space, and add --resume to the same command. To see the results so far: ${toolCommand('report', pathWord(this.folder))}`,
       );
     }
   }

@@ -290,7 +290,7 @@ describe('the command', () => {
     const header = readFileSync(join(folder, 'shard-1', 'storm.json'), 'utf8');
     writeFileSync(join(folder, 'other', 'storm.json'), header.replace('"seeds":11', '"seeds":12'));
     for (const [folders, text] of [
-      [['nothing'], "'nothing' has no storm; 'kelpie-dst storm --out nothing' runs one"],
+      [['nothing'], "'nothing' has no storm; run one with: npx kelpie-dst storm --out nothing"],
       [['shard-1', 'other'], "'shard-1' and 'other' have different storms; name only shards of the same storm"],
       [['shard-1', 'shard-1'], "'shard-1' and 'shard-1' both have shard 1 of 3; name each shard once"],
       [['shard-1', '--out', join('shard-1', 'storm.json')], 'the reports cannot be written to'],

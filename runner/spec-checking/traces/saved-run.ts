@@ -8,6 +8,7 @@ import { readSavedCase } from '../../cases/saved-case.js';
 import { readLines } from '../../../src/real/text-file.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { readStoredTrace } from './stored-trace.js';
+import { pathWord, toolCommand } from '../../../reports/shell-command.js';
 
 /** The result of a case that was run again. */
 export interface Rerun {
@@ -32,7 +33,7 @@ export async function readSavedRun(path: string, take: TraceListener, signal: Ab
   const { run, trace, completed } = await runCase(saved, { record: true, signal });
   if (!completed) {
     throw new UsageError(
-      `the case in '${path}' does not finish, so it has no trace: verdict ${run.verdict}, ${run.reason ?? 'no reason'}; 'kelpie-dst replay ${path}' shows more`,
+      `the case in '${path}' does not finish, so it has no trace: verdict ${run.verdict}, ${run.reason ?? 'no reason'}; for details, run: ${toolCommand('replay', pathWord(path))}`,
     );
   }
   for (const event of trace) take(event);
