@@ -1,4 +1,4 @@
-/** Builds `dist/` before the tests of the command, so that they never test an old build. */
+/** Builds `dist/` before the tests of the command, so that they never test an old build. The build skips itself when it is current. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 

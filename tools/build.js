@@ -1,6 +1,6 @@
 /**
  * Builds `dist/`: compiles to a new folder and then replaces the old one. So no file of an old build remains, a failed build changes nothing, and
- * running commands are hardly disturbed. Also makes the programs of the package executable.
+ * running commands are hardly disturbed. Also makes the programs of the package executable. Does nothing if the sources have not changed.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { joinModules } from './join-modules.js';
 import { buildPage } from './build-page.js';
+import { isCurrent, sourceDigest, writeStamp } from './build-stamp.js';
 
 const require = createRequire(import.meta.url);
 const manifest = require('../package.json');
@@ -19,6 +20,8 @@ const fresh = join(root, `dist.${process.pid}`);
 const old = join(root, `dist.${process.pid}.old`);
 
 async function build() {
+  const digest = sourceDigest(root, config);
+  if (isCurrent(join(root, 'dist'), digest)) return 0;
   const { status } = spawnSync(process.execPath, [compiler, '-p', config, '--outDir', fresh], {
     cwd: root,
     stdio: 'inherit',
@@ -28,6 +31,7 @@ async function build() {
   await joinModules(fresh);
   execFileSync(process.execPath, [join(fresh, 'tools', 'prepare-output-main.js')], { stdio: 'inherit' });
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
+  writeStamp(fresh, digest);
   try {
     renameSync(join(root, 'dist'), old);
   } catch (error) {
