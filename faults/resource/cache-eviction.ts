@@ -6,12 +6,15 @@ import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 
+const VARIANT = 'tiny-cache';
+
 export const cacheEviction = striking({
   id: 'resource/cache-eviction',
   summary: 'Nodes keep almost nothing in memory',
   needs: ['process', 'resource'],
+  variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax) }, LONG_EPISODE),
-  strike: (world, params) => restartWithVariant(world, params.nodes, 'tiny-cache'),
+  strike: (world, params) => restartWithVariant(world, params.nodes, VARIANT),
 });

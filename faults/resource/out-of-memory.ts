@@ -12,5 +12,6 @@ export const outOfMemory = judging('step', {
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax), rate: rate(10, 300) }),
-  judge: (event, params, random) => (event.what === 'message' && hits(event, params, random) ? { kind: 'crash' } : undefined),
+  judge: (event, params, random) =>
+    (event.what === 'message' || event.what === 'data') && hits(event, params, random) ? { kind: 'crash' } : undefined,
 });

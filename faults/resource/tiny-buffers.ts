@@ -3,12 +3,15 @@ import { striking } from '../../src/core/fault.js';
 import { downMax, LONG_EPISODE, parameters, servers } from '../parameters.js';
 import { restartWithVariant } from '../restart-with-variant.js';
 
+const VARIANT = 'tiny-buffers';
+
 export const tinyBuffers = striking({
   id: 'resource/tiny-buffers',
   summary: 'All queues and limits of a node are as small as allowed',
   needs: ['process', 'resource'],
+  variant: VARIANT,
   core: false,
   allowed: (budget) => budget.downMax > 0,
   ...parameters({ nodes: servers(downMax) }, LONG_EPISODE),
-  strike: (world, params) => restartWithVariant(world, params.nodes, 'tiny-buffers'),
+  strike: (world, params) => restartWithVariant(world, params.nodes, VARIANT),
 });

@@ -1,7 +1,7 @@
 /** Reads and writes case files: a failing case, the result of its run, and the command that runs it again. */
 import { z } from 'zod';
 import { printable } from '../../reports/text.js';
-import { PROFILES, VERDICTS } from '../../src/core/run.js';
+import { PROFILES, USES, VERDICTS } from '../../src/core/run.js';
 import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
 import { canonical, type TraceEvent } from '../../src/core/trace.js';
 import { parseJson, readText } from '../../src/real/text-file.js';
@@ -42,6 +42,14 @@ export const CASE_SCHEMA = z.strictObject({
       id: z.string(),
       label: z.string(),
       params: z.object({ startMicros: MICROS, durationMicros: MICROS }).catchall(z.json()),
+      dormant: z
+        .strictObject({
+          uses: z.array(z.enum(USES)),
+          stops: z.boolean(),
+          named: z.boolean().optional(),
+          host: z.strictObject({ nth: z.int().min(1), clients: z.array(z.string()) }).optional(),
+        })
+        .optional(),
     }),
   ),
   network: z

@@ -18,6 +18,8 @@ export type DrawableScenario = Pick<
   | 'id'
   | 'offers'
   | 'sendsDatagrams'
+  | 'isOpenEnded'
+  | 'clientHosts'
   | 'knobs'
   | 'buggify'
   | 'draw'

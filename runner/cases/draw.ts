@@ -5,11 +5,22 @@
 import type { Fault } from '../../src/core/fault.js';
 import type { KnobRange, Scenario } from '../../src/core/scenario.js';
 import type { Micros, NodeId, Random } from '../../src/core/ports.js';
-import type { Case, FaultDraw, Limits, NetworkShape, Profile, Seed, Strategy, Workload } from '../../src/core/run.js';
+import {
+  type Case,
+  type FaultDraw,
+  type Limits,
+  type NetworkShape,
+  OTHER_HOST,
+  type Profile,
+  type Seed,
+  type Strategy,
+  type Workload,
+} from '../../src/core/run.js';
 import { randomOf } from '../../src/sim/random.js';
 import { type Budget, CAPABILITIES } from '../../src/core/seams.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions } from './case.js';
+import { onOtherHost, onServers, OPEN_CAPABILITIES, OTHER_HOST_EPISODES } from './dormant-faults.js';
 
 export { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions };
 
@@ -103,14 +114,18 @@ function withFaultsOf({ faults }: DrawableScenario, options: DrawOptions): DrawO
 /** Why this scenario can never have the fault, as a sentence; undefined when it can. */
 export function whyNotOffered(
   fault: Fault,
-  scenario: Pick<Scenario, 'id' | 'offers' | 'sendsDatagrams'>,
+  scenario: Pick<Scenario, 'id' | 'offers' | 'sendsDatagrams' | 'isOpenEnded'>,
   profile: Profile,
 ): string | undefined {
-  const missing = fault.needs.filter((need) => !scenario.offers.includes(need));
+  const isOpenEnded = scenario.isOpenEnded === true;
+  const missing = fault.needs.filter((need) => !(isOpenEnded ? OPEN_CAPABILITIES : scenario.offers).includes(need));
   if (missing.length > 0) {
     return `fault '${fault.id}' needs ${missing.join(', ')}, which scenario '${scenario.id}' does not have; 'kelpie-dst list scenarios --json' shows what each scenario offers`;
   }
-  if (fault.onlyDatagrams === true && scenario.sendsDatagrams === false) {
+  if (isOpenEnded && fault.variant !== undefined) {
+    return `fault '${fault.id}' restarts servers with the settings '${fault.variant}', which simulation '${scenario.id}' does not have; choose another one from 'kelpie-dst list faults'`;
+  }
+  if (!isOpenEnded && fault.onlyDatagrams === true && scenario.sendsDatagrams === false) {
     return `fault '${fault.id}' acts on single messages, and the hosts of scenario '${scenario.id}' have only connections, which repair that`;
   }
   if (fault.beyondBudget === true && profile !== 'beyond-budget') {
@@ -138,21 +153,38 @@ function drawStrategy(random: Random, wanted: DrawnStrategy | undefined): Strate
   return { kind, depth: pct.fork('depth').pick(PCT_DEPTHS), horizon: pct.fork('horizon').pick(PCT_HORIZONS) };
 }
 
-function drawFaults(
-  random: Random,
-  scenario: DrawableScenario,
-  budget: Budget,
-  profile: Profile,
-  { faults, only }: DrawOptions,
-): FaultDraw[] {
+function drawFaults(random: Random, scenario: DrawableScenario, budget: Budget, profile: Profile, options: DrawOptions): FaultDraw[] {
+  const { faults, only } = options;
+  const withOther = { ...budget, nodes: [...budget.nodes, OTHER_HOST] };
   for (const id of only ?? []) {
     const fault = faults.find((one) => one.id === id);
     const wrong =
       fault === undefined
         ? `there is no fault '${id}'; 'kelpie-dst list faults' shows all of them`
-        : whyNotDrawable(fault, scenario, profile, budget);
+        : whyNotDrawable(fault, scenario, profile, scenario.isOpenEnded === true ? withOther : budget);
     if (wrong !== undefined) throw new UsageError(wrong);
   }
+  const draws = drawEpisodes(random, scenario, budget, profile, options, 0);
+  if (scenario.isOpenEnded !== true) return draws;
+  const faultOf = (one: FaultDraw): Fault => faults.find(({ id }) => id === one.id) as Fault; // it was drawn from these
+  const isNamed = only !== undefined;
+  return [
+    ...draws.map((one) => onServers(one, faultOf(one), scenario, isNamed)),
+    ...drawEpisodes(random, scenario, withOther, profile, options, OTHER_HOST_EPISODES).flatMap((one) =>
+      onOtherHost(one, faultOf(one), scenario, isNamed && !draws.some(({ id }) => id === one.id), random.fork(`host of ${one.label}`)),
+    ),
+  ];
+}
+
+/** @param before episodes are numbered from the next number on. */
+function drawEpisodes(
+  random: Random,
+  scenario: DrawableScenario,
+  budget: Budget,
+  profile: Profile,
+  { faults, only }: DrawOptions,
+  before: number,
+): FaultDraw[] {
   // There are no servers that faults could affect.
   if (budget.nodes.length === 0) return [];
   const density = Math.min(random.fork('density').pick(SWARM_PER_MILLE) * (scenario.faultFactor ?? 1), DENSEST_PER_MILLE);
@@ -164,7 +196,7 @@ function drawFaults(
     const isIn = own.fork('in');
     if (only === undefined ? !chosen(profile, fault, density, isIn) : !only.includes(fault.id)) continue;
     const episodes = profile === 'all' ? 1 : own.fork('episodes').pick(SWARM_EPISODES);
-    for (let episode = 1; episode <= episodes; episode++) {
+    for (let episode = before + 1; episode <= before + episodes; episode++) {
       const label = `${fault.id}#${episode}`;
       const params = fault.draw(own.fork(`#${episode}`), budget);
       draws.push({ id: fault.id, label, params });

@@ -1,7 +1,7 @@
 /** Checks the workload and the targets of faults of a case that was read from a file, against what its scenario draws. */
 import type { Scenario } from '../../src/core/scenario.js';
 import type { NodeId, TraceValue } from '../../src/core/ports.js';
-import type { Case, FaultDraw, Operation, Workload } from '../../src/core/run.js';
+import { type Case, type FaultDraw, type Operation, OTHER_HOST, type Workload } from '../../src/core/run.js';
 import type { Budget } from '../../src/core/seams.js';
 import { allAddresses } from '../../faults/parameters.js';
 import { DrawnShape, type WrongValue } from './drawn-shape.js';
@@ -37,7 +37,7 @@ export function wrongInWorkload(run: Case, scenario: Scenario): string | undefin
   // Shrinking leaves the names of removed servers and clients in faults.
   const addresses = new Set([...allAddresses(budget), ...drawn.addresses]);
   for (const [index, fault] of run.faults.entries()) {
-    const unknown = unknownTarget(fault, addresses);
+    const unknown = unknownTarget(fault, fault.dormant?.host === undefined ? addresses : new Set([...addresses, OTHER_HOST]));
     if (unknown !== undefined) return text(`faults.${index}.params`, unknown);
   }
   return undefined;

@@ -67,7 +67,7 @@ export async function checkSeeds(scenario: Scenario, options: SeedOptions, envir
     const differs = second.run.traceHash !== first.traceHash;
     if (first.verdict === 'pass' && !differs) continue;
     if (differs) return { seed, tried: index + 1, run: nondeterministic(first, second.run), trace: second.trace, shrunk: undefined };
-    const shrunk = await smaller(run, verdictOf(first), scenario, allFaults);
+    const shrunk = await smaller(first.case, verdictOf(first), scenario, allFaults);
     const shown = await runHere(shrunk.case, { scenario, faults: allFaults, record: true });
     return { seed, tried: index + 1, ...shown, shrunk };
   }

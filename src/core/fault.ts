@@ -29,6 +29,8 @@ export interface Fault<Params extends FaultParams = FaultParams> {
   readonly needs: readonly Capability[];
   /** It acts on single messages. Connections repair what it does, so it is not drawn where hosts have nothing else. */
   readonly onlyDatagrams?: boolean;
+  /** It restarts servers with this variant of their settings, which simulations do not have. */
+  readonly variant?: string;
   /** The profile `calm` draws core faults only. */
   readonly core: boolean;
   /** The protocol need not survive it. Only the profile `beyond-budget` draws it. */

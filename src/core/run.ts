@@ -31,6 +31,33 @@ export interface FaultDraw {
   readonly id: string;
   readonly label: string;
   readonly params: Episode & { readonly [name: string]: TraceValue };
+  readonly dormant?: Dormancy;
+}
+
+/** What a program can start to use in the middle of a run. */
+export const USES = ['network', 'datagrams', 'disk', 'database', 'service'] as const;
+export type Use = (typeof USES)[number];
+
+/** In the parameters of a dormant fault, stands for the host that wakes it. No host can have this name. */
+export const OTHER_HOST: NodeId = '(another host)';
+
+/**
+ * What a fault waits for, because only some runs have it, such as a disk that only a `catch` block writes to. Until then the run is exactly
+ * the same as without the fault.
+ */
+export interface Dormancy {
+  /** The run must have used all of these. */
+  readonly uses: readonly Use[];
+  /** Whether the fault can stop a process. */
+  readonly stops: boolean;
+  /** The user asked for it by its id, so it is reported even if it never wakes. */
+  readonly named?: boolean;
+  /** Selects the host that replaces `OTHER_HOST`: the `nth`, from 1, of those outside the budget that the fault can act on. */
+  readonly host?: {
+    readonly nth: number;
+    /** Hosts that end by themselves. They get only faults of their own disk, database and services. */
+    readonly clients: readonly NodeId[];
+  };
 }
 
 /** The limits of a run. A run that reaches one ends with a verdict that names it. */
@@ -168,6 +195,7 @@ export type Judgement = 'holds' | 'violated' | 'unknown';
 export interface Run {
   readonly seed: Seed;
   readonly scenario: string;
+  /** Without dormant faults that never woke. */
   readonly case: Case;
   readonly verdict: Verdict;
   /** True when the drawn faults are within the scenario's budget. Liveness was then checked too. */

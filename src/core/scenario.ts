@@ -89,6 +89,11 @@ export interface RunnableScenario<Parts = unknown> {
   readonly restart?: RestartPolicy;
   /** True where clients start the servers themselves, by `stage.hosts`. `serve` is not called then. */
   readonly startsHosts?: boolean;
+  /**
+   * True where only a run shows what the program is made of. Its `goal` events then count as coverage goals, and seeds also draw dormant
+   * faults for what `offers` and the budget lack.
+   */
+  readonly isOpenEnded?: boolean;
   /** Keeps what programs print for the report. Otherwise it is printed, except where `startsHosts` is set. */
   readonly keepsLogs?: boolean;
   /** Ends the chaos phase as soon as every client has finished. */
@@ -126,6 +131,8 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly offers: readonly Capability[];
   /** False if hosts reach each other by connections only, as programs of Node do. */
   readonly sendsDatagrams?: boolean;
+  /** Hosts that end by themselves, in an open-ended scenario. Faults never stop them. */
+  readonly clientHosts?: readonly NodeId[];
   /** Lengths of the chaos phase to draw from. The runner has its own when left out. */
   readonly chaosMicros?: readonly Micros[];
   /** Multiplies how often each fault is drawn, for scenarios that few kinds of faults can affect. 1 when left out. */

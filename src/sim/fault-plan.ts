@@ -1,12 +1,13 @@
 /**
  * Runs the drawn faults of a case at their seams and times, and counts their effects. Episodes are counted from the start of the chaos
- * phase. Healing ends every episode, undoes every strike and releases everything that is held.
+ * phase. Healing ends every episode, undoes every strike and releases everything that is held. A dormant fault joins when it wakes.
  */
 import type { RunnableFault } from '../core/fault.js';
 import type { Micros, NodeId, Random, TraceValue } from '../core/ports.js';
-import type { FaultDraw, FaultReport } from '../core/run.js';
+import type { Dormancy, FaultDraw, FaultReport } from '../core/run.js';
 import type { Kernel } from './kernel.js';
 import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, World } from '../core/seams.js';
+import { WakeUps, withHost } from './wake-ups.js';
 
 /** The world that strikes can change, without the parts that differ between faults. */
 export type SharedWorld = Omit<World, 'random' | 'after' | 'note'> & {
@@ -28,6 +29,7 @@ interface Instance {
   readonly restarts: Random;
   readonly held: Held[];
   healStrike: (() => void) | undefined;
+  isAwake: boolean;
   active: boolean;
   startedAt: Micros;
   fired: number;
@@ -43,6 +45,12 @@ export class FaultPlan implements Judge {
   readonly #startOf: (draw: FaultDraw) => Micros;
   #ended = false;
   #quietSince: Micros | undefined;
+  #begunAt: Micros = 0;
+  #wakeUps: WakeUps | undefined;
+  /** Faults that woke after healing and have not ended. */
+  readonly #late = new Set<Instance>();
+  #lateMicros: Micros = 0;
+  #lateUntil: Micros = 0;
 
   /**
    * Throws RangeError for a drawn fault that the registry does not have.
@@ -65,37 +73,74 @@ export class FaultPlan implements Judge {
       if (fault === undefined) throw new RangeError(`the case has a fault '${draw.id}' that is not registered`);
       const random = kernel.random(`fault/${draw.label}/judge`);
       const restarts = kernel.random(`fault/${draw.label}/restarts`);
-      return { fault, draw, params: draw.params, random, restarts, held: [], healStrike: undefined, active: false, startedAt: 0, fired: 0 };
+      const isAwake = draw.dormant === undefined;
+      return {
+        fault,
+        draw,
+        params: draw.params,
+        random,
+        restarts,
+        held: [],
+        healStrike: undefined,
+        isAwake,
+        active: false,
+        startedAt: 0,
+        fired: 0,
+      };
     });
   }
 
   /** Schedules every episode, counted from now. */
-  begin(world: SharedWorld): void {
+  begin(world: SharedWorld, clients: readonly NodeId[] = []): void {
     this.#world = world;
+    this.#begunAt = this.#kernel.now();
     for (const instance of this.#instances) {
-      const { durationMicros } = instance.draw.params;
-      this.#kernel.after(this.#startOf(instance.draw), undefined, 'fault begins', () => {
-        this.#start(instance, world);
-        this.#kernel.after(durationMicros, undefined, 'fault heals', () => this.#heal(instance));
-      });
+      const { dormant, params } = instance.draw;
+      if (dormant === undefined) {
+        this.#kernel.after(this.#startOf(instance.draw), undefined, 'fault begins', () =>
+          this.#run(instance, world, params.durationMicros),
+        );
+        continue;
+      }
+      this.#wakeUps ??= new WakeUps([...world.nodes, ...clients]);
+      this.#wakeUps.add(dormant, (host) => this.#wake(instance, world, dormant, host));
     }
   }
 
-  /** Heals all active faults. Episodes that have not begun are cancelled. */
-  healAll(): void {
+  /** Undefined in a run without dormant faults. */
+  get wakeUps(): WakeUps | undefined {
+    return this.#wakeUps;
+  }
+
+  /** The faults of the case, without those that never woke. */
+  awake(): readonly FaultDraw[] {
+    return this.#instances.filter(({ isAwake }) => isAwake).map(({ draw }) => draw);
+  }
+
+  /**
+   * Heals all active faults. Episodes that have not begun are cancelled.
+   * @param lateMicros For how long dormant faults may still wake, and how long each may then last. Recovery code often runs only after a
+   * timeout that outlasts the chaos phase.
+   */
+  healAll(lateMicros: Micros = 0): void {
     this.#ended = true;
+    this.#lateMicros = lateMicros;
+    this.#lateUntil = this.#kernel.now() + lateMicros;
+    this.#late.clear();
     for (const instance of this.#instances) this.#heal(instance);
     this.#quietSince = this.#kernel.now();
   }
 
   /** When the last fault healed. 0 in a run without faults, undefined before all have healed. */
   get quietSinceMicros(): Micros | undefined {
-    return this.#instances.length === 0 ? 0 : this.#quietSince;
+    if (this.#late.size > 0) return undefined;
+    return this.#instances.some(({ isAwake }) => isAwake) ? this.#quietSince : 0;
   }
 
   reports(): FaultReport[] {
     const byId = new Map<string, { drawn: number; fired: number }>();
-    for (const { fault, fired } of this.#instances) {
+    for (const { fault, fired, isAwake, draw } of this.#instances) {
+      if (!isAwake && draw.dormant?.named !== true) continue;
       const report = byId.get(fault.id) ?? { drawn: 0, fired: 0 };
       byId.set(fault.id, { drawn: report.drawn + 1, fired: report.fired + fired });
     }
@@ -103,10 +148,11 @@ export class FaultPlan implements Judge {
   }
 
   active(seam: Seam): boolean {
-    return this.#active.size > 0 && this.#active.has(seam);
+    return (this.#active.size > 0 && this.#active.has(seam)) || this.#wakeUps?.watches(seam) === true;
   }
 
   ask<S extends Seam>(event: Seams[S][0] & { readonly seam: S }): Seams[S][1] | undefined {
+    this.#wakeUps?.see(event);
     const instances = this.#active.get(event.seam);
     if (instances === undefined) return undefined;
     const now = this.#kernel.now();
@@ -157,12 +203,40 @@ export class FaultPlan implements Judge {
     this.#kernel.after(micros, undefined, 'supervisor', () => void this.#world?.restart(node));
   }
 
+  /** An episode whose drawn start has passed begins now. One that stops a process begins at a random moment soon after. */
+  #wake(instance: Instance, world: SharedWorld, dormancy: Dormancy, host: NodeId | undefined): void {
+    const { draw } = instance;
+    const now = this.#kernel.now();
+    let { durationMicros } = draw.params;
+    if (this.#ended) {
+      // Clients run in every run, and often check the outcome at its end.
+      if (now >= this.#lateUntil || (host !== undefined && dormancy.host?.clients.includes(host) === true)) return;
+      durationMicros = Math.min(durationMicros, Math.floor(this.#lateMicros / 2));
+      this.#late.add(instance);
+    }
+    instance.isAwake = true;
+    if (host !== undefined) instance.params = withHost(draw.params, host);
+    const run = (): void => this.#run(instance, world, durationMicros);
+    const ahead = this.#ended ? 0 : this.#begunAt + this.#startOf(draw) - now;
+    if (ahead <= 0 && !dormancy.stops) return run();
+    const wait = ahead > 0 ? ahead : this.#kernel.random(`fault/${draw.label}/wakes`).between(0, durationMicros);
+    this.#kernel.after(wait, undefined, 'fault begins', run);
+  }
+
+  #run(instance: Instance, world: SharedWorld, durationMicros: Micros): void {
+    this.#start(instance, world);
+    this.#kernel.after(durationMicros, undefined, 'fault heals', () => {
+      this.#heal(instance);
+      if (this.#late.delete(instance)) this.#quietSince = this.#kernel.now();
+    });
+  }
+
   #start(instance: Instance, shared: SharedWorld): void {
-    if (this.#ended) return;
+    if (this.#ended && !this.#late.has(instance)) return;
     const { fault, draw } = instance;
     instance.active = true;
     instance.startedAt = this.#kernel.now();
-    instance.params = fault.target?.(draw.params, (name) => shared.role(name)) ?? draw.params;
+    instance.params = fault.target?.(instance.params, (name) => shared.role(name)) ?? instance.params;
     const { nodes } = instance.params;
     const targeted = instance.params === draw.params || nodes === undefined ? {} : { nodes };
     this.#kernel.emit(undefined, { type: 'fault', fault: fault.id, label: draw.label, action: 'begins', ...targeted });

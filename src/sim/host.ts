@@ -54,6 +54,8 @@ export interface StreamMessage {
   readonly bytes: number;
   readonly sender: Incarnation | undefined;
   readonly receiver: Incarnation | undefined;
+  /** What faults see as the step in which the receiver gets it. `data` for the bytes of a program's own connection. */
+  readonly what?: string | undefined;
   arrived(): void;
   broken(): void;
 }

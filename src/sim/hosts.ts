@@ -127,6 +127,10 @@ export class HostControl implements Hosts {
     this.#policies.set(node, policy);
   }
 
+  isSupervised(node: NodeId): boolean {
+    return (this.#policies.get(node) ?? 'never') !== 'never';
+  }
+
   /** Whether healing restarts this machine if it is down. */
   startsAgain({ node }: Machine): boolean {
     return !this.#leftDown.has(node);

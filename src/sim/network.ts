@@ -307,7 +307,7 @@ export class Network implements StreamLink {
           this.#kernel.cause = cause;
           message.arrived();
         };
-        this.#kernel.after(0, receiver, pair.what, arrive, pair);
+        this.#kernel.after(0, receiver, head.message.what ?? pair.what, arrive, pair);
       } else if (head.state === 'arrived') {
         // The machine answers that no process has this connection any more.
         this.#kernel.after(pair.baseMicros, sender, pair.what, () => head.message.broken());

@@ -80,6 +80,7 @@ export class Simulation<Parts> {
   readonly #goals: readonly WatchedGoal[];
   readonly #watchers: Subscribers<WatchedGoal>;
   readonly #endsAt: GoalPredicate | undefined;
+  readonly #statedGoals = new Map<string, number>();
   readonly #counts = new Map<string, number>();
   readonly #buggify: ReadonlyMap<string, number>;
   readonly #busyClients = new Set<NodeId>();
@@ -134,6 +135,7 @@ export class Simulation<Parts> {
       host: this.#kernel,
       link: this.#network,
       hasPower: (node) => this.#machines.get(node)?.hasPower === true,
+      onListen: (node) => this.#plan.wakeUps?.learn(node, 'serves'),
     });
     this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) => this.#startOf(fault));
     this.#kernel.judge = this.#plan;
@@ -249,6 +251,7 @@ export class Simulation<Parts> {
         variants: this.#scenario.variants ?? {},
         role: (name) => this.#convergence?.role?.(name),
       }),
+      this.#budget.clients,
     );
     const { clients, operations } = this.#case.workload;
     for (let client = 1; client <= clients; client++) {
@@ -261,7 +264,9 @@ export class Simulation<Parts> {
         (platform) => this.#scenario.client(platform, this.#stage, own),
         () => {
           this.#busyClients.delete(node);
-          if (this.#scenario.endsWithClients === true && this.#busyClients.size === 0) this.#heal();
+          if (this.#scenario.endsWithClients !== true || this.#busyClients.size > 0) return;
+          if (this.#phase === 'chaos') this.#heal();
+          else this.#plan.healAll();
         },
       );
     }
@@ -271,7 +276,7 @@ export class Simulation<Parts> {
   #heal(): void {
     if (this.#phase !== 'chaos') return;
     this.#enter('heal');
-    this.#plan.healAll();
+    this.#plan.healAll(this.#busyClients.size > 0 ? this.#scenario.convergenceMicros / 2 : 0);
     for (const machine of this.#servers) {
       if (machine.process?.paused === true) resume(this.#kernel, machine);
       machine.variant = undefined;
@@ -284,10 +289,16 @@ export class Simulation<Parts> {
       if (this.#phase !== 'heal') return;
       const pending = this.#pendingNow();
       if (pending.length === 0) this.#verify(bound);
-      else if (this.#kernel.now() >= bound) this.#endPending(pending);
+      else if (this.#kernel.now() >= bound && this.#isQuietForLong()) this.#endPending(pending);
       else this.#kernel.after(CONVERGENCE_TICK_MICROS, undefined, 'convergence', look);
     };
     look();
+  }
+
+  /** A fault that woke after healing starts the time to converge again. */
+  #isQuietForLong(): boolean {
+    const since = this.#plan.quietSinceMicros;
+    return since !== undefined && this.#kernel.now() >= since + this.#scenario.convergenceMicros;
   }
 
   #verify(bound: Micros): void {
@@ -336,9 +347,20 @@ export class Simulation<Parts> {
     for (const goal of this.#watchers.of(event.body.type)) {
       if (goal.seen(event)) goal.times++;
     }
+    if (this.#scenario.isOpenEnded === true) this.#learn(event);
     this.#invariants.observe(event);
     this.#options.conformance?.observe(event);
     if (this.#invariants.violations.length > 0 || this.#options.endsAt?.(event) === true) this.#kernel.stop();
+  }
+
+  /** Notes the goals and hosts that appear only while the program runs. */
+  #learn({ node, body }: TraceEvent): void {
+    if (body.type === 'goal' && 'goal' in body && typeof body.goal === 'string') {
+      const isReached = 'reached' in body && body.reached === true;
+      this.#statedGoals.set(body.goal, (this.#statedGoals.get(body.goal) ?? 0) + Number(isReached));
+    }
+    if (body.type === 'boot') this.#plan.wakeUps?.learn(node, 'boots');
+    if (body.type === 'handle' || (body.type === 'boot' && this.#hosts.isSupervised(node))) this.#plan.wakeUps?.learn(node, 'serves');
   }
 
   #asClient(node: NodeId, what: string, program: (platform: Platform) => Promise<void>, done: () => void): void {
@@ -418,7 +440,7 @@ export class Simulation<Parts> {
     this.#invariants.catchUp();
     if (this.#invariants.violations.length === 0) this.#invariants.finish(this.#withinBudget && this.#phase === 'end');
     return resultOf({
-      run: this.#case,
+      run: this.#plan.wakeUps === undefined ? this.#case : { ...this.#case, faults: this.#plan.awake() },
       withinBudget: this.#withinBudget,
       ended: this.#verdict,
       pending: this.#pending,
@@ -427,7 +449,7 @@ export class Simulation<Parts> {
       kernel: this.#kernel,
       counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],
       faults: this.#plan.reports(),
-      sometimes: Object.fromEntries(this.#goals.map(({ name, times }) => [name, times])),
+      sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
       recorded: this.#options.record === true,
     });
   }

@@ -62,6 +62,8 @@ export interface TcpOptions {
   readonly link: StreamLink;
   /** Whether the machine runs, with or without a process. One without power answers nothing. */
   readonly hasPower: (node: NodeId) => boolean;
+  /** Called when a process starts to listen on a port. */
+  readonly onListen?: (node: NodeId) => void;
 }
 
 const SEGMENT_BYTES_MAX = 65_536;
@@ -92,13 +94,15 @@ export class SimTcp {
   readonly host: Host;
   readonly hasPower: TcpOptions['hasPower'];
   readonly #link: StreamLink;
+  readonly #onListen: TcpOptions['onListen'];
   readonly #listeners = new Map<NodeId, Map<TcpPort, Listening>>();
   readonly #ends = new Map<Incarnation, Set<End>>();
   readonly #lastPorts = new Map<NodeId, number>();
   readonly #random = new Map<NodeId, Random>();
   #segments = 0;
 
-  constructor({ host, link, hasPower }: TcpOptions) {
+  constructor({ host, link, hasPower, onListen }: TcpOptions) {
+    this.#onListen = onListen;
     this.host = host;
     this.#link = link;
     this.hasPower = hasPower;
@@ -161,6 +165,7 @@ export class SimTcp {
       bytes: bytes?.length ?? 0,
       sender,
       receiver: to.owner,
+      what: bytes === undefined ? undefined : 'data',
       arrived: () => to.received(segment, number),
       broken: () => from.lost(to),
     });
@@ -183,6 +188,7 @@ export class SimTcp {
       },
     };
     ports.set(port, listener);
+    this.#onListen?.(owner.node);
     return listener;
   }
 

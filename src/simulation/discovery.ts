@@ -1,6 +1,6 @@
 /**
- * What a simulation is made of, learnt from one run without faults: drawing a case needs to know which hosts there will be, what they
- * use, and how long the function takes.
+ * What every run of a simulation is likely to have, learnt from one run without faults: its hosts, what they use, and how long the function
+ * takes. Seeds aim their faults at that. Whatever appears only in other runs gets dormant faults (see `Dormancy`).
  */
 import type { Micros, NodeId } from '../core/ports.js';
 import type { Case } from '../core/run.js';
@@ -12,6 +12,8 @@ import type { Simulation } from './simulation.js';
 export interface Discovery {
   /** Hosts whose program does not end by itself, so that faults may crash and restart them. */
   readonly hosts: readonly NodeId[];
+  /** Hosts whose program ends by itself. */
+  readonly clients: readonly NodeId[];
   readonly goals: readonly string[];
   readonly offers: readonly Capability[];
   /** Whether hosts send single messages, and not only bytes over connections. */
@@ -51,6 +53,7 @@ const caseOf = ({ id, convergenceMicros }: Simulation): Case => ({
 export async function discover(simulation: Simulation, watching: Watching = {}): Promise<Discovery> {
   const booted = new Set<NodeId>();
   const ended = new Set<NodeId>();
+  const stopped = new Set<NodeId>();
   const goals = new Set<string>();
   const offers = new Set<Capability>(ALWAYS_OFFERED);
   let sendsDatagrams = false;
@@ -60,7 +63,8 @@ export async function discover(simulation: Simulation, watching: Watching = {}):
     endAt = at;
     if (body.type === 'phase' && 'phase' in body && body.phase === 'chaos') chaosAt = at;
     if (body.type === 'boot' && node !== TEST_HOST) booted.add(node);
-    if (body.type === 'exit' && node !== TEST_HOST) ended.add(node);
+    if (body.type === 'stop') stopped.add(node);
+    if (body.type === 'exit' && node !== TEST_HOST && !stopped.has(node)) ended.add(node);
     if (body.type === 'goal' && 'goal' in body) goals.add(body.goal as string);
     if (body.type === 'send' && !('port' in body)) sendsDatagrams = true;
     const shown = SHOWN_BY[body.type];
@@ -68,6 +72,6 @@ export async function discover(simulation: Simulation, watching: Watching = {}):
   };
   await simulate(caseOf(simulation), { scenario: simulation, faults: [], recorder, ...watching });
   const hosts = [...booted].filter((node) => !ended.has(node));
-  if (hosts.length > 0) offers.add('process');
-  return { hosts, goals: [...goals].sort(), offers: [...offers], sendsDatagrams, micros: endAt - chaosAt };
+  if (hosts.length > 0) offers.add('process').add('resource');
+  return { hosts, clients: [...ended], goals: [...goals].sort(), offers: [...offers], sendsDatagrams, micros: endAt - chaosAt };
 }

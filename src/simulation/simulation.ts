@@ -55,7 +55,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     throw new UsageError(`simulation '${name}': latencyMs must be a number from 0, not ${String(latencyMs)}`);
   if (lossPercent !== undefined && !(lossPercent >= 0 && lossPercent <= 100))
     throw new UsageError(`simulation '${name}': lossPercent must be from 0 to 100, not ${String(lossPercent)}`);
-  let discovery: Discovery = { hosts: [], goals: [], offers: [], sendsDatagrams: true, micros: 0 };
+  let discovery: Discovery = { hosts: [], clients: [], goals: [], offers: [], sendsDatagrams: true, micros: 0 };
   const checks = new Attached<object, Checks>();
 
   const workloadNow = (): SimulationWorkload => ({
@@ -76,6 +76,9 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     get sendsDatagrams(): boolean {
       return discovery.sendsDatagrams;
     },
+    get clientHosts(): readonly NodeId[] {
+      return discovery.clients;
+    },
     invariants: [statedChecks],
     get sometimes() {
       return Object.fromEntries(discovery.goals.map((goal) => [goal, statedGoal(goal)]));
@@ -93,6 +96,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     },
     ambient: 'adopt',
     startsHosts: true,
+    isOpenEnded: true,
     endsWithClients: true,
     convergenceMicros: micros(timeoutMs),
     async prepare(watching) {

@@ -24,6 +24,8 @@ export interface SeedResult {
   readonly fired: readonly string[];
   /** Coverage goals that the run reached. */
   readonly reached: readonly string[];
+  /** Goals that an open-ended scenario stated in this run and did not reach. Other scenarios declare theirs. */
+  readonly missed?: readonly string[] | undefined;
   /** Result of the determinism check: null without one, empty when both runs were equal, else a report of the difference. */
   readonly twin: string | null;
   /** See `means.ts`. Absent for a run that ended its worker. */
@@ -47,6 +49,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   drawn: z.array(z.string()),
   fired: z.array(z.string()),
   reached: z.array(z.string()),
+  missed: z.array(z.string()).optional(),
   twin: z.string().nullable(),
   tried: z.array(z.string()).optional(),
   case: CASE_SCHEMA.transform((run) => run as Case).optional(),

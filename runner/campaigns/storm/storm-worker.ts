@@ -41,12 +41,15 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   for (const [nth, position] of order.positions.entries()) {
     batchProgress.begin(nth);
     const run = order.cases?.get(position) ?? caseAt(order.plan, position, catalogue);
-    const means = new MeansWatch(find('scenario', catalogue.scenarios, run.scenario));
+    const scenario = find('scenario', catalogue.scenarios, run.scenario);
+    const means = new MeansWatch(scenario);
     const simulated = await simulateCase(run, catalogue, { onProgress, keepAlive, batched: !failed, listeners: [means.listener] });
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
     failed = simulated.run.verdict !== 'pass';
     visits.addRun(position, simulated.conformance.coverage());
-    results.push({ ...resultOf(simulated.run, position), tried: means.tried(simulated.run) });
+    const { sometimes } = simulated.run;
+    const missed = scenario.isOpenEnded === true ? { missed: Object.keys(sometimes).filter((name) => sometimes[name] === 0) } : {};
+    results.push({ ...resultOf(simulated.run, position), ...missed, tried: means.tried(simulated.run) });
   }
   return { kind: 'done', results, visits: visits.packed() };
 }

@@ -43,6 +43,13 @@ const mixed = [
   result(5),
 ];
 
+test('lists the goals that only runs know', () => {
+  const { sometimes, neverReached } = reportOf([result(0, { missed: ['rare', 'never'] }), result(1, { reached: ['rare'] })]);
+  expect(sometimes).toMatchObject({ rare: 1, never: 0 });
+  expect(neverReached).toContain('never');
+  expect(neverReached).not.toContain('rare');
+});
+
 test('groups failures, smallest first, and names the command of the smallest', () => {
   const { passed, failed, failures, seedsPerSecond, scenarios } = reportOf(mixed);
   expect({ passed, failed, seedsPerSecond, scenarios }).toEqual({

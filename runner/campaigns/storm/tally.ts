@@ -47,6 +47,7 @@ export class Tally {
   readonly #reached = new Map<string, number>();
   /** The first runs in which each fault fired, by position. */
   readonly #firedAt = new Map<string, readonly FiredRun[]>();
+  readonly #missed = new Set<string>();
   readonly #tried = new Set<string>();
   #guidedRuns = 0;
   readonly #determinismChecks = { checked: 0, differed: 0 };
@@ -75,6 +76,7 @@ export class Tally {
       this.#firedAt.set(id, runs.sort((a, b) => a.position - b.position).slice(0, RUNS_WITHOUT_FAULT_MAX));
     }
     for (const name of result.reached) count(this.#reached, name);
+    for (const name of result.missed ?? []) this.#missed.add(name);
     for (const name of result.tried ?? []) this.#tried.add(name);
     if (result.case !== undefined) this.#guidedRuns++;
     this.#see(result);
@@ -114,7 +116,7 @@ export class Tally {
     }));
     const scenarios = catalogue.scenarios.filter(({ id }) => plan.scenarios.includes(id));
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
-    const goals = scenarios.flatMap((one) => Object.keys(one.sometimes ?? {}));
+    const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
     return {
       scenarios: [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed })),
