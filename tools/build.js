@@ -2,7 +2,7 @@
  * Builds `dist/`: compiles to a new folder and then replaces the old one. So no file of an old build remains, a failed build changes nothing, and
  * running commands are hardly disturbed. Also makes the programs of the package executable. Does nothing if the sources have not changed.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
@@ -29,7 +29,6 @@ async function build() {
   if (status !== 0) return status ?? 1;
   await buildPage(root, fresh);
   await joinModules(fresh);
-  execFileSync(process.execPath, [join(fresh, 'tools', 'prepare-output-main.js')], { stdio: 'inherit' });
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
   writeStamp(fresh, digest);
   try {

@@ -48,8 +48,6 @@ const GROUPS = {
   'src/node': ['src/node'],
   'runner/testing': ['runner/cases/project-parts.js', 'runner/spec-checking/own-spec.js', 'runner/entries/library.js'],
 };
-/** The help needs nothing else. */
-const UNJOINED = ['runner/cases/config-file.js'];
 /** Modules that commands begin with. They import the groups themselves, in place of the files that were left behind. */
 const ENTRIES = [
   'runner/cases/project-catalogue.js',
@@ -87,7 +85,7 @@ async function joinedModules(built) {
   };
   const joined = new Map();
   const take = (path, file) => {
-    if (joined.has(path) || isIn(path, UNJOINED) || /^src\/kelpie\/(?!events\/)/.test(path)) return;
+    if (joined.has(path) || /^src\/kelpie\/(?!events\/)/.test(path)) return;
     joined.set(path, { file, pairs: exportsOf(path).map((name) => [`${name}$${joined.size}`, name]) });
     for (const one of outputs[`unwritten/${path}`].imports) {
       if (one.kind === 'import-statement' && one.path.startsWith('.')) take(pathOf(one.path, path), file);

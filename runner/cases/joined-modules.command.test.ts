@@ -29,12 +29,12 @@ const script = (code: string): string => `data:text/javascript,${encodeURICompon
 const NAMES_MODULES = script(`import { writeSync } from 'node:fs';
   export function load(url, context, next) { writeSync(2, url + '\\n'); return next(url, context); }`);
 
-it('a run that passes loads few files, its catalogue once, and no parser of command lines', () => {
+it('a run that passes loads few files, and its catalogue once', () => {
   const hook = script(`import { register } from 'node:module'; register(${JSON.stringify(NAMES_MODULES)});`);
   const args = ['--import', hook, bin, 'run', '--scenario', 'wal-recovery', '--seed', '1'];
   const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
-  const files = stderr.split('\n').filter((line) => line.startsWith('file:'));
+  const files = stderr.split('\n').filter((line) => line.startsWith('file:') && !line.includes('/node_modules/'));
   expect(status).toBe(0);
-  expect(files.filter((file) => /kelpie-catalogue|yargs/.test(file))).toEqual([built('scenarios/kelpie-catalogue.js')]);
+  expect(files.filter((file) => file.includes('kelpie-catalogue'))).toEqual([built('scenarios/kelpie-catalogue.js')]);
   expect(files.length).toBeLessThan(50);
 });

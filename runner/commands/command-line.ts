@@ -1,5 +1,6 @@
 /** Reads the command line and runs it. Each subcommand is a file in this folder. This file has what they share: error messages and exit codes. */
 import { readFileSync } from 'node:fs';
+import yargs from 'yargs';
 import { EXIT } from '../../src/core/run.js';
 import { nearest } from '../cases/nearest.js';
 import { STANDARD_INPUT } from '../histories/standard-input.js';
@@ -21,15 +22,12 @@ try {
     const entry = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
     if (entry !== undefined) loaded.set(name, await entry.load());
   }
-  const called = loaded.get(asked);
-  const plain = called?.readPlain?.(given.slice(1));
-  await (plain === undefined ? parseAndCall() : called?.handler(plain));
+  await parseAndCall();
 } catch (error) {
   process.exitCode = report(error);
 }
 
 async function parseAndCall(): Promise<void> {
-  const { default: yargs } = await import('yargs');
   const manifest = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as { readonly version: string };
   // yargs drops an argument that is only a hyphen.
   const parser = yargs(given.map((argument) => (argument === '-' ? STANDARD_INPUT : argument)))

@@ -4,8 +4,6 @@ import type { Argv } from 'yargs';
 export interface Command<Arguments extends object = object> {
   /** For the names of similar flags when one is unknown. */
   readonly flags: Readonly<Record<string, unknown>>;
-  /** Reads the usual arguments without yargs. Returns undefined for all others. */
-  readPlain?(given: readonly string[]): Arguments | undefined;
   builder(yargs: Argv): Argv<Arguments>;
   handler(args: Arguments): void | Promise<void>;
 }

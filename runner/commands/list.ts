@@ -92,13 +92,6 @@ export const listCommand: Command<ListArguments> = {
 const textOf = (rows: readonly Row[], { catalogue, json }: ListArguments): string =>
   json ? jsonDocument(rows) : table(rows, COLUMNS[catalogue] ?? COLUMNS_DEFAULT);
 
-/** The arguments and the output of each listing. */
-export const listingsOf = (parts: Catalogue): (readonly [readonly string[], string])[] =>
-  Object.entries(CATALOGUES).flatMap(([catalogue, rows]) => [
-    [['list', catalogue], textOf(rows(parts), { catalogue, json: false })],
-    [['list', catalogue, '--json'], textOf(rows(parts), { catalogue, json: true })],
-  ]);
-
 /** Only a config adds faults and invariants, and only the built-in scenarios have known bugs. */
 function projectFor(name: string, json: boolean): Promise<Project> {
   if (name === 'scenarios') return openWithNotice('all', json);

@@ -14,7 +14,6 @@ import { type CaseOutcome, drawAndRun, HANG_TIMEOUT_MS, runCase } from '../runs/
 import { freshSeed, parseSeed } from '../cases/seed.js';
 import { errorOf } from '../files/write-whole.js';
 import { TraceFile } from '../runs/trace-file.js';
-import { plainArguments } from './plain-arguments.js';
 import { withTrace } from '../runs/with-trace.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import { printError, printJson, printText } from '../output/print.js';
@@ -67,7 +66,6 @@ type RunArguments = InferredOptionTypes<typeof RUN_FLAGS>;
 
 export const runCommand: Command<RunArguments> = {
   flags: RUN_FLAGS,
-  readPlain: (given) => plainArguments(RUN_FLAGS, given) as RunArguments | undefined, // it follows the types of the flags
   builder: (yargs) =>
     yargs
       .options(RUN_FLAGS)
