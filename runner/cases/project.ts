@@ -124,8 +124,9 @@ export const openProject = async (named: Named): Promise<Project> => loadProject
 export async function findProject(named: Named): Promise<ProjectPlace> {
   const paths = textsOf(named).filter(isModulePath);
   const ids = idsOf(named);
-  const ofKelpie = await kelpieScenarios(ids);
-  const needsOwn = ids.some((id) => !ofKelpie.some((one) => one.id === id));
+  const mayBeOwn = ids.length > 0 && (configFile() !== undefined || simulationFiles().length > 0);
+  const ofKelpie = mayBeOwn ? await kelpieScenarios(ids) : [];
+  const needsOwn = mayBeOwn && ids.some((id) => !ofKelpie.some((one) => one.id === id));
   const needsConfig = paths.length > 0 && ids.length > 0 && configFile() !== undefined;
   // Files and built-in scenarios start without loading the rest of the project.
   const modules = textsOf(named).length === 0 || needsOwn || needsConfig ? [...(await projectModules())] : [];
