@@ -26,9 +26,7 @@ export function anomalyReport(
       ? [`  ${counted(anomalies.length - SHOWN_MAX, 'more anomaly').replace('anomalys', 'anomalies')}: see --json`]
       : []),
     ...(permittedNames.length === 0 ? [] : [`  It also has anomalies that ${consistency} permits: ${permittedNames.join(', ')}.`]),
-    ...(verdict === 'unknown'
-      ? ['  The search for cycles reached a bound. Raise --steps, or let the test read every key at its end.']
-      : []),
+    ...(verdict === 'unknown' ? ['  The search reached a bound. Raise --steps, or let the test read every key at its end.'] : []),
   ];
   return {
     verdict,

@@ -35,6 +35,13 @@ export function checkTransactionHistory(file: string, invocations: readonly Invo
   if (isList && bounds.initial !== null && !Array.isArray(bounds.initial)) {
     throw new UsageError(`--initial '${valueText(bounds.initial)}' is not valid; transactions that append need a list`);
   }
+  const writing = isList ? invocations.find(({ call }) => microsOf(file, call).some(({ kind }) => kind === 'write'))?.call : undefined;
+  if (writing !== undefined)
+    throw misread(
+      writing.file ?? file,
+      writing.line,
+      'this transaction writes a register, and the history also appends to lists; use one of the two',
+    );
   const transactions = invocations.map(({ call, answer, callAt, answerAt }): Transaction => {
     const outcome = answer?.type === 'ok' ? 'ok' : answer?.type === 'fail' ? 'fail' : 'info';
     const operations = microsOf(file, outcome === 'ok' && answer !== undefined && answer.value !== null ? answer : call);
@@ -97,6 +104,9 @@ const MEANINGS: Readonly<Record<Anomaly['name'], string>> = {
   'garbage read': 'a transaction read a value that nobody wrote',
   'duplicate elements': 'a list has an element twice',
   'incompatible order': 'two transactions read the elements of a list in different orders',
+  'future read': 'a transaction read a value before it wrote that value itself',
+  'reordered appends': 'a list has an element without the one that its transaction appended before',
+  'no valid order': 'every order of the writes contradicts a read',
 };
 
 /** `G-single in real time: a transaction saw ...`. */
@@ -104,7 +114,8 @@ export const anomalyTitle = ({ name, needsRealtime }: Anomaly): string =>
   `${name}${needsRealtime ? ' in real time' : ''}: ${MEANINGS[name]}`;
 
 /** Why each transaction of a cycle comes before the next, or what shows an anomaly without a cycle. Names them `T1`, `T2` and so on. */
-export function anomalySentences({ cycle, transactions, key = '', value = null }: Anomaly): readonly string[] {
+export function anomalySentences({ name, cycle, transactions, key = '', value = null }: Anomaly): readonly string[] {
+  if (name === 'no valid order') return [`The search tried every order, and each one fails among T1 to T${transactions.length}.`];
   if (cycle.length === 0)
     return [`${transactions.length === 1 ? 'T1 shows it' : 'T1 and T2 show it'} in key ${key}, with the value ${valueText(value)}.`];
   return cycle.map((dependency, at) => dependencySentence(dependency, `T${at + 1}`, `T${((at + 1) % cycle.length) + 1}`));

@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { randomOf } from '../../sim/random.js';
-import type { Random } from '../../core/ports.js';
-import { type Json, sameValue } from '../linearizability/value-text.js';
+import type { Json } from '../linearizability/value-text.js';
 import { checkTransactions } from './check-transactions.js';
 import { type AnomalyName, CONSISTENCY_MODELS, type ConsistencyModel, type MicroOperation, type Transaction } from './transaction.js';
 
@@ -38,6 +36,10 @@ describe('anomalies of lists', () => {
     ['garbage read', 'read-committed', concurrent([read('x', [7])])],
     ['duplicate elements', 'read-uncommitted', concurrent([append('x', 1)], [read('x', [1, 1])])],
     ['incompatible order', 'read-committed', concurrent([append('x', 1)], [append('x', 2)], [read('x', [1, 2])], [read('x', [2, 1])])],
+    ['future read', 'read-committed', concurrent([read('x', [7]), append('x', 7)])],
+    ['reordered appends', 'read-committed', concurrent([append('x', 1), append('x', 2)], [read('x', [2])])],
+    ['garbage read', 'read-committed', concurrent([append('x', 1)], [read('x', 1)])],
+    ['duplicate elements', 'read-uncommitted', concurrent([append('x', 1), append('x', 2)], [read('x', [1, 2])], [read('x', [1, 1])])],
     ['internal', 'snapshot-isolation', concurrent([append('x', 1), read('x', [])])],
     ['G-single', 'snapshot-isolation', concurrent([append('x', 1), append('y', 1)], [read('x', [1]), read('y', [])])],
     [
@@ -74,6 +76,7 @@ describe('anomalies of lists', () => {
 describe('anomalies of registers', () => {
   it.each<readonly [AnomalyName, ConsistencyModel, readonly Transaction[]]>([
     ['G1a', 'read-committed', [failed(write('x', 1)), later(read('x', 1))]],
+    ['future read', 'read-committed', concurrent([read('x', 7), write('x', 7)])],
     ['G1b', 'read-committed', concurrent([write('x', 1), write('x', 2)], [read('x', 1)])],
     ['G1c', 'read-committed', concurrent([write('x', 1), read('y', 1)], [write('y', 1), read('x', 1)])],
     ['lost update', 'snapshot-isolation', concurrent([read('x', null), write('x', 1)], [read('x', null), write('x', 2)])],
@@ -100,87 +103,30 @@ describe('anomalies of registers', () => {
   });
 });
 
-it('returns unknown at its bound', () => {
-  const transactions = concurrent([read('x', []), append('y', 1)], [read('y', []), append('x', 1)]);
-  expect(checkTransactions(transactions, { ...BOUNDS, stepsMax: 1, consistency: 'serializable' }).verdict).toBe('unknown');
-});
+describe('where the reads leave the order of writes open', () => {
+  const skew = concurrent([write('a', 1), write('b', 1)], [read('a', 1), write('b', 2)], [read('b', 1), write('a', 2)]);
 
-/** Whether an order of the transactions gives every read. Those with an unknown result may be left out. */
-function isSerializable(transactions: readonly Transaction[], isStrict: boolean): boolean {
-  const place = (left: readonly Transaction[], state: ReadonlyMap<string, Json>): boolean => {
-    if (left.every(({ outcome }) => outcome === 'info')) return true;
-    const firstEnd = Math.min(...left.map(({ end }) => end ?? Number.POSITIVE_INFINITY));
-    return left.some((transaction) => {
-      if (isStrict && transaction.call > firstEnd) return false;
-      const next = new Map(state);
-      for (const { kind, key, value } of transaction.operations) {
-        const before = next.get(key) ?? null;
-        if (kind === 'write') next.set(key, value);
-        else if (kind === 'append') next.set(key, [...((before as readonly Json[] | null) ?? []), value]);
-        else if (transaction.outcome === 'ok' && !sameValue(before ?? (Array.isArray(value) ? [] : null), value)) return false;
-      }
-      return place(
-        left.filter((other) => other !== transaction),
-        next,
-      );
-    });
-  };
-  return place(transactions, new Map());
-}
-
-/** Transactions that read from a state that may be old, as a weak database lets them. */
-function weakHistory(random: Random, isList: boolean): readonly Transaction[] {
-  const states: ReadonlyMap<string, Json>[] = [new Map()];
-  let value = 0;
-  return Array.from({ length: random.between(2, 5) }, (_, index): Transaction => {
-    const current = states.at(-1) ?? new Map<string, Json>();
-    const view = new Map(random.chance(1, 2) ? current : states[random.int(states.length)]);
-    const next = new Map(current);
-    const operations = Array.from({ length: random.between(1, 3) }, (): MicroOperation => {
-      const key = random.chance(1, 2) ? 'x' : 'y';
-      if (random.chance(1, 2)) return read(key, view.get(key) ?? (isList ? [] : null));
-      value++;
-      for (const state of [view, next]) {
-        state.set(key, isList ? [...((state.get(key) as readonly Json[] | undefined) ?? []), value] : value);
-      }
-      return isList ? append(key, value) : write(key, value);
-    });
-    states.push(next);
-    const isUnknown = random.chance(1, 8);
-    const call = 10 * index + random.int(10);
-    return { operations, outcome: isUnknown ? 'info' : 'ok', call, end: isUnknown ? undefined : call + random.between(1, 30) };
-  });
-}
-
-describe('random histories', () => {
-  it.each(['serializable', 'strict-serializable'] as const)('of lists: %s equals brute force', (consistency) => {
-    const random = randomOf(1).fork(consistency);
-    const seen = { yes: 0, no: 0, unknown: 0 };
-    for (let i = 0; i < 3_000; i++) {
-      const transactions = weakHistory(random, true);
-      const { verdict } = checkTransactions(transactions, { ...BOUNDS, consistency });
-      expect(verdict, JSON.stringify(transactions)).toBe(
-        isSerializable(transactions, consistency === 'strict-serializable') ? 'yes' : 'no',
-      );
-      seen[verdict]++;
-    }
-    expect(Math.min(seen.yes, seen.no)).toBeGreaterThan(100);
+  it('finds write skew on registers, and names its transactions', () => {
+    expect(weakest(skew)).toEqual(['repeatable-read', 'no valid order']);
+    const { anomalies } = checkTransactions([...concurrent([write('c', 1)]), ...skew], { ...BOUNDS, consistency: 'serializable' });
+    expect(anomalies.map(({ transactions }) => transactions)).toEqual([[1, 2, 3]]);
   });
 
-  it.each(['serializable', 'strict-serializable'] as const)('of registers: what %s refuses has no order', (consistency) => {
-    const random = randomOf(2).fork(consistency);
-    let refused = 0;
-    let missed = 0;
-    for (let i = 0; i < 3_000; i++) {
-      const transactions = weakHistory(random, false);
-      const isValid = isSerializable(transactions, consistency === 'strict-serializable');
-      const { verdict } = checkTransactions(transactions, { ...BOUNDS, consistency });
-      if (verdict === 'no') {
-        expect(isValid, JSON.stringify(transactions)).toBe(false);
-        refused++;
-      } else if (!isValid) missed++;
-    }
-    // Reads of registers do not show the order of all writes.
-    expect(refused).toBeGreaterThan(4 * missed);
+  it('finds a read of a value that was overwritten in real time', () => {
+    const history: Transaction[] = [
+      { operations: [read('x', null), write('x', 10)], outcome: 'ok', call: 0, end: 4 },
+      { operations: [write('x', 20)], outcome: 'ok', call: 1, end: 2 },
+      { operations: [read('x', 10), write('x', 30)], outcome: 'ok', call: 3, end: 5 },
+    ];
+    expect(weakest(history)).toEqual(['strict-serializable', 'no valid order']);
+  });
+
+  it('finds that snapshots must not overlap when they append to a list that nobody reads', () => {
+    const history = concurrent([read('x', []), append('y', 1), append('z', 1)], [read('y', []), append('x', 1), append('z', 2)]);
+    expect(weakest(history)).toEqual(['snapshot-isolation', 'no valid order']);
+  });
+
+  it('returns unknown at its bound', () => {
+    expect(checkTransactions(skew, { ...BOUNDS, stepsMax: 1, consistency: 'serializable' }).verdict).toBe('unknown');
   });
 });

@@ -2,11 +2,12 @@
 import type { Json } from '../linearizability/value-text.js';
 import { type CycleBudget, type CycleKind, DependencyGraph } from './cycles.js';
 import { dependenciesOf } from './dependencies.js';
+import { searchOrder } from './order-search.js';
 import { type Anomaly, type AnomalyName, type ConsistencyModel, type Dependency, forbids, type Transaction } from './transaction.js';
 
 export interface TransactionsResult {
   readonly verdict: 'yes' | 'no' | 'unknown';
-  /** Dependencies that the search followed. */
+  /** Dependencies that the searches followed. The search for an order and that for cycles each have the whole bound. */
   readonly steps: number;
   /** Those that the model forbids. */
   readonly anomalies: readonly Anomaly[];
@@ -36,20 +37,32 @@ export function checkTransactions(
   transactions: readonly Transaction[],
   { consistency, stepsMax, initial }: TransactionsBounds,
 ): TransactionsResult {
-  const { after, anomalies, ...dependencies } = dependenciesOf(transactions, initial);
+  const { after, accesses, anomalies, ...dependencies } = dependenciesOf(transactions, initial);
   const found = [...anomalies];
   const graph = new DependencyGraph(transactions, after);
+  const isStrict = consistency === 'strict-serializable';
+  const isForbidden = (name: AnomalyName, needsRealtime = false): boolean => forbids(consistency, { name, needsRealtime });
+  const orderBudget: CycleBudget = { left: stepsMax };
+  // The weaker models forbid no cycle with an `rw`, so every order of writes that follows the dependencies satisfies them.
+  const order =
+    isForbidden('no valid order') && !anomalies.some(({ name }) => isForbidden(name))
+      ? searchOrder(
+          { transactions, accesses, dependencies: graph.dependencies(isStrict), size: graph.size, hasSnapshots: !isForbidden('G2') },
+          orderBudget,
+        )
+      : undefined;
   const explained = new Set<number>();
   const budget: CycleBudget = { left: stepsMax };
-  let { isComplete } = dependencies;
-  for (const usesTime of consistency === 'strict-serializable' ? [false, true] : [false]) {
+  let isComplete = dependencies.isComplete && order?.verdict !== 'unknown';
+  for (const usesTime of isStrict ? [false, true] : [false]) {
     for (const { name, ...kind } of KINDS) {
+      if (order?.verdict === 'yes' && isForbidden(name, usesTime)) continue;
       // A lost update is a cycle with a read too, which needs no second name.
       if (kind.has === 'rw')
         for (const one of anomalies) if (one.name === 'lost update') for (const index of one.transactions) explained.add(index);
       const others: CycleKind['others'] = usesTime ? [...kind.others, 'realtime'] : kind.others;
       const cycles = graph.cycles({ ...kind, others, usesTime }, explained, budget);
-      if (cycles === undefined) isComplete = false;
+      if (cycles === undefined && isForbidden(name, usesTime)) isComplete = false;
       for (const cycle of cycles ?? []) {
         found.push({
           name: isWriteSkew(cycle) ? 'write skew' : name,
@@ -60,10 +73,12 @@ export function checkTransactions(
       }
     }
   }
+  if (order?.verdict === 'no' && !found.some((anomaly) => forbids(consistency, anomaly)))
+    found.push({ name: 'no valid order', needsRealtime: isStrict, transactions: order.transactions, cycle: [] });
   const forbidden = firstOfEachName(found.filter((anomaly) => forbids(consistency, anomaly)));
   return {
     verdict: forbidden.length > 0 ? 'no' : isComplete ? 'yes' : 'unknown',
-    steps: stepsMax - Math.max(budget.left, 0),
+    steps: 2 * stepsMax - Math.max(budget.left, 0) - Math.max(orderBudget.left, 0),
     anomalies: forbidden,
     permitted: found.filter((anomaly) => !forbids(consistency, anomaly)),
   };

@@ -29,6 +29,15 @@ export class DependencyGraph {
     this.#addMoments(transactions);
   }
 
+  /** Transactions and moments. */
+  get size(): number {
+    return this.#after.length;
+  }
+
+  dependencies(usesTime: boolean): readonly Dependency[] {
+    return this.#after.flatMap((own) => (usesTime ? own : own.filter(({ needsRealtime }) => !needsRealtime)));
+  }
+
   /**
    * Cycles of this kind, one for each group of transactions that depend on each other. Transactions in `explained` are skipped, and those of the
    * cycles are added. Undefined when the budget is spent.

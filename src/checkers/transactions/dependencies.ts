@@ -4,13 +4,22 @@
  * reads a value and replaces it, and where one write returned before another was called.
  */
 import { type Json, sameValue, valueText } from '../linearizability/value-text.js';
-import type { Anomaly, AnomalyName, Dependency, DependencyKind, Transaction } from './transaction.js';
+import type { Anomaly, AnomalyName, Dependency, DependencyKind, MicroOperation, Transaction } from './transaction.js';
+
+/** What a committed transaction reads from others, and the keys that it writes. */
+export interface Access {
+  /** Only of registers, because the dependencies say everything about reads of lists. The first value has no writer. */
+  readonly reads: { readonly key: string; readonly writer: number | undefined }[];
+  readonly writes: string[];
+}
 
 export interface Dependencies {
+  /** By transaction. */
+  readonly accesses: readonly Access[];
   /** By transaction, those that come after it. */
   readonly after: readonly (readonly Dependency[])[];
   readonly anomalies: readonly Anomaly[];
-  /** False if a key has more writes without an order than the search follows. */
+  /** False if a list has more appends that nobody read than get dependencies. */
   readonly isComplete: boolean;
 }
 
@@ -27,6 +36,8 @@ export class RepeatedWriteError extends Error {
 
 interface Write {
   readonly transaction: number;
+  /** The write of the same transaction to the key before this one. */
+  readonly previous: Write | undefined;
   /** Whether the transaction writes the key again later. */
   isIntermediate: boolean;
 }
@@ -44,9 +55,11 @@ interface Key {
   /** By the text of the value. */
   readonly writes: Map<string, Write>;
   readonly reads: Read[];
+  /** Every read of a list as it was returned, with the transaction's own appends. */
+  readonly lists: Pick<Read, 'transaction' | 'seen'>[];
 }
 
-/** Successors that one read may have in a key whose order is not known. */
+/** Successors that one read may have in a key whose order is not known. For registers, the search for an order covers the others. */
 const SUCCESSORS_MAX = 1_000;
 
 /** Throws RepeatedWriteError. */
@@ -63,6 +76,7 @@ class DependencyFinder {
   /** Of those with an unknown result. */
   readonly #committed = new Set<number>();
   readonly #after: Dependency[][];
+  readonly #accesses: Access[];
   readonly #anomalies: Anomaly[] = [];
   /** One example of each anomaly and key is enough. */
   readonly #reported = new Set<string>();
@@ -75,6 +89,7 @@ class DependencyFinder {
     this.#isList =
       operations.some(({ kind }) => kind === 'append') || operations.every(({ kind, value }) => kind === 'read' && Array.isArray(value));
     this.#after = transactions.map(() => []);
+    this.#accesses = transactions.map(() => ({ reads: [], writes: [] }));
   }
 
   found(): Dependencies {
@@ -87,12 +102,15 @@ class DependencyFinder {
       if (this.#isList) this.#orderList(key);
       else this.#orderRegister(key);
       this.#findLostUpdates(key);
+      for (const { transaction, isIntermediate } of key.writes.values()) {
+        if (!isIntermediate && this.#isCommitted(transaction)) this.#accesses[transaction]?.writes.push(key.name);
+      }
     }
-    return { after: this.#after, anomalies: this.#anomalies, isComplete: this.#isComplete };
+    return { accesses: this.#accesses, after: this.#after, anomalies: this.#anomalies, isComplete: this.#isComplete };
   }
 
   #keyOf(name: string): Key {
-    const known = this.#keys.get(name) ?? { name, writes: new Map(), reads: [] };
+    const known = this.#keys.get(name) ?? { name, writes: new Map(), reads: [], lists: [] };
     this.#keys.set(name, known);
     return known;
   }
@@ -107,7 +125,7 @@ class DependencyFinder {
       if (isInitial || writes.has(text)) throw new RepeatedWriteError(index, key, value, isInitial);
       const before = last.get(key);
       if (before !== undefined) before.isIntermediate = true;
-      const write: Write = { transaction: index, isIntermediate: false };
+      const write: Write = { transaction: index, previous: before, isIntermediate: false };
       writes.set(text, write);
       last.set(key, write);
     }
@@ -132,6 +150,10 @@ class DependencyFinder {
         if (before !== undefined) known.set(key, [...listOf(before), value]);
         continue;
       }
+      const isFuture = (one: MicroOperation): boolean =>
+        one.kind !== 'read' && one.key === key && (this.#isList ? listOf(value) : [value]).some((part) => sameValue(part, one.value));
+      if (operations.slice(at + 1).some(isFuture)) this.#report('future read', [index], key, value);
+      if (this.#isList) this.#keyOf(key).lists.push({ transaction: index, seen: value });
       const others = listOf(value).length - own.length;
       const fits =
         before === undefined ? own.length === 0 || sameValue(listOf(value).slice(Math.max(others, 0)), own) : sameValue(before, value);
@@ -147,8 +169,8 @@ class DependencyFinder {
   }
 
   /** A transaction whose result is unknown was committed if another one read any of its writes. */
-  #findCommitted({ reads, writes }: Key): void {
-    const seen = this.#isList ? listOf(longestOf(reads)?.seen ?? null) : reads.map((read) => read.seen);
+  #findCommitted({ reads, lists, writes }: Key): void {
+    const seen = this.#isList ? listOf(longestOf(lists)?.seen ?? null) : reads.map((read) => read.seen);
     for (const value of seen) {
       const writer = writes.get(valueText(value))?.transaction;
       if (writer !== undefined && this.#transactions[writer]?.outcome === 'info') this.#committed.add(writer);
@@ -188,43 +210,64 @@ class DependencyFinder {
 
   #orderList(key: Key): void {
     const initial = listOf(this.#initial);
-    const longest = longestOf(key.reads) ?? { transaction: -1, seen: initial };
+    const longest = longestOf(key.lists) ?? { transaction: -1, seen: initial };
     const order = listOf(longest.seen);
-    const texts = new Set<string>();
-    for (const value of order) {
-      const text = valueText(value);
-      if (texts.has(text)) {
-        this.#report('duplicate elements', [longest.transaction], key.name, value);
-        return;
-      }
-      texts.add(text);
+    if (this.#hasDuplicate(key, longest)) return;
+    for (const read of key.lists) {
+      const { transaction, seen } = read;
+      if (!Array.isArray(seen) || !startsWith(listOf(seen), initial)) this.#report('garbage read', [transaction], key.name, seen);
+      if (!startsWith(order, listOf(seen)) && !this.#hasDuplicate(key, read))
+        this.#report('incompatible order', [longest.transaction, transaction], key.name, seen);
     }
     const writers = order.map((value, at) =>
       at < initial.length && sameValue(value, initial[at] ?? null) ? undefined : this.#writerOf(key, longest.transaction, value, false),
     );
-    for (const [at, writer] of writers.entries()) this.#add('ww', writers[at - 1], writer, key.name, order[at - 1] ?? null);
+    const texts = new Set<string>();
+    const shown = new Set<Write | undefined>([undefined]);
+    let latest: { readonly writer: number; readonly value: Json } | undefined;
+    for (const [at, value] of order.entries()) {
+      const text = valueText(value);
+      texts.add(text);
+      const writer = writers[at];
+      if (writer === undefined) continue;
+      const write = key.writes.get(text);
+      if (!shown.has(write?.previous)) this.#report('reordered appends', [...new Set([writer, longest.transaction])], key.name, value);
+      shown.add(write);
+      this.#add('ww', latest?.writer, writer, key.name, latest?.value ?? null);
+      latest = { writer, value };
+    }
     const unread = this.#unreadWriters(key, texts);
-    for (const [to, value] of unread) this.#add('ww', writers.at(-1), to, key.name, order.at(-1) ?? value);
+    for (const to of unread) this.#add('ww', latest?.writer, to, key.name, latest?.value ?? null);
     for (const { transaction, seen } of key.reads) {
       const list = listOf(seen);
-      if (list.some((value, at) => !sameValue(value, order[at] ?? null))) {
-        this.#report('incompatible order', [longest.transaction, transaction], key.name, seen);
-        continue;
-      }
+      if (!startsWith(order, list)) continue;
       const last = list.at(-1);
       if (last !== undefined && list.length > initial.length) {
         this.#add('wr', this.#writerOf(key, transaction, last, true), transaction, key.name, last);
       }
       if (list.length < order.length) this.#add('rw', transaction, writers[list.length], key.name, seen);
-      else for (const [to] of unread) this.#add('rw', transaction, to, key.name, seen);
+      else for (const to of unread) this.#add('rw', transaction, to, key.name, seen);
     }
   }
 
+  #hasDuplicate({ name }: Key, { transaction, seen }: Key['lists'][number]): boolean {
+    const texts = new Set<string>();
+    for (const value of listOf(seen)) {
+      const text = valueText(value);
+      if (texts.has(text)) {
+        this.#report('duplicate elements', [transaction], name, value);
+        return true;
+      }
+      texts.add(text);
+    }
+    return false;
+  }
+
   /** Committed writes that no read shows. They come after all that were read. */
-  #unreadWriters({ writes }: Key, read: ReadonlySet<string>): ReadonlyMap<number, Json> {
-    const unread = new Map<number, Json>();
+  #unreadWriters({ writes }: Key, read: ReadonlySet<string>): ReadonlySet<number> {
+    const unread = new Set<number>();
     for (const [text, { transaction }] of writes) {
-      if (!read.has(text) && this.#isCommitted(transaction)) unread.set(transaction, text);
+      if (!read.has(text) && this.#isCommitted(transaction)) unread.add(transaction);
       if (unread.size < SUCCESSORS_MAX) continue;
       this.#isComplete = false;
       break;
@@ -242,7 +285,6 @@ class DependencyFinder {
       const same = replacing.get(text);
       if (same === undefined) replacing.set(text, [transaction]);
       else if (same.length < SUCCESSORS_MAX) same.push(transaction);
-      else this.#isComplete = false;
     }
     const writers = [...new Set([...key.writes.values()].map(({ transaction }) => transaction))].filter((index) =>
       this.#isCommitted(index),
@@ -250,15 +292,16 @@ class DependencyFinder {
     // Writers that replace another value come after its writer, and so after these.
     const independent = writers.filter((index) => !dependent.has(index));
     const first = independent.slice(0, SUCCESSORS_MAX);
-    if (first.length < independent.length) this.#isComplete = false;
     const laterThan = this.#writersByTime(writers);
     for (const { transaction, seen } of key.reads) {
       if (sameValue(seen, this.#initial)) {
+        this.#accesses[transaction]?.reads.push({ key: key.name, writer: undefined });
         for (const to of first) this.#add('rw', transaction, to, key.name, seen);
         continue;
       }
       const writer = this.#writerOf(key, transaction, seen, true);
       if (writer === undefined) continue;
+      this.#accesses[transaction]?.reads.push({ key: key.name, writer });
       this.#add('wr', writer, transaction, key.name, seen);
       for (const to of replacing.get(valueText(seen)) ?? []) this.#add('rw', transaction, to, key.name, seen);
       for (const to of laterThan(writer)) this.#add('rw', transaction, to, key.name, seen, true);
@@ -309,9 +352,12 @@ class DependencyFinder {
 
 const listOf = (value: Json): readonly Json[] => (Array.isArray(value) ? (value as readonly Json[]) : []);
 
+const startsWith = (list: readonly Json[], start: readonly Json[]): boolean =>
+  start.length <= list.length && start.every((value, at) => sameValue(value, list[at] ?? null));
+
 /** The read that saw most elements of a list. */
-const longestOf = (reads: readonly Read[]): Read | undefined =>
-  reads.reduce<Read | undefined>(
+const longestOf = (reads: Key['lists']): Key['lists'][number] | undefined =>
+  reads.reduce<Key['lists'][number] | undefined>(
     (longest, read) => (longest === undefined || listOf(read.seen).length > listOf(longest.seen).length ? read : longest),
     undefined,
   );

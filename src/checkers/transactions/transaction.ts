@@ -1,6 +1,7 @@
 /**
  * Contract of this folder: transactions of small operations on keys are checked for the anomalies that a consistency model forbids. The method
- * and the names are those of Elle (Kingsbury and Alvaro, 2020) and Adya (1999): dependencies between transactions that form a cycle.
+ * and the names are those of Elle (Kingsbury and Alvaro, 2020) and Adya (1999): dependencies between transactions that form a cycle. Where
+ * the reads leave the order of writes open, a search decides.
  */
 import type { Json } from '../linearizability/value-text.js';
 
@@ -52,7 +53,10 @@ export type AnomalyName =
   | 'internal'
   | 'garbage read'
   | 'duplicate elements'
-  | 'incompatible order';
+  | 'incompatible order'
+  | 'future read'
+  | 'reordered appends'
+  | 'no valid order';
 
 export interface Anomaly {
   readonly name: AnomalyName;
@@ -67,8 +71,18 @@ export interface Anomaly {
   readonly value?: Json;
 }
 
-const COMMITTED = ['G0', 'duplicate elements', 'G1a', 'G1b', 'G1c', 'garbage read', 'incompatible order'] as const;
-const SNAPSHOT = [...COMMITTED, 'internal', 'G-single', 'G-nonadjacent', 'lost update'] as const;
+const COMMITTED = [
+  'G0',
+  'duplicate elements',
+  'G1a',
+  'G1b',
+  'G1c',
+  'garbage read',
+  'incompatible order',
+  'future read',
+  'reordered appends',
+] as const;
+const SNAPSHOT = [...COMMITTED, 'internal', 'G-single', 'G-nonadjacent', 'lost update', 'no valid order'] as const;
 const SERIALIZABLE = [...SNAPSHOT, 'G2', 'write skew'] as const;
 
 /**
@@ -88,5 +102,5 @@ export type ConsistencyModel = keyof typeof FORBIDDEN;
 export const CONSISTENCY_MODELS = Object.keys(FORBIDDEN) as readonly ConsistencyModel[];
 export const CONSISTENCY_DEFAULT: ConsistencyModel = 'strict-serializable';
 
-export const forbids = (model: ConsistencyModel, { name, needsRealtime }: Anomaly): boolean =>
+export const forbids = (model: ConsistencyModel, { name, needsRealtime }: Pick<Anomaly, 'name' | 'needsRealtime'>): boolean =>
   (FORBIDDEN[model] as readonly AnomalyName[]).includes(name) && (!needsRealtime || model === 'strict-serializable');
