@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { ModelCheckError } from './model-check-error.js';
 import type { Bounds } from './model-checker.js';
-import { parenthesize } from './parenthesize.js';
+import { engineText } from './tla/parenthesize.js';
 import { withMemoryBound } from '../../../src/real/wasm-memory.js';
 
 /** Functions of the package `tla-checker`. They take strings and return JSON. */
@@ -92,7 +92,7 @@ export class EmbeddedSession {
   async call(name: EngineFunction, source: string, ...others: readonly string[]): Promise<string> {
     if (this.#failure !== undefined) throw this.#failure;
     // Most calls are about the same module.
-    if (this.#spec?.source !== source) this.#spec = { source, text: parenthesize(source).text };
+    if (this.#spec?.source !== source) this.#spec = { source, text: engineText(source).text };
     const args = [this.#spec.text, ...others];
     return new Promise((resolve, reject) => {
       this.#calls.push({ resolve, reject });

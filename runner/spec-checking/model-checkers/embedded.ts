@@ -3,7 +3,6 @@
  * properties.
  */
 import { EmbeddedSession } from './embedded-session.js';
-import { withInfiniteSets } from './engine-integers.js';
 import { type LabelledModel, labelledModel } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
 import {
@@ -15,8 +14,12 @@ import {
   type ModelChecker,
   type TraceStep,
 } from './model-checker.js';
-import { parenthesize, TlaSyntaxError } from './parenthesize.js';
 import { StateGraph } from './state-graph.js';
+import { admit } from './tla/admit.js';
+import { inSourceWords, NO_INVARIANT } from './tla/corrections.js';
+import { engineText } from './tla/parenthesize.js';
+import { Refusal } from './tla/syntax.js';
+import { TlaSyntaxError } from './tla/tokens.js';
 import { parseConfig } from './tla-config.js';
 import { parseValue, stateText, type TlaState } from './tla-value.js';
 
@@ -48,6 +51,7 @@ export const embeddedChecker: ModelChecker = {
   graph: (model, options = {}) =>
     inSession(model, options, async (session, bounds) => {
       refuseIncomplete(model);
+      admit(model, 'graph');
       const labelledSteps = await labelled(session, model);
       if (labelledSteps === undefined) throw notAList(model);
       const report = await explore(session, labelledSteps.model, bounds);
@@ -90,8 +94,11 @@ async function inSession<T>(
   try {
     return await work(session, bounds);
   } catch (error) {
-    if (!(error instanceof TlaSyntaxError)) throw error;
-    throw new ModelCheckError('parse', `${module}.tla${lineOf(source, error.offset)}: ${error.message}`);
+    if (!(error instanceof TlaSyntaxError || error instanceof Refusal)) throw error;
+    throw new ModelCheckError(
+      error instanceof Refusal ? error.code : 'parse',
+      `${module}.tla${lineOf(source, error.offset)}: ${error.message}`,
+    );
   } finally {
     await session.close();
   }
@@ -113,18 +120,18 @@ const labelled = (session: EmbeddedSession, model: Model): Promise<LabelledModel
     const [state] = await initialStates(session, model);
     const valueIn = async (variables: unknown): Promise<{ readonly value?: string; readonly error?: string }> => {
       const json = JSON.stringify(variables);
-      return JSON.parse(await session.call('explore_eval', model.source, model.config, NO_CONSTANTS, json, expression)) as object;
+      return JSON.parse(await session.call('explore_eval', model.source, engineConfig(model), NO_CONSTANTS, json, expression)) as object;
     };
     const { value, error } = await valueIn(state?.json);
     if (value === undefined)
-      throw new ModelCheckError('evaluation', `${expression} in ${model.module}: ${withInfiniteSets(error ?? 'no value')}`);
+      throw new ModelCheckError('evaluation', `${expression} in ${model.module}: ${inSourceWords(error ?? 'no value')}`);
     // A constant has the same value whatever the variables are. The engine takes missing ones for FALSE.
     const allTrue = Object.fromEntries(Object.keys(state?.display ?? {}).map((name) => [name, true]));
     return (await valueIn({})).value === value && (await valueIn(allTrue)).value === value ? value : undefined;
   });
 
 async function initialStates(session: EmbeddedSession, model: Model): Promise<readonly EngineState[]> {
-  const text = await session.call('explore_init', model.source, model.config, NO_CONSTANTS);
+  const text = await session.call('explore_init', model.source, engineConfig(model), NO_CONSTANTS);
   const reply = JSON.parse(text) as { readonly states?: readonly EngineState[]; readonly error?: string };
   if (reply.states !== undefined) return reply.states;
   const error = reply.error ?? 'there is no initial state';
@@ -134,6 +141,7 @@ async function initialStates(session: EmbeddedSession, model: Model): Promise<re
 async function check(session: EmbeddedSession, model: Model, bounds: Bounds, traceless: boolean): Promise<CheckResult> {
   const why = needsTlc(model);
   if (why !== undefined) throw new ModelCheckError('unsupported', `${why}, which only TLC can check; use --engine tlc`);
+  admit(model, 'check');
   const begun = performance.now();
   const report = await explore(session, model, bounds);
   const seconds = (performance.now() - begun) / 1_000;
@@ -150,7 +158,7 @@ async function check(session: EmbeddedSession, model: Model, bounds: Bounds, tra
 async function explore(session: EmbeddedSession, model: Model, bounds: Bounds): Promise<EngineReport> {
   const options = {
     constants: {},
-    cfg_source: model.config,
+    cfg_source: engineConfig(model),
     max_states: bounds.states,
     max_depth: PATH_MAX,
     allow_deadlock: !parseConfig(model.config, model.configName).checkDeadlock,
@@ -161,6 +169,16 @@ async function explore(session: EmbeddedSession, model: Model, bounds: Bounds): 
   const broken = report.error_type !== null && !['InvariantViolation', 'Deadlock'].includes(report.error_type);
   if (broken) throw (await unread(session, model)) ?? engineError(model, report.error_type ?? '', report.error_message ?? '');
   return report;
+}
+
+/** The configuration without comments, and with each section once. */
+function engineConfig({ config, configName }: Model): string {
+  const { specification, init, next, constants, invariants } = parseConfig(config, configName);
+  return [
+    specification === undefined ? `INIT ${init}\nNEXT ${next}` : `SPECIFICATION ${specification}`,
+    ...(constants.length === 0 ? [] : ['CONSTANTS', ...constants]),
+    `INVARIANTS ${invariants.length === 0 ? NO_INVARIANT : invariants.join(' ')}\n`,
+  ].join('\n');
 }
 
 const DEFINITION = /^(\w+)(?:\([\w\s,]*\))?\s*==/gm;
@@ -203,8 +221,8 @@ function engineError(model: Model, type: string, message: string): ModelCheckErr
       const span = /start: (\d+)/.exec(message)?.[1];
       const what = /message: "((?:[^"\\]|\\.)*)"/.exec(message)?.[1] ?? message;
       const help = /help: Some\("((?:[^"\\]|\\.)*)"\)/.exec(message)?.[1];
-      const place = span === undefined ? '' : lineOf(model.source, parenthesize(model.source).originalOffset(Number(span)));
-      return new ModelCheckError('parse', `${model.module}.tla${place}: ${what}${help === undefined ? '' : ` (${help})`}`);
+      const place = span === undefined ? '' : lineOf(model.source, engineText(model.source).originalOffset(Number(span)));
+      return new ModelCheckError('parse', `${model.module}.tla${place}: ${inSourceWords(what)}${help === undefined ? '' : ` (${help})`}`);
     }
     case 'ConfigError':
     case 'MissingConstants':
@@ -216,7 +234,7 @@ function engineError(model: Model, type: string, message: string): ModelCheckErr
         `${model.module} with ${model.configName} has too many states: ${message}; check a smaller model`,
       );
     default:
-      return new ModelCheckError('evaluation', `${model.module}.tla with ${model.configName}: ${withInfiniteSets(message)}`);
+      return new ModelCheckError('evaluation', `${model.module}.tla with ${model.configName}: ${inSourceWords(message)}`);
   }
 }
 
@@ -254,7 +272,7 @@ async function nameSteps(session: EmbeddedSession, model: Model, states: readonl
       steps.push({ action: null, state });
       continue;
     }
-    const text = await session.call('explore_next', traced.source, traced.config, NO_CONSTANTS, JSON.stringify(reached.json));
+    const text = await session.call('explore_next', traced.source, engineConfig(traced), NO_CONSTANTS, JSON.stringify(reached.json));
     const { transitions = [] } = JSON.parse(text) as {
       readonly transitions?: readonly { readonly action: string | null; readonly state: EngineState }[];
     };

@@ -5,7 +5,7 @@
  */
 import { ModelCheckError } from './model-check-error.js';
 import type { ActionCall, Model } from './model-checker.js';
-import { parenthesize } from './parenthesize.js';
+import { parenthesize } from './tla/parenthesize.js';
 import { parseConfig, type TlaConfig } from './tla-config.js';
 import { formatValue, isSet, parseValue, type TlaValue } from './tla-value.js';
 

@@ -19,12 +19,12 @@ export interface TlaConfig {
 }
 
 const SECTION =
-  /^(SPECIFICATION|INIT|NEXT|INVARIANTS?|PROPERT(?:Y|IES)|CONSTANTS?|CHECK_DEADLOCK|SYMMETRY|CONSTRAINTS?|ACTION_CONSTRAINTS?|VIEW|ALIAS|POSTCONDITION)\b/;
+  /^(SPECIFICATION|INIT|NEXT|INVARIANTS?|PROPERT(?:Y|IES)|CONSTANTS?|CHECK_DEADLOCK|SYMMETRY|CONSTRAINTS?|ACTION_CONSTRAINTS?|VIEW|ALIAS|POSTCONDITIONS?)\b/;
 
 /** A string, or a word that may begin a section in the middle of a line. */
 const WORD = /"[^"]*"|\w+/g;
 
-const ONLY_TLC = /^(?:SYMMETRY|VIEW|ALIAS|POSTCONDITION|(?:ACTION_)?CONSTRAINTS?)$/;
+const ONLY_TLC = /^(?:SYMMETRY|VIEW|ALIAS|POSTCONDITIONS?|(?:ACTION_)?CONSTRAINTS?)$/;
 
 /** Reads a configuration. Throws ModelCheckError for a text without a keyword at its beginning. */
 export function parseConfig(text: string, name: string): TlaConfig {
@@ -46,7 +46,16 @@ export function parseConfig(text: string, name: string): TlaConfig {
     current.push(rest);
   }
   const words = (section: string): string[] => (sections.get(section) ?? []).flatMap((line) => line.split(/[\s,]+/));
-  const one = (section: string): string | undefined => words(section)[0];
+  const one = (section: string): string | undefined => {
+    const [first, second] = words(section);
+    if (second === undefined) return first;
+    throw new ModelCheckError(
+      'config',
+      `${name} has '${second}' after '${section} ${first}'; ${section} takes one name, so remove it or write a keyword`,
+    );
+  };
+  if (!['TRUE', 'FALSE'].includes(one('CHECK_DEADLOCK') ?? 'TRUE'))
+    throw new ModelCheckError('config', `${name}: CHECK_DEADLOCK must be TRUE or FALSE`);
   const tag = (word: string): string | undefined => new RegExp(`^\\\\\\*\\s*${word}:\\s*(\\S+)\\s*$`, 'm').exec(text)?.[1];
   return {
     ...defined('specification', one('SPECIFICATION')),

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { SYNTAX, SYNTAX_MODEL } from '../../fixtures/tla-syntax.js';
-import { embeddedChecker } from './embedded.js';
-import type { Model, ModelChecker } from './model-checker.js';
-import { parenthesize, TlaSyntaxError } from './parenthesize.js';
-import { findTlc, tlcChecker } from './tlc.js';
+import { SYNTAX, SYNTAX_MODEL } from '../../../fixtures/tla-syntax.js';
+import { embeddedChecker } from '../embedded.js';
+import type { Model, ModelChecker } from '../model-checker.js';
+import { parenthesize } from './parenthesize.js';
+import { TlaSyntaxError } from './tokens.js';
+import { findTlc, tlcChecker } from '../tlc.js';
 
 const tlc = await findTlc().then(tlcChecker, () => undefined);
 const TIMEOUT_MS = 60_000;
@@ -77,7 +78,7 @@ describe('integers in the embedded engine', () => {
     ["x' = x", '1000 \\notin {n \\in Nat : n > 5}'],
     ["\\E n \\in Nat : x' = n", 'x < 1000'],
     ["x' \\in Nat", 'x < 1000'],
-    ["x' = x \\/ (1000 \\in Nat \\ {0} /\\ x' = 1)", 'x = 0'],
+    ["x' = x \\/ (1000 \\in Nat \\ {1} /\\ x' = 1)", 'x = 0'],
   ])('an infinite set is refused in %s with %s', async (next, invariant) => {
     await expect(check(next, invariant)).rejects.toThrow("knows the infinite set Nat only in 'x \\in Nat'");
   });

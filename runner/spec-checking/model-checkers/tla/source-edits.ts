@@ -14,13 +14,13 @@ interface Range {
 export class SourceEdits {
   /** All by their position in the source. */
   readonly #opening = new Map<number, string>();
-  readonly #closing = new Map<number, number>();
+  readonly #closing = new Map<number, string>();
   readonly #replaced = new Map<number, { readonly to: number; readonly text: string }>();
 
-  /** Puts parentheses around the range and around earlier ones in it, with the name of an operator in front. */
-  wrap({ from, to }: Range, operator = ''): void {
-    this.#opening.set(from, `${operator}(${this.#opening.get(from) ?? ''}`);
-    this.#closing.set(to, (this.#closing.get(to) ?? 0) + 1);
+  /** Puts parentheses, or these strings, around the range and around earlier ones in it. */
+  wrap({ from, to }: Range, opening = '(', closing = ')'): void {
+    this.#opening.set(from, `${opening}${this.#opening.get(from) ?? ''}`);
+    this.#closing.set(to, `${this.#closing.get(to) ?? ''}${closing}`);
   }
 
   /** Takes the place of an earlier replacement of the same range. No other edit may be inside it. */
@@ -36,7 +36,7 @@ export class SourceEdits {
     let from = 0;
     for (const edit of edits) {
       const replaced = this.#replaced.get(edit) ?? { to: edit, text: '' };
-      text += `${source.slice(from, edit)}${')'.repeat(this.#closing.get(edit) ?? 0)}${this.#opening.get(edit) ?? ''}${replaced.text}`;
+      text += `${source.slice(from, edit)}${this.#closing.get(edit) ?? ''}${this.#opening.get(edit) ?? ''}${replaced.text}`;
       from = replaced.to;
       places.push([text.length, from]);
     }

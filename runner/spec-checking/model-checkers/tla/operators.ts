@@ -1,0 +1,61 @@
+/** The operators of TLA+. Precedences are those of table 6 in "Specifying Systems" by Leslie Lamport. */
+
+/** A range of precedences. Two operators conflict when their ranges overlap, unless both are the same one that associates to the left. */
+export interface Operator {
+  readonly name: string;
+  readonly low: number;
+  readonly high: number;
+  readonly isLeft: boolean;
+  readonly isPrefix: boolean;
+}
+
+export const INFIX = new Map<string, Operator>();
+export const PREFIX = new Map<string, Operator>();
+
+function infix(names: string, low: number, high: number, isLeft = false): void {
+  for (const name of names.split(' ')) INFIX.set(name, { name, low, high, isLeft, isPrefix: false });
+}
+infix('=>', 1, 1);
+infix('<=> \\equiv ~> -+->', 2, 2);
+infix('/\\ \\/ \\land \\lor', 3, 3, true);
+infix('= # /= < > <= =< >= \\leq \\geq \\in \\notin \\subset \\subseteq \\supset \\supseteq \\prec \\succ \\preceq \\succeq', 5, 5);
+infix('@@', 6, 6, true);
+infix(':>', 7, 7);
+infix('\\cup \\cap \\union \\intersect', 8, 8, true);
+infix('\\', 8, 8);
+infix('..', 9, 9);
+infix('+ ++ (+) \\oplus', 10, 10, true);
+infix('- --', 11, 11, true);
+infix('% %%', 10, 11);
+infix('\\X \\times', 10, 13, true);
+infix('* \\o \\circ', 13, 13, true);
+infix('/ // \\div', 13, 13);
+infix('^ ^^', 14, 14);
+
+function prefix(names: string, low: number, high: number): void {
+  for (const name of names.split(' ')) PREFIX.set(name, { name, low, high, isLeft: false, isPrefix: true });
+}
+prefix('~ \\lnot \\neg', 4, 4);
+prefix('ENABLED UNCHANGED [] <>', 4, 15);
+prefix('SUBSET UNION', 8, 8);
+prefix('DOMAIN', 9, 9);
+prefix('-', 12, 12);
+
+/** Names of the same operator. */
+const SAME: Readonly<Record<string, string>> = {
+  '\\land': '/\\',
+  '\\lor': '\\/',
+  '\\union': '\\cup',
+  '\\intersect': '\\cap',
+  '\\times': '\\X',
+  '\\circ': '\\o',
+  '\\equiv': '<=>',
+  '\\lnot': '~',
+  '\\neg': '~',
+  '/=': '#',
+  '=<': '<=',
+  '\\leq': '<=',
+  '\\geq': '>=',
+  '(+)': '\\oplus',
+};
+export const sameName = (name: string): string => SAME[name] ?? name;
