@@ -60,6 +60,12 @@ describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toMatch(/^4 runs, 0 failed\. /m);
   });
 
+  test('fails when no run takes a step of the specs', () => {
+    const { code, stderr } = run([...storm, 'lease']);
+    expect(code).toBe(2);
+    expect(stderr).toContain('no run of wal-recovery took a step of KelpieLease; choose another --scenario');
+  });
+
   test('--json has every state, transition and value that was never visited', () => {
     const { code, stdout } = run([...storm, 'wal', '--json']);
     expect(code).toBe(0);

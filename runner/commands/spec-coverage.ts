@@ -17,6 +17,7 @@ import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../spec-checking/model-checkers/state-graph.js';
 import { formatState, type TlaState } from '../spec-checking/model-checkers/tla-value.js';
 import { specsAsked } from './spec-names.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { printBuiltInNotice } from './built-in-notice.js';
@@ -104,7 +105,13 @@ async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<n
   if (args.json) printJson(jsonDocument({ runs, failed, specs: modules }));
   else printText(textOf(runs, failed, modules));
   if (stopped === 'interrupted') return EXIT.interrupted;
-  return failed === 0 ? EXIT.clean : EXIT.bug;
+  if (failed > 0) return EXIT.bug;
+  // A scenario need not use every spec.
+  if (modules.every(({ statesVisited }) => statesVisited === 0))
+    throw new UsageError(
+      `no run of ${plan.scenarios.join(', ')} took a step of ${modules.map(({ module }) => module).join(', ')}; choose another --scenario, or more --seeds`,
+    );
+  return EXIT.clean;
 }
 
 /** When no run was checked against the spec, all its states and transitions are unreached. */

@@ -115,6 +115,21 @@ describe('the runs of an own scenario', { timeout: 60_000 }, () => {
   });
 });
 
+test.each([
+  [
+    { mapping: { ...mapping, eventTypes: ['lockd' as 'locked'] } },
+    /observed nothing: the run has no event of the types \[lockd\], only of .*locked/,
+  ],
+  [{ mapping: { start: () => ({ observe() {} }) } }, /observed nothing: it never called instances\.see/],
+  [{ mapping: { ...mapping, eventTypes: [] }, allowEmptyRuns: true }, undefined],
+])('a run in which the mapping observes nothing fails, unless that is allowed: %#', async (options, seen) => {
+  const scenario = lockScenario(false);
+  const loaded = await loadSpec<LockEvent>({ module: join(folder, 'Lock.tla'), ...options });
+  const { run } = await simulate(draw(0, scenario, { profile: 'none' }), { scenario, conformance: loaded.run() });
+  expect(run.verdict).toBe(seen === undefined ? 'pass' : 'spec-divergence');
+  expect(run.violations.map((violation) => violation.seen)).toEqual(seen === undefined ? [] : [expect.stringMatching(seen)]);
+});
+
 test('a wrong path, module or mapping is reported without a stack trace', async () => {
   const module = join(folder, 'Lock.tla');
   await expect(loadSpec({ module: join(folder, 'None.tla'), mapping })).rejects.toThrow(/None\.tla' cannot be read as a TLA\+ module/);

@@ -31,6 +31,8 @@ export interface SpecOptions<Body extends ProgramEvent = ProgramEvent> {
   /** Path of its configuration; by default the `.cfg` file with the name of the module. */
   readonly config?: string;
   readonly mapping: SpecMapping<Body>;
+  /** Lets a run pass in which the mapping observes no step, for scenarios in which faults can prevent all of them. */
+  readonly allowEmptyRuns?: boolean;
 }
 
 /** A run as a TLA+ module, which contains the spec. TLC violates its invariant `TraceIncomplete` if the spec allows the run. */
@@ -66,6 +68,7 @@ export async function loadSpec<Body extends ProgramEvent = ProgramEvent>({
   module: path,
   config,
   mapping,
+  allowEmptyRuns = false,
 }: SpecOptions<Body>): Promise<LoadedSpec> {
   const spec = specOf(withStrings(readModel(path, config)));
   const { module } = spec;
@@ -80,7 +83,7 @@ export async function loadSpec<Body extends ProgramEvent = ProgramEvent>({
     module,
     states: tracker.graph.size,
     run: () =>
-      new OwnRun(new Conformance([tracker]), new InstanceRecorder(complete), (recorder) => {
+      new OwnRun(new Conformance([tracker]), new InstanceRecorder(complete), allowEmptyRuns, (recorder) => {
         const instances = recorder.instances();
         return traceModulesOf({ spec, mapping: complete, instances }, tracker).modules.map(({ model, expected }) => ({
           name: model.module,
@@ -95,21 +98,55 @@ export async function loadSpec<Body extends ProgramEvent = ProgramEvent>({
 class OwnRun implements SpecRun {
   readonly #conformance: Conformance;
   readonly #recorder: InstanceRecorder;
+  readonly #mayBeEmpty: boolean;
+  /** Those of the run, for the message about a mapping that observed nothing. */
+  readonly #types = new Set<string>();
+  #last: TraceEvent | undefined;
   readonly #exported: (recorder: InstanceRecorder) => readonly ExportedTrace[];
 
-  constructor(conformance: Conformance, recorder: InstanceRecorder, exported: (recorder: InstanceRecorder) => readonly ExportedTrace[]) {
+  constructor(
+    conformance: Conformance,
+    recorder: InstanceRecorder,
+    mayBeEmpty: boolean,
+    exported: (recorder: InstanceRecorder) => readonly ExportedTrace[],
+  ) {
     this.#conformance = conformance;
     this.#recorder = recorder;
+    this.#mayBeEmpty = mayBeEmpty;
     this.#exported = exported;
   }
 
   observe(event: TraceEvent): void {
+    this.#types.add(event.body.type);
+    this.#last = event;
     this.#conformance.observe(event);
     this.#recorder.observe(event);
   }
 
   violations(): readonly Violation[] {
     return this.#conformance.violations();
+  }
+
+  unexercised(): readonly Violation[] {
+    const { module, eventTypes } = this.#recorder.mapping;
+    if (this.#mayBeEmpty || (this.report()[module]?.steps ?? 0) > 0) return [];
+    const hasNoEvent = eventTypes?.every((type) => !this.#types.has(type)) === true;
+    const why = hasNoEvent
+      ? `the run has no event of the types [${eventTypes.join(', ')}], only of ${[...this.#types].sort().join(', ')}; correct eventTypes`
+      : 'it never called instances.see; correct the mapping';
+    const statement = `A run takes at least one step of the spec ${module}.`;
+    return [
+      {
+        invariant: module,
+        statement,
+        promise: statement,
+        expected: `a step of ${module}`,
+        seen: `the mapping observed nothing: ${why}, or set allowEmptyRuns if a run may have no step`,
+        atMicros: this.#last?.at ?? 0,
+        nodes: [],
+        event: this.#last?.index ?? 0,
+      },
+    ];
   }
 
   report(): Readonly<Record<string, SpecReport>> {

@@ -25,7 +25,9 @@ export interface ResultInput {
  */
 export function resultOf(input: ResultInput): Run {
   const { run, ended, invariants, conformance, kernel } = input;
-  const divergences = conformance?.violations() ?? [];
+  const diverged = conformance?.violations() ?? [];
+  const wouldPass = diverged.length === 0 && invariants.violations.length === 0 && (ended?.verdict ?? 'pass') === 'pass';
+  const divergences = wouldPass ? (conformance?.unexercised?.() ?? []) : diverged;
   const violations = [...invariants.violations, ...divergences];
   const verdict = invariants.violations.length > 0 ? 'violation' : divergences.length > 0 ? 'spec-divergence' : (ended?.verdict ?? 'pass');
   const reason = violations.length > 0 ? undefined : ended?.reason;

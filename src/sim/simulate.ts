@@ -13,6 +13,8 @@ export interface RunConformance {
   observe(event: TraceEvent): void;
   /** Steps so far that a spec does not allow. */
   violations(): readonly Violation[];
+  /** Called at the end of a run that would pass: why that would say nothing, if the run had to exercise a spec and did not. */
+  unexercised?(): readonly Violation[];
   report(): Readonly<Record<string, SpecReport>>;
 }
 
