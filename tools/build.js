@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
-import { joinModules } from './join-modules.js';
 import { buildPage } from './build-page.js';
+import { bundlePackage } from './bundle-package.js';
 import { isCurrent, sourceDigest, writeStamp } from './build-stamp.js';
 
 const require = createRequire(import.meta.url);
@@ -22,13 +22,13 @@ const old = join(root, `dist.${process.pid}.old`);
 async function build() {
   const digest = sourceDigest(root, config);
   if (isCurrent(join(root, 'dist'), digest)) return 0;
-  const { status } = spawnSync(process.execPath, [compiler, '-p', config, '--outDir', fresh], {
+  const { status } = spawnSync(process.execPath, [compiler, '-p', config, '--outDir', fresh, '--emitDeclarationOnly'], {
     cwd: root,
     stdio: 'inherit',
   });
   if (status !== 0) return status ?? 1;
+  await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
   await buildPage(root, fresh);
-  await joinModules(fresh);
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
   writeStamp(fresh, digest);
   try {

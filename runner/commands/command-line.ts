@@ -10,6 +10,7 @@ import type { Command } from './command.js';
 import { COMMANDS } from './commands.js';
 import { Interrupted } from './interrupt.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { withSourceFiles } from '../runs/source-frames.js';
 
 const WIDTH = 110;
 const given = process.argv.slice(2);
@@ -62,7 +63,7 @@ function report(error: unknown): number {
   if (error instanceof UsageError || (error instanceof Error && error.name === 'YError')) {
     printError(`${error.message}\nSee 'kelpie-dst ${Object.hasOwn(COMMANDS, asked) ? `${asked} ` : ''}--help'.`);
   } else {
-    printError(unexpected(error));
+    printError(withSourceFiles(unexpected(error)));
   }
   return EXIT.usage;
 }

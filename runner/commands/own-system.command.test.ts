@@ -51,7 +51,7 @@ describe('run', () => {
     expect(code).toBe(1);
     expect(stdout).toMatch(/^the counter is 1$/m);
     expect(stdout).toMatch(/ann +asks server: "read" +\(sim\/counter\.sim\.ts:7\)/);
-    expect(stdout).toMatch(/npx kelpie-dst run --scenario \.\/sim\/counter\.sim\.ts#lost-update --seed 0/);
+    expect(stdout).toMatch(/npx kelpie-dst run --scenario '\.\/sim\/counter\.sim\.ts#lost-update' --seed 0/);
   });
 
   test('agrees with another process', () => {
@@ -64,7 +64,7 @@ describe('run', () => {
   test.each([
     [['--scenario', './sim/none.ts'], /'\.\/sim\/none\.ts' does not exist/],
     [['--scenario', './sim/clients.ts'], /'\.\/sim\/clients\.ts' exports no simulation and no scenario/],
-    [['--scenario', './sim/counter.sim.ts'], /takes one scenario, and there are 2: --scenario \.\/sim\/counter\.sim\.ts#kept-update/],
+    [['--scenario', './sim/counter.sim.ts'], /takes one scenario, and there are 2: --scenario '\.\/sim\/counter\.sim\.ts#kept-update/],
     [['--scenario', './sim/counter.sim.ts#found'], /there is no scenario 'found'/],
   ])('refuses %j', (args, message) => {
     expect(kelpie('run', ...args)).toMatchObject({ code: 2, stdout: '', stderr: expect.stringMatching(message) as string });

@@ -8,6 +8,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { AskedCase } from '../cases/asked-case.js';
 import { type Position, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
+import { withSourceFiles } from './source-frames.js';
 
 export interface RunCaseOptions {
   /** Returns the whole trace and the schedule decisions too. */
@@ -121,7 +122,8 @@ function watchWorker(work: WorkOrder['work'], options: RunCaseOptions, onDrawn?:
     worker.on('error', (error: Error & { readonly code?: string }) => {
       const position = where(progress.read());
       if (error.code === 'ERR_WORKER_OUT_OF_MEMORY') fail('crash', `the run used more than ${heapMbMax} MB of memory ${position}`);
-      else fail('crash', `the run's worker thread died of ${error.name}: ${error.message} ${position}\n${error.stack ?? ''}`);
+      else
+        fail('crash', `the run's worker thread died of ${error.name}: ${error.message} ${position}\n${withSourceFiles(error.stack ?? '')}`);
     });
     worker.on('exit', (code) => fail('crash', `the run's worker thread ended with exit code ${code} ${where(progress.read())}`));
   });

@@ -7,6 +7,7 @@ import type { LateTracker, Tracker } from '../spec-checking/conformance/tracker.
 import { trackersOf } from '../spec-checking/conformance/trackers.js';
 import type { Progress } from './progress.js';
 import { recorderOf } from './source-lines.js';
+import { withSourceFiles } from './source-frames.js';
 
 /** Why a case cannot be run at all, in words. */
 export type Refusal = string;
@@ -70,7 +71,8 @@ export async function simulateCase(
       conformance,
       invariantBatch,
     });
-    return { ...simulated, conformance };
+    const { reason } = simulated.run;
+    return { ...simulated, ...(reason ? { run: { ...simulated.run, reason: withSourceFiles(reason) } } : {}), conformance };
   };
   if (!batched || !judged || scenario.invariants.length < BATCHED_MIN) return once(1);
   const first = await once(INVARIANT_BATCH);

@@ -7,6 +7,7 @@ import type { TraceValue } from '../../src/core/ports.js';
 import { stackOf } from '../../src/simulation/event-stacks.js';
 import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { withSourceFiles } from './source-frames.js';
 
 const OWN = packageRoot();
 /** Enough to include frames below those of the tool itself. */
@@ -25,7 +26,7 @@ export const userLine = (stack: string): string | undefined => lineIn(stack, fal
 /** @param withKelpie whether lines of Kelpie count too. They begin with the name of this package. */
 function lineIn(stack: string, withKelpie: boolean): string | undefined {
   for (const line of stack.split('\n')) {
-    const [, name = '', address, row] = FRAME.exec(line.trim()) ?? [];
+    const [, name = '', address, row] = FRAME.exec((withKelpie ? withSourceFiles(line) : line).trim()) ?? [];
     if (address === undefined || row === undefined) continue;
     const path = address.startsWith('file:') ? fileURLToPath(address) : address;
     const own = path.startsWith(OWN) ? path.slice(OWN.length) : undefined;

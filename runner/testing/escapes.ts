@@ -64,8 +64,8 @@ export async function watchingEscapes<T>(work: () => Promise<T>): Promise<{ read
         what,
         stack: (new Error('escaped').stack ?? '')
           .split('\n')
-          .slice(1)
-          .filter((line) => !/\(?node:|escapes\.js/.test(line))
+          .slice(2) // the message, and this hook
+          .filter((line) => !/\(?node:/.test(line))
           .join('\n'),
       };
       Error.stackTraceLimit = limit;

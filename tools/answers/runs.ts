@@ -10,7 +10,7 @@ import { scenarios } from '../../scenarios/index.js';
 import { type Answer, type Lie, Liar } from './lie.js';
 import { falsifying, type Tell } from './seam.js';
 
-/** Not Kelpie's own catalogue: that is built with copies of the classes in which `seam.ts` falsifies. */
+/** Without specs. */
 const catalogue: Catalogue = { scenarios, faults, invariants: [], bugs: [] };
 
 /** The invariant that a run violates, or its verdict if none ended it. Undefined if it passes. */

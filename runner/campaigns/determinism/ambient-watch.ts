@@ -3,6 +3,10 @@
  * program saved when it was loaded, such as `const { now } = Date`. This watch replaces them earlier, before the program is loaded. It
  * cannot be removed, so it needs a process of its own.
  */
+import { join } from 'node:path';
+import { withSourceFiles } from '../../runs/source-frames.js';
+import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { unguarded } from '../../../src/sim/guard/gate.js';
 
 export interface AmbientCall {
   /** Such as `Date.now`. */
@@ -83,30 +87,25 @@ export class AmbientWatch {
     if (this.at === undefined) return;
     const stack = new Error(api).stack ?? '';
     // Line 0 is the message; lines 1 to 3 are this method, the closure and the proxy.
-    if (isHost(stack.split('\n')[4] ?? '')) return;
+    if (isHost(mapped(stack.split('\n')[4] ?? ''))) return;
     this.#calls.push({ api, stack: programFrames(stack), after: this.at });
     if (this.#calls.length > CALLS_MAX) this.#calls.shift();
   }
 }
 
 /** Frames of the runner, the simulator and Node. All others belong to the program under test. */
-const HOST_PLACES = [
-  new URL('../..', import.meta.url).href,
-  new URL('../../../src/sim/', import.meta.url).href,
-  new URL('../../../src/core/trace.js', import.meta.url).href,
-  new URL('../../../src/joined.js', import.meta.url).href,
-  'node:',
-  '(<anonymous>)',
-];
+const HOST_PLACES = [...['runner/', 'src/sim/', 'src/core/'].map((path) => join(packageRoot(), path)), 'node:', '(<anonymous>)'];
 
-/** The build copies Kelpie's runtime and scenarios into it. */
-const KELPIE = new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url).href;
+/** Programs under test that lie among the sources. */
+const FIXTURES = join(packageRoot(), 'runner', 'fixtures');
 
-const isHost = (frame: string): boolean => !frame.includes(KELPIE) && HOST_PLACES.some((place) => frame.includes(place));
+const isHost = (frame: string): boolean => !frame.includes(FIXTURES) && HOST_PLACES.some((place) => frame.includes(place));
+
+const mapped = (stack: string): string => unguarded(() => withSourceFiles(stack));
 
 /** The frames of a stack that belong to the program under test. */
 export const programFrames = (stack: string): string =>
-  stack
+  mapped(stack)
     .split('\n')
     .filter((line, at) => at > 0 && !isHost(line))
     .join('\n');
