@@ -22,6 +22,7 @@ export const json: RunReporter = {
       ...(determinismCheck === undefined ? {} : { determinismCheck }),
       ...(faultEffects === undefined ? {} : { faultEffects }),
       ...(explanation === undefined ? {} : { explained: explanation }),
+      ...(run.caveats === undefined ? {} : { caveats: run.caveats }),
       violations: run.violations,
       ...(specState === undefined ? {} : { specState }),
       pending: run.pending,

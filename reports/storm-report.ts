@@ -2,7 +2,7 @@
  * The report of a storm as plain data. It is the same for any number of workers, except for wall times. `storm --json` prints these fields,
  * so new ones may be added, but none may change.
  */
-import type { Profile, Seed, Verdict } from '../src/core/run.js';
+import type { Caveat, Profile, Seed, Verdict } from '../src/core/run.js';
 
 /** Failures with the same signature. */
 export interface FailureGroup {
@@ -91,6 +91,8 @@ export interface StormReport {
   /** For each coverage goal, how many runs reached it. */
   readonly sometimes: Readonly<Record<string, number>>;
   readonly neverReached: readonly string[];
+  /** How runs differed from the real system, each with the number of such runs. Absent if none did. */
+  readonly caveats?: readonly (Caveat & { readonly runs: number })[];
   /** Absent for scenarios without knobs and means, and for results of version 0.1.0. */
   readonly untried?: Untried;
   /** Runs whose case was a changed copy of an earlier one. Absent without `--guided`. */

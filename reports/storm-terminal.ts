@@ -73,6 +73,9 @@ function figures(storm: StormReport): (readonly [string, string])[] {
       ? []
       : [['machines', storm.machines.map(({ name, runs }) => `${printable(name)} ${grouped(runs)}`).join(', ')] as const]),
     ...(storm.stopped === null ? [] : [['stopped', `by ${STOPPED[storm.stopped]}; ${counted(storm.notRun, 'run')} not done`] as const]),
+    ...(storm.caveats ?? []).flatMap(({ text, runs }) =>
+      folded(`in ${counted(runs, 'run')}: ${printable(text)}`, WIDTH).map((line, at) => [at === 0 ? 'caveat' : '', line] as const),
+    ),
     ['faults', `${fired} of ${faults.length} drawn faults fired`],
     ...notCovered('never fired', storm.inert, storm.coverage.decides && storm.coverage.goalsOnly !== true),
     ...(storm.withoutEffect === null

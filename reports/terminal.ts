@@ -72,7 +72,14 @@ function described(faults: readonly FaultDraw[]): string[] {
 }
 
 function passLines(input: RunReportInput, paint: ChalkInstance): string[] {
-  return ['', verdictLine(input.run, paint), ...statistics(input, paint), ...faultEffectLines(input), ...endLines(input)];
+  return [
+    '',
+    verdictLine(input.run, paint),
+    ...caveatLines(input.run, labels(paint)),
+    ...statistics(input, paint),
+    ...faultEffectLines(input),
+    ...endLines(input),
+  ];
 }
 
 /** First the failure in one sentence, then the few events that explain it. */
@@ -101,6 +108,7 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     ...(log.length === 0 ? [] : ['', 'What led there:', ...log]),
     '',
     `${verdictLine(run, paint)}, ${clockTime(run.simMicros)} s simulated`,
+    ...caveatLines(run, label),
     ...(verbose
       ? [...statistics(input, paint), ...detailLines(run, trace, specState)]
       : [...checkedLines(input, label), '  --verbose also prints the case, the statistics and more events']),
@@ -108,6 +116,9 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     ...endLines(input),
   ];
 }
+
+const caveatLines = ({ caveats = [] }: Run, label: Label): string[] =>
+  caveats.flatMap(({ text }) => many(label, 'caveat', folded(printable(text), WRAP_WIDTH)));
 
 const checkedLines = ({ determinismCheck }: RunReportInput, label: Label): string[] =>
   determinismCheck === undefined ? [] : [label('checked', `the same hash in ${determinismCheck}`)];

@@ -6,7 +6,7 @@ import type { Fault } from '../../src/core/fault.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Case, FaultDraw } from '../../src/core/run.js';
 import { type Catalogue, find } from './catalogue.js';
-import { nearest } from './nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 import { whyNotOffered } from './draw.js';
 import { wrongInWorkload } from './workload-check.js';
 import { UsageError } from '../../src/core/usage-error.js';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { find } from './catalogue.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
-import { nearest } from './nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 import { UsageError } from '../../src/core/usage-error.js';
 
 const names = ['network/loss', 'network/delay', 'disk/lost-unsynced', 'crash/kill'];

@@ -6,7 +6,7 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { TraceListener } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { nearest } from './nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 
 export interface Catalogue {
   readonly scenarios: readonly Scenario[];

@@ -7,6 +7,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { isConfig, scenariosIn, withOwnModules } from './exported-scenarios.js';
 import { programModules } from './program-bundle.js';
 import { prepareHere } from '../testing/run-here.js';
+import { checkOptions, type OptionNames } from '../../src/core/options.js';
 
 export interface ProjectModules {
   /** Bundled modules, each with its path as the user knows it. */
@@ -37,8 +38,13 @@ export interface Config {
   readonly invariants?: readonly Invariant[];
 }
 
-/** The config of a project, with its type checked. */
-export const defineConfig = (config: Config): Config => config;
+const CONFIG_OPTIONS: OptionNames<Config> = { scenarios: true, faults: true, invariants: true };
+
+/** The config of a project, with its type checked. Throws UsageError for an unknown option. */
+export function defineConfig(config: Config): Config {
+  checkOptions('defineConfig', config, CONFIG_OPTIONS);
+  return config;
+}
 
 /** Loads the modules and prepares their scenarios, one after the other: preparing one is a run. Throws UsageError for a module without any. */
 export async function partsOf({ modules }: Pick<ProjectModules, 'modules'>): Promise<ProjectParts> {

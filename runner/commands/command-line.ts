@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import yargs from 'yargs';
 import { EXIT } from '../../src/core/run.js';
-import { nearest } from '../cases/nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 import { STANDARD_INPUT } from '../histories/standard-input.js';
 import { remedyOf } from '../files/write-whole.js';
 import { printError } from '../output/print.js';

@@ -1,7 +1,7 @@
 /** `list`: the catalogues. */
 import { checked } from '../../faults/checked.js';
 import { type Catalogue, DEFAULT_SCENARIO } from '../cases/catalogue.js';
-import { nearest } from '../cases/nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 import { configFile } from '../cases/config-file.js';
 import { openProject, type Project } from '../cases/project.js';
 import { openWithNotice } from './built-in-notice.js';

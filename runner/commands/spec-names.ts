@@ -1,5 +1,5 @@
 /** Finds the specs that users name. */
-import { nearest } from '../cases/nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 import { shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
 import { readSpecs, type Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';

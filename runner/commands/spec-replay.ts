@@ -6,7 +6,7 @@ import { EXIT, type Violation } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
-import { nearest } from '../cases/nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 import type { Player } from '../../scenarios/counterexamples/counterexample.js';
 import {
   counterexampleOf,

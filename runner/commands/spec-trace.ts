@@ -8,7 +8,7 @@ import { InvariantChecker } from '../../src/sim/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
-import { nearest } from '../cases/nearest.js';
+import { nearest } from '../../src/core/nearest.js';
 import { JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { checkTrace } from '../spec-checking/traces/check-trace.js';

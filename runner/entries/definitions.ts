@@ -13,12 +13,86 @@ import {
 import type { ProgramEvent } from '../../src/core/ports.js';
 import type { Seam } from '../../src/core/seams.js';
 import type { WorldEvent } from '../../src/core/trace.js';
+import { type OptionNames, wrongField } from '../../src/core/options.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
 /** Fields that `defineScenario` completes. */
 type Completed = 'budget' | 'convergenceMicros' | 'draw' | 'invariants' | 'offers' | 'parts' | 'serve' | 'summary';
 
 /** A scenario as users write it. Fields with a usual value may be left out. */
 export type ScenarioInput<Parts> = Omit<AcceptedScenario<Parts>, Completed> & Partial<Pick<AcceptedScenario<Parts>, Completed>>;
+
+const SCENARIO_FIELDS: OptionNames<Scenario> = {
+  id: true,
+  summary: true,
+  invariants: true,
+  sometimes: true,
+  parts: true,
+  convergenceMicros: true,
+  ambient: true,
+  environment: true,
+  restart: true,
+  startsHosts: true,
+  isOpenEnded: true,
+  keepsLogs: true,
+  endsWithClients: true,
+  sentences: true,
+  peers: true,
+  variants: true,
+  topicOf: true,
+  budget: true,
+  serve: true,
+  setUp: true,
+  client: true,
+  clientName: true,
+  verify: true,
+  convergence: true,
+  endsAt: true,
+  settled: true,
+  offers: true,
+  sendsDatagrams: true,
+  clientHosts: true,
+  chaosMicros: true,
+  faultFactor: true,
+  knobs: true,
+  means: true,
+  withoutSpecs: true,
+  buggify: true,
+  draw: true,
+  small: true,
+  prepare: true,
+  faults: true,
+  network: true,
+  runsKelpie: true,
+  definedIn: true,
+  declaredIn: true,
+};
+const INVARIANT_FIELDS: OptionNames<Invariant> = { id: true, statement: true, kind: true, spec: true, eventTypes: true, start: true };
+const FAULT_FIELDS: OptionNames<Fault> = {
+  id: true,
+  summary: true,
+  needs: true,
+  onlyDatagrams: true,
+  variant: true,
+  core: true,
+  beyondBudget: true,
+  scripted: true,
+  allowed: true,
+  draw: true,
+  shrink: true,
+  check: true,
+  target: true,
+  companions: true,
+  seam: true,
+  judge: true,
+  strike: true,
+  held: true,
+};
+
+function checkFields(...given: Parameters<typeof wrongField>): void {
+  const wrong = wrongField(...given);
+  if (wrong !== undefined) throw new UsageError(wrong);
+}
 
 const CONVERGENCE_MICROS = 60_000_000;
 const SKEW_MICROS_MAX = 500_000;
@@ -28,8 +102,9 @@ const DRIFT_PPM_MAX = 500;
  * Defines a scenario. `Parts` are the parts of the program under test, which a known bug may replace. By default there are one server and
  * one client without drawn operations, faults may take down one server at a time, and everything must converge within a minute.
  */
-export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>): Scenario<Parts> =>
-  currentScenario<Scenario<Parts>>({
+export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>): Scenario<Parts> => {
+  checkFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, name: true });
+  return currentScenario<Scenario<Parts>>({
     summary: scenario.id,
     offers: ['network', 'disk', 'process', 'clock', 'schedule', 'database'],
     invariants: [],
@@ -47,10 +122,13 @@ export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>
     serve: () => Promise.resolve(),
     ...scenario,
   });
+};
 
 /** Defines an invariant, checked event by event. `Body` is the union of the events that its checker reads. */
-export const defineInvariant = <Body extends ProgramEvent = ProgramEvent | WorldEvent>(invariant: AcceptedInvariant<Body>): Invariant =>
-  currentInvariant(invariant);
+export const defineInvariant = <Body extends ProgramEvent = ProgramEvent | WorldEvent>(invariant: AcceptedInvariant<Body>): Invariant => {
+  checkFields('defineInvariant', invariant, INVARIANT_FIELDS, { promise: true, hears: true });
+  return currentInvariant(invariant);
+};
 
 /** Defines a fault that answers at a seam. */
 export function defineFault<S extends Seam, Params extends FaultParams>(fault: JudgingFault<S, Params> & FormerFaultFields<Params>): Fault;
@@ -59,6 +137,7 @@ export function defineFault<Params extends FaultParams>(fault: StrikingFault<Par
 export function defineFault<S extends Seam, Params extends FaultParams>(
   fault: (JudgingFault<S, Params> | StrikingFault<Params>) & FormerFaultFields<Params>,
 ): Fault {
+  checkFields('defineFault', fault, FAULT_FIELDS, { aim: true, brings: true });
   const current = currentFault(fault);
   return 'seam' in current ? judging(current.seam, current) : striking(current);
 }

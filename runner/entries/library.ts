@@ -1,7 +1,7 @@
 /** The functions of the library that draw and simulate. They translate former names, and check what users pass in before the simulator gets it. */
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
-import { type DrawableScenario, type DrawOptions, draw as drawCase } from '../cases/draw.js';
+import { type DrawableScenario, DRAWN_STRATEGIES, type DrawOptions, draw as drawCase } from '../cases/draw.js';
 import { guardingEscapes, inTurn, watched } from '../testing/run-here.js';
 import type { RunnableScenario } from '../../src/core/scenario.js';
 import {
@@ -10,18 +10,61 @@ import {
   currentExplorer,
   currentFault,
   currentScenario,
+  type FormerOptions,
   type FormerScenarioFields,
   renamed,
   withFormerNames,
 } from './former-names.js';
-import type { Case, Seed } from '../../src/core/run.js';
-import { type Simulated, simulate as simulateCase, type Watching } from '../../src/sim/simulate.js';
+import { type Case, PROFILES, type Seed } from '../../src/core/run.js';
+import { type Simulated, type SimulateOptions, simulate as simulateCase, type Watching } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { checkOptions, type OptionNames } from '../../src/core/options.js';
 
 export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from './definitions.js';
 
 /** Every fault of the catalogue. */
 export const faults: readonly Fault[] = allFaults.map(withFormerNames);
+
+const DRAW_OPTIONS: OptionNames<DrawOptions> = { faults: true, profile: true, only: true, strategy: true, chaosMicros: true, bug: true };
+const SIMULATE_OPTIONS: OptionNames<SimulateOptions> = {
+  scenario: true,
+  faults: true,
+  parts: true,
+  record: true,
+  drain: true,
+  macrotask: true,
+  hung: true,
+  disabled: true,
+  onProgress: true,
+  redraw: true,
+  conformance: true,
+  invariantBatch: true,
+  explorer: true,
+  listeners: true,
+  endsAt: true,
+  recorder: true,
+  prints: true,
+  keepAlive: true,
+};
+const FORMER_OPTIONS: OptionNames<FormerOptions> = { muted: true, keeper: true };
+
+function checkChoice(option: string, value: string | undefined, choices: readonly string[]): void {
+  if (value === undefined || choices.includes(value)) return;
+  throw new UsageError(`draw: ${option} must be one of '${choices.join("', '")}', not ${JSON.stringify(value)}`);
+}
+
+/** The options of `draw` that the case already fulfils. They are harmless in an object that both functions get. */
+function drawnWith(run: Case, options: object): Readonly<Record<string, true>> {
+  const { profile, only, strategy, chaosMicros, bug } = (options ?? {}) as Partial<DrawOptions>;
+  const fulfilled = {
+    profile: profile === run.profile,
+    only: Array.isArray(only) && run.faults.every(({ id }) => only.includes(id)),
+    strategy: strategy === run.strategy.kind,
+    chaosMicros: chaosMicros === run.chaosMicros,
+    bug: bug === run.bug,
+  };
+  return Object.fromEntries(Object.entries(fulfilled).filter((entry): entry is [string, true] => entry[1]));
+}
 
 /** Expands a seed into a case. Throws UsageError for options that do not fit the scenario. */
 export const draw = (
@@ -29,6 +72,15 @@ export const draw = (
   scenario: DrawableScenario & FormerScenarioFields,
   options: Omit<DrawOptions, 'faults'> & { readonly faults?: readonly AcceptedFault[] } = {},
 ): Case => {
+  // One object may hold the options of both `draw` and `simulate`.
+  checkOptions(
+    'draw',
+    options,
+    DRAW_OPTIONS,
+    Reflect.get(options ?? {}, 'scenario') === scenario ? { ...SIMULATE_OPTIONS, ...FORMER_OPTIONS } : {},
+  );
+  checkChoice('profile', options.profile, PROFILES);
+  checkChoice('strategy', options.strategy, DRAWN_STRATEGIES);
   const known = (options.faults ?? allFaults).map(currentFault);
   return drawCase(seed, renamed(checkedScenario(scenario), { choices: 'buggify' }), { ...options, faults: known });
 };
@@ -38,6 +90,7 @@ export const draw = (
  * verdict `hang`. Throws UsageError for a case that contradicts its scenario.
  */
 export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Promise<Simulated> {
+  checkOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });
   const { muted, keeper, explorer, scenario, faults: known = allFaults, ...current } = options;
   const complete = currentScenario<RunnableScenario<Parts>>(checkedScenario(scenario));
   const simulated = (watching: Watching): Promise<Simulated> =>

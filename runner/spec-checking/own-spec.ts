@@ -14,6 +14,7 @@ import { readModel, specOf } from './model-checkers/model-file.js';
 import { parseConfig } from './model-checkers/tla-config.js';
 import { traceModulesOf } from './traces/check-trace.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
+import { checkOptions, type OptionNames, wrongField } from '../../src/core/options.js';
 
 /** Translates the events of a run into steps of a module. `Body` is the type of the events that it reads. */
 export interface SpecMapping<Body extends ProgramEvent = ProgramEvent> {
@@ -34,6 +35,9 @@ export interface SpecOptions<Body extends ProgramEvent = ProgramEvent> {
   /** Lets a run pass in which the mapping observes no step, for scenarios in which faults can prevent all of them. */
   readonly allowEmptyRuns?: boolean;
 }
+
+const SPEC_OPTIONS: OptionNames<SpecOptions> = { module: true, config: true, mapping: true, allowEmptyRuns: true };
+const MAPPING_FIELDS: OptionNames<SpecMapping> = { hidden: true, eventTypes: true, start: true };
 
 /** A run as a TLA+ module, which contains the spec. TLC violates its invariant `TraceIncomplete` if the spec allows the run. */
 export interface ExportedTrace {
@@ -64,12 +68,11 @@ export interface LoadedSpec {
  * values become strings, so `Grant(c1)` is `{ action: 'Grant', args: ['c1'] }`. Rejects with UsageError when a file is missing, when the
  * spec cannot be explored, and when the mapping hides an action that it does not have.
  */
-export async function loadSpec<Body extends ProgramEvent = ProgramEvent>({
-  module: path,
-  config,
-  mapping,
-  allowEmptyRuns = false,
-}: SpecOptions<Body>): Promise<LoadedSpec> {
+export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options: SpecOptions<Body>): Promise<LoadedSpec> {
+  checkOptions('loadSpec', options, SPEC_OPTIONS);
+  const { module: path, config, mapping, allowEmptyRuns = false } = options;
+  const wrong = wrongField('the mapping of loadSpec', mapping, MAPPING_FIELDS);
+  if (wrong !== undefined) throw new UsageError(wrong);
   const spec = specOf(withStrings(readModel(path, config)));
   const { module } = spec;
   const complete = { module, hidden: [], ...mapping } as ConstructorParameters<typeof Tracker>[1];

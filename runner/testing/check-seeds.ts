@@ -14,7 +14,10 @@ import { prepareHere, runHere } from './run-here.js';
 export interface SeedOptions {
   /** How many seeds, counted from 0; 100 when left out. */
   readonly seeds?: number;
-  /** Seeds that always run, before the others: those that found a bug once. */
+  /**
+   * What always runs first, because it found a bug once: seeds, and paths of saved cases, relative to the test. Prefer cases: another version
+   * may generate other faults for a seed.
+   */
   readonly keep?: readonly Seed[];
   /** Replaces the faults that the simulation draws. */
   readonly faults?: 'none' | 'calm' | 'swarm' | readonly string[];
@@ -22,6 +25,8 @@ export interface SeedOptions {
 
 export interface SeedFailure {
   readonly seed: Seed;
+  /** The kept case that failed, as `keep` names it. Absent for a seed. */
+  readonly file?: string;
   /** How many seeds were tried, this one included. */
   readonly tried: number;
   readonly run: Run;
@@ -37,41 +42,90 @@ const CHECKED_ONE_IN = 20;
 const SHRINK_RUNS = 150;
 const SHRINK_MS = 10_000;
 
-/** The seeds that KELPIE_SEED and KELPIE_SEEDS ask for, or those of the options. */
-export function seedsOf(
-  { seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions,
-  environment: Readonly<Record<string, string | undefined>>,
-): readonly Seed[] {
-  const { KELPIE_SEED: one, KELPIE_SEEDS: many } = environment;
-  if (one !== undefined && one !== '') return [parseSeed(one)];
-  const count = many === undefined || many === '' ? seeds : Number(many);
-  if (!Number.isSafeInteger(count) || count < 1 || count > SEEDS_MAX) {
-    const where = many === undefined || many === '' ? 'seeds' : 'KELPIE_SEEDS';
-    throw new UsageError(`${where} must be a whole number from 1 to ${SEEDS_MAX}, not '${String(many ?? seeds)}'`);
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const isCaseFile = (kept: Seed): kept is string => typeof kept === 'string' && /[./\\]/.test(kept);
+
+function seedFrom(where: string, text: string): Seed {
+  try {
+    return parseSeed(text);
+  } catch (error) {
+    throw new UsageError(`${where}: ${(error as Error).message}`);
   }
-  return [...new Set([...keep, ...Array.from({ length: count }, (_, seed) => seed)])];
 }
 
-export async function checkSeeds(scenario: Scenario, options: SeedOptions, environment = process.env): Promise<SeedFailure | undefined> {
+/** The seeds and case files that KELPIE_SEED and KELPIE_SEEDS ask for, or those of the options. Never empty. Throws UsageError. */
+export function seedsOf({ seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions, environment: Environment): readonly Seed[] {
+  const { KELPIE_SEED: one = '', KELPIE_SEEDS: many = '' } = environment;
+  if (!Array.isArray(keep)) throw new UsageError(`keep must be an array of seeds and case files, not ${JSON.stringify(keep)}`);
+  const kept = (keep as readonly Seed[]).map((entry) => (isCaseFile(entry) ? entry : seedFrom('keep', String(entry))));
+  if (one !== '') return [seedFrom('KELPIE_SEED', one)];
+  const count = many === '' ? seeds : Number(many);
+  if (!Number.isSafeInteger(count) || count < 1 || count > SEEDS_MAX) {
+    const [where, value] = many === '' ? ['seeds', String(seeds)] : ['KELPIE_SEEDS', many];
+    throw new UsageError(`${where} must be a whole number from 1 to ${SEEDS_MAX}, not '${value}'`);
+  }
+  return [...new Set([...kept, ...Array.from({ length: count }, (_, seed) => seed)])];
+}
+
+export interface TestContext {
+  /** Where the paths of kept cases start; the working directory when left out. */
+  readonly directory?: string;
+  /** Called with the first run of each seed and kept case. */
+  readonly onRun?: (run: Run) => void;
+}
+
+/** Loaded only where a test has case files. */
+const keptCases = () => import('./kept-cases.js');
+
+/** Throws UsageError for a kept case that no longer fits, and for a named fault that no seed could have. */
+export async function checkSeeds(
+  scenario: Scenario,
+  options: SeedOptions,
+  environment: Environment = process.env,
+  { directory = process.cwd(), onRun }: TestContext = {},
+): Promise<SeedFailure | undefined> {
   const seeds = seedsOf(options, environment);
   await prepareHere(scenario);
   const drawing = drawOptions(options.faults);
-  for (const [index, seed] of seeds.entries()) {
-    const run = draw(seed, scenario, drawing);
+  const named = options.faults ?? scenario.faults;
+  const asleep = new Set(scenario.isOpenEnded === true && typeof named === 'object' ? named : []);
+  for (const [index, entry] of seeds.entries()) {
+    const file = isCaseFile(entry) ? entry : undefined;
+    const run = file === undefined ? draw(entry, scenario, drawing) : await (await keptCases()).readKeptCase(file, directory, scenario);
     const first = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
-    // It would hang again, and nothing is recorded of a run that was terminated.
-    if (first.verdict === 'hang') return { seed, tried: index + 1, run: first, trace: [], shrunk: undefined };
-    const again = first.verdict !== 'pass' || index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1;
-    if (!again) continue;
-    const second = await runHere(run, { scenario, faults: allFaults, record: first.verdict !== 'pass' });
-    const differs = second.run.traceHash !== first.traceHash;
-    if (first.verdict === 'pass' && !differs) continue;
-    if (differs) return { seed, tried: index + 1, run: nondeterministic(first, second.run), trace: second.trace, shrunk: undefined };
-    const shrunk = await smaller(first.case, verdictOf(first), scenario, allFaults);
-    const shown = await runHere(shrunk.case, { scenario, faults: allFaults, record: true });
-    return { seed, tried: index + 1, ...shown, shrunk };
+    onRun?.(first);
+    for (const { id } of first.case.faults) asleep.delete(id);
+    const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined);
+    if (failure !== undefined) return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file }), ...failure };
+    if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
+  }
+  // A single seed is run to look at it, and may well lack what others have.
+  if (asleep.size > 0 && (environment['KELPIE_SEED'] ?? '') === '') {
+    throw new UsageError(
+      `the faults ${[...asleep].join(', ')} had nothing to act on in any of ${seeds.length} runs of '${scenario.summary}': no host used what they affect, or no host keeps running. Remove them from faults, or run more seeds`,
+    );
   }
   return undefined;
+}
+
+/** Repeats a run that failed or `isChecked`, and explains what is wrong with it. Undefined if nothing is. */
+async function failureOf(
+  first: Run,
+  scenario: Scenario,
+  isChecked: boolean,
+  shrinks: boolean,
+): Promise<Pick<SeedFailure, 'run' | 'trace' | 'shrunk'> | undefined> {
+  // It would hang again, and nothing is recorded of a run that was terminated.
+  if (first.verdict === 'hang') return { run: first, trace: [], shrunk: undefined };
+  const passed = first.verdict === 'pass';
+  if (passed && !isChecked) return undefined;
+  const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed });
+  if (second.run.traceHash !== first.traceHash) return { run: nondeterministic(first, second.run), trace: second.trace, shrunk: undefined };
+  if (passed) return undefined;
+  if (!shrinks) return { ...second, shrunk: undefined };
+  const shrunk = await smaller(first.case, verdictOf(first), scenario, allFaults);
+  return { ...(await runHere(shrunk.case, { scenario, faults: allFaults, record: true })), shrunk };
 }
 
 function drawOptions(faults: SeedOptions['faults']): DrawOptions {

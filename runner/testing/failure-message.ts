@@ -4,6 +4,7 @@ import { counted, describeFault } from '../../reports/text.js';
 import type { Case } from '../../src/core/run.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
+import type { CountedCaveat } from '../runs/caveat-counts.js';
 
 function caseText({ faults, network }: Case): string {
   const parts = [faults.length === 0 ? 'no faults' : faults.map((fault) => `${fault.id} ${describeFault(fault)}`).join('; ')];
@@ -11,15 +12,19 @@ function caseText({ faults, network }: Case): string {
 }
 
 /** @param again the command that runs this seed alone. */
-export function failureMessage(name: string, { run, seed, tried, trace, shrunk }: SeedFailure, again: string): string {
+export function failureMessage(name: string, { run, seed, file, tried, trace, shrunk }: SeedFailure, again: string): string {
   const events = plainLog(run, trace);
   return [
-    `${name} fails with seed ${seed}, after ${counted(tried, 'seed')} (${run.verdict})`,
+    `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}`} (${run.verdict})`,
     '',
     ...plainFailure(run),
     ...(events.length === 0 ? [] : ['', 'What led there:', ...events]),
     ...(shrunk === undefined ? [] : ['', `Smallest case: ${caseText(shrunk.case)}`]),
+    ...(run.caveats ?? []).flatMap(({ text }) => ['', `Caveat: ${text}`]),
     '',
     `Run it again: ${again}`,
   ].join('\n');
 }
+
+/** What a test prints about a caveat of its passing runs. */
+export const caveatMessage = (name: string, { text, runs }: CountedCaveat): string => `${name}: caveat in ${counted(runs, 'run')}: ${text}`;

@@ -227,6 +227,20 @@ test('a wrong number of seeds names where it comes from', () => {
   expect(() => seedsOf({ seeds: 0 }, {})).toThrow("seeds must be a whole number from 1 to 10000000, not '0'");
 });
 
+test('a wrong entry of keep is refused', () => {
+  expect(() => seedsOf({ keep: [-1] }, {})).toThrow("keep: '-1' is not a seed");
+  expect(() => seedsOf({ keep: 77 as never }, {})).toThrow('keep must be an array');
+});
+
+test('a named fault that no run could have is an error', async () => {
+  const program = (sim: Sim): Promise<void> => {
+    sim.host('server', (host) => host.handle(() => 'ok'));
+    return sim.sleep(500);
+  };
+  await expect(check(program, 5, { faults: ['crash/kill', 'disk/full'] })).rejects.toThrow('the faults disk/full had nothing to act on');
+  expect(await check(program, 5, { faults: ['crash/kill'] })).toBeUndefined();
+});
+
 test('simulations of concurrent tests take turns', async () => {
   const program = async (sim: Sim): Promise<void> => {
     await sim.host('one', (host) => host.sleep(5)).finished;

@@ -12,6 +12,7 @@ import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceValue } from '../../src/core/ports.js';
 import { canonical, type TraceEvent, type WorldEvent } from '../../src/core/trace.js';
 import { answerText, asJson, type CallArguments, callText, type CodeEvent, shortJson } from './call-events.js';
+import { checkOptions, type OptionNames } from '../../src/core/options.js';
 
 /** The state after an operation, and its answer. Without `answer` every answer is right. */
 export interface ModelStep<State> {
@@ -31,6 +32,8 @@ export interface ActorModelOptions<Type extends CallableActor, State> {
   };
 }
 
+const OPTIONS: OptionNames<ActorModelOptions<CallableActor, unknown>> = { initial: true, operations: true };
+
 export interface ActorModel {
   readonly namespace: string;
   readonly invariant: Invariant;
@@ -47,10 +50,9 @@ const SHOWN_MAX = 3;
  * A model of what clients see of an actor. It knows calls only: state that an actor changes in hooks such as `onActivate` must not show in the
  * answers that it describes.
  */
-export const actorModel = <Type extends CallableActor, State>(
-  { namespace }: Type,
-  { initial, operations }: ActorModelOptions<Type, State>,
-): ActorModel => {
+export const actorModel = <Type extends CallableActor, State>({ namespace }: Type, options: ActorModelOptions<Type, State>): ActorModel => {
+  checkOptions('actorModel', options, OPTIONS);
+  const { initial, operations } = options;
   const steps = new Map<string, Step>(Object.entries(operations));
   const model: SequentialModel<Json, CallArguments, TraceValue | undefined> = {
     name: namespace,

@@ -34,6 +34,8 @@ import type { ActorSimulationOptions, ClientOperation } from './options.js';
 import { recordedClient } from './recorded-client.js';
 import { watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
+import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { checkFaults } from '../../src/simulation/settings.js';
 
 /** The notes of a user have a type that only the functions of the user know. */
 type Program = ActorSimulationOptions<unknown>;
@@ -48,6 +50,21 @@ export interface ActorSimulation extends Scenario<ActorSimulationParts> {
   readonly name: string;
 }
 
+const OPTIONS: OptionNames<Program> = {
+  actors: true,
+  operations: true,
+  nodes: true,
+  clients: true,
+  hosts: true,
+  notes: true,
+  setUp: true,
+  check: true,
+  models: true,
+  invariants: true,
+  sometimes: true,
+  faults: true,
+};
+
 /** What the clients of one run share. */
 interface SharedRun {
   readonly program: Program;
@@ -60,7 +77,9 @@ interface SharedRun {
 /** Throws UsageError for options that would make a run pass without doing anything. */
 export function kelpieSimulation<Notes = undefined>(name: string, options: ActorSimulationOptions<Notes>): ActorSimulation {
   const id = idOf(name);
-  checkOptions(name, options);
+  checkOptions(`simulation '${name}'`, options, OPTIONS);
+  checkFaults(`simulation '${name}'`, options.faults);
+  checkValues(name, options);
   const sizes: Sizes = { nodes: options.nodes, clients: options.clients, operations: Object.keys(options.operations) };
   const runs = new Attached<object, Promise<SharedRun>>();
   const sharedBy = (stage: Stage<ActorSimulationParts>): Promise<SharedRun> => {
@@ -214,7 +233,7 @@ const COUNT_MAX = 20;
 
 type Checked = Pick<ActorSimulationOptions<never>, 'actors' | 'operations' | 'nodes' | 'clients' | 'models'>;
 
-function checkOptions(name: string, { actors, operations, nodes, clients, models = [] }: Checked): void {
+function checkValues(name: string, { actors, operations, nodes, clients, models = [] }: Checked): void {
   const refuse = (why: string): never => {
     throw new UsageError(`simulation '${name}' ${why}`);
   };

@@ -3,6 +3,7 @@
  * simulator (`src/sim`) and on a real machine (`src/real`).
  */
 import type { FormerPlatformFields } from './former-fields.js';
+import { checkOptions, type OptionNames } from './options.js';
 import type { Sandboxes } from './sandbox-port.js';
 
 export * from './sandbox-port.js';
@@ -244,6 +245,13 @@ export interface TransactionOptions {
   readonly sizeLimit?: number;
 }
 
+const TRANSACTION_OPTIONS: OptionNames<TransactionOptions> = {
+  timeoutMicros: true,
+  retryLimit: true,
+  retryDelayMicrosMax: true,
+  sizeLimit: true,
+};
+
 /**
  * One optimistic transaction with the semantics of FoundationDB. Failures are `DatabaseError`.
  *
@@ -363,6 +371,7 @@ export async function transact<T>(
   body: (transaction: Transaction) => Promise<T>,
   options?: TransactionOptions,
 ): Promise<T> {
+  checkOptions('transact', options, TRANSACTION_OPTIONS);
   const transaction = database.transaction(options);
   for (;;) {
     try {

@@ -188,6 +188,14 @@ export interface SpecReport extends FormerSpecReportFields {
   readonly left: Readonly<Record<string, number>>;
 }
 
+/** A way in which a run differed from the real system, so that its pass says less than it seems to. */
+export interface Caveat {
+  /** Stable, as `postgres/serialized-transactions`. */
+  readonly id: string;
+  /** What was different, and which bugs the run therefore cannot find. The same for every run. */
+  readonly text: string;
+}
+
 /** Three-valued verdict of one invariant. */
 export type Judgement = 'holds' | 'violated' | 'unknown';
 
@@ -214,6 +222,8 @@ export interface Run {
   readonly faults: readonly FaultReport[];
   readonly sometimes: Readonly<Record<string, number>>;
   readonly spec: Readonly<Record<string, SpecReport>>;
+  /** Sorted by id; absent if there are none. */
+  readonly caveats?: readonly Caveat[];
   /** The decision at each step where several events were ready. Present if recorded. */
   readonly decisions?: readonly number[];
 }

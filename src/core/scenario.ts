@@ -158,6 +158,8 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly runsKelpie?: boolean;
   /** The module that defines it, where each process of a run needs module variables of its own. Tests load that module anew for each. */
   readonly definedIn?: string;
+  /** The file that called `simulation()`. A case that a test saves names it, so that `replay` finds the simulation. */
+  readonly declaredIn?: string;
 }
 
 /** Names of the servers of a workload. */

@@ -5,6 +5,8 @@ import { type AgentCaller, AgentService } from './agents/agent-service.js';
 import type { ClientCallOptions } from './client.js';
 import type { ActorRef } from './ids.js';
 import type { Json } from './json.js';
+import { type OptionNames, wrongOption } from '../core/options.js';
+import { KelpieError } from './errors.js';
 
 /** Calls that fail reject with a `KelpieError`. Its field `unsure` tells whether the call may have taken effect. */
 export interface Calls {
@@ -15,8 +17,12 @@ export interface Calls {
   readonly agents: AgentService;
 }
 
+const CALL_OPTIONS: OptionNames<ClientCallOptions> = { requestId: true, deadlineMicros: true };
+
 export function callsThrough(caller: AgentCaller, clock: Clock): Calls {
   const call: Calls['call'] = async (target, operation, payload, options) => {
+    const wrong = wrongOption(`the call of ${operation}`, options, CALL_OPTIONS);
+    if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
     const result = await caller.invoke(target, operation, payload, options);
     if (result.kind === 'ok') return result.result;
     throw result.error;

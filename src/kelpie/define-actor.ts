@@ -5,6 +5,7 @@ import { KelpieError } from './errors.js';
 import { type ActorRef, actorRef } from './ids.js';
 import type { Json } from './json.js';
 import { checkedBy, type Schema } from './schema.js';
+import { type OptionNames, wrongField } from '../core/options.js';
 
 /** What the code of an actor may use while it runs. */
 export interface Context<State> extends Omit<ActorContext<State>, 'actor'> {
@@ -45,6 +46,21 @@ export interface ActorDefinition<Name extends string, State, Operations> extends
   readonly operations: Operations;
 }
 
+const FIELDS: OptionNames<ActorOptions<string, unknown, unknown>> = {
+  name: true,
+  state: true,
+  stateSchema: true,
+  operations: true,
+  idleMicros: true,
+  version: true,
+  migrate: true,
+  accept: true,
+  onActivate: true,
+  onDeactivate: true,
+  onEnd: true,
+  onReminder: true,
+};
+
 const ARGUMENT = Symbol('schema of the argument');
 
 /**
@@ -67,6 +83,8 @@ type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]
 export function defineActor<const Name extends string, State, Operations extends Readonly<Record<string, Operation<State>>>>(
   options: ActorOptions<Name, State, Operations>,
 ): ActorDefinition<Name, State, Operations> {
+  const wrong = wrongField('defineActor', options, FIELDS);
+  if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
   const { name, state, stateSchema, operations, ...others } = options;
   const { namespace } = actorRef(name, 'any');
   const runs = new Map(Object.entries(operations) as unknown as readonly (readonly [string, Run])[]);

@@ -6,6 +6,7 @@ import { isNodeName } from './tcp-connection.js';
 import { LOG_LEVELS } from './log-level.js';
 import { sandboxSettings } from './sandboxes/sandbox-settings.js';
 import { parseJson, readText } from './text-file.js';
+import { suggestion } from '../core/options.js';
 
 const nodeName = z.string().refine(isNodeName, { error: 'expected a node name of 1 to 256 bytes of printable characters' });
 
@@ -166,12 +167,22 @@ const httpIn = ({ tokenFile, tls, ...others }: HttpSettings, inFolder: (path: st
 
 /** Checks a configuration and adds the defaults. Throws ConfigError; `file` is the name in its message. */
 export function checkNodeConfig(file: string, value: unknown): NodeConfig {
-  const checked = nodeConfig.safeParse(value);
+  const checked = nodeConfig.safeParse(value, { error: unknownSetting });
   if (checked.success) return checked.data;
   throw new ConfigError(
     file,
     checked.error.issues.map(({ path, message }) => ({ field: path.map(String).join('.'), problem: `${message}${valueAt(value, path)}` })),
   );
+}
+
+/** Adds a suggestion to zod's message for an unknown key. Undefined leaves other messages as they are. */
+function unknownSetting(issue: z.core.$ZodRawIssue): string | undefined {
+  if (issue.code !== 'unrecognized_keys' || !(issue.inst instanceof z.ZodObject)) return undefined;
+  const names = Object.keys(issue.inst.shape);
+  const hints = issue.keys.map((key) => suggestion(key, names)).filter((near) => near !== '');
+  if (hints.length === 0) return undefined;
+  const keys = issue.keys.map((key) => JSON.stringify(key)).join(', ');
+  return `Unrecognized key${issue.keys.length === 1 ? '' : 's'}: ${keys}; did you mean ${hints.join(' and ')}?`;
 }
 
 /** The actual value for the message. */

@@ -6,6 +6,7 @@ import type { NodeId, Platform } from '../core/ports.js';
 import type { Ambient, Call } from './guard/gate.js';
 import type { HostNames } from './host-names.js';
 import type { TcpStack } from './tcp.js';
+import type { Caveat } from '../core/run.js';
 
 export type UncaughtHandler = (error: unknown, origin: 'uncaughtException' | 'unhandledRejection') => boolean;
 
@@ -25,6 +26,8 @@ export interface RunningProcess {
   isIdle(): boolean;
   /** Called with an error that nothing caught. Returns whether the program handles it. */
   onUncaught(handler: UncaughtHandler): void;
+  /** Adds a caveat to the result of the run, once for each id. It is no event, so the trace hash stays the same. */
+  caveat(caveat: Caveat): void;
   /** Ends the process at once. Returns false if its supervisor starts it again. */
   exit(code: number): boolean;
 }

@@ -46,6 +46,7 @@ export interface MachineOptions {
   /** What happens to the output of the program: `kept` makes events of it. */
   readonly logs: 'kept' | 'printed' | 'kept and printed';
   count(name: string, amount: number): void;
+  readonly caveat: RunningProcess['caveat'];
   crashed(process: Process, error: unknown): void;
   /** A program has ended itself. Returns false if it starts again. */
   exited(process: Process, code: number): boolean;
@@ -275,6 +276,7 @@ export class Machine {
       onUncaught: (handler) => {
         process.uncaught = handler;
       },
+      caveat: this.#options.caveat,
       exit: (code) => exited(process, code),
     };
     return process.running;

@@ -1,5 +1,5 @@
 /** Assembles the result of a run. */
-import type { Case, FaultReport, Run, Verdict } from '../core/run.js';
+import type { Case, Caveat, FaultReport, Run, Verdict } from '../core/run.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Kernel } from './kernel.js';
 import type { RunConformance } from './simulate.js';
@@ -16,6 +16,7 @@ export interface ResultInput {
   readonly counts: readonly (readonly [name: string, count: number])[];
   readonly faults: readonly FaultReport[];
   readonly sometimes: Readonly<Record<string, number>>;
+  readonly caveats: readonly Caveat[];
   readonly recorded: boolean;
 }
 
@@ -49,6 +50,7 @@ export function resultOf(input: ResultInput): Run {
     faults: input.faults,
     sometimes: input.sometimes,
     spec: conformance?.report() ?? {},
+    ...(input.caveats.length === 0 ? {} : { caveats: input.caveats.toSorted((a, b) => (a.id < b.id ? -1 : 1)) }),
     ...(input.recorded ? { decisions: kernel.decisions } : {}),
   };
 }

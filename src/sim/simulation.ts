@@ -3,7 +3,7 @@
  */
 import type { GoalPredicate, RunnableScenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
-import type { Case, FaultDraw, Run, Verdict } from '../core/run.js';
+import type { Case, Caveat, FaultDraw, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
@@ -81,6 +81,7 @@ export class Simulation<Parts> {
   readonly #watchers: Subscribers<WatchedGoal>;
   readonly #endsAt: GoalPredicate | undefined;
   readonly #statedGoals = new Map<string, number>();
+  readonly #caveats = new Map<string, Caveat>();
   readonly #counts = new Map<string, number>();
   readonly #buggify: ReadonlyMap<string, number>;
   readonly #busyClients = new Set<NodeId>();
@@ -395,6 +396,7 @@ export class Simulation<Parts> {
       // Like faults, buggify points are active only in the chaos phase.
       buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.get(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
+      caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       crashed: (process, error) => this.#crash(process, error),
       exited: (process, code) => this.#hosts.exited(process, machine, code),
       ended: (process, how) => this.#hosts.ended(process, machine, how),
@@ -450,6 +452,7 @@ export class Simulation<Parts> {
       counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],
       faults: this.#plan.reports(),
       sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
+      caveats: [...this.#caveats.values()],
       recorded: this.#options.record === true,
     });
   }

@@ -1,8 +1,10 @@
 /** The platform of a host's function program, with requests between hosts over its transport. */
 import type { MessageHandler, Platform, Transport } from '../core/ports.js';
-import type { HostEvent } from './simulation-events.js';
+import type { CheckEvent, HostEvent } from './simulation-events.js';
 import { type HostContext, type JsonValue, micros, REQUEST_TIMEOUT_MS, RequestError } from './sim.js';
 import { sleeper } from './sleeper.js';
+import { type OptionNames, wrongOption } from '../core/options.js';
+import { UsageError } from '../core/usage-error.js';
 
 type Answer =
   | { readonly kind: 'answer'; readonly body: JsonValue }
@@ -25,6 +27,9 @@ const PROBE_EVERY_MS = 10;
 const PROBE_TIMEOUT_MS = 200;
 const WAIT_TIMEOUT_MS = 30_000;
 const SESSIONS = 2 ** 32;
+
+type RequestOptions = NonNullable<Parameters<HostContext['request']>[2]>;
+const REQUEST_OPTIONS: OptionNames<RequestOptions> = { timeoutMs: true };
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -110,6 +115,17 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
       transport.send(to, encode({ ...question, to, session, id }));
     });
 
+  /** Programs catch the errors of requests, so a wrong option also fails the run directly. */
+  const timeoutOf = (owner: string, options: RequestOptions | undefined, usualMs: number): number => {
+    const timeoutMs = options?.timeoutMs ?? usualMs;
+    const wrong =
+      wrongOption(owner, options, REQUEST_OPTIONS) ??
+      (timeoutMs >= 0 ? undefined : `${owner}: timeoutMs must be a number from 0, not ${String(timeoutMs)}`);
+    if (wrong === undefined) return timeoutMs;
+    tracer.emit({ type: 'check.failed', check: 'options', expected: 'valid options', seen: wrong } satisfies CheckEvent);
+    throw new UsageError(wrong);
+  };
+
   const context: HostContext = {
     ...platform,
     transport: programTransport,
@@ -117,7 +133,8 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
     handle(given) {
       handler = given;
     },
-    request(to, body, { timeoutMs = REQUEST_TIMEOUT_MS } = {}) {
+    request(to, body, options) {
+      const timeoutMs = timeoutOf('host.request', options, REQUEST_TIMEOUT_MS);
       if (!hostNames().includes(to)) {
         return Promise.reject(
           new RequestError('refused', `there is no host '${to}'; those that have been started are ${hostNames().join(', ')}`),
@@ -125,7 +142,8 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
       }
       return ask(to, { kind: 'request', body }, timeoutMs);
     },
-    async waitFor(host, { timeoutMs = WAIT_TIMEOUT_MS } = {}) {
+    async waitFor(host, options) {
+      const timeoutMs = timeoutOf('host.waitFor', options, WAIT_TIMEOUT_MS);
       const giveUp = clock.monotonicMicros() + micros(timeoutMs);
       for (;;) {
         try {

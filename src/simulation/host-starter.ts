@@ -1,10 +1,30 @@
 /** Starts the hosts of a simulation: functions with requests between them, and entry modules. */
 import type { Platform } from '../core/ports.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../sim/environment.js';
-import type { HostHandle, HostOptions, Hosts, HostStart } from '../sim/hosts.js';
+import type { HostHandle, HostOptions, Hosts, HostStart, RestartPolicy } from '../sim/hosts.js';
 import { UsageError } from '../core/usage-error.js';
 import { hostContext } from './host-context.js';
 import type { HostProgram, Sim } from './sim.js';
+import { checkOptions, type OptionNames } from '../core/options.js';
+
+const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = { env: true, args: true, files: true };
+const HOST_OPTIONS: OptionNames<HostOptions & ProgramOptions> = { restart: true, ...PROGRAM_OPTIONS };
+const RESTART_POLICIES: readonly RestartPolicy[] = ['never', 'on-failure', 'always'];
+
+function checkHostOptions(name: string, program: unknown, options: (HostOptions & ProgramOptions) | undefined): void {
+  checkOptions(`host '${name}'`, options, HOST_OPTIONS);
+  if (options === undefined) return;
+  if (options.restart !== undefined && !RESTART_POLICIES.includes(options.restart)) {
+    throw new UsageError(
+      `host '${name}': restart must be one of '${RESTART_POLICIES.join("', '")}', not ${JSON.stringify(options.restart)}`,
+    );
+  }
+  const idle = Object.keys(PROGRAM_OPTIONS).find((option) => Reflect.get(options, option) !== undefined);
+  if (idle === undefined || typeof program !== 'function') return;
+  throw new UsageError(
+    `host '${name}' runs a function, so the option '${idle}' has no effect; remove it, or start a file, as in sim.host('${name}', './server.js', options)`,
+  );
+}
 
 export function hostStarter(hosts: Hosts, environment: Environment | undefined): Sim['host'] {
   const started: string[] = [];
@@ -20,6 +40,7 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
     program: HostProgram<T> | string,
     options?: HostOptions & ProgramOptions,
   ): HostHandle<T> | HostHandle<number> {
+    checkHostOptions(name, program, options);
     if (typeof program === 'string') {
       if (environment === undefined) throw new UsageError(`host '${name}' cannot start '${program}': entry modules need Node`);
       const run = environment.program(program, options ?? {}, host);

@@ -9,9 +9,13 @@ import type { HistoryEvidence } from '../core/run.js';
 import { keepEvidence } from './checks.js';
 import { RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
+import { checkOptions, type OptionNames } from '../core/options.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
+
+const HISTORY_OPTIONS: OptionNames<HistoryOptions> = { consistency: true };
+const TRANSACTION_MODELS: readonly HistoryModelName[] = ['list-append', 'rw-register'];
 
 /** Thrown by a failed assertion, so that the code behind it does not run. The violation is in the trace already. */
 class AssertionFailed extends Error {
@@ -62,11 +66,18 @@ export class Checks {
     }
   }
 
-  history(model: HistoryModelName, { consistency = CONSISTENCY_DEFAULT }: HistoryOptions = {}): RecordedHistory {
+  history(model: HistoryModelName, options: HistoryOptions = {}): RecordedHistory {
+    checkOptions('sim.history', options, HISTORY_OPTIONS);
+    const { consistency = CONSISTENCY_DEFAULT } = options;
     if (!HISTORY_MODELS.includes(model))
       throw new UsageError(`sim.history knows no model '${model}'; choose one of ${HISTORY_MODELS.join(', ')}`);
     if (!CONSISTENCY_MODELS.includes(consistency))
       throw new UsageError(`sim.history knows no consistency model '${consistency}'; choose one of ${CONSISTENCY_MODELS.join(', ')}`);
+    if (consistency !== CONSISTENCY_DEFAULT && !TRANSACTION_MODELS.includes(model)) {
+      throw new UsageError(
+        `sim.history checks the model '${model}' for linearizability, so consistency '${consistency}' has no effect; remove it, or use ${TRANSACTION_MODELS.join(' or ')}`,
+      );
+    }
     const history = new RecordedHistory(model, consistency);
     this.#histories.push(history);
     return history;

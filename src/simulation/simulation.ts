@@ -15,6 +15,8 @@ import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
 import { sleeper } from './sleeper.js';
 import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
+import { checkOptions, type OptionNames } from '../core/options.js';
+import { SIMULATION_OPTIONS, withSettings } from './settings.js';
 
 /** The machine on which the user's function runs. Faults never act on it. */
 const TEST_HOST: NodeId = 'test';
@@ -24,6 +26,8 @@ const CHAOS_FACTORS: readonly number[] = [1, 1, 2, 4];
 const CHAOS_MICROS_MIN: Micros = 100_000;
 const SKEW_MICROS_MAX: Micros = 500_000;
 const DRIFT_PPM_MAX = 500;
+
+const EVENTUALLY_OPTIONS: OptionNames<Parameters<Sim['eventually']>[2]> = { withinMs: true };
 
 export interface SimulationParts {
   readonly program: SimulationProgram;
@@ -49,12 +53,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   const id = idOf(name);
   if (typeof program !== 'function')
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
-  const { faults = 'none', timeoutMs = TIMEOUT_MS, crashesMax = 1, latencyMs, lossPercent } = options;
-  if (!(timeoutMs > 0)) throw new UsageError(`simulation '${name}': timeoutMs must be above 0, not ${String(timeoutMs)}`);
-  if (latencyMs !== undefined && !(latencyMs >= 0 && Number.isFinite(latencyMs)))
-    throw new UsageError(`simulation '${name}': latencyMs must be a number from 0, not ${String(latencyMs)}`);
-  if (lossPercent !== undefined && !(lossPercent >= 0 && lossPercent <= 100))
-    throw new UsageError(`simulation '${name}': lossPercent must be from 0 to 100, not ${String(lossPercent)}`);
+  const owner = `simulation '${name}'`;
+  checkOptions(owner, options, SIMULATION_OPTIONS);
   let discovery: Discovery = { hosts: [], clients: [], goals: [], offers: [], sendsDatagrams: true, micros: 0 };
   const checks = new Attached<object, Checks>();
 
@@ -66,7 +66,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     values: {},
   });
 
-  const scenario: Simulation = {
+  const defaults: Simulation = {
     id,
     name,
     summary: name,
@@ -87,29 +87,23 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
       return CHAOS_FACTORS.map((factor) => Math.max(CHAOS_MICROS_MIN, factor * discovery.micros));
     },
     parts: { program },
-    faults,
-    network: {
-      ...(latencyMs === undefined
-        ? {}
-        : { latencyMicrosMin: micros(latencyMs), latencyMicrosMax: micros(latencyMs), jitterMicros: 0, tailOneIn: 0, bytesPerSecond: 0 }),
-      ...(lossPercent === undefined ? {} : { lossPerMille: Math.round(lossPercent * 10) }),
-    },
+    faults: 'none',
     ambient: 'adopt',
     startsHosts: true,
     isOpenEnded: true,
     endsWithClients: true,
-    convergenceMicros: micros(timeoutMs),
+    convergenceMicros: micros(TIMEOUT_MS),
     async prepare(watching) {
-      discovery = await discover(scenario, watching);
+      discovery = await discover(this, watching);
     },
     clientName: () => TEST_HOST,
     draw: workloadNow,
     // Only the chaos phase is searched. It ends when the function does.
-    small: () => ({ workload: workloadNow(), chaosMicros: micros(timeoutMs), readyMicros: 0, seed: 0 }),
+    small: () => ({ workload: workloadNow(), chaosMicros: scenario.convergenceMicros, readyMicros: 0, seed: 0 }),
     budget: (workload, chaosMicros) => ({
       nodes: workloadOf({ workload }).hosts,
       clients: [TEST_HOST],
-      downMax: crashesMax,
+      downMax: 1,
       lyingDisksMax: 0,
       clockSkewMicrosMax: SKEW_MICROS_MAX,
       clockDriftPpmMax: DRIFT_PPM_MAX,
@@ -124,6 +118,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     },
     settled: (stage) => checks.get(stage)?.step(),
   };
+  const scenario = withSettings(owner, defaults, options ?? {});
   return scenario;
 }
 
@@ -148,7 +143,10 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     },
     assert: (condition, message) => checks.assert(condition, message),
     always: (name, check) => checks.always(name, check),
-    eventually: (name, check, { withinMs }) => checks.eventually(name, check, micros(withinMs)),
+    eventually(name, check, options) {
+      checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
+      return checks.eventually(name, check, micros(options?.withinMs));
+    },
     history: (model, options) => checks.history(model, options),
     sometimes: (name, condition = true) => checks.sometimes(name, condition),
   };

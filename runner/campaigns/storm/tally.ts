@@ -11,6 +11,7 @@ import { type Plan, runsOf } from './plan.js';
 import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type FaultEffect } from './fault-effects.js';
 import type { SeedResult } from './seed-result.js';
 import type { Stopped } from './storm.js';
+import { CaveatCounts } from '../../runs/caveat-counts.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
 const DRAWN_MIN = 5;
@@ -48,6 +49,7 @@ export class Tally {
   /** The first runs in which each fault fired, by position. */
   readonly #firedAt = new Map<string, readonly FiredRun[]>();
   readonly #missed = new Set<string>();
+  readonly #caveats = new CaveatCounts();
   readonly #tried = new Set<string>();
   #guidedRuns = 0;
   readonly #determinismChecks = { checked: 0, differed: 0 };
@@ -77,6 +79,7 @@ export class Tally {
     }
     for (const name of result.reached) count(this.#reached, name);
     for (const name of result.missed ?? []) this.#missed.add(name);
+    this.#caveats.add(result.caveats);
     for (const name of result.tried ?? []) this.#tried.add(name);
     if (result.case !== undefined) this.#guidedRuns++;
     this.#see(result);
@@ -118,6 +121,7 @@ export class Tally {
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
+    const caveats = this.#caveats.all();
     return {
       scenarios: [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed })),
       profile: plan.profile,
@@ -135,6 +139,7 @@ export class Tally {
       withoutEffect: faultEffects?.filter(({ hadEffect }) => !hadEffect).map(({ id }) => id) ?? null,
       sometimes,
       neverReached: Object.keys(sometimes).filter((name) => sometimes[name] === 0),
+      ...(caveats.length === 0 ? {} : { caveats }),
       ...(untried === undefined ? {} : { untried }),
       ...(plan.guided === undefined ? {} : { guidedRuns: this.#guidedRuns }),
       coverage: this.coverage(plan, catalogue),

@@ -8,6 +8,7 @@ import { RealClock } from '../../real/clock.js';
 import { CLIENT_NAME, readIdentity, type TlsFiles } from '../../real/node-identity.js';
 import { RealRandom } from '../../real/random.js';
 import { openTcpTransport, type PeerAddress } from '../../real/tcp-transport.js';
+import { type OptionNames, wrongOption } from '../../core/options.js';
 
 export interface ConnectOptions extends Omit<ClientOptions, 'nodes'> {
   /** Nodes of the cluster by name, some of them or all. The client turns to the next one when one does not answer. */
@@ -26,6 +27,8 @@ export interface Client extends Calls {
   close(): Promise<void>;
 }
 
+const OPTIONS: OptionNames<ConnectOptions> = { nodes: true, tls: true, attemptMicros: true, deadlineMicros: true };
+
 const SILENT: Tracer = { emit: () => undefined, count: () => undefined };
 /** Names tell the clients of a node apart, so two must not have the same. */
 const NAMES = 2 ** 48;
@@ -39,7 +42,10 @@ function checkAddress(node: NodeId, address: Partial<PeerAddress> | undefined): 
 }
 
 /** Errors: `invalid-argument`. */
-export async function connectFromHere({ nodes, tls, ...options }: ConnectOptions): Promise<Client> {
+export async function connectFromHere(settings: ConnectOptions): Promise<Client> {
+  const wrong = wrongOption('connect', settings, OPTIONS);
+  if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
+  const { nodes, tls, ...options } = settings;
   for (const [node, address] of Object.entries(nodes)) checkAddress(node, address);
   const [clock, random] = [new RealClock(), new RealRandom()];
   const node = `client-${random.int(NAMES).toString(36)}`;

@@ -2,6 +2,9 @@
 import net from 'node:net';
 import { type PostgresInstance, postgresInstance } from './instance.js';
 import { MessageReader, query, sqlOf, statusAfter, sync, withOwnStatements } from './messages.js';
+import { checkOptions, type OptionNames } from '../../core/options.js';
+import { currentProcess } from '../../node/process/current-process.js';
+import { SERIALIZED, SessionFeatures } from './caveats.js';
 
 const PORT = 5_432;
 /** Characters of a statement that the log shows. */
@@ -15,13 +18,19 @@ export interface PostgresOptions {
   readonly schema?: string;
 }
 
+const OPTIONS: OptionNames<PostgresOptions> = { port: true, schema: true };
+
 /** One session of PostgreSQL, which its connections use in turn: each until its transaction ends. */
 class Session {
   readonly #instance: PostgresInstance;
   readonly #waiting: { readonly connection: object; readonly run: () => void }[] = [];
+  readonly #onBlocked: () => void;
   #owner: object | undefined;
+  #isInTransaction = false;
 
-  constructor(instance: PostgresInstance) {
+  /** @param onBlocked called when a connection has to wait for the transaction of another one. */
+  constructor(instance: PostgresInstance, onBlocked: () => void) {
+    this.#onBlocked = onBlocked;
     this.#instance = instance;
   }
 
@@ -31,7 +40,9 @@ class Session {
       connection,
       run: () => {
         const answers = this.#instance.exchange(message);
-        this.#owner = statusAfter(answers) === 'idle' ? undefined : connection;
+        const status = statusAfter(answers);
+        this.#owner = status === 'idle' ? undefined : connection;
+        if (status !== undefined) this.#isInTransaction = status !== 'idle';
         answered(answers);
       },
     });
@@ -50,15 +61,17 @@ class Session {
     this.#instance.exchange(sync());
     this.#instance.exchange(query('ROLLBACK'));
     this.#owner = undefined;
+    this.#isInTransaction = false;
   }
 
   #next(): void {
     for (;;) {
       const at = this.#waiting.findIndex(({ connection }) => this.#owner === undefined || this.#owner === connection);
       const [next] = at < 0 ? [] : this.#waiting.splice(at, 1);
-      if (next === undefined) return;
+      if (next === undefined) break;
       next.run();
     }
+    if (this.#isInTransaction && this.#waiting.length > 0) this.#onBlocked();
   }
 }
 
@@ -66,15 +79,22 @@ class Session {
  * A program for `sim.host` that answers as a PostgreSQL server: `sim.host('database', postgres())`. What was committed is still there after a
  * restart. Needs the package `@electric-sql/pglite`.
  */
-export function postgres({ port = PORT, schema }: PostgresOptions = {}): () => Promise<void> {
+export function postgres(options: PostgresOptions = {}): () => Promise<void> {
+  checkOptions('postgres()', options, OPTIONS);
+  const { port = PORT, schema } = options;
   let instance: PostgresInstance | undefined;
   let connections = 0;
+  const features = new SessionFeatures();
   return async () => {
+    const running = currentProcess('postgres()');
     const isNew = instance === undefined;
     instance ??= await postgresInstance();
-    const session = new Session(instance);
+    const session = new Session(instance, () => running.caveat(SERIALIZED));
     session.rollBack();
-    if (isNew && schema !== undefined) instance.exchange(query(schema));
+    if (isNew && schema !== undefined) {
+      instance.exchange(query(schema));
+      features.after(schema);
+    }
     const server = net.createServer((socket) => {
       const connection = ++connections;
       const reader = new MessageReader();
@@ -85,6 +105,7 @@ export function postgres({ port = PORT, schema }: PostgresOptions = {}): () => P
           else if (type === 'cancel' || type === 'X') socket.end();
           else {
             const sql = sqlOf(type, message);
+            if (sql !== undefined) for (const caveat of features.after(sql, connection)) running.caveat(caveat);
             session.send(socket, withOwnStatements(type, message, connection), (answers) => {
               if (sql !== undefined) server.emit('service-command', socket, sql.replace(/\s+/g, ' ').trim().slice(0, LOGGED_MAX));
               socket.write(answers);

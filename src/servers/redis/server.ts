@@ -4,6 +4,7 @@ import { UsageError } from '../../core/usage-error.js';
 import { APPEND_ONLY, type AppendOnly, AppendOnlyFile } from './append-only-file.js';
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
+import { checkOptions, type OptionNames } from '../../core/options.js';
 
 const PORT = 6379;
 /** Characters of a command that the log shows. */
@@ -18,6 +19,8 @@ export interface RedisOptions {
    */
   readonly appendOnly?: AppendOnly;
 }
+
+const OPTIONS: OptionNames<RedisOptions> = { port: true, appendOnly: true };
 
 /** Puts the keys of the file back. */
 function restore(state: RedisState): void {
@@ -34,7 +37,9 @@ function restore(state: RedisState): void {
 }
 
 /** A program for `sim.host` that answers as a Redis server does: `sim.host('redis', redis())`. Throws UsageError for an unknown option. */
-export function redis({ port = PORT, appendOnly }: RedisOptions = {}): () => void {
+export function redis(options: RedisOptions = {}): () => void {
+  checkOptions('redis()', options, OPTIONS);
+  const { port = PORT, appendOnly } = options;
   if (appendOnly !== undefined && !APPEND_ONLY.includes(appendOnly)) {
     throw new UsageError(`redis() has no appendOnly '${appendOnly}'; use one of '${APPEND_ONLY.join("', '")}'`);
   }

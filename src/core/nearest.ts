@@ -1,12 +1,10 @@
 /** Suggests names that are similar to a wrong one. */
-import { createRequire } from 'node:module';
+import { distance } from 'fastest-levenshtein';
 
 const SUGGESTIONS_MAX = 3;
 
 /** Up to three similar names, quoted and joined by `or`. Empty if no name is similar. */
 export function nearest(wrong: string, names: readonly string[]): string {
-  // Loaded only here, for a mistake.
-  const { distance } = createRequire(import.meta.url)('fastest-levenshtein') as typeof import('fastest-levenshtein');
   // The last part of an id is compared too: `loss` is similar to `network/loss`.
   const far = (name: string): number => Math.min(distance(wrong, name), distance(wrong, name.slice(name.lastIndexOf('/') + 1)));
   const bound = Math.max(2, Math.ceil(wrong.length / 4));

@@ -1,0 +1,432 @@
+/**
+ * Every option of every public function changes something, and an unknown one is rejected. The names of the options come from the functions'
+ * own error messages, so a new function or option fails here until it has a case.
+ */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import net from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pg from 'pg';
+import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { checkNodeConfig } from '../../src/real/node-config.js';
+import { partsOf } from '../cases/project-parts.js';
+import { prepareHere } from '../testing/run-here.js';
+import * as library from './index.js';
+import * as actorSimulation from './kelpie-simulation.js';
+import * as kelpie from './kelpie.js';
+import * as real from './real.js';
+import * as vitest from './vitest.js';
+
+const { defineConfig, defineFault, defineInvariant, defineScenario, draw, loadSpec, postgres, redis, simulate, simulation } = library;
+const { actorModel, kelpieSimulation } = actorSimulation;
+const { simTest } = vitest;
+
+type Options = Readonly<Record<string, unknown>>;
+
+interface Subject {
+  /** Calls the function, and returns what a user can observe. */
+  readonly observe: (options: never) => unknown;
+  readonly base?: Options;
+  /** For each option, a value that changes the observation. */
+  readonly changes: Options;
+  /** For some options, others without which they have nothing to change. */
+  readonly given?: Readonly<Record<string, Options>>;
+}
+
+const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-options-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+function file(name: string, text: string): string {
+  writeFileSync(join(directory, name), text);
+  return join(directory, name);
+}
+
+async function runOf(scenario: library.Scenario, seed = 1): Promise<library.Run> {
+  await prepareHere(scenario);
+  return (await simulate(draw(seed, scenario), { scenario })).run;
+}
+
+/** What the program returns, or why its run fails. */
+async function outcomeOf(program: (sim: library.Sim) => unknown): Promise<unknown> {
+  let value: unknown;
+  const run = await runOf(simulation('options', { latencyMs: 5 }, async (sim) => void (value = await program(sim))));
+  return run.verdict === 'pass' ? value : (run.violations[0]?.seen ?? run.reason?.split('\n')[0]);
+}
+
+/** Two servers and a client. Notes when each request ended, and how. */
+const pings =
+  (note: (line: string) => void = () => undefined): library.SimulationProgram =>
+  async (sim) => {
+    for (const name of ['a', 'b']) sim.host(name, (host) => host.handle(() => 'pong'));
+    await sim.host('client', async (host) => {
+      for (let ping = 0; ping < 20; ping++) {
+        note(
+          `${JSON.stringify(await host.request(ping % 2 === 0 ? 'a' : 'b', ping, { timeoutMs: 200 }).catch(() => 'lost'))} ${sim.now()}`,
+        );
+      }
+    }).finished;
+  };
+
+const SEEDS = 20;
+const CRASHES = { faults: ['crash/kill', 'crash/kill-loop', 'schedule/pause'], latencyMs: 20 };
+const SETTINGS = { faults: ['network/isolate'], crashesMax: 2, latencyMs: 77, lossPercent: 50 };
+
+const plain = defineScenario<string>({
+  id: 'plain',
+  parts: 'usual',
+  keepsLogs: true,
+  serve: () => new Promise(() => undefined),
+  async client({ clock, tracer, random }, { parts }) {
+    await clock.sleep(1_000_000);
+    tracer.emit({ type: 'note', parts, drawn: random.int(1_000_000) });
+  },
+});
+const killed = draw(1, plain, { only: ['crash/kill'] });
+let calls = 0;
+let loaded = 0;
+const counting = (): void => void calls++;
+
+const violated = defineInvariant({
+  id: 'violated',
+  statement: 'nothing starts',
+  kind: 'always',
+  eventTypes: ['boot'],
+  start: () => ({ observe: ({ at, index }) => ({ expected: 'no start', seen: 'a start', atMicros: at, nodes: [], event: index }) }),
+});
+
+const SPEC = (name: string, last: number): string =>
+  file(
+    `${name}.tla`,
+    `---- MODULE ${name} ----\nEXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nStep == x < N + ${last} /\\ x' = x + 1\nNext == Step\n====\n`,
+  );
+const CONFIG = (name: string, n: number): string => file(`${name}.cfg`, `INIT Init\nNEXT Next\nCONSTANT N = ${n}\n`);
+
+const Counter = kelpie.defineActor({ name: 'counter', state: () => ({ sum: 0 }), operations: { add: (ctx) => ++ctx.state.sum } });
+const Other = kelpie.defineActor({ name: 'other', state: () => ({}), operations: {} });
+type Client = actorSimulation.SimulatedClient<unknown>;
+const add = async ({ actor, notes, assert }: Client): Promise<unknown> => {
+  assert(notes === undefined, 'noted');
+  return actor(Counter, 'a').add();
+};
+const MODEL = { initial: () => 0, operations: { add: (sum: number) => ({ state: sum + 1, answer: sum + 1 }) } };
+const ACTORS = { actors: [Counter], operations: { add }, nodes: 1, clients: 1, faults: 'none' };
+const observeActors = async (options: object): Promise<unknown> => {
+  const { traceHash, judgements, sometimes } = await runOf(kelpieSimulation('actors', options as never));
+  return { traceHash, judgements, sometimes };
+};
+const planted = { id: 'planted', statement: 'holds', kind: 'always', start: () => ({ observe: () => undefined }) } as const;
+
+const SUBJECTS: Readonly<Record<string, Subject>> = {
+  simulation: {
+    async observe(options) {
+      const scenario = simulation('options', options, pings());
+      const hashes: string[] = [];
+      for (let seed = 0; seed < SEEDS; seed++) hashes.push((await runOf(scenario, seed)).traceHash);
+      return hashes;
+    },
+    base: { ...CRASHES, lossPercent: 20 },
+    changes: { ...SETTINGS, timeoutMs: 1 },
+  },
+  'sim.host': {
+    observe: (options) =>
+      outcomeOf(async (sim) => {
+        const host = sim.host('program', join(directory, 'program.cjs'), options);
+        await sim.sleep(10_000);
+        return host.logs;
+      }),
+    changes: { restart: 'always', env: { MODE: 'on' }, args: ['fast'], files: { 'data.txt': 'text' } },
+  },
+  'sim.history': {
+    observe: (options) =>
+      outcomeOf(async (sim) => {
+        const history = sim.history('rw-register', options);
+        const skewed = (seen: string, changed: string) => {
+          const steps = [
+            ['r', seen, null],
+            ['w', changed, 1],
+          ];
+          return history.operation(seen, 'txn', steps, () => sim.sleep(10).then(() => steps));
+        };
+        await Promise.all([skewed('x', 'y'), skewed('y', 'x')]);
+      }),
+    changes: { consistency: 'snapshot-isolation' },
+  },
+  'sim.eventually': {
+    observe: (options) => outcomeOf((sim) => sim.eventually('late', () => sim.now() > 100, options)),
+    base: { withinMs: 500 },
+    changes: { withinMs: 20 },
+  },
+  'host.request': {
+    observe: (options) =>
+      outcomeOf((sim) => {
+        sim.host('server', (host) => host.handle(() => 'pong'));
+        return sim.host('client', async (host) => {
+          try {
+            return await host.request('server', 'ping', options);
+          } catch {
+            return 'caught';
+          }
+        }).finished;
+      }),
+    changes: { timeoutMs: 1 },
+  },
+  'host.waitFor': {
+    observe: (options) => outcomeOf((sim) => sim.host('client', (host) => host.waitFor('nobody', options).catch(() => sim.now())).finished),
+    changes: { timeoutMs: 1 },
+  },
+  transact: {
+    observe: (options) =>
+      outcomeOf((sim) => {
+        let attempts = 0;
+        const write = async (transaction: library.Transaction): Promise<void> => {
+          if (++attempts < 5) throw new library.DatabaseError(library.databaseErrorCode.notCommitted, 'conflict');
+          transaction.set(Uint8Array.of(1), new Uint8Array(100));
+        };
+        return sim.host('client', ({ database }) => library.transact(database, write, options).then(() => sim.now(), String)).finished;
+      }),
+    changes: { timeoutMicros: 1_000, retryLimit: 1, retryDelayMicrosMax: 10_000, sizeLimit: 32 },
+  },
+  redis: {
+    observe: (options) =>
+      outcomeOf(async (sim) => {
+        const server = sim.host('redis', redis(options));
+        const increment = (name: string) =>
+          sim.host(
+            name,
+            () =>
+              new Promise((resolve) => {
+                const socket = net.connect(6_379, 'redis', () => socket.write('*2\r\n$4\r\nINCR\r\n$1\r\nx\r\n'));
+                socket.on('data', (bytes) => resolve(String(bytes))).on('error', () => resolve('refused'));
+              }),
+          ).finished;
+        await increment('first');
+        server.crash();
+        server.restart();
+        await sim.sleep(500);
+        return increment('second');
+      }),
+    changes: { port: 7_000, appendOnly: 'always' },
+  },
+  postgres: {
+    observe: (options) =>
+      outcomeOf(async (sim) => {
+        sim.host('db', postgres(options));
+        await sim.sleep(100);
+        return sim.host('client', async () => {
+          const client = new pg.Client({ host: 'db', user: 'postgres' });
+          return client
+            .connect()
+            .then(() => client.query('select * from t'))
+            .then(({ rowCount }) => rowCount, String);
+        }).finished;
+      }),
+    changes: { port: 7_000, schema: 'create table t (id int)' },
+  },
+  draw: {
+    observe: (options) => draw(1, plain, options),
+    base: { profile: 'all', strategy: 'pos' },
+    changes: { faults: [], profile: 'none', only: ['crash/kill'], strategy: 'random', chaosMicros: 1_234_567, bug: 'planted' },
+  },
+  simulate: {
+    async observe(options) {
+      calls = 0;
+      const { run, trace } = await simulate(killed, options);
+      return { run, traced: trace.length, calls };
+    },
+    base: { scenario: plain },
+    given: { invariantBatch: { scenario: { ...plain, invariants: [violated] } } },
+    changes: {
+      invariantBatch: 1_000,
+      scenario: { ...plain, parts: 'other' },
+      faults: [],
+      parts: 'other',
+      record: true,
+      macrotask: (work: () => void) => (counting(), void setImmediate(work)),
+      hung: Promise.resolve('ended'),
+      disabled: killed.faults.map(({ label }) => label),
+      onProgress: counting,
+      redraw: { afterMicros: 0, nth: 1 },
+      conformance: { observe: counting, violations: () => [], report: () => ({}) },
+      explorer: { scheduled: counting, begins: counting, touched: counting, emitted: counting, choose: () => 0 },
+      listeners: [counting],
+      endsAt: () => true,
+      recorder: counting,
+      keepAlive: counting,
+    },
+  },
+  loadSpec: {
+    async observe(options) {
+      const spec = await loadSpec(options);
+      const run = spec.run();
+      calls = 0;
+      run.observe({ index: 0, at: 0, node: 'n1', incarnation: 1, body: { type: 'note' } } as library.TraceEvent);
+      return [spec.states, calls, (await simulate(killed, { scenario: plain, conformance: spec.run() })).run.verdict];
+    },
+    base: { module: SPEC('Up', 0), config: CONFIG('Up', 2), mapping: { start: () => ({ observe: () => undefined }) } },
+    changes: {
+      allowEmptyRuns: true,
+      module: SPEC('Higher', 1),
+      config: CONFIG('Five', 5),
+      mapping: { start: () => ({ observe: counting }) },
+    },
+  },
+  defineConfig: {
+    async observe(options) {
+      Reflect.set(globalThis, 'config', defineConfig(options));
+      const url = `data:text/javascript,export default globalThis.config // ${++loaded}`;
+      const { scenarios, faults, invariants } = await partsOf({ modules: [{ url, path: 'config' }] });
+      return [scenarios.length, faults.length, invariants.length];
+    },
+    base: { scenarios: [] },
+    changes: { scenarios: [plain], faults: library.faults.slice(0, 1), invariants: [planted] },
+  },
+  connect: {
+    observe: (options) => kelpie.connect(options).then((client) => client.close()),
+    // It connects only with its first call.
+    base: { nodes: { n1: { host: '127.0.0.1', port: 1 } } },
+    changes: { tls: { certificate: file('client.pem', ''), key: file('client.key', ''), authority: file('authority.pem', '') } },
+  },
+  kelpieSimulation: {
+    observe: observeActors,
+    base: ACTORS,
+    changes: {
+      actors: [Other],
+      operations: { rest: ({ sleep }: Client) => sleep(1) },
+      nodes: 2,
+      clients: 2,
+      hosts: { extra: () => undefined },
+      notes: () => 'noted',
+      setUp: add,
+      check: add,
+      models: [actorModel(Counter, MODEL)],
+      invariants: [planted],
+      sometimes: { anything: () => true },
+      faults: ['clock/skew'],
+    },
+  },
+  actorModel: {
+    observe: (options) => observeActors({ ...ACTORS, models: [actorModel(Counter, options)] }),
+    base: MODEL,
+    changes: { initial: () => 5, operations: { add: () => ({ state: 0, answer: 0 }) } },
+  },
+};
+file('program.cjs', "console.log(process.env.MODE, process.argv[2], require('node:fs').existsSync('data.txt'));");
+
+/** Options that need real ports, commands or several runs to show their effect, with the test that uses each. */
+const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  simulate: { drain: 'src/sim/simulate.test.ts', prints: 'runner/testing/sim-test.command.test.ts' },
+  connect: {
+    nodes: 'src/kelpie/hosting/hosting.test.ts',
+    attemptMicros: 'src/kelpie/client.test.ts',
+    deadlineMicros: 'src/kelpie/hosting/hosting.test.ts',
+  },
+};
+
+const NODE = { node: 'n1', listen: { host: '127.0.0.1', port: 0 }, dataDirectory: directory, database: { kind: 'embedded', directory } };
+/** They hand back what they are given, so their fields act wherever the result is used. */
+const DEFINITIONS: readonly (readonly [string, (definition: never) => object, Options, string, string])[] = [
+  ['defineScenario', defineScenario, { id: 'one', client: () => undefined }, 'chaosMs', 'chaosMicros'],
+  ['defineInvariant', defineInvariant, planted, 'eventType', 'eventTypes'],
+  ['defineFault', defineFault, { id: 'disk/one' }, 'beyondbudget', 'beyondBudget'],
+  ['defineActor', kelpie.defineActor, { name: 'one', state: () => ({}), operations: {} }, 'onActivated', 'onActivate'],
+];
+const WITH_NODE_SETTINGS = ['realHost', 'realPlatform', 'startNode'];
+const WITHOUT_OPTIONS = ['actorRef', 'operation', 'canonical', 'encodeEvent', 'serviceAddress', 'readFully', 'writeFully', 'neverBuggify'];
+
+const settled = async (call: () => unknown): Promise<unknown> => {
+  try {
+    return await call();
+  } catch (error) {
+    return String(error);
+  }
+};
+const namesIn = (message: unknown): string[] => (/Its options are (.*)/.exec(String(message))?.[1] ?? String(message)).split(', ').sort();
+
+test('every exported function is covered here', () => {
+  const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
+  const functions = exported.filter(([name, value]) => typeof value === 'function' && /^[a-z]/.test(name)).map(([name]) => name);
+  const covered = [...Object.keys(SUBJECTS), ...DEFINITIONS.map(([name]) => name), ...WITH_NODE_SETTINGS, 'simTest'];
+  expect(functions.filter((name) => ![...covered, ...WITHOUT_OPTIONS].includes(name))).toEqual([]);
+});
+
+test.each(Object.entries(SUBJECTS))(
+  '%s rejects a misspelled option, and each of its options has a case',
+  async (name, { observe, base, changes }) => {
+    const known = Object.keys({ ...changes, ...ELSEWHERE[name] }).sort();
+    const message = await settled(() => observe({ ...base, [`${known[0]}x`]: 1 } as never));
+    expect(message).toContain(`has no option '${known[0]}x'; did you mean '${known[0]}'`);
+    expect(namesIn(message)).toEqual(known);
+    for (const [option, path] of Object.entries(ELSEWHERE[name] ?? {}))
+      expect(readFileSync(path, 'utf8')).toMatch(new RegExp(`\\b${option}\\b`));
+  },
+);
+
+describe.each(Object.entries(SUBJECTS))('%s', (_, { observe, base, changes, given = {} }) => {
+  const observed = (more: Options): Promise<unknown> => settled(() => observe({ ...base, ...more } as never));
+  let usual: Promise<unknown> | undefined;
+  const first = (): Promise<unknown> => (usual ??= observed({}));
+
+  test('gives the same twice', async () => expect(await first()).toEqual(await observed({})));
+  test.each(Object.keys(changes))('%s changes something', async (option) => {
+    const before = await (option in given ? observed({ ...given[option] }) : first());
+    const after = await observed({ ...given[option], [option]: changes[option] });
+    expect(after).not.toEqual(before);
+    expect(JSON.stringify(after) ?? '').not.toMatch(/UsageError|TypeError/);
+  });
+});
+
+describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
+  const base = { ...CRASHES, seeds: SEEDS };
+  const changes: Options = { ...SETTINGS, seeds: SEEDS + 1, keep: [77], timeout: 99_000 };
+  const seen = new Map<string, string[]>();
+  beforeEach(({ task }) => void seen.get(task.name)?.push(`timeout ${task.timeout}`));
+  const declare = (name: string, options: object, program: library.SimulationProgram): void =>
+    form === 'name' ? simTest(name, options, program) : simTest(simulation(name, program), options);
+
+  for (const [option, value] of [['nothing', undefined], ['nothing again', undefined], ...Object.entries(changes)] as const) {
+    const lines: string[] = [];
+    seen.set(option, lines);
+    declare(
+      option,
+      { ...base, [option]: value },
+      pings((line) => lines.push(line)),
+    );
+  }
+  // Without its option, this simulation would exceed the default of a minute.
+  declare('timeoutMs', { seeds: 1, timeoutMs: 10_000_000 }, (sim) => sim.sleep(5_000_000));
+
+  test('each option has changed something', async () => {
+    expect(seen.get('nothing again')).toEqual(seen.get('nothing'));
+    for (const option of Object.keys(changes)) expect(seen.get(option), option).not.toEqual(seen.get('nothing'));
+    const message = await settled(() => declare('wrong', { seed: 1 }, pings()));
+    expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
+    expect(namesIn(message)).toEqual([...Object.keys(changes), 'timeoutMs'].sort());
+  });
+});
+
+test.each(DEFINITIONS)('%s rejects a misspelled field, and keeps the own fields of its author', (_, define, base, wrong, right) => {
+  expect(() => define({ ...base, [wrong]: 1 } as never)).toThrow(`has no option '${wrong}'; did you mean '${right}'`);
+  expect(define({ ...base, owningTeam: 'payments' } as never)).toMatchObject({ owningTeam: 'payments' });
+});
+
+test('the settings of a real node are rejected with a suggestion, at any depth', async () => {
+  await expect(real.realHost({ ...NODE, peer: {} } as never)).rejects.toThrow(`"peer"; did you mean 'peers'?`);
+  await expect(kelpie.startNode({ ...NODE, actors: [Counter], peer: {} } as never)).rejects.toThrow("did you mean 'peers'?");
+  expect(() => checkNodeConfig('settings', { ...NODE, log: { level: 'info', levl: 1 } })).toThrow("did you mean 'level'?");
+});
+
+test('one object may hold the options of draw and simulate, unless the case contradicts them', async () => {
+  const shared = { scenario: plain, profile: 'none', record: true, muted: [] } as const;
+  expect((await simulate(draw(1, plain, shared), shared)).run.verdict).toBe('pass');
+  expect(() => simulate(killed, shared)).toThrow("simulate has no option 'profile'");
+});
+
+test.each<readonly [string, (sim: library.Sim) => unknown]>([
+  ["host 'a' runs a function, so the option 'env' has no effect", (sim) => sim.host('a', () => 1, { env: {} } as never)],
+  ["restart must be one of 'never'", (sim) => sim.host('a', () => 1, { restart: true } as never)],
+  ["consistency 'serializable' has no effect", (sim) => sim.history('register', { consistency: 'serializable' })],
+  ["did you mean ['crash/kill']?", () => simulation('a', { faults: 'crash/kill' } as never, pings())],
+  ['lossPercent must be 0 or at least 0.1', () => simulation('a', { lossPercent: 0.01 }, pings())],
+  ['a function, which would never run', () => simTest(plain as never, {}, pings())],
+])('an option that cannot act is refused: %s', async (message, program) => {
+  expect(await outcomeOf(program)).toContain(message);
+});

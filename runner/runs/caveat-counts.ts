@@ -1,0 +1,18 @@
+/** Counts in how many runs each caveat applied. */
+import type { Caveat } from '../../src/core/run.js';
+
+export type CountedCaveat = Caveat & { readonly runs: number };
+
+export class CaveatCounts {
+  readonly #counted = new Map<string, CountedCaveat>();
+
+  /** Adds the caveats of one run. */
+  add(caveats: readonly Caveat[] = []): void {
+    for (const caveat of caveats) this.#counted.set(caveat.id, { ...caveat, runs: (this.#counted.get(caveat.id)?.runs ?? 0) + 1 });
+  }
+
+  /** Sorted by id. */
+  all(): readonly CountedCaveat[] {
+    return [...this.#counted.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  }
+}

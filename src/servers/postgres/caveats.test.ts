@@ -1,0 +1,47 @@
+import pg from 'pg';
+import { expect, test } from 'vitest';
+import { faults } from '../../../faults/index.js';
+import { draw } from '../../../runner/cases/draw.js';
+import { runHere } from '../../../runner/testing/run-here.js';
+import { simulation } from '../../node/simulation.js';
+import { SessionFeatures } from './caveats.js';
+import { postgres } from './server.js';
+
+const LOCKING = 'create function take() returns void language sql as $$ select pg_advisory_lock(1) $$';
+
+test.each<readonly [string, string, readonly string[]]>([
+  ['/* jobs */ LISTEN jobs', 'notify jobs', ['postgres/listen']],
+  ['select PG_TRY_ADVISORY_LOCK (1)', 'select pg_advisory_xact_lock($1)', ['postgres/advisory-locks']],
+  [LOCKING, 'select take()', ['postgres/advisory-locks']],
+  ['select pg_advisory_lock(1)', 'select 1', []],
+  ["select '; listen to pg_advisory_lock(1)'", 'select listen from t -- pg_advisory_lock(1)', []],
+])('%s, and %s from another connection', (first, second, ids) => {
+  const features = new SessionFeatures();
+  expect(features.after(first, 1)).toEqual([]);
+  expect(features.after(second, 2).map(({ id }) => id)).toEqual(ids);
+});
+
+test.each([
+  ['overlap', 0, ['postgres/serialized-transactions']],
+  ['follow each other', 2_000, undefined],
+])('transactions that %s', async (_, laterMs, ids) => {
+  const scenario = simulation('transactions', { latencyMs: 1 }, async (sim) => {
+    sim.host('db', postgres());
+    await sim.sleep(100);
+    const clients = [0, laterMs].map((ms, nth) =>
+      sim.host(`c${nth}`, async (host) => {
+        await host.sleep(ms);
+        const client = new pg.Client({ host: 'db', user: 'postgres' });
+        await client.connect();
+        await client.query('begin');
+        await host.sleep(500);
+        await client.query('commit');
+        await client.end();
+      }),
+    );
+    await Promise.all(clients.map(({ finished }) => finished));
+  });
+  const { run } = await runHere(draw(0, scenario, { faults }), { scenario, faults });
+  expect(run.verdict).toBe('pass');
+  expect(run.caveats?.map(({ id }) => id)).toEqual(ids);
+});

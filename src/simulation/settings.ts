@@ -1,0 +1,63 @@
+/** The options of a simulation: their checks, and their effect on any scenario. */
+import { nearest } from '../core/nearest.js';
+import type { OptionNames } from '../core/options.js';
+import { type NetworkShape, PROFILES } from '../core/run.js';
+import type { Scenario } from '../core/scenario.js';
+import { UsageError } from '../core/usage-error.js';
+import { micros, type SimulationOptions } from './sim.js';
+
+export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
+  faults: true,
+  timeoutMs: true,
+  latencyMs: true,
+  lossPercent: true,
+  crashesMax: true,
+};
+
+/** Loss is counted in thousandths. */
+const LOSS_PERCENT_STEP = 0.1;
+
+/** Throws UsageError for a `faults` option that is neither a profile nor a list of ids. */
+export function checkFaults(owner: string, faults: unknown): void {
+  if (faults === undefined || PROFILES.some((profile) => profile === faults)) return;
+  if (Array.isArray(faults) && faults.every((id) => typeof id === 'string')) return;
+  const near = typeof faults !== 'string' ? '' : faults.includes('/') ? `['${faults}']` : nearest(faults, PROFILES);
+  throw new UsageError(
+    `${owner}: faults must be 'none', 'calm', 'swarm' or an array of fault ids, not ${JSON.stringify(faults)}${near === '' ? '' : `; did you mean ${near}?`}`,
+  );
+}
+
+function checkValues(owner: string, { faults, timeoutMs, latencyMs, lossPercent, crashesMax }: SimulationOptions): void {
+  const check = (name: string, value: number | undefined, wanted: string, isRight: (value: number) => boolean): void => {
+    if (value === undefined || (Number.isFinite(value) && isRight(value))) return;
+    throw new UsageError(`${owner}: ${name} must be ${wanted}, not ${typeof value === 'number' ? value : JSON.stringify(value)}`);
+  };
+  checkFaults(owner, faults);
+  check('timeoutMs', timeoutMs, 'above 0', (ms) => ms > 0);
+  check('latencyMs', latencyMs, 'a number from 0', (ms) => ms >= 0);
+  check('lossPercent', lossPercent, 'from 0 to 100', (percent) => percent >= 0 && percent <= 100);
+  check('lossPercent', lossPercent, `0 or at least ${LOSS_PERCENT_STEP}`, (percent) => percent === 0 || percent >= LOSS_PERCENT_STEP / 2);
+  check('crashesMax', crashesMax, 'a whole number from 0', (count) => Number.isInteger(count) && count >= 0);
+}
+
+const networkOf = ({ latencyMs, lossPercent }: SimulationOptions): Partial<NetworkShape> => ({
+  ...(latencyMs === undefined
+    ? {}
+    : { latencyMicrosMin: micros(latencyMs), latencyMicrosMax: micros(latencyMs), jitterMicros: 0, tailOneIn: 0, bytesPerSecond: 0 }),
+  ...(lossPercent === undefined ? {} : { lossPerMille: Math.round(lossPercent * 10) }),
+});
+
+/** A copy of the scenario in which the given options replace its own settings. Throws UsageError for a wrong value. */
+export function withSettings<S extends Scenario>(owner: string, scenario: S, options: SimulationOptions): S {
+  checkValues(owner, options);
+  const { faults, timeoutMs, crashesMax } = options;
+  const changed: Partial<Scenario> = {
+    network: { ...scenario.network, ...networkOf(options) },
+    ...(faults === undefined ? {} : { faults }),
+    ...(timeoutMs === undefined ? {} : { convergenceMicros: micros(timeoutMs) }),
+    ...(crashesMax === undefined ? {} : { budget: (...given) => ({ ...scenario.budget(...given), downMax: crashesMax }) }),
+  };
+  // Descriptors, because a simulation has getters for what its first run finds out.
+  const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
+  return Object.create(Object.getPrototypeOf(scenario) as object, fields) as S;
+}
