@@ -24,7 +24,7 @@ const SWEEPS = [
   'runner/compatibility/{flags,stored}.command.test.ts',
   'runner/pages/pages.command.test.ts',
   'runner/real-node/{kelpie-node,kelpie-nodes.command,real-workload}.test.ts',
-  'runner/runs/young-worlds.command.test.ts',
+  'runner/runs/{fails-closed,young-worlds}.command.test.ts',
   'runner/spec-checking/model-checkers/{recorded-verdicts,specs}.test.ts',
   'scenarios/scenarios.test.ts',
   'src/kelpie/agents/agents-storm.test.ts',

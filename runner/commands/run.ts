@@ -10,7 +10,8 @@ import { DRAWN_STRATEGIES } from '../cases/draw.js';
 import { parseDuration } from './duration.js';
 import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, oneOf, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
 import { interruptible } from './interrupt.js';
-import { type CaseOutcome, drawAndRun, HANG_TIMEOUT_MS, runCase } from '../runs/run-case.js';
+import { type CaseOutcome, drawAndRun, runCase } from '../runs/run-case.js';
+import { HANG_TIMEOUT_MS } from '../runs/stall.js';
 import { freshSeed, parseSeed } from '../cases/seed.js';
 import { errorOf } from '../files/write-whole.js';
 import { TraceFile } from '../runs/trace-file.js';
@@ -53,7 +54,7 @@ const RUN_FLAGS = {
   html: HTML_FLAG,
   'hang-timeout': {
     type: 'string',
-    describe: `Wall time without progress that counts as a hang; ${HANG_TIMEOUT_MS / 1_000}s when left out`,
+    describe: `CPU time without progress that counts as a hang; ${HANG_TIMEOUT_MS / 1_000}s when left out`,
     coerce: once('hang-timeout'),
   },
   when: WHEN_FLAG,

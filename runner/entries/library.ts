@@ -2,7 +2,7 @@
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import { type DrawableScenario, DRAWN_STRATEGIES, type DrawOptions, draw as drawCase } from '../cases/draw.js';
-import { guardingEscapes, inTurn, watched } from '../testing/run-here.js';
+import { inTurn, watched } from '../testing/run-here.js';
 import type { RunnableScenario } from '../../src/core/scenario.js';
 import {
   type AcceptedFault,
@@ -103,7 +103,7 @@ export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Pro
       scenario: complete,
       faults: known.map((fault) => currentFault(fault)),
     });
-  return inTurn(() => watched((watching) => guardingEscapes(watching, simulated)));
+  return inTurn(() => watched(simulated));
 }
 
 /** Checks the fields that a run needs. `defineScenario` fills them in. */

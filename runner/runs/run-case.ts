@@ -9,13 +9,14 @@ import type { AskedCase } from '../cases/asked-case.js';
 import { type Position, Progress } from './progress.js';
 import type { FromWorker, WorkOrder } from './run-worker.js';
 import { withSourceFiles } from './source-frames.js';
+import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, Stall } from './stall.js';
 
 export interface RunCaseOptions {
   /** Returns the whole trace and the schedule decisions too. */
   readonly record?: boolean;
   /** Prints what the programs of a `simulation()` print, on stderr. */
   readonly prints?: boolean;
-  /** Wall time without a new event after which the run counts as hung; 10 s when absent. */
+  /** CPU time without a new event after which the run counts as hung; 10 s when absent. */
   readonly hangTimeoutMs?: number;
   /** Heap of the worker in megabytes; 2048 when absent. */
   readonly heapMbMax?: number;
@@ -37,12 +38,7 @@ export interface CaseOutcome {
   readonly completed: boolean;
 }
 
-export const HANG_TIMEOUT_MS = 10_000;
 export const HEAP_MB_MAX = 2_048;
-/** Loading the modules does not count as part of the run, and is slow on a busy machine. */
-export const LOADING_MS_MAX = 60_000;
-/** Number of checks by the watchdog in each hang time-out. */
-export const CHECKS_PER_TIMEOUT = 10;
 
 /**
  * Errors of the program under test never reject the promise. It rejects when aborted, and if the catalogue cannot be loaded or lacks the
@@ -98,16 +94,16 @@ function watchWorker(work: WorkOrder['work'], options: RunCaseOptions, onDrawn?:
     };
 
     let lastEvents = 0;
-    let progressedMs = begun;
+    const stall = new Stall(hangTimeoutMs);
     const watchdog = setInterval(() => {
-      const now = performance.now();
       const position = progress.read();
-      if (position.events !== lastEvents) {
-        lastEvents = position.events;
-        progressedMs = now;
-      }
-      const bound = position.events === 0 && run !== undefined ? Math.max(hangTimeoutMs, LOADING_MS_MAX) : hangTimeoutMs;
-      if (now - progressedMs >= bound) fail('hang', `no progress for ${seconds(bound)} of wall time ${where(position)}`);
+      const isLoading = position.events === 0 && run !== undefined;
+      const isStuck = stall.isStuck(position.events !== lastEvents, isLoading);
+      lastEvents = position.events;
+      if (!isStuck) return;
+      const bound = seconds(stall.boundMs(isLoading));
+      if (isLoading) fail('unknown', `loading the program or starting a server did not finish within ${bound} of CPU time`);
+      else fail('hang', `no progress for ${bound} of wall time ${where(position)}`);
     }, hangTimeoutMs / CHECKS_PER_TIMEOUT);
 
     signal?.addEventListener('abort', abort);

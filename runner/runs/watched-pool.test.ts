@@ -1,6 +1,6 @@
 /** A pool with more orders than threads. The threads are mocks; `storm.command.test.ts` uses real ones. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { LOADING_MS_MAX, CHECKS_PER_TIMEOUT } from './run-case.js';
+import { CHECKS_PER_TIMEOUT, LOADING_MS_MAX, WALL_FACTOR } from './stall.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
 import { WatchedPool } from './watched-pool.js';
 
@@ -34,8 +34,15 @@ const HANG_MS = 1_000;
 beforeEach(() => {
   begun.length = 0;
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
+  shareOfCpu(1);
 });
-afterEach(() => void vi.useRealTimers());
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+const shareOfCpu = (share: number) =>
+  vi.spyOn(process, 'cpuUsage').mockImplementation(() => ({ user: performance.now() * 1_000 * share, system: 0 }));
 
 /** The first order runs for this long and reports its progress. */
 async function busyFor(ms: number): Promise<void> {
@@ -74,6 +81,16 @@ describe('a watched pool', () => {
     await vi.advanceTimersByTimeAsync(0);
     begun[1]?.answer('two');
     expect(await orders[1]).toEqual({ kind: 'answered', answer: 'two' });
+  });
+
+  test('waits for a thread that gets little CPU time, and ends one that is blocked', async () => {
+    shareOfCpu(0.01);
+    const order = new WatchedPool({ workers: 1, hangTimeoutMs: HANG_MS }).run(WORKER, {});
+    await busyFor(HANG_MS);
+    await vi.advanceTimersByTimeAsync((WALL_FACTOR - 1) * HANG_MS);
+    expect(begun[0]?.signal.aborted).toBe(false);
+    await vi.advanceTimersByTimeAsync(2 * HANG_MS);
+    expect(await order).toEqual({ kind: 'died', nth: 0 });
   });
 
   test('tries an order again whose thread begins no run in time, and says so in the end', async () => {

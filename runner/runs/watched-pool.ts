@@ -4,7 +4,8 @@
  */
 import { setMaxListeners } from 'node:events';
 import { Tinypool } from 'tinypool';
-import { HANG_TIMEOUT_MS, HEAP_MB_MAX, LOADING_MS_MAX } from './run-case.js';
+import { HEAP_MB_MAX } from './run-case.js';
+import { HANG_TIMEOUT_MS, LOADING_MS_MAX } from './stall.js';
 import { tuneEngine, YOUNG_MB } from './engine-flags.js';
 import { watchBatch } from './batch-watchdog.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
@@ -12,7 +13,7 @@ import { printError } from '../output/print.js';
 
 export interface WatchedPoolOptions {
   readonly workers: number;
-  /** Wall time without a new event after which a run counts as hung; 10 s when absent. */
+  /** CPU time without a new event after which a run counts as hung; 10 s when absent. */
   readonly hangTimeoutMs?: number;
   /** Heap of each worker in megabytes; 2048 when absent. */
   readonly heapMbMax?: number;
@@ -25,7 +26,7 @@ export type Attempt<Answer> = { readonly kind: 'answered'; readonly answer: Answ
 
 /** How often an order is tried whose thread does not begin a run in time. */
 const LOADS_MAX = 5;
-const neverBegan = `${LOADS_MAX} worker threads in turn did not begin a run within ${LOADING_MS_MAX / 1_000} s of wall time each; give them more processor time or use fewer with --workers, and check that loading the program ends`;
+const neverBegan = `${LOADS_MAX} worker threads in turn did not begin a run within ${LOADING_MS_MAX / 1_000} s each; use fewer with --workers, and check that loading the program ends`;
 
 export class WatchedPool {
   readonly workers: number;
@@ -87,7 +88,7 @@ export class WatchedPool {
     const ending = new AbortController();
     const abort = (): void => ending.abort();
     signal?.addEventListener('abort', abort);
-    const watch = watchBatch(batchProgress, this.hangTimeoutMs, abort);
+    const watch = watchBatch(batchProgress, this.hangTimeoutMs, () => this.workers - this.#free, abort);
     try {
       return {
         kind: 'answered',

@@ -10,6 +10,7 @@ import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed } from '../cases/seed.js';
 import { type CaseVerdict, verdictOf } from '../runs/case-verdict.js';
 import { prepareHere, runHere } from './run-here.js';
+import { differenceOf } from '../../src/core/printed-output.js';
 
 export interface SeedOptions {
   /** How many seeds, counted from 0; 100 when left out. */
@@ -121,7 +122,8 @@ async function failureOf(
   const passed = first.verdict === 'pass';
   if (passed && !isChecked) return undefined;
   const second = await runHere(first.case, { scenario, faults: allFaults, record: !passed });
-  if (second.run.traceHash !== first.traceHash) return { run: nondeterministic(first, second.run), trace: second.trace, shrunk: undefined };
+  if (differenceOf(first, second.run) !== undefined)
+    return { run: nondeterministic(first, second.run), trace: second.trace, shrunk: undefined };
   if (passed) return undefined;
   if (!shrinks) return { ...second, shrunk: undefined };
   const shrunk = await smaller(first.case, verdictOf(first), scenario, allFaults);
@@ -137,7 +139,7 @@ const nondeterministic = (first: Run, second: Run): Run => ({
   ...first,
   verdict: 'nondeterminism',
   violations: [],
-  reason: `the same seed ran twice and differed (trace hash ${first.traceHash}, then ${second.traceHash}): something keeps state between runs, or takes time or randomness from outside the simulation. A program that is started as a module, as in sim.host('server', './server.js'), has state of its own`,
+  reason: `the same seed ran twice and differed (${differenceOf(first, second)}): something keeps state between runs, or takes time or randomness from outside the simulation. A program that is started as a module, as in sim.host('server', './server.js'), has state of its own`,
 });
 
 /** The smallest case that fails alike, found in this thread within a bound. */

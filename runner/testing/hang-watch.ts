@@ -1,42 +1,65 @@
 /**
  * Ends code that never returns, in the thread in which it runs. A second thread sees that nothing moves and terminates the execution
- * through the inspector; the process continues. Node keeps the stack of its async hooks right only where the code was called from a
- * message port, so simulations that are watched run in such macrotasks.
+ * through the inspector; the process continues. Node survives that only where the code was called from a message port, so simulations that
+ * are watched run in such macrotasks.
  */
 import { isMainThread, MessageChannel, Worker } from 'node:worker_threads';
+import { WALL_FACTOR } from '../runs/stall.js';
+import { unguarded } from '../../src/sim/guard/gate.js';
 
-/** Two counters that both threads see. */
+/** Three numbers that both threads see. */
 const BEAT = 0;
 const STATE = 1;
+/** 1 once the request to terminate waits behind the call of `BEFORE_TERMINATION`. */
+const REQUESTED = 2;
 const IDLE = 0;
 const RUNNING = 1;
 const TERMINATED = 2;
 const LOOK_MS = 50;
+/** Key of a global function, which is all that the inspector can call. */
+const BEFORE_TERMINATION = 'kelpie-dst.beforeTermination';
 
-/** Runs in the second thread. Terminates once the beat has stood still for the time-out. */
+/** Runs in the second thread. Terminates once the beat has stood still for the timeout, by the rule of `Stall`. */
 const WATCH = `
 const { Session } = require('node:inspector');
 const { workerData: { shared, timeoutMs } } = require('node:worker_threads');
 const numbers = new Int32Array(shared);
 let beat = -1;
 let since = 0;
+let usedBefore = process.cpuUsage();
 setInterval(() => {
-  const now = Date.now();
+  const now = performance.now();
   const current = Atomics.load(numbers, ${BEAT});
+  const { user, system } = process.cpuUsage(usedBefore);
   if (current !== beat || Atomics.load(numbers, ${STATE}) !== ${RUNNING}) {
     beat = current;
     since = now;
-  } else if (now - since >= timeoutMs) {
+    usedBefore = process.cpuUsage();
+  } else if (now - since >= timeoutMs * ((user + system) / 1000 >= timeoutMs ? 1 : ${WALL_FACTOR})) {
     const session = new Session();
     session.connectToMainThread();
-    Atomics.store(numbers, ${STATE}, ${TERMINATED});
+    Atomics.store(numbers, ${STATE}, ${IDLE});
+    session.post('Runtime.evaluate', { expression: "globalThis[Symbol.for('${BEFORE_TERMINATION}')]()" });
     session.post('Runtime.terminateExecution', () => session.disconnect());
+    Atomics.store(numbers, ${REQUESTED}, 1);
   }
 }, ${LOOK_MS});
 `;
 
+/**
+ * Node aborts the process if code is terminated inside of an async context, as the callbacks of timers and ticks are. The only thing that clears
+ * its stack of contexts is the handling of an uncaught error.
+ */
+function leaveAsyncContexts(): void {
+  if (process.hasUncaughtExceptionCaptureCallback()) return;
+  const { _fatalException: handle } = process as unknown as { _fatalException(error: Error): void };
+  process.setUncaughtExceptionCaptureCallback(() => undefined);
+  handle(new Error('a simulated program hangs, and is terminated'));
+  process.setUncaughtExceptionCaptureCallback(null);
+}
+
 export class HangWatch {
-  readonly #numbers = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+  readonly #numbers = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
   readonly #timeoutMs: number;
   #worker: Worker | undefined;
 
@@ -58,18 +81,23 @@ export class HangWatch {
     this.#numbers[BEAT] = (this.#numbers[BEAT] ?? 0) + 1;
     const state = events === 0 ? IDLE : RUNNING;
     if (this.#numbers[STATE] === state) return undefined;
-    if (this.#isTerminated) return this.#reason;
+    if (this.wasTerminated()) return this.#reason;
     Atomics.compareExchange(this.#numbers, STATE, state === IDLE ? RUNNING : IDLE, state);
     return undefined;
   };
 
-  get #isTerminated(): boolean {
-    return Atomics.load(this.#numbers, STATE) === TERMINATED;
-  }
+  readonly wasTerminated = (): boolean => Atomics.load(this.#numbers, STATE) === TERMINATED;
 
   get #reason(): string {
     return `the program did not return within ${this.#timeoutMs / 1_000} s of real time: look for a loop that never ends`;
   }
+
+  /** Interrupts the code that hangs. That code must not continue before it is terminated, or it would enter a context again. */
+  readonly #beforeTermination = (): void => {
+    unguarded(leaveAsyncContexts);
+    Atomics.store(this.#numbers, STATE, TERMINATED);
+    while (Atomics.load(this.#numbers, REQUESTED) === 0);
+  };
 
   /** Runs a callback in a macrotask whose execution can be terminated. */
   readonly macrotask = (callback: () => void): void => {
@@ -92,12 +120,14 @@ export class HangWatch {
       });
       this.#worker.unref();
     }
-    Atomics.store(this.#numbers, STATE, RUNNING);
-    this.beat(1);
+    Reflect.defineProperty(globalThis, Symbol.for(BEFORE_TERMINATION), { value: this.#beforeTermination, configurable: true });
+    Atomics.store(this.#numbers, REQUESTED, 0);
+    // Until the first event the run is loading.
+    Atomics.store(this.#numbers, STATE, IDLE);
     let looking: NodeJS.Timeout | undefined;
     const hung = new Promise<string>((resolve) => {
       looking = setInterval(() => {
-        if (this.#isTerminated) resolve(this.#reason);
+        if (this.wasTerminated()) resolve(this.#reason);
       }, LOOK_MS);
     });
     return {

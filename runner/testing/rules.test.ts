@@ -90,6 +90,7 @@ test('an endless loop is ended from another thread', async () => {
   const { hung, end } = watch.begin();
   let turns = 0;
   watch.macrotask(() => {
+    watch.beat(1);
     for (;;) turns++;
   });
   expect(await hung).toBe('the program did not return within 0.3 s of real time: look for a loop that never ends');

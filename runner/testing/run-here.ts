@@ -2,16 +2,16 @@
 import type { RunnableFault } from '../../src/core/fault.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Case } from '../../src/core/run.js';
-import { macrotask } from '../../src/sim/drain.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { type RunConformance, type Simulated, simulate, type Watching } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { recorderOf } from '../runs/source-lines.js';
-import { escapedRun, ResourceCount, watchingEscapes } from './escapes.js';
+import { HANG_TIMEOUT_MS } from '../runs/stall.js';
 import { HangWatch } from './hang-watch.js';
+import { guardVitestImports } from './vitest-imports.js';
 
-/** As long as `kelpie-dst run` waits for a program that makes no progress. */
-const HANG_TIMEOUT_MS = 10_000;
+// Simulations of a test file run through this module, with `simTest` or with `simulate`.
+guardVitestImports();
 
 let watch: HangWatch | undefined;
 /** The simulation that has this thread now: two at a time would serve each other's time. */
@@ -44,21 +44,10 @@ export async function watched<T>(work: (options: Watching) => Promise<T>): Promi
   watch ??= new HangWatch(HANG_TIMEOUT_MS);
   const { hung, end } = watch.begin();
   try {
-    return await work({ macrotask: watch.macrotask, onProgress: watch.beat, hung });
+    return await work({ macrotask: watch.macrotask, onProgress: watch.beat, wasTerminated: watch.wasTerminated, hung });
   } finally {
     end();
   }
-}
-
-/** A run that passed while real resources were left behind is done again, to find who left the simulation. */
-export function guardingEscapes(watching: Watching, simulated: (watching: Watching) => Promise<Simulated>): Promise<Simulated> {
-  const resources = new ResourceCount();
-  const inMacrotask = watching.macrotask ?? macrotask;
-  return simulated({ ...watching, macrotask: (work) => inMacrotask(() => resources.around(work)) }).then(async (first) => {
-    if (first.run.verdict !== 'pass' || !resources.hasGrown) return first;
-    const { value, escape } = await watchingEscapes(() => simulated(watching));
-    return escape === undefined ? first : { ...value, run: escapedRun(value.run, escape) };
-  });
 }
 
 /** Loaded only here: other simulations need no specs. */
@@ -74,7 +63,5 @@ async function kelpieConformance(): Promise<RunConformance> {
 async function simulateHere(run: Case, { scenario, faults, record = false, prints = false }: HereOptions): Promise<Simulated> {
   const conformance = scenario.runsKelpie === true ? { conformance: await kelpieConformance() } : {};
   const recording = record ? { record, recorder: recorderOf(scenario) } : {};
-  return watched((watching) =>
-    guardingEscapes(watching, (counting) => simulate(run, { scenario, faults, prints, ...counting, ...conformance, ...recording })),
-  );
+  return watched((watching) => simulate(run, { scenario, faults, prints, ...watching, ...conformance, ...recording }));
 }

@@ -218,6 +218,8 @@ export interface Run {
   readonly events: number;
   readonly traceEvents: number;
   readonly traceHash: string;
+  /** Identifies what the programs printed; absent if they printed nothing. Comparable on one machine only, since output may contain paths. */
+  readonly outputHash?: string;
   readonly counts: Readonly<Record<string, number>>;
   readonly faults: readonly FaultReport[];
   readonly sometimes: Readonly<Record<string, number>>;

@@ -240,6 +240,15 @@ export interface Judge {
   readonly isHolding?: boolean;
 }
 
+/** The judge of a world without faults. */
+export const NO_FAULTS: Judge = {
+  ask: () => undefined,
+  active: () => false,
+  hold: () => {
+    throw new Error('hold was called while no fault is active');
+  },
+};
+
 /** Things in the world that a fault needs in order to have an effect. */
 export const CAPABILITIES = [
   'network',

@@ -14,6 +14,19 @@ interface NodeProcess {
 /** Runs `callback` in its own macrotask. Stored at load time, before a guard replaces the globals. */
 export const macrotask: (callback: () => void) => void = chooseMacrotask();
 
+/**
+ * Runs `first`, all of its microtasks, and then `second`. In Node nothing else comes between immediates that were set together, so no callback of
+ * the host is taken for code of the simulated process.
+ */
+export const macrotaskPair: (first: () => void, second: () => void) => void =
+  'setImmediate' in globalThis
+    ? (first, second) => [first, second].forEach((callback) => macrotask(callback))
+    : (first, second) =>
+        macrotask(() => {
+          first();
+          macrotask(second);
+        });
+
 function chooseMacrotask(): (callback: () => void) => void {
   const host = globalThis as { setImmediate?: (callback: () => void) => unknown };
   if (typeof host.setImmediate === 'function') {

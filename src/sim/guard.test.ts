@@ -9,7 +9,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import timers from 'node:timers';
-import { pathToFileURL } from 'node:url';
 import zlib from 'node:zlib';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { type Ambient, AmbientUseError, Guard } from './guard.js';
@@ -131,7 +130,6 @@ describe('the module loader', () => {
   function freshModule(name: string): string {
     fs.writeFileSync(join(folder, `${name}.cjs`), `exports.answer = require('./${name}.json').answer;`);
     fs.writeFileSync(join(folder, `${name}.json`), '{"answer":42}');
-    fs.writeFileSync(join(folder, `${name}.mjs`), `import { answer } from './${name}.cjs'; export default answer;`);
     return join(folder, name);
   }
 
@@ -139,35 +137,6 @@ describe('the module loader', () => {
     const world = new OneProcessWorld('strict');
     const path = `${freshModule('required')}.cjs`;
     expect(world.guarded(() => require(path) as unknown)).toEqual({ answer: 42 });
-    expect(world.refused).toEqual([]);
-  });
-
-  it('can read files for import()', async () => {
-    const world = new OneProcessWorld('strict');
-    const url = pathToFileURL(`${freshModule('imported')}.mjs`).href;
-    // Node itself loads a data: module, so an import() in it uses Node's loader and not the test runner's.
-    const importer: string = 'data:text/javascript,export const load = (url) => import(url)';
-    const { load } = (await import(importer)) as { load(url: string): Promise<{ default: unknown }> };
-    world.guard.install();
-    try {
-      const loaded = await world.insideUntilSettled(() => load(url));
-      expect(loaded.default).toBe(42);
-    } finally {
-      world.guard.uninstall();
-    }
-    expect(world.refused).toEqual([]);
-  });
-
-  it("works for the test runner's loader too", async () => {
-    const world = new OneProcessWorld('strict');
-    world.guard.install();
-    try {
-      const fresh: string = './guard/swap.js?fresh';
-      const loaded = await world.insideUntilSettled(async () => (await import(fresh)) as object);
-      expect(Object.keys(loaded)).toEqual(['Swap']);
-    } finally {
-      world.guard.uninstall();
-    }
     expect(world.refused).toEqual([]);
   });
 

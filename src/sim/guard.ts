@@ -4,13 +4,9 @@
  * restores everything exactly.
  *
  * The guard catches every use through a global, an import (named or default, also of modules loaded earlier) or a `require`d module object.
- * It does not catch a function that a module took out of its module object before the guard was installed (`const { readFile } =
- * require('fs')`), a subclass of `Date` created before, native addons, experimental modules of Node, and what depends on garbage
- * collection. Nor does it catch what a module keeps from one run to the next, such as a pool of random bytes or a cache. Running the same
- * seed twice shows that.
- *
- * The real loader loads modules that code under test imports during a run. On Node 20 it does not finish at a fixed simulated time, so
- * import them before the run. Later versions load immediately.
+ * A function that a module took out of its module object before the guard was installed (`const { readFile } = require('fs')`) and native addons
+ * pass it by: `escapes.ts` notices their asynchronous work. What remains shows when the same seed runs twice: their synchronous work, a subclass of
+ * `Date` created before, what depends on garbage collection, and what a module keeps from one run to the next, such as a pool of random bytes.
  */
 import { chanceSections } from './guard/chance.js';
 import { channelSections } from './guard/channel.js';
@@ -18,6 +14,7 @@ import { clockSections } from './guard/clocks.js';
 import { consoleSection } from './guard/console.js';
 import { dateSections } from './guard/dates.js';
 import { dispatcherSection } from './guard/dispatchers.js';
+import { stopWatchingEscapes, watchEscapes } from './guard/escapes.js';
 import {
   type Ambient,
   type AmbientUse,
@@ -81,6 +78,8 @@ export interface GuardOptions {
   current(): Ambient | undefined;
   /** Called for each refusal before the error is thrown, so the run fails even if the program catches the error. */
   refused(use: AmbientUse): void;
+  /** Whether a watchdog has terminated code of this run. */
+  readonly wasTerminated?: (() => boolean) | undefined;
 }
 
 /** Guards one simulation. A thread can have only one installed guard. With mode `off` it does nothing. */
@@ -94,9 +93,10 @@ export class Guard {
 
   /** Throws, and changes nothing, if a guard is installed in this thread already or the host froze an object that must be changed. */
   install(): void {
-    const { mode } = this.#options;
+    const { mode, wasTerminated } = this.#options;
     if (mode === 'off') return;
-    startGuarding({ mode, current: () => this.#options.current(), refused: (use) => this.#options.refused(use) });
+    const refused = (use: AmbientUse): void => this.#options.refused(use);
+    startGuarding({ mode, current: () => this.#options.current(), refused, wasTerminated });
     try {
       if (!kept) prepared().put();
       dispatchers.put();
@@ -105,13 +105,20 @@ export class Guard {
       throw error;
     }
     this.#installed = true;
+    watchEscapes(refused);
     if (!kept) syncImports();
+  }
+
+  /** Call this whenever the host has run: it may have put real functions back. Throws if they cannot be replaced again. */
+  check(): void {
+    if (this.#installed && prepared().renew()) syncImports();
   }
 
   /** Restores everything. Does nothing if this guard is not installed, so it can be called in a `finally`. */
   uninstall(): void {
     if (!this.#installed) return;
     this.#installed = false;
+    stopWatchingEscapes();
     stopGuarding();
     dispatchers.putBack();
     if (kept) return;

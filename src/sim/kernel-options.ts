@@ -29,6 +29,8 @@ export interface KernelOptions {
   readonly onKill: (process: Process, reason: string) => void;
   /** Runs a callback in its own macrotask; `setImmediate` when left out. */
   readonly macrotask?: (callback: () => void) => void;
+  /** Called before the first event, and whenever draining in place continues after the host has run. */
+  readonly beforeTurn?: () => void;
   /** Called after each event, when all of its microtasks have run. */
   readonly settled?: () => void;
 }

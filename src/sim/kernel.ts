@@ -5,14 +5,14 @@
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.js';
 import type { Limits } from '../core/run.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
-import { inPlaceDrain, macrotask } from './drain.js';
+import { inPlaceDrain, macrotask, macrotaskPair } from './drain.js';
 import { EventQueue, type QueuedEvent, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { KernelOptions } from './kernel-options.js';
 import { Process } from './process.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
-import type { Judge } from '../core/seams.js';
+import { type Judge, NO_FAULTS } from '../core/seams.js';
 
 export type { KernelOptions };
 
@@ -239,6 +239,17 @@ export class Kernel implements Host {
     });
   }
 
+  /** Synchronous work within an event that may take long, such as compiling. Watchdogs treat it like the loading of a run. */
+  unwatched<T>(work: () => T): T {
+    const node = this.current?.node ?? '';
+    this.#onProgress?.(0, this.#now, node);
+    try {
+      return work();
+    } finally {
+      this.#onProgress?.(this.#events, this.#now, node);
+    }
+  }
+
   async #doRealWork(): Promise<void> {
     const waiting = this.#realWork.splice(0);
     // Like the loading of a run, this may take long.
@@ -259,6 +270,7 @@ export class Kernel implements Host {
     return new Promise((resolve, reject) => {
       const turn = (): void => {
         try {
+          this.#options.beforeTurn?.();
           // Draining in place works only outside of microtasks, so every turn starts in a macrotask.
           const drain = this.#options.drain === 'fallback' ? undefined : inPlaceDrain();
           if (drain === undefined) this.#turnByMacrotasks(resolve, reject);
@@ -284,23 +296,25 @@ export class Kernel implements Host {
   }
 
   #turnByMacrotasks(resolve: (ending: Ending) => void, reject: (error: unknown) => void): void {
-    const step = (): void => {
+    let isOver = false;
+    const attempt = (work: () => void) => (): void => {
       try {
-        if (this.#step()) macrotask(next);
-        else resolve(this.#end());
+        if (!isOver) work();
       } catch (error) {
+        isOver = true;
         reject(error);
       }
     };
-    const next = (): void => {
-      try {
-        if (this.#events > 0) this.#settle();
-        if (this.#realWork.length > 0) this.#doRealWork().then(() => macrotask(step), reject);
-        else step();
-      } catch (error) {
-        reject(error);
-      }
-    };
+    const step = attempt(() => {
+      isOver = !this.#step();
+      if (isOver) resolve(this.#end());
+    });
+    const next = (): void => macrotaskPair(step, settle);
+    const settle = attempt(() => {
+      this.#settle();
+      if (this.#realWork.length > 0) this.#doRealWork().then(next, reject);
+      else next();
+    });
     next();
   }
 
@@ -482,11 +496,3 @@ export class Kernel implements Host {
     return event;
   }
 }
-
-const NO_FAULTS: Judge = {
-  ask: () => undefined,
-  active: () => false,
-  hold: () => {
-    throw new Error('hold was called while no fault is active');
-  },
-};

@@ -19,6 +19,7 @@ import type { Seams } from '../core/seams.js';
 import type { SimServices } from './services.js';
 import type { SimTcp } from './tcp.js';
 import { UsageError } from '../core/usage-error.js';
+import type { OutputHash } from '../core/printed-output.js';
 
 /** Time from power-on or exec to the first instruction of the program. */
 const BOOT_MICROS_MIN: Micros = 1_000;
@@ -45,6 +46,7 @@ export interface MachineOptions {
   buggifyOneIn(point: string): number | undefined;
   /** What happens to the output of the program: `kept` makes events of it. */
   readonly logs: 'kept' | 'printed' | 'kept and printed';
+  readonly output: OutputHash;
   count(name: string, amount: number): void;
   readonly caveat: RunningProcess['caveat'];
   crashed(process: Process, error: unknown): void;
@@ -159,7 +161,7 @@ export class Machine {
 
   /** Time and randomness of the running process, for code that does not use its platform. */
   ambient(process: Process): Ambient {
-    const { kernel, random, logs, environment } = this.#options;
+    const { kernel, random, logs, output, environment } = this.#options;
     let provide: Provide | undefined;
     process.ambient ??= {
       node: this.node,
@@ -169,6 +171,7 @@ export class Machine {
         process.idle === undefined ? handleOf(this.#after(process, micros, callback)) : this.#afterHeld(process, micros, callback),
       random: random.fork(`ambient/${process.incarnation}`),
       inRealTime: (work) => kernel.inRealTime(process, work),
+      unwatched: (work) => kernel.unwatched(work),
       ...(environment === undefined
         ? {}
         : {
@@ -178,15 +181,13 @@ export class Machine {
               return provide(api, call);
             },
           }),
-      ...(logs === 'printed'
-        ? {}
-        : {
-            print: (text) => {
-              this.logs.push(text);
-              kernel.trace(process, { type: 'log' }, text);
-              return logs === 'kept and printed';
-            },
-          }),
+      print: (text) => {
+        output.add(this.node, text);
+        if (logs === 'printed') return true;
+        this.logs.push(text);
+        kernel.trace(process, { type: 'log' }, text);
+        return logs === 'kept and printed';
+      },
     };
     return process.ambient;
   }

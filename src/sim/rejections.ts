@@ -13,7 +13,7 @@
  * - An error from a `queueMicrotask` callback never reaches the drain: Node passes it to `uncaughtException` immediately.
  * - With the flag `--unhandled-rejections=strict`, Node raises `uncaughtException` before `unhandledRejection`, so run without it.
  */
-import { type Callable, globalObject, syncImports } from './guard/gate.js';
+import { type Callable, globalObject, isSimulating, syncImports } from './guard/gate.js';
 import { type Entry, Swap } from './guard/swap.js';
 
 /**
@@ -54,8 +54,11 @@ export class RejectionCatcher {
   readonly #swap: Swap;
   /** Promises that were reported. The host is not informed of their late handlers. */
   readonly #reported = new WeakSet<object>();
+  readonly #isAbandoned: () => boolean;
 
-  constructor(caught: Caught) {
+  /** @param isAbandoned whether a watchdog has terminated the running process. What it had queued then never runs: it may be an endless chain. */
+  constructor(caught: Caught, isAbandoned: () => boolean = () => false) {
+    this.#isAbandoned = isAbandoned;
     this.#caught = caught;
     this.#swap = new Swap([
       { name: 'process', locate: () => globalObject('process'), entries: (target) => [this.#emit(target), this.#queue('nextTick')] },
@@ -70,6 +73,11 @@ export class RejectionCatcher {
     installed = this.#id;
     (globalThis as EventSource).addEventListener?.('unhandledrejection', this.#inBrowser, { capture: true });
     syncImports();
+  }
+
+  /** Call this whenever the host has run. Vitest puts the real `nextTick` back after it has sent a message. */
+  check(): void {
+    this.#swap.renew();
   }
 
   /** Restores everything. Does nothing if this catcher is not installed, so it can be called in a `finally`. */
@@ -130,7 +138,9 @@ export class RejectionCatcher {
         const original = own.value as Callable;
         const contain = (callback: Callable): Callable => {
           const takes = (error: unknown): boolean => this.#takes(error, handledRejection(error));
+          const isAbandoned = isSimulating() ? this.#isAbandoned : undefined;
           return function (this: unknown, ...args) {
+            if (isAbandoned?.() === true) return;
             try {
               Reflect.apply(callback, this, args);
             } catch (error) {

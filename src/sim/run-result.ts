@@ -17,6 +17,7 @@ export interface ResultInput {
   readonly faults: readonly FaultReport[];
   readonly sometimes: Readonly<Record<string, number>>;
   readonly caveats: readonly Caveat[];
+  readonly outputHash: string | undefined;
   readonly recorded: boolean;
 }
 
@@ -46,6 +47,7 @@ export function resultOf(input: ResultInput): Run {
     events: kernel.eventsRun,
     traceEvents: kernel.traceEvents,
     traceHash: kernel.traceHash(),
+    ...(input.outputHash === undefined ? {} : { outputHash: input.outputHash }),
     counts: Object.fromEntries([...input.counts].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))),
     faults: input.faults,
     sometimes: input.sometimes,

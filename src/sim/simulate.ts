@@ -71,7 +71,10 @@ export interface SimulateOptions<Parts = unknown> {
 }
 
 /** What a watchdog outside of a run needs. */
-export type Watching = Partial<Pick<SimulateOptions, 'macrotask' | 'onProgress' | 'hung'>>;
+export interface Watching extends Pick<SimulateOptions, 'macrotask' | 'onProgress' | 'hung'> {
+  /** Whether the watchdog has ended code. It is true before `hung` resolves. */
+  readonly wasTerminated?: () => boolean;
+}
 
 export interface Simulated {
   readonly run: Run;
@@ -80,7 +83,7 @@ export interface Simulated {
 }
 
 /** Runs a case. Errors of the program under test are not thrown, they become the verdict. An invalid case throws a RangeError. */
-export async function simulate<Parts>(run: Case, options: SimulateOptions<Parts>): Promise<Simulated> {
+export async function simulate<Parts>(run: Case, options: SimulateOptions<Parts> & Watching): Promise<Simulated> {
   const simulation = new Simulation(run, options);
   options.keepAlive?.(simulation);
   return simulation.run();

@@ -23,9 +23,10 @@ import { RejectionCatcher } from './rejections.js';
 import { resultOf } from './run-result.js';
 import type { Budget } from '../core/seams.js';
 import { SimServices } from './services.js';
-import type { Simulated, SimulateOptions } from './simulate.js';
+import type { Simulated, SimulateOptions, Watching } from './simulate.js';
 import { SimTcp } from './tcp.js';
 import { resume, simulatedWorld } from './world.js';
+import { OutputHash } from '../core/printed-output.js';
 
 /** How often convergence is checked after healing. */
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;
@@ -82,6 +83,7 @@ export class Simulation<Parts> {
   readonly #endsAt: GoalPredicate | undefined;
   readonly #statedGoals = new Map<string, number>();
   readonly #caveats = new Map<string, Caveat>();
+  readonly #output = new OutputHash();
   readonly #counts = new Map<string, number>();
   readonly #buggify: ReadonlyMap<string, number>;
   readonly #busyClients = new Set<NodeId>();
@@ -90,7 +92,7 @@ export class Simulation<Parts> {
   #verdict: { verdict: Verdict; reason: string } | undefined;
   #pending: readonly string[] = [];
 
-  constructor(run: Case, options: SimulateOptions<Parts>) {
+  constructor(run: Case, options: SimulateOptions<Parts> & Watching) {
     const { scenario } = options;
     if (run.scenario !== scenario.id) throw new RangeError(`the case is for scenario '${run.scenario}', not '${scenario.id}'`);
     checkInput(run, scenario, options.faults);
@@ -123,6 +125,7 @@ export class Simulation<Parts> {
       ...(options.onProgress === undefined ? {} : { onProgress: options.onProgress }),
       ...(options.explorer === undefined ? {} : { explorer: options.explorer }),
       ...(options.macrotask === undefined ? {} : { macrotask: options.macrotask }),
+      beforeTurn: () => this.#checkGuards(),
       ...(recorders.length === 0 ? {} : { recorder: toEach(recorders) }),
       listeners: [(event) => this.#observe(event), ...(options.listeners ?? [])],
       onCrash: (process, error) => this.#crash(process, error),
@@ -172,6 +175,7 @@ export class Simulation<Parts> {
         return process === undefined ? undefined : this.#machines.get(process.node)?.ambient(process);
       },
       refused: (use) => this.#refused(use),
+      wasTerminated: options.wasTerminated,
     });
     this.#rejections = new RejectionCatcher((reason) => {
       const process = this.#kernel.current;
@@ -179,7 +183,7 @@ export class Simulation<Parts> {
       // Rejections from a dead incarnation are ignored.
       if (process.alive) this.#crash(process, reason, 'unhandledRejection');
       return true;
-    });
+    }, options.wasTerminated);
   }
 
   async run(): Promise<Simulated> {
@@ -197,6 +201,11 @@ export class Simulation<Parts> {
       this.#rejections.uninstall();
     }
     return { run: this.#result(ending), trace: correctCauses(this.#trace) };
+  }
+
+  #checkGuards(): void {
+    this.#guard.check();
+    this.#rejections.check();
   }
 
   #untilEnd(): Promise<Ending> {
@@ -393,6 +402,7 @@ export class Simulation<Parts> {
             ? 'kept and printed'
             : 'kept'
           : 'printed',
+      output: this.#output,
       // Like faults, buggify points are active only in the chaos phase.
       buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.get(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
@@ -406,8 +416,14 @@ export class Simulation<Parts> {
     return machine;
   }
 
-  #crash(process: Process, error: unknown, origin: Parameters<UncaughtHandler>[1] = 'uncaughtException'): void {
-    if (!process.alive || process.uncaught?.(error, origin) === true) return;
+  #crash(process: Process, thrown: unknown, origin: Parameters<UncaughtHandler>[1] = 'uncaughtException'): void {
+    let error = thrown;
+    try {
+      if (process.alive && process.uncaught?.(thrown, origin) === true) return;
+    } catch (fromHandler) {
+      error = fromHandler;
+    }
+    if (!process.alive) return;
     const text = textOf(error);
     // Error messages of the engine differ between Node versions, and stacks name files of this machine. So they are reported but not
     // hashed.
@@ -453,6 +469,7 @@ export class Simulation<Parts> {
       faults: this.#plan.reports(),
       sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
       caveats: [...this.#caveats.values()],
+      outputHash: this.#output.digest(),
       recorded: this.#options.record === true,
     });
   }

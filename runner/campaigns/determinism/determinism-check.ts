@@ -7,6 +7,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
 import { SECOND_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import type { DeterminismOutcome, SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder, Seen } from './determinism.js';
+import { differenceOf } from '../../../src/core/printed-output.js';
 
 type Simulated = Extract<SecondRunAnswer, { readonly kind: 'simulated' }>;
 
@@ -62,7 +63,7 @@ export class DeterminismCheck {
         const report = `the run finished here (verdict ${seen.verdict}, trace hash ${seen.traceHash}), and not in a second process (${otherEnvironment()}): ${error.message}`;
         return { kind: 'differs', signature: 'nondeterminism: no end in the second process', report };
       }
-      if (there.traceHash === seen.traceHash && there.verdict === seen.verdict) return { kind: 'equal', traceHash: there.traceHash };
+      if (differenceOf(seen, there) === undefined && there.verdict === seen.verdict) return { kind: 'equal', traceHash: there.traceHash };
       return this.#diagnose(run, seen, there);
     });
   }
@@ -86,15 +87,17 @@ export class DeterminismCheck {
 
   async #diagnose(run: Case, seen: Seen, there: Simulated): Promise<DeterminismOutcome> {
     const judged = isJudged(seen);
-    const opening = `the same case gave another run in a second process (${otherEnvironment()}): verdict ${seen.verdict} and trace hash ${seen.traceHash} here, ${there.verdict} and ${there.traceHash} there`;
+    const opening = `the same case gave another run in a second process (${otherEnvironment()}): verdict ${seen.verdict} and trace hash ${seen.traceHash} here, ${there.verdict} and ${there.traceHash} there${seen.outputHash === there.outputHash ? '' : ', and the programs printed something else'}`;
     const here = await this.#alone(run, 'trace', judged, false);
     const other = await this.#other().ask(run, 'trace', judged);
     const index = firstDifference(here.trace, other.trace);
     if (index === undefined) {
       const report =
-        here.traceHash === other.traceHash
+        differenceOf(here, other) === undefined
           ? 'Both were equal when they were repeated with a trace, so the difference does not show in every run. Try again.'
-          : 'All events of the trace are equal; only the order or number of the steps between them differs.';
+          : here.traceHash === other.traceHash
+            ? 'All events of the trace are equal; only what the programs print differs.'
+            : 'All events of the trace are equal; only the order or number of the steps between them differs.';
       return { kind: 'differs', signature: 'nondeterminism: events are equal', report: `${opening}\n${report}` };
     }
     const [hereDetails, thereDetails] = [await this.#alone(run, index, judged, false), await this.#alone(run, index, judged, true)].map(

@@ -5,7 +5,7 @@
 import type { Case, Run, Verdict } from '../../../src/core/run.js';
 
 /** What the first run gave, and the second must give too. */
-export type Seen = Pick<Run, 'traceHash' | 'verdict'>;
+export type Seen = Pick<Run, 'traceHash' | 'verdict'> & { readonly outputHash?: string | undefined };
 
 export type DeterminismOutcome =
   | { readonly kind: 'equal'; readonly traceHash: string }
@@ -36,6 +36,7 @@ export type SecondRunAnswer =
       readonly kind: 'simulated';
       readonly verdict: Verdict;
       readonly traceHash: string;
+      readonly outputHash: string | undefined;
       readonly events: number;
       /** Empty unless wanted. */
       readonly trace: readonly string[];

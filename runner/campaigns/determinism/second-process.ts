@@ -7,6 +7,7 @@ import { encodeEvent, type TraceEvent } from '../../../src/core/trace.js';
 import { loadCatalogue, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { AmbientWatch, programFrames } from './ambient-watch.js';
 import type { SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder } from './determinism.js';
+import { comparableOutput } from '../../../src/core/printed-output.js';
 
 /** A minor collection takes about a millisecond. */
 const EVENTS_PER_MINOR_COLLECTION = 1_000;
@@ -41,7 +42,7 @@ async function answer({ id, run, judged, want }: SecondRunOrder): Promise<Second
   const simulated = await simulateCase(run, catalogue, options);
   watch.at = undefined;
   if (typeof simulated === 'string') return { id, kind: 'refused', reason: simulated };
-  const { verdict, traceHash, events } = simulated.run;
+  const { verdict, traceHash, outputHash, events } = simulated.run;
   const details: SecondRunDetails = {
     stack,
     ambient: wantsDetails
@@ -56,11 +57,15 @@ async function answer({ id, run, judged, want }: SecondRunOrder): Promise<Second
     kind: 'simulated',
     verdict,
     traceHash,
+    outputHash,
     events,
-    trace: simulated.trace.map(encodeEvent),
+    trace: simulated.trace.map(comparableEvent),
     ...(wantsDetails ? { details } : {}),
   };
 }
+
+const comparableEvent = (event: TraceEvent): string =>
+  encodeEvent(event.text === undefined ? event : { ...event, text: comparableOutput(event.text) });
 
 /** Events of all runs of this process. */
 let eventsSeen = 0;

@@ -16,6 +16,8 @@ export interface SeedResult {
   readonly events: number;
   /** Empty when the run did not finish. */
   readonly traceHash: string;
+  /** Absent when its programs printed nothing. */
+  readonly outputHash?: string | undefined;
   /** Null when the run passed. */
   readonly signature: string | null;
   /** The first violated invariant. */
@@ -42,6 +44,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   verdict: z.enum(VERDICTS),
   events: z.int().min(0),
   traceHash: z.string(),
+  outputHash: z.string().optional(),
   signature: z.string().nullable(),
   invariant: z
     .string()
@@ -65,6 +68,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     verdict: run.verdict,
     events: run.events,
     traceHash: run.traceHash,
+    ...(run.outputHash === undefined ? {} : { outputHash: run.outputHash }),
     signature: run.verdict === 'pass' ? null : signatureOf(run),
     invariant: run.violations[0]?.invariant ?? null,
     drawn: run.faults.map(({ id }) => id),

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Mapping } from '../../../src/core/mapping.js';
-import { unguarded } from '../../../src/sim/guard/gate.js';
+import { loading } from '../../../src/sim/guard/gate.js';
 import { type CacheOptions, cachedGraph, graphFile, hasGraph, packagedGraphs } from '../model-checkers/graph-cache.js';
 import { decodeGraph } from '../model-checkers/graph-file.js';
 import type { Model } from '../model-checkers/model-checker.js';
@@ -86,7 +86,7 @@ export function packagedTrackers(mappings: readonly Mapping[]): readonly LateTra
         throw new DamagedGraph(`'${file}' is damaged; delete it, or install kelpie-dst again`);
       }
     };
-    return { mapping, make: () => new Tracker(unguarded(unpack), mapping) };
+    return { mapping, make: () => new Tracker(loading(unpack), mapping) };
   });
 }
 

@@ -155,3 +155,25 @@ describe('a server', () => {
     expect(failure?.run.reason).toMatch(/^server crashed: Error: out of luck\n.*\n.*http\.test\.ts:\d+/);
   });
 });
+
+test('a server closes its connections in the order in which it accepted them', async () => {
+  const [accepted, closed] = await resultOf(async (sim) => {
+    const order: [unknown[], unknown[]] = [[], []];
+    const server = sim.host('server', async (host) => {
+      const own = http.createServer((_request, response) => response.end()).listen(80);
+      own.on('connection', (socket) => {
+        const { remoteAddress } = socket;
+        order[0].push(remoteAddress);
+        socket.on('close', () => order[1].push(remoteAddress));
+      });
+      await host.sleep(1_000);
+      own.close();
+      await host.sleep(1_000);
+    });
+    for (let nth = 0; nth < 12; nth++) sim.host(`client${nth}`, (host) => fetch('http://server').then(() => host.sleep(3_000)));
+    await server.finished;
+    return [order[0].length, order[1].map((address) => order[0].indexOf(address))];
+  });
+  expect(accepted).toBe(12);
+  expect(closed).toEqual(Array.from({ length: 12 }, (_, nth) => nth));
+});

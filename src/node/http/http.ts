@@ -6,6 +6,7 @@ import type net from 'node:net';
 import type { ProgramEvent } from '../../core/ports.js';
 import type { RunningProcess } from '../../sim/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
+import { Attached } from '../../core/attached.js';
 
 /** As the agents that Node makes for each process. */
 const AGENT_OPTIONS = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const;
@@ -127,9 +128,23 @@ interface IncomingParser {
   readonly incoming: http.IncomingMessage | null;
 }
 
-interface ConnectionsList {
-  active(): readonly IncomingParser[];
-  expired(headersTimeout: number, requestTimeout: number): readonly IncomingParser[];
+type ConnectionsList = Record<'all' | 'idle' | 'active', () => readonly IncomingParser[]>;
+
+/**
+ * Node sorts the connections of a server by real time and by their addresses in memory, and closes them in that order. Here they have the order in
+ * which they were accepted.
+ */
+function keepOrder(server: net.Server, list: ConnectionsList): void {
+  if (Object.hasOwn(list, 'all')) return;
+  const numbers = new Attached<object, number>();
+  let accepted = 0;
+  for (const event of ['connection', 'secureConnection'])
+    server.prependListener(event, (socket: object) => numbers.set(socket, ++accepted));
+  const numberOf = ({ socket }: IncomingParser): number => (socket === null ? 0 : (numbers.get(socket) ?? 0));
+  for (const name of ['all', 'idle', 'active'] as const) {
+    const unordered = list[name].bind(list);
+    list[name] = () => unordered().toSorted((a, b) => numberOf(a) - numberOf(b));
+  }
 }
 
 type ServerInside = http.Server & {
@@ -154,6 +169,7 @@ export function limitRequests(server: net.Server): () => void {
   const nodes = own[timerKey] as { readonly _onTimeout?: () => void } & NodeJS.Timeout;
   clearInterval(nodes);
   const list = own[listKey] as ConnectionsList;
+  keepOrder(server, list);
   const begun = new WeakMap<object, number>();
   const expired = (): readonly IncomingParser[] => {
     const { headersTimeout, requestTimeout } = own;

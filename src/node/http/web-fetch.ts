@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import { compileFunction } from 'node:vm';
-import { unguarded } from '../../sim/guard/gate.js';
+import { loading } from '../../sim/guard/gate.js';
 import { ownGlobal } from '../process/own-global.js';
 import { afterRun, beginRun } from '../previous-run.js';
 
@@ -173,7 +173,7 @@ const free: Copy[] = [];
 /** A copy for one process. `run` is any object that belongs to its run only. */
 export function webFetch(run: object): OwnWeb {
   beginRun(run);
-  source ??= unguarded(compiledSource);
+  source ??= loading(compiledSource);
   const copy = free.pop() ?? new Copy(source);
   afterRun(run, () => {
     if (copy.reset()) free.push(copy);
@@ -183,6 +183,6 @@ export function webFetch(run: object): OwnWeb {
 
 /** A copy that is not used again: sockets of the Web keep random bytes for later. */
 export function webSockets(): WebFetch {
-  source ??= unguarded(compiledSource);
+  source ??= loading(compiledSource);
   return new Copy(source).exports;
 }

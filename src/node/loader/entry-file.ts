@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { unguarded } from '../../sim/guard/gate.js';
+import { loading } from '../../sim/guard/gate.js';
 import { type Bundle, Bundling, MODULE_URL } from './bundling.js';
 import { type CompiledBundle, compileBundle } from './compiled-bundle.js';
 import { projectFolder } from './project-folder.js';
@@ -82,7 +82,7 @@ const compiled = new Map<string, CompiledBundle>();
 
 /** @param called the function whose caller the path is relative to. */
 export function entryFile(name: string, called: (...args: never) => unknown): EntryFile {
-  return unguarded(() => {
+  return loading(() => {
     const path = locate(name, called);
     const code = compiled.get(path) ?? compileBundle(path, bundle(path), [...SCOPE, MODULE_URL]);
     compiled.set(path, code);

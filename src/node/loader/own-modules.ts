@@ -6,7 +6,7 @@
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { actingAs, NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
+import { actingAs, loading, NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
 import { type Bundle, MODULE_URL } from './bundling.js';
 import { type CompiledBundle, compileBundle } from './compiled-bundle.js';
 
@@ -30,7 +30,7 @@ export class OwnModules {
   /** What the entry module exports. */
   async exports(): Promise<Readonly<Record<string, unknown>>> {
     const path = this.#path;
-    this.#compiled ??= unguarded(() => compileBundle(path, this.#bundle, PARAMETERS));
+    this.#compiled ??= loading(() => compileBundle(path, this.#bundle, PARAMETERS));
     const compiled = this.#compiled;
     const nodes = unguarded(() => createRequire(path));
     const require = Object.assign((name: string): unknown => this.#shared.get(name) ?? nodes(name), nodes);

@@ -82,6 +82,7 @@ export class OwnProcess extends EventEmitter {
   #finish: (code: number) => void = () => undefined;
   #isExiting = false;
   #hasEnded = false;
+  #hasHandlerFailed = false;
 
   constructor(process: RunningProcess, path: string, { env = {}, args = [] }: ProgramOptions) {
     super();
@@ -121,18 +122,27 @@ export class OwnProcess extends EventEmitter {
     return Number(this.exitCode ?? 0);
   }
 
-  /** Whether the program handles an error that nothing caught. */
+  /** Whether the program handles an error that nothing caught. Throws what its handler throws, which is fatal, as in Node. */
   takes(error: unknown, origin: 'uncaughtException' | 'unhandledRejection'): boolean {
     if (error instanceof ProcessExited) return true;
-    if (origin === 'unhandledRejection' && this.listenerCount(origin) > 0) return this.emit(origin, error, Promise.resolve());
-    return this.emit('uncaughtException', error, origin);
+    if (this.#hasHandlerFailed) return false;
+    const isRejection = origin === 'unhandledRejection' && this.listenerCount(origin) > 0;
+    try {
+      if (isRejection) return this.emit(origin, error, Promise.resolve());
+      this.emit('uncaughtExceptionMonitor', error, origin);
+      return this.emit('uncaughtException', error, origin);
+    } catch (thrown) {
+      this.#hasHandlerFailed = !isRejection;
+      if (this.takes(thrown, 'uncaughtException')) return true;
+      throw thrown;
+    }
   }
 
   #end(code: number): void {
     if (this.#hasEnded) return;
+    this.exitCode = code;
     if (!this.#isExiting) {
       this.#isExiting = true;
-      this.exitCode = code;
       this.emit('exit', code);
     }
     const final = this.#code;

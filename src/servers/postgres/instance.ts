@@ -40,7 +40,8 @@ export async function postgresInstance(): Promise<PostgresInstance> {
   const { ambient, names: run } = currentProcess('postgres()');
   // The servers of the previous run are free then.
   beginRun(run);
-  const instance = free.pop() ?? (await ambient.inRealTime?.(start));
+  // Waiting is a step of the run. So a run that finds a free server waits too, and has the trace of the run that started it.
+  const instance = await ambient.inRealTime?.(async () => free.pop() ?? start());
   if (instance === undefined) throw new Error('this simulation cannot wait for real work');
   afterRun(run, () => {
     instance.putBack();

@@ -88,3 +88,15 @@ test('has the time and the randomness of its host', async () => {
 test('refuses to run outside of a simulation', async () => {
   await expect(postgres()()).rejects.toThrow("postgres() runs on a host of a simulation: sim.host('name', postgres())");
 });
+
+test('the run that starts a server has the trace of the runs that reuse it', async () => {
+  // More servers than any other test of this file has left behind.
+  const scenario = simulation('two servers', async (sim) => {
+    for (const name of ['database', 'other']) sim.host(name, postgres());
+    await sim.sleep(STARTED_MS);
+    await sim.host('reader', () => query('select 1')).finished;
+  });
+  const run = async () => (await runHere(draw(1, scenario, { faults }), { scenario, faults })).run;
+  const [first, second] = [await run(), await run()];
+  expect([first.verdict, first.traceHash]).toEqual(['pass', second.traceHash]);
+});

@@ -5,6 +5,7 @@ import { MessageReader, query, sqlOf, statusAfter, sync, withOwnStatements } fro
 import { checkOptions, type OptionNames } from '../../core/options.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { SERIALIZED, SessionFeatures } from './caveats.js';
+import { unwatched } from '../../sim/guard/gate.js';
 
 const PORT = 5_432;
 /** Characters of a statement that the log shows. */
@@ -92,7 +93,8 @@ export function postgres(options: PostgresOptions = {}): () => Promise<void> {
     const session = new Session(instance, () => running.caveat(SERIALIZED));
     session.rollBack();
     if (isNew && schema !== undefined) {
-      instance.exchange(query(schema));
+      const started = instance;
+      unwatched(() => started.exchange(query(schema)));
       features.after(schema);
     }
     const server = net.createServer((socket) => {

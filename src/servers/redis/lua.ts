@@ -1,6 +1,6 @@
 /** Runs Lua with the optional package `fengari`, a Lua in JavaScript whose tables keep the order of insertion. */
 import { createRequire } from 'node:module';
-import { unguarded } from '../../sim/guard/gate.js';
+import { loading } from '../../sim/guard/gate.js';
 import { JSON_NULL, LuaError, type LuaValue, textOf } from './lua-values.js';
 import { ReplyError } from './reply.js';
 
@@ -67,7 +67,7 @@ let loaded: Fengari | undefined;
 
 /** Throws ReplyError if the package is not installed. */
 function fengari(): Fengari {
-  loaded ??= unguarded(() => {
+  loaded ??= loading(() => {
     const former = process.env['FENGARICONF'];
     process.env['FENGARICONF'] = SETTINGS;
     try {

@@ -24,8 +24,10 @@ const printing: Rule = {
   ...using,
   serve(call) {
     const { ambient, args } = call;
-    const isPrinted = ambient.print?.(unguarded(() => textOf(args))) ?? true;
-    return isPrinted ? using.serve(call) : undefined;
+    // Formatting calls `toString` and custom inspection of the program, so it is guarded, and the real console gets only the text.
+    const text = textOf(args);
+    const isPrinted = ambient.print?.(text) ?? true;
+    return isPrinted ? using.serve({ ...call, args: args.length === 0 ? [] : [text] }) : undefined;
   },
 };
 

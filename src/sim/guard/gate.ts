@@ -25,6 +25,8 @@ export interface Ambient {
   readonly random: Random;
   /** Does real work while simulated time stands still. */
   readonly inRealTime?: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Does synchronous work that may take long and is no hang, such as compiling. Watchdogs wait for it. */
+  readonly unwatched?: <T>(work: () => T) => T;
   /** Takes what the program prints, one call of `console` at a time. Returns whether the real console prints it too. */
   readonly print?: (text: string) => boolean;
   /** Serves what the simulator itself refuses, by the name of the rule. Returns `NOT_PROVIDED` for what it does not serve. */
@@ -67,6 +69,8 @@ export interface InstalledGuard {
   /** The simulated process whose code runs now. Undefined while the host's code runs. */
   current(): Ambient | undefined;
   refused(use: AmbientUse): void;
+  /** Whether a watchdog has terminated code of this run. */
+  readonly wasTerminated?: (() => boolean) | undefined;
 }
 
 export type Callable = (this: unknown, ...args: unknown[]) => unknown;
@@ -126,56 +130,78 @@ interface ProvidedRule extends RuleBase {
 
 export type Rule = ServedRule | RefusedRule | AllowedRule | ProvidedRule;
 
-let installed: InstalledGuard | undefined;
-/** Number of running calls that may use the real world (console, the module loader). */
-let passing = 0;
+/**
+ * Everything that the gate knows while one run is guarded. A watchdog can terminate code anywhere, and no `finally` runs then. So whatever opens
+ * the gate is kept here and ends with its run: nothing in this module outlives a run, and the next one starts closed.
+ */
+interface Guarding {
+  readonly guard: InstalledGuard;
+  /** Number of running calls that may use the real world (console, the module loader). */
+  passing: number;
+  /** Stands for the running process while it loads modules. */
+  acting: Ambient | undefined;
+  /** Restores what `callersOf` has changed of `Error`, while it is changed. */
+  restoreError: (() => void) | undefined;
+}
+
+let guarding: Guarding | undefined;
 
 /** Starts guarding. Throws if a guard is installed already, because two simulations in one thread would serve each other's time. */
-export function startGuarding(given: InstalledGuard): void {
-  if (installed !== undefined) {
+export function startGuarding(guard: InstalledGuard): void {
+  if (guarding !== undefined) {
     throw new Error(
       'a guard is installed in this thread already: uninstall it first, or run the other simulation in another worker thread',
     );
   }
-  installed = given;
+  guarding = { guard, passing: 0, acting: undefined, restoreError: undefined };
 }
 
 export function stopGuarding(): void {
-  installed = undefined;
+  guarding?.restoreError?.();
+  guarding = undefined;
 }
-
-/** Stands for the running process while it loads modules. */
-let acting: Ambient | undefined;
 
 /** The simulated process whose code runs now and must be guarded. */
 export function running(): Ambient | undefined {
-  return installed === undefined || passing > 0 ? undefined : (acting ?? installed.current());
+  if (guarding === undefined) return undefined;
+  // After a termination the count is stale, and callbacks that the program had queued still run.
+  if (guarding.passing > 0 && guarding.guard.wasTerminated?.() !== true) return undefined;
+  return guarding.acting ?? guarding.guard.current();
 }
 
 /** Runs the action with another world than the running process has, until it returns. */
 export function actingAs<T>(change: (own: Ambient) => Ambient, action: () => T): T {
-  const own = running();
-  const before = acting;
-  acting = own === undefined ? undefined : change(own);
+  const [now, own] = [guarding, running()];
+  if (now === undefined || own === undefined) return action();
+  const before = now.acting;
+  now.acting = change(own);
   try {
     return action();
   } finally {
-    acting = before;
+    now.acting = before;
   }
 }
 
 /** Whether code of a simulated process runs now. */
 export const isSimulating = (): boolean => running() !== undefined;
 
-/** Runs the action with access to the real world. */
+/** Runs the action with access to the real world. It must not call code of the program. */
 export function unguarded<T>(action: () => T): T {
-  passing += 1;
+  const now = guarding;
+  if (now === undefined) return action();
+  now.passing += 1;
   try {
     return action();
   } finally {
-    passing -= 1;
+    now.passing -= 1;
   }
 }
+
+/** Runs an action that may take long, as the running process. Watchdogs do not count its time. */
+export const unwatched = <T>(action: () => T): T => (running()?.unwatched ?? ((work) => work()))(action);
+
+/** Loads or compiles code: with access to the real world, and for as long as it takes. */
+export const loading = <T>(action: () => T): T => unwatched(() => unguarded(action));
 
 const REFUSED_STACK_FRAMES_MAX = 50;
 
@@ -192,37 +218,45 @@ function refuse(ambient: Ambient, mode: 'strict' | 'adopt', rule: Rule, stand: C
   );
   Error.captureStackTrace?.(error, stand);
   Error.stackTraceLimit = limit;
-  installed?.refused({ node: ambient.node, api: rule.api, remedy: rule.remedy, stack: error.stack ?? error.message });
+  guarding?.guard.refused({ node: ambient.node, api: rule.api, remedy: rule.remedy, stack: error.stack ?? error.message });
   return error;
 }
 
 /**
- * Parts of Node that call the public functions for their own purposes: the module loader reads files, the handler of uncaught exceptions
- * sets an immediate, and undici continues requests of the host. Other parts call them for the program (`util.promisify(fs.readFile)`, a
- * stream over a file), so their calls are refused.
+ * Parts of Node that call the public functions for their own purposes: the module loader reads files, and the handler of uncaught exceptions
+ * sets an immediate. Other parts call them for the program (`util.promisify(fs.readFile)`, a stream over a file, `fetch`), so their calls are
+ * refused.
  */
-const NODES_OWN = /^node:internal\/(?:modules\/|source_map\/|deps\/|process\/execution$)/;
+const NODES_OWN = /^node:internal\/(?:modules\/|source_map\/|deps\/(?!undici)|process\/execution$)/;
 const LOADER = /^node:internal\/modules\//;
 
-/** Whether one of these files called the stand-in. This costs a stack trace, so it is checked only where it matters. */
-function calledBy(files: RegExp, stand: Callable): boolean {
-  if (Error.captureStackTrace === undefined) return false;
+/** The files of the innermost frames below a function that is running. This costs a stack trace, so it is called only where it matters. */
+export function callersOf(called: (...args: never) => unknown, frames: number): readonly string[] {
+  const now = guarding;
+  if (Error.captureStackTrace === undefined || now === undefined) return [];
   const prepare = Reflect.getOwnPropertyDescriptor(Error, 'prepareStackTrace');
   const limit = Error.stackTraceLimit;
-  const seen: { stack?: unknown } = {};
-  try {
-    Error.prepareStackTrace = (_error, sites) => sites;
-    Error.stackTraceLimit = 1;
-    Error.captureStackTrace(seen, stand);
-    // V8 formats the stack when it is first read, so read it before the hook is restored.
-    const sites = seen.stack as readonly NodeJS.CallSite[] | undefined;
-    return files.test(sites?.[0]?.getFileName() ?? '');
-  } finally {
+  const restore = (): void => {
     Error.stackTraceLimit = limit;
     if (prepare === undefined) Reflect.deleteProperty(Error, 'prepareStackTrace');
     else Reflect.defineProperty(Error, 'prepareStackTrace', prepare);
+    now.restoreError = undefined;
+  };
+  now.restoreError = restore;
+  const seen: { stack?: unknown } = {};
+  try {
+    Error.prepareStackTrace = (_error, sites) => sites;
+    Error.stackTraceLimit = frames;
+    Error.captureStackTrace(seen, called);
+    // V8 formats the stack when it is first read, so read it before the hook is restored.
+    const sites = seen.stack;
+    return Array.isArray(sites) ? sites.map((site: NodeJS.CallSite) => site.getFileName() ?? '') : [];
+  } finally {
+    restore();
   }
 }
+
+const calledBy = (files: RegExp, stand: Callable): boolean => files.test(callersOf(stand, 1)[0] ?? '');
 
 /** Calls or constructs the original. */
 export function through(original: Callable, receiver: unknown, args: readonly unknown[], newTarget: Callable | undefined): unknown {
@@ -238,6 +272,7 @@ function decide(
   newTarget: Callable | undefined,
 ): unknown {
   const ambient = running();
+  const installed = guarding?.guard;
   const target = newTarget === stand ? original : newTarget;
   if (ambient === undefined || installed === undefined || rule.passes?.(args, newTarget !== undefined) === true) {
     return through(original, receiver, args, target);

@@ -64,6 +64,23 @@ export class Swap {
   }
 
   /**
+   * Replaces again each property that has its original back, as after a test runner restored what it had mocked. Returns whether there was one.
+   * Throws if it is read-only by now. A property with any other value stays: packages wrap the replacement, and still call it.
+   */
+  renew(): boolean {
+    let wasUndone = false;
+    for (const { name, target, slot } of this.#swapped ?? []) {
+      const { original, replacement, entry } = slot;
+      const now = Reflect.getOwnPropertyDescriptor(target, entry.key);
+      if (replacement === undefined || now?.value !== original?.value || now?.get !== original?.get) continue;
+      if (now?.value === replacement.value && now?.get === replacement.get) continue;
+      if (!Reflect.defineProperty(target, entry.key, replacement)) throw readOnly(name, entry.key);
+      wasUndone = true;
+    }
+    return wasUndone;
+  }
+
+  /**
    * Restores the originals in reverse order. Values that were assigned to these properties meanwhile are lost. Does nothing when nothing is
    * replaced. If properties were made read-only meanwhile, the others are restored and an error names these.
    */
@@ -103,15 +120,14 @@ export class Swap {
         slot.replacement = slot.entry.replace(now);
       }
       if (slot.replacement === undefined) continue;
-      if (!Reflect.defineProperty(target, slot.entry.key, slot.replacement)) {
-        throw new Error(
-          `cannot guard ${place.section.name}.${String(slot.entry.key)}: the property is read-only (frozen by the host?); simulate before freezing it`,
-        );
-      }
+      if (!Reflect.defineProperty(target, slot.entry.key, slot.replacement)) throw readOnly(place.section.name, slot.entry.key);
       swapped.push({ name: place.section.name, target, slot });
     }
   }
 }
+
+const readOnly = (name: string, key: PropertyKey): Error =>
+  new Error(`cannot guard ${name}.${String(key)}: the property is read-only (frozen by the host?); simulate before freezing it`);
 
 function same(a: PropertyDescriptor, b: PropertyDescriptor | undefined): boolean {
   return (

@@ -1,0 +1,80 @@
+/** A program that waits for something real never passes. */
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import crypto from 'node:crypto';
+import fs from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { draw } from '../../../runner/cases/draw.js';
+import { runHere } from '../../../runner/testing/run-here.js';
+import { simulation } from '../../node/simulation.js';
+import { simulate } from '../simulate.js';
+
+const real = { setTimeout, setImmediate, clearTimeout, stat: fs.stat, readFile: fs.promises.readFile, pbkdf2: crypto.pbkdf2 };
+
+/** Nothing waits for the host, so only the guard can notice what it does. */
+async function run(program: () => unknown, drain: 'auto' | 'fallback' = 'auto') {
+  let value: unknown;
+  const scenario = simulation('waits', async (sim) => {
+    sim.host('one', async () => void (value = await program()));
+    await sim.sleep(1_000);
+  });
+  const { verdict, reason } = (await simulate(draw(1, scenario, { faults: [] }), { scenario, faults: [], drain })).run;
+  return { verdict, reason, value };
+}
+
+describe.each(['auto', 'fallback'] as const)('with the drain %s', (drain) => {
+  test.each<readonly [string, (done: () => void) => unknown]>([
+    ['setTimeout', (done) => real.setTimeout(done, 1)],
+    ['setTimeout', (done) => real.setTimeout(done, 1).unref()],
+    ['setImmediate', (done) => real.setImmediate(done)],
+    ['file system', (done) => real.stat('.', done)],
+    ['thread pool', (done) => real.pbkdf2('a', 'b', 1, 8, 'sha256', done)],
+  ])('the real %s fails the run, and never continues the program', async (api, start) => {
+    let hasContinued = false;
+    const { verdict, reason } = await run(() => start(() => void (hasContinued = true)), drain);
+    expect(verdict).toBe('crash');
+    expect(reason).toContain(`one used the real ${api}, which no simulation can repeat`);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    expect(hasContinued).toBe(false);
+  });
+
+  test('a real file promise fails the run', async () => {
+    expect((await run(() => real.readFile(import.meta.filename), drain)).reason).toContain('the real file system');
+  });
+
+  test.each<readonly [string, () => unknown, unknown]>([
+    ['a real timer that is cleared at once', () => real.clearTimeout(real.setTimeout(() => undefined, 1)), undefined],
+    ['synchronous crypto', () => crypto.pbkdf2Sync('a', 'b', 1, 8, 'sha256').length, 8],
+    ['an AsyncResource', () => new AsyncResource('own').runInAsyncScope(() => 1), 1],
+    ['structuredClone', () => structuredClone([1]), [1]],
+    ['the stream of a Blob', () => new Response(new Blob(['a', 'b']).stream()).text(), 'ab'],
+  ])('%s is no escape', async (_name, program, value) => {
+    expect(await run(program, drain)).toEqual({ verdict: 'pass', reason: undefined, value });
+  });
+});
+
+describe('import() in a host function finishes in simulated time, or fails the run', () => {
+  test("with Node's loader", async () => {
+    // Node itself loads a data: module, so an import() in it does not use the loader of the test runner.
+    const importer: string = 'data:text/javascript,export const load = (name) => import(name)';
+    const { load } = (await import(importer)) as { load(name: string): Promise<unknown> };
+    const url = new URL('../../../node_modules/chalk/source/utilities.js', import.meta.url).href;
+    const { verdict, value } = await run(() => load(url));
+    expect(verdict).toBe(value === undefined ? 'crash' : 'pass');
+  });
+
+  test("with the test runner's loader", async () => {
+    const fresh: string = './swap.js?fresh';
+    const scenario = simulation('imports', async (sim) => {
+      sim.host('one', () => import(fresh));
+      await sim.sleep(1_000);
+    });
+    expect((await runHere(draw(1, scenario, { faults: [] }), { scenario, faults: [] })).run.reason).toMatch(/^one used import\(\)/);
+  });
+});
+
+test('AsyncLocalStorage follows promises in its first run and in later ones', async () => {
+  const storage = new AsyncLocalStorage<number>();
+  const program = () => storage.run(7, () => new Promise((resolve) => setTimeout(resolve, 1)).then(() => storage.getStore()));
+  expect([(await run(program)).value, (await run(program)).value]).toEqual([7, 7]);
+  expect(await storage.run(8, () => Promise.resolve().then(() => storage.getStore()))).toBe(8);
+});
