@@ -8,6 +8,8 @@ import { bin } from '../fixtures/built.js';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const TESTS = "ann's old tests";
+/** The setup runs Vitest, which takes longer than the default for hooks on a busy machine. */
+const SETUP_TIMEOUT_MS = 600_000;
 let project: string;
 
 const write = (name: string, text: string): void => writeFileSync(join(project, TESTS, name), text);
@@ -86,7 +88,7 @@ export default simulation('starts once', { faults: ['crash/kill'] }, async (sim)
     first = tested('{}').output;
     shell(after('Keep it', first));
     keeping = `{ seeds: 1, faults: 'none', ${/keep: \[.*\]/.exec(first)?.[0]} }`;
-  });
+  }, SETUP_TIMEOUT_MS);
 
   test('opens in replay', () => {
     const { code, output } = shell(after('Replay it', first));

@@ -3,7 +3,7 @@ import type { Caveat } from '../../core/run.js';
 
 export const SERIALIZED: Caveat = {
   id: 'postgres/serialized-transactions',
-  text: 'postgres() made a connection wait for the transaction of another one, because it runs one transaction at a time. Races between transactions, such as lost updates, write skew and deadlocks, were not tested.',
+  text: 'postgres() made a connection wait for the transaction of another one, because it runs one transaction at a time. Bugs that need overlapping transactions, such as lost updates, write skew and deadlocks, were not tested.',
 };
 const LISTEN: Caveat = {
   id: 'postgres/listen',
