@@ -47,7 +47,7 @@ export function checkTransactions(
   const order =
     isForbidden('no valid order') && !anomalies.some(({ name }) => isForbidden(name))
       ? searchOrder(
-          { transactions, accesses, dependencies: graph.dependencies(isStrict), size: graph.size, hasSnapshots: !isForbidden('G2') },
+          { transactions, accesses, dependencies: graph.dependencies(), size: graph.size, hasSnapshots: !isForbidden('G2'), isStrict },
           orderBudget,
         )
       : undefined;

@@ -34,8 +34,8 @@ export class DependencyGraph {
     return this.#after.length;
   }
 
-  dependencies(usesTime: boolean): readonly Dependency[] {
-    return this.#after.flatMap((own) => (usesTime ? own : own.filter(({ needsRealtime }) => !needsRealtime)));
+  dependencies(): readonly Dependency[] {
+    return this.#after.flat();
   }
 
   /**

@@ -23,11 +23,13 @@ export type OrderResult =
 export interface OrderProblem {
   readonly transactions: readonly Transaction[];
   readonly accesses: readonly Access[];
-  /** Those that the model demands. Indices behind the transactions are moments in time. */
+  /** With those of real time. Indices behind the transactions are moments in time. */
   readonly dependencies: readonly Dependency[];
   /** Transactions and moments. */
   readonly size: number;
   readonly hasSnapshots: boolean;
+  /** Whether the model demands the dependencies of real time. */
+  readonly isStrict: boolean;
 }
 
 /** Why an edge is needed, or why there is a contradiction. */
@@ -56,7 +58,16 @@ interface Choice {
 const EVENTS_PER_STEP = 8;
 
 export function searchOrder(problem: OrderProblem, budget: CycleBudget): OrderResult {
-  return new OrderSearch(problem, budget).result();
+  // Most databases commit in real time, even if they read old snapshots. Among those orders a wrong choice shows much sooner.
+  const { dependencies, accesses, isStrict } = problem;
+  if (isStrict) return new OrderSearch(problem, budget).result();
+  const delaysReader = ({ kind, to }: Dependency): boolean => kind === 'realtime' && accesses[to]?.writes.length === 0;
+  const kept = Math.floor(budget.left / 2);
+  budget.left -= kept;
+  const likely = new OrderSearch({ ...problem, dependencies: dependencies.filter((one) => !delaysReader(one)) }, budget).result();
+  budget.left += kept;
+  if (likely.verdict === 'yes') return likely;
+  return new OrderSearch({ ...problem, dependencies: dependencies.filter(({ needsRealtime }) => !needsRealtime) }, budget).result();
 }
 
 class OrderSearch {
@@ -77,9 +88,10 @@ class OrderSearch {
     const edges = hasSnapshots
       ? [
           ...transactions.map((_, index) => ({ from: index, to: this.#commitOf(index) })),
-          ...dependencies.map(({ kind, from, to }) =>
-            kind === 'rw' ? { from, to: this.#commitOf(to) } : { from: this.#commitOf(from), to },
-          ),
+          ...dependencies.map(({ kind, from, to }) => ({
+            from: kind === 'rw' ? from : this.#commitOf(from),
+            to: kind === 'rw' || kind === 'realtime' ? this.#commitOf(to) : to,
+          })),
         ]
       : dependencies;
     this.#order = new EventOrder<Constraint>(hasSnapshots ? 2 * size : size, edges, budget);
