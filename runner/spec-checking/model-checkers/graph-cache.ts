@@ -15,7 +15,7 @@ import { packageRoot } from './package-root.js';
 import type { StateGraph } from './state-graph.js';
 
 /** Must change with the format of the file, and with what a graph has for the same model. */
-const FORMAT = 4;
+const FORMAT = 5;
 
 export interface CacheOptions extends CheckOptions {
   /** Folder for the graphs that are explored here; in the cache of the user when absent. */
