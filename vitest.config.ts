@@ -21,7 +21,7 @@ const SWEEPS = [
   'runner/campaigns/{explore,guided,shared-storm,shrink,storm}/*.command.test.ts',
   'runner/cases/buggify.test.ts',
   'runner/commands/{bare-machine,bugs,check-history,cli,interrupt,node-programs,own-system,spec-both-ways}.command.test.ts',
-  'runner/compatibility/{flags,stored}.command.test.ts',
+  'runner/compatibility/{dec4951,flags,stored}.command.test.ts',
   'runner/pages/pages.command.test.ts',
   'runner/real-node/{kelpie-node,kelpie-nodes.command,real-workload}.test.ts',
   'runner/runs/{fails-closed,young-worlds}.command.test.ts',
