@@ -12,6 +12,7 @@ import { checkNodeConfig } from '../../src/real/node-config.js';
 import { partsOf } from '../cases/project-parts.js';
 import { prepareHere } from '../testing/run-here.js';
 import * as library from './index.js';
+import { wal } from './invariants.js';
 import * as actorSimulation from './kelpie-simulation.js';
 import * as kelpie from './kelpie.js';
 import * as real from './real.js';
@@ -119,12 +120,15 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
   simulation: {
     async observe(options) {
       const scenario = simulation('options', options, pings());
-      const hashes: string[] = [];
-      for (let seed = 0; seed < SEEDS; seed++) hashes.push((await runOf(scenario, seed)).traceHash);
-      return hashes;
+      const seen: string[] = [];
+      for (let seed = 0; seed < SEEDS; seed++) {
+        const { traceHash, verdict } = await runOf(scenario, seed);
+        seen.push(`${traceHash} ${verdict}`);
+      }
+      return seen;
     },
     base: { ...CRASHES, lossPercent: 20 },
-    changes: { ...SETTINGS, timeoutMs: 1 },
+    changes: { ...SETTINGS, timeoutMs: 1, invariants: [wal] },
   },
   'sim.host': {
     observe: (options) =>
@@ -391,15 +395,22 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
       pings((line) => lines.push(line)),
     );
   }
+  let starts = 0;
+  const started = (): library.Checker => {
+    starts++;
+    return { observe: () => undefined };
+  };
+  declare('invariants', { seeds: 1, invariants: [{ id: 'own', statement: 'It holds.', kind: 'always', start: started }] }, pings());
   // Without its option, this simulation would exceed the default of a minute.
   declare('timeoutMs', { seeds: 1, timeoutMs: 10_000_000 }, (sim) => sim.sleep(5_000_000));
 
   test('each option has changed something', async () => {
     expect(seen.get('nothing again')).toEqual(seen.get('nothing'));
     for (const option of Object.keys(changes)) expect(seen.get(option), option).not.toEqual(seen.get('nothing'));
+    expect(starts).toBeGreaterThan(0);
     const message = await settled(() => declare('wrong', { seed: 1 }, pings()));
     expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
-    expect(namesIn(message)).toEqual([...Object.keys(changes), 'timeoutMs'].sort());
+    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'timeoutMs'].sort());
   });
 });
 

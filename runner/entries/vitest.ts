@@ -58,8 +58,9 @@ export function simTest(first: Scenario | string, second: SimTestOptions | Simul
   const scenario = withSettings(`simTest '${name}'`, given, settings);
   // Here too, so that a wrong seed is an error even if a filter skips the test.
   seedsOf(options, process.env);
-  // A case has its faults and its network, but `replay` would take these two settings from the module.
-  const isReplayable = typeof first !== 'string' && settings.timeoutMs === undefined && settings.crashesMax === undefined;
+  // A case has its faults and its network, but `replay` would take these settings from the module.
+  const isReplayable =
+    typeof first !== 'string' && [settings.timeoutMs, settings.crashesMax, settings.invariants].every((one) => one === undefined);
   const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
 
   test(name, { timeout }, async ({ task }) => {

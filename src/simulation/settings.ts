@@ -4,6 +4,7 @@ import type { OptionNames } from '../core/options.js';
 import { type NetworkShape, PROFILES } from '../core/run.js';
 import type { Scenario } from '../core/scenario.js';
 import { UsageError } from '../core/usage-error.js';
+import { withInvariants } from './given-invariants.js';
 import { micros, type SimulationOptions } from './sim.js';
 
 export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
@@ -12,6 +13,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   latencyMs: true,
   lossPercent: true,
   crashesMax: true,
+  invariants: true,
 };
 
 /** Loss is counted in thousandths. */
@@ -50,10 +52,11 @@ const networkOf = ({ latencyMs, lossPercent }: SimulationOptions): Partial<Netwo
 /** A copy of the scenario in which the given options replace its own settings. Throws UsageError for a wrong value. */
 export function withSettings<S extends Scenario>(owner: string, scenario: S, options: SimulationOptions): S {
   checkValues(owner, options);
-  const { faults, timeoutMs, crashesMax } = options;
+  const { faults, timeoutMs, crashesMax, invariants } = options;
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
     ...(faults === undefined ? {} : { faults }),
+    ...(invariants === undefined ? {} : { invariants: withInvariants(owner, scenario.invariants, invariants) }),
     ...(timeoutMs === undefined ? {} : { convergenceMicros: micros(timeoutMs) }),
     ...(crashesMax === undefined ? {} : { budget: (...given) => ({ ...scenario.budget(...given), downMax: crashesMax }) }),
   };

@@ -2,6 +2,7 @@
 import type { Arbitrary } from 'fast-check';
 import type { HistoryModelName } from '../checkers/histories/history-models.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
+import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../sim/environment.js';
 import type { HostHandle, HostOptions } from '../sim/hosts.js';
@@ -91,6 +92,8 @@ export interface SimulationOptions {
   readonly lossPercent?: number;
   /** Hosts that faults may bring down at the same time; 1 when left out. */
   readonly crashesMax?: number;
+  /** Invariants that read the events of every run: groups of 'kelpie-dst/invariants', or your own. */
+  readonly invariants?: readonly (Invariant | readonly Invariant[])[];
 }
 
 /** The body of a simulation. */

@@ -1,0 +1,133 @@
+/** Offers the invariants of one spec to other programs, which emit the events that the invariants read. */
+import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { invariants } from '../index.js';
+import { DEFAULTS, type EventOf, type EventType, REQUIRED } from './event-fields.js';
+
+/** The invariants of one spec. Pass it as `invariants` to `simulation()` or `defineScenario()`. */
+export interface InvariantGroup<Type extends EventType> extends ReadonlyArray<Invariant> {
+  /** The events that a program may emit for this group. */
+  readonly eventTypes: readonly Type[];
+  /** Emits an event from this host. Throws UsageError for an event that the group does not read, or that lacks a field. */
+  emit(host: { readonly tracer: Tracer }, event: EventOf<Type>): void;
+}
+
+/** The events of a group: `GroupEvent<typeof wal>`. */
+export type GroupEvent<Group> = Group extends { readonly eventTypes: readonly (infer Type extends EventType)[] } ? EventOf<Type> : never;
+
+export interface GroupDescription<Type extends EventType> {
+  /** The name of the export. */
+  readonly name: string;
+  readonly module: string;
+  /** A run must have one of these, or the group has checked nothing. */
+  readonly main: readonly Type[];
+  /** The other events that the invariants read, without those of the simulator. */
+  readonly others: readonly Type[];
+}
+
+export function groupOf<const Type extends EventType>(description: GroupDescription<Type>): InvariantGroup<Type> {
+  const { name, module, main, others } = description;
+  const eventTypes = [...main, ...others];
+  const members = invariants.filter(({ spec }) => spec?.startsWith(`${module}!`) === true).map((one) => memberOf(one, eventTypes));
+  return Object.assign([...members, eventsArrive(description)], {
+    eventTypes,
+    emit({ tracer }: { readonly tracer: Tracer }, event: ProgramEvent): void {
+      if (!eventTypes.some((type) => type === event.type))
+        throw new UsageError(`${name} reads no event '${event.type}'; emit one of ${eventTypes.join(', ')}`);
+      const missing = missingField(event);
+      if (missing !== undefined) throw new UsageError(`${name}.emit: the event ${event.type} needs the field '${missing}'`);
+      tracer.emit(completed(event));
+    },
+  });
+}
+
+const completed = (event: ProgramEvent): ProgramEvent => ({ ...(DEFAULTS as Readonly<Record<string, object>>)[event.type], ...event });
+
+const missingField = (event: ProgramEvent): string | undefined =>
+  (REQUIRED as Readonly<Record<string, readonly string[]>>)[event.type]?.find((field) => Reflect.get(event, field) === undefined);
+
+/** The event itself, or the one that a program has printed as a line of JSON. Undefined unless it has one of the types. */
+function eventIn(event: TraceEvent, types: readonly string[]): TraceEvent | undefined {
+  const body = event.body.type === 'log' ? printedBy(event) : event.body;
+  return body !== undefined && types.includes(body.type) ? { ...event, body: completed(body) } : undefined;
+}
+
+function printedBy({ text = '' }: TraceEvent): ProgramEvent | undefined {
+  try {
+    return text.startsWith('{') ? (JSON.parse(text) as ProgramEvent) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The invariant with printed events too. Without any event of the program, its judgement is unknown. */
+function memberOf(invariant: Invariant, groupTypes: readonly string[]): Invariant {
+  const { eventTypes = [] } = invariant;
+  const own = eventTypes.filter((type) => groupTypes.includes(type));
+  return {
+    ...invariant,
+    eventTypes: [...eventTypes, 'log'],
+    start(...settings) {
+      const checker = invariant.start(...settings);
+      let hasSeen = false;
+      return {
+        observe(event) {
+          if (event.body.type !== 'log' && !own.includes(event.body.type)) return checker.observe(event);
+          const read = eventIn(event, own);
+          // `eventsArrive` reports an incomplete event.
+          if (read === undefined || missingField(read.body) !== undefined) return undefined;
+          hasSeen = true;
+          return checker.observe(read);
+        },
+        finish: () => (hasSeen ? checker.finish?.() : 'unknown'),
+      };
+    },
+  };
+}
+
+const INTERRUPTIONS = ['kill', 'crash', 'pause'];
+
+/** Fails a run in which the group could not check anything, unless a fault may have stopped the program before its first event. */
+function eventsArrive({ name, main, others }: GroupDescription<EventType>): Invariant {
+  const types = [...main, ...others];
+  return {
+    id: `${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}-events`,
+    statement: `The program emits the events that the invariants of ${name} check.`,
+    kind: 'always',
+    eventTypes: [...types, ...INTERRUPTIONS, 'fault', 'log', 'phase'],
+    start() {
+      let hasSeen = false;
+      let hasFault = false;
+      let isInterrupted = false;
+      let last: TraceEvent | undefined;
+      return {
+        observe(event) {
+          last = event;
+          hasFault ||= event.body.type === 'fault';
+          isInterrupted ||= INTERRUPTIONS.includes(event.body.type);
+          const body = eventIn(event, types)?.body;
+          if (body === undefined) return undefined;
+          hasSeen ||= main.some((type) => type === body.type);
+          const missing = missingField(body);
+          return missing === undefined
+            ? undefined
+            : violationAt(event, `the event ${body.type} has the field '${missing}'`, 'it is missing');
+        },
+        finish() {
+          if (hasSeen) return undefined;
+          if (hasFault && isInterrupted) return 'unknown';
+          const seen = `none, so ${name} has checked nothing; call ${name}.emit(host, event), or print the event as a line of JSON`;
+          return {
+            expected: `an event of the type ${main.join(' or ')}`,
+            seen,
+            atMicros: last?.at ?? 0,
+            nodes: [],
+            event: last?.index ?? 0,
+          };
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,96 @@
+/** The invariant groups in the simulations of a user. */
+import { describe, expect, test } from 'vitest';
+import { invariants } from '../../invariants/index.js';
+import { WORLD_SENTENCES } from '../../src/core/trace.js';
+import { prepareHere } from '../testing/run-here.js';
+import { draw, type HostProgram, type Run, simulate, simulation, type SimulationOptions } from './index.js';
+import * as groups from './invariants.js';
+
+const { actorState, singleActivation, wal } = groups;
+
+async function runOf(given: SimulationOptions['invariants'], ...programs: readonly HostProgram<void>[]): Promise<Run> {
+  const scenario = simulation('groups', given === undefined ? {} : { invariants: given }, async (sim) => {
+    for (const [at, program] of programs.entries()) await sim.host(`h${at}`, program).finished;
+  });
+  return (await simulate(draw(1, scenario), { scenario })).run;
+}
+
+const violatedIn = ({ violations }: Run): readonly string[] => violations.map(({ invariant }) => invariant);
+
+describe.each(Object.entries(groups))('%s', (_, group) => {
+  test('lists exactly the events that its invariants read', () => {
+    const read = invariants.filter(({ id }) => group.some((member) => member.id === id)).flatMap(({ eventTypes = [] }) => eventTypes);
+    expect(new Set<string>(group.eventTypes)).toEqual(new Set(read.filter((type) => !(type in WORLD_SENTENCES))));
+  });
+
+  test('fails a run without its events, in which no invariant holds', async () => {
+    const run = await runOf(group, () => console.log('{ not JSON'));
+    expect(run.violations).toMatchObject([{ invariant: group.at(-1)?.id, seen: expect.stringContaining('has checked nothing') as string }]);
+    expect(group.map(({ id }) => run.judgements[id])).not.toContain('holds');
+  });
+});
+
+test('every invariant of a spec is in a group', () => {
+  const grouped = Object.values(groups).flatMap((group) => group.map(({ id }) => id));
+  expect(invariants.filter(({ id, spec }) => spec !== undefined && !grouped.includes(id))).toEqual([]);
+});
+
+test.each([
+  [1, []],
+  [0, ['durability']],
+])('wal reads events that are printed: a recovery with %i entries', async (entries, violated) => {
+  const run = await runOf(wal, () => {
+    console.log(JSON.stringify({ type: 'wal.append', id: 1, key: 'a' }));
+    console.log(JSON.stringify({ type: 'wal.recover', entries, pending: entries, nextId: 2 }));
+  });
+  expect(violatedIn(run)).toEqual(violated);
+});
+
+test.each([
+  [null, []],
+  [8, ['rollback-correctness']],
+])('actorState compares the state after a rollback: %s', async (state, violated) => {
+  const run = await runOf(actorState, (host) => {
+    actorState.emit(host, { type: 'activate.load', actor: 'a', token: 1, stateVersion: 0, state: null });
+    actorState.emit(host, { type: 'rollback', actor: 'a', token: 1, request: null, reason: 'error', state });
+  });
+  expect(violatedIn(run)).toEqual(violated);
+});
+
+test('several groups are checked together', async () => {
+  const grant: HostProgram<void> = (host) =>
+    singleActivation.emit(host, { type: 'claim.commit', actor: 'lock', claim: host.name, token: 1, version: -1 });
+  const append: HostProgram<void> = (host) => wal.emit(host, { type: 'wal.append', id: 1, key: 'a' });
+  expect(violatedIn(await runOf([wal, singleActivation], append, grant))).toEqual([]);
+  expect(violatedIn(await runOf([wal, singleActivation], grant))).toEqual(['wal-events']);
+  expect(violatedIn(await runOf([wal, singleActivation], append, grant, grant))).toEqual(['single-activation']);
+});
+
+test('a run in which a fault kills the program is not blamed for missing events, and the other runs are', async () => {
+  const scenario = simulation('silent', { faults: ['crash/kill'], invariants: wal }, async (sim) => {
+    sim.host('log', (host) => host.handle(() => null));
+    await sim.sleep(100);
+  });
+  await prepareHere(scenario);
+  const seen = new Set<string>();
+  for (let seed = 0; seed < 30; seed++) {
+    const { run, trace } = await simulate(draw(seed, scenario), { scenario, record: true });
+    seen.add(`${trace.some(({ body }) => body.type === 'kill')} ${run.judgements['wal-events']}`);
+  }
+  expect(seen).toEqual(new Set(['true unknown', 'false violated']));
+});
+
+test('an event with a wrong type or without a field is rejected', async () => {
+  const host = { tracer: { emit: () => undefined, count: () => undefined } };
+  expect(() => wal.emit(host, { type: 'wal.apend' } as never)).toThrow("wal reads no event 'wal.apend'; emit one of wal.append, ");
+  expect(() => wal.emit(host, { type: 'wal.append', key: 'a' } as never)).toThrow("the event wal.append needs the field 'id'");
+  const run = await runOf(wal, () => console.log(JSON.stringify({ type: 'wal.append', key: 'a' })));
+  expect(run.violations).toMatchObject([{ invariant: 'wal-events', expected: "the event wal.append has the field 'id'" }]);
+});
+
+test.each([
+  [['wal'], 'invariants must be an array of invariants or groups'],
+  [[wal, wal], "has two invariants with the id 'atomic-visibility'"],
+])('a wrong option invariants is rejected: %#', (given, message) => {
+  expect(() => simulation('groups', { invariants: given as never }, () => undefined)).toThrow(message);
+});
