@@ -4,8 +4,15 @@ import { UsageError } from '../../src/core/usage-error.js';
 
 export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 
+/**
+ * Node ignores SIGXFSZ, so that a write beyond `ulimit -f` fails with EFBIG. write-file-atomic would end the process on that signal, or restore
+ * the default that does, unless there is another listener.
+ */
+function keepRunning(): void {}
+
 /** Replaces the file, or rejects with the error of the system and leaves the file as it was. Creates no folder. */
 export async function writeWhole(path: string, content: FileContent): Promise<void> {
+  if (!process.listeners('SIGXFSZ').includes(keepRunning)) process.on('SIGXFSZ', keepRunning);
   // Loaded only here: most threads write nothing.
   const { default: writeFileAtomic } = await import('write-file-atomic');
   // write-file-atomic asks the system only once to write, and does not notice when it has written only a part. `writeFile` asks until
@@ -63,8 +70,9 @@ export const unwritten = (path: string, what: string, error: unknown): UsageErro
   new UsageError(`the ${what} cannot be written to '${path}': ${(error as Error).message}; ${remedyOf(error)}`);
 
 const FULL = 'free some space, or name a file on another disk';
+const TOO_LARGE = "raise the limit on file sizes with 'ulimit -f', or name a file on another disk";
 const TOO_MANY = "close other programs, or raise the limit on open files with 'ulimit -n'";
-const REMEDIES: Readonly<Record<string, string>> = { ENOSPC: FULL, EDQUOT: FULL, EFBIG: FULL, EMFILE: TOO_MANY, ENFILE: TOO_MANY };
+const REMEDIES: Readonly<Record<string, string>> = { ENOSPC: FULL, EDQUOT: FULL, EFBIG: TOO_LARGE, EMFILE: TOO_MANY, ENFILE: TOO_MANY };
 
 /** What to do about an error of the system. */
 export const remedyOf = (error: unknown): string =>

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import writeFileAtomic from 'write-file-atomic';
 import { z } from 'zod';
+import { replaceFile } from './replace-file.js';
 
 const POSITION = z.strictObject({ line: z.int().min(0), column: z.int().min(0) });
 
@@ -142,7 +142,7 @@ export class ResultStore {
   #write(stored: Stored): void {
     this.#stored = stored;
     mkdirSync(dirname(this.#path), { recursive: true });
-    writeFileAtomic.sync(this.#path, `${JSON.stringify(stored, undefined, 1)}\n`);
+    replaceFile(this.#path, `${JSON.stringify(stored, undefined, 1)}\n`);
   }
 }
 

@@ -1,9 +1,9 @@
 /** Stores which survivors of the storm unit tests kill. It has its own file, because a storm may write its results at the same time. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import writeFileAtomic from 'write-file-atomic';
 import { z } from 'zod';
 import type { MutantVerdict } from './verdicts.js';
+import { replaceFile } from './replace-file.js';
 
 const STORED = z.strictObject({
   version: z.literal(2),
@@ -47,7 +47,7 @@ export class TestResults {
     this.#killers[key] = killer ?? null;
     mkdirSync(this.#folder, { recursive: true });
     const stored = { version: 2, killers: this.#killers };
-    writeFileAtomic.sync(join(this.#folder, 'tests.json'), `${JSON.stringify(stored, undefined, 1)}\n`);
+    replaceFile(join(this.#folder, 'tests.json'), `${JSON.stringify(stored, undefined, 1)}\n`);
   }
 
   /**

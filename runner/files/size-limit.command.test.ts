@@ -1,0 +1,53 @@
+/** Under a limit on file sizes, the system writes a part of the data and reports success, as it does on a disk that fills up. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { bin } from '../fixtures/built.js';
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-limit-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** @param blocks of 512 bytes */
+const limited = (blocks: number | 'unlimited', line: string) =>
+  spawnSync('sh', ['-c', `ulimit -f ${blocks}; exec "$0" "$1" ${line}`, process.execPath, bin], { cwd: folder, encoding: 'utf8' });
+
+const FAILING = '--scenario wal-recovery --bug wal-no-fsync';
+const REFUSED = { status: 2, stderr: expect.stringMatching(/EFBIG[^]*(?:ulimit -f|--resume)/) as string };
+
+test.each([
+  ['trace', `run ${FAILING} --seed 0 --trace old`],
+  ['page', `run ${FAILING} --seed 0 --html old`],
+  ['case file', `shrink 0 ${FAILING} --runs 2 --workers 1 --out old`],
+])('a %s that does not fit leaves the old file as it was', (_, line) => {
+  writeFileSync(join(folder, 'old'), 'before');
+  expect(limited(1, line)).toMatchObject(REFUSED);
+  expect([readdirSync(folder), readFileSync(join(folder, 'old'), 'utf8')]).toEqual([['old'], 'before']);
+});
+
+test('a storm keeps only whole results, and can be resumed', () => {
+  const storm = `storm ${FAILING} --seeds 1 --workers 1 --no-shrink --out found`;
+  expect(limited(1, storm)).toMatchObject(REFUSED);
+  expect(readFileSync(join(folder, 'found/results.jsonl'), 'utf8')).toBe('');
+  expect(limited('unlimited', `${storm} --resume`).status).toBe(1);
+  const report = readFileSync(join(folder, 'found/report.json'), 'utf8');
+  expect(limited(1, 'report found')).toMatchObject(REFUSED);
+  expect(readFileSync(join(folder, 'found/report.json'), 'utf8')).toBe(report);
+});
+
+test('redirected output that is cut is an error', () => {
+  expect(limited(1, 'list faults --json > faults.json')).toMatchObject(REFUSED);
+  expect(limited(1, 'list faults --json > faults.json 2>&1').status).toBe(2);
+  expect(limited('unlimited', 'list faults --json > faults.json').status).toBe(0);
+  expect(JSON.parse(readFileSync(join(folder, 'faults.json'), 'utf8'))).toContainEqual(expect.objectContaining({ id: 'network/loss' }));
+});
+
+test('init leaves no part of a file, which the next call would keep', () => {
+  writeFileSync(join(folder, 'package.json'), '{}');
+  expect(limited(1, 'init')).toMatchObject(REFUSED);
+  expect(existsSync(join(folder, '.github/workflows/simulation.yml'))).toBe(false);
+});
