@@ -9,7 +9,15 @@ import { CORE, LAYERS, type Layer } from './layers.js';
 /** A sentence that names the file and the rule. */
 export type Finding = string;
 
-const PURE_PACKAGES = ['@noble/hashes', 'zod', 'fast-check', 'fastest-levenshtein', '@cfworker/json-schema', '@standard-schema/spec'];
+const PURE_PACKAGES = [
+  '@noble/hashes',
+  'seedrandom',
+  'zod',
+  'fast-check',
+  'fastest-levenshtein',
+  '@cfworker/json-schema',
+  '@standard-schema/spec',
+];
 /** These files wrap what the other pure files may not use. */
 const PURE_EXCEPTIONS = ['src/sim/drain.ts', 'src/sim/rejections.ts', 'src/sim/guard.ts', 'src/sim/guard/'];
 

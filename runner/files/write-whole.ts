@@ -1,24 +1,62 @@
 /** Writes files whole or not at all, also on a disk that fills up. */
-import { open, unlink, writeFile } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { open, realpath, rename, stat, unlink, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 
 export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 
-/**
- * Node ignores SIGXFSZ, so that a write beyond `ulimit -f` fails with EFBIG. write-file-atomic would end the process on that signal, or restore
- * the default that does, unless there is another listener.
- */
-function keepRunning(): void {}
+/** Beside the file, because a rename is atomic only within one file system. */
+const temporaryFor = (path: string): string => join(dirname(path), `.${randomUUID()}.tmp`);
 
-/** Replaces the file, or rejects with the error of the system and leaves the file as it was. Creates no folder. */
+/** Files that are being written. A second Ctrl-C ends the process without running `finally`. */
+const unfinished = new Set<string>();
+
+function removeUnfinished(): void {
+  for (const path of unfinished) rmSync(path, { force: true });
+}
+
+/**
+ * Replaces the file, or rejects with the error of the system and leaves the file as it was. Follows a link, keeps the permissions, and creates
+ * no folder. The package write-file-atomic does not notice a short write, and ends the process when `ulimit -f` is reached.
+ */
 export async function writeWhole(path: string, content: FileContent): Promise<void> {
-  if (!process.listeners('SIGXFSZ').includes(keepRunning)) process.on('SIGXFSZ', keepRunning);
-  // Loaded only here: most threads write nothing.
-  const { default: writeFileAtomic } = await import('write-file-atomic');
-  // write-file-atomic asks the system only once to write, and does not notice when it has written only a part. `writeFile` asks until
-  // everything is written or an error says why not.
-  const fill = (temporary: string): unknown => writeFile(temporary, content, { flag: 'r+' });
-  await writeFileAtomic(path, '', { tmpfileCreated: fill });
+  const target = await realpath(path).catch(() => path);
+  const before = await stat(target).catch(() => undefined);
+  const temporary = temporaryFor(target);
+  const file = await open(temporary, 'wx', before?.mode);
+  if (unfinished.size === 0) process.on('exit', removeUnfinished);
+  unfinished.add(temporary);
+  try {
+    try {
+      await writeFile(file, content);
+      if (before !== undefined) {
+        // Only root may give a file away, and some file systems have neither owners nor permissions.
+        await file.chown(before.uid, before.gid).catch(() => {});
+        await file.chmod(before.mode).catch(() => {});
+      }
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(temporary, target);
+  } finally {
+    rmSync(temporary, { force: true });
+    unfinished.delete(temporary);
+    if (unfinished.size === 0) process.off('exit', removeUnfinished);
+  }
+}
+
+/** Replaces a file of the tool's own, or throws and leaves it as it was. */
+export function writeWholeSync(path: string, text: string): void {
+  const temporary = temporaryFor(path);
+  try {
+    writeFileSync(temporary, text, { flush: true });
+    renameSync(temporary, path);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
 }
 
 /** `writeWhole` for a result of a command. Throws UsageError; `what` names the result in the message. */

@@ -2,14 +2,19 @@
  * Labelled random streams. Only the seed and the path of labels determine a stream, so an additional draw in one place does not change the
  * draws of another.
  */
+import alea from 'seedrandom/lib/alea.js';
 import type { Random } from '../core/ports.js';
 import type { Seed } from '../core/run.js';
-import { Alea } from './alea.js';
 
 const TWO_32 = 4294967296;
 
+interface Alea {
+  /** The next 32 bits, as a signed integer. */
+  int32(): number;
+}
+
 /** The generator of the stream with this path. */
-type Words = (path: string) => Pick<Alea, 'word'>;
+type Words = (path: string) => Alea;
 
 class Stream implements Random {
   readonly #parent: Stream | undefined;
@@ -89,7 +94,7 @@ class Stream implements Random {
 
   #word(): number {
     this.#generator ??= this.#words(this.#path());
-    return this.#generator.word() >>> 0;
+    return this.#generator.int32() >>> 0;
   }
 
   #doubleWord(): number {
@@ -101,7 +106,7 @@ class Stream implements Random {
 /** Without escaping, a slash inside a label could give two paths the same name. */
 const escaped = (label: string): string => (/[%/]/.test(label) ? label.split('%').join('%25').split('/').join('%2F') : label);
 
-const wordsOf = (path: string): Alea => new Alea(path);
+const wordsOf = (path: string): Alea => alea(path);
 
 /** The root stream of a run. */
 export function randomOf(seed: Seed): Random {
@@ -117,6 +122,6 @@ export function redrawnRandomOf(seed: Seed, isLater: () => boolean, nth: number)
     const before = wordsOf(path);
     let after: Alea | undefined;
     // No label contains a question mark after a slash without an escape, so this is no other stream.
-    return { word: () => (isLater() ? (after ??= wordsOf(`${path}/?${nth}`)) : before).word() };
+    return { int32: () => (isLater() ? (after ??= wordsOf(`${path}/?${nth}`)) : before).int32() };
   });
 }

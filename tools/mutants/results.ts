@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { replaceFile } from './replace-file.js';
+import { writeWholeSync } from '../../runner/files/write-whole.js';
 
 const POSITION = z.strictObject({ line: z.int().min(0), column: z.int().min(0) });
 
@@ -142,7 +142,7 @@ export class ResultStore {
   #write(stored: Stored): void {
     this.#stored = stored;
     mkdirSync(dirname(this.#path), { recursive: true });
-    replaceFile(this.#path, `${JSON.stringify(stored, undefined, 1)}\n`);
+    writeWholeSync(this.#path, `${JSON.stringify(stored, undefined, 1)}\n`);
   }
 }
 

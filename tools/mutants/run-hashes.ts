@@ -6,7 +6,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { replaceFile } from './replace-file.js';
+import { writeWholeSync } from '../../runner/files/write-whole.js';
 
 const HASHES = z.array(z.string());
 const DIFFERING = z.int().min(0);
@@ -24,7 +24,7 @@ export class RunHashes {
   keep(hashes: readonly string[]): void {
     rmSync(this.#folder, { recursive: true, force: true });
     mkdirSync(this.#folder, { recursive: true });
-    replaceFile(join(this.#folder, 'original.json'), JSON.stringify(hashes));
+    writeWholeSync(join(this.#folder, 'original.json'), JSON.stringify(hashes));
     this.#hashes = hashes;
   }
 
@@ -41,7 +41,7 @@ export class RunHashes {
 
   /** Stores how many runs differ with this mutant. `mutantId` is Stryker's. */
   record(mutantId: string, differing: number): void {
-    replaceFile(this.#pathOf(mutantId), JSON.stringify(differing));
+    writeWholeSync(this.#pathOf(mutantId), JSON.stringify(differing));
   }
 
   /** The number of runs that differ with this mutant. Throws when none is stored. */

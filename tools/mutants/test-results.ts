@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { MutantVerdict } from './verdicts.js';
-import { replaceFile } from './replace-file.js';
+import { writeWholeSync } from '../../runner/files/write-whole.js';
 
 const STORED = z.strictObject({
   version: z.literal(2),
@@ -47,7 +47,7 @@ export class TestResults {
     this.#killers[key] = killer ?? null;
     mkdirSync(this.#folder, { recursive: true });
     const stored = { version: 2, killers: this.#killers };
-    replaceFile(join(this.#folder, 'tests.json'), `${JSON.stringify(stored, undefined, 1)}\n`);
+    writeWholeSync(join(this.#folder, 'tests.json'), `${JSON.stringify(stored, undefined, 1)}\n`);
   }
 
   /**
