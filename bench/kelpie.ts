@@ -26,8 +26,8 @@ import type { Case } from '../src/core/run.js';
 import type { RunnableScenario } from '../src/core/scenario.js';
 import { simulate } from '../src/sim/simulate.js';
 import { type BenchRow, median, perSecond, processorMs, sideBySide } from './bench.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const ROUNDS = 3;
 /** Each caller has an actor or a key of its own, because a conflict would repeat the work. */
 const CALLERS = 16;

@@ -13,8 +13,8 @@ import type { Micros, NodeId } from '../src/core/ports.js';
 import type { PeerAddress } from '../src/real/tcp-transport.js';
 import type { BenchRow } from './bench.js';
 import type { NodeOrder, NodeReport, NodeStart } from './node-process.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 /** Longest time that a failover may take beyond the lease and the detection of the failure. */
 const WORK_MICROS: Micros = 5 * SECOND;
 const SIMULATED_MICROS_MAX: Micros = 600 * SECOND;

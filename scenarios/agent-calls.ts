@@ -10,8 +10,8 @@ import { agentScenario } from './builders/agent-scenario.js';
 import { loopGoals, seen } from './builders/coverage-goals.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND = 1_000_000;
 const AGENTS = ['g1', 'g2', 'g3'] as const;
 const DEADLINES_MICROS = [5 * SECOND, 30 * SECOND];
 /** One more than Kelpie allows in a chain. */

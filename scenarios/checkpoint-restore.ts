@@ -11,13 +11,13 @@ import { span } from '../src/kelpie/keys.js';
 import { Lane } from '../src/kelpie/lane.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { readRange } from '../src/kelpie/store.js';
-import { DatabaseError, type Micros, type Platform, transact, type Transaction } from '../src/core/ports.js';
+import { DatabaseError, type Platform, transact, type Transaction } from '../src/core/ports.js';
 import { allInvariantsExcept } from './builders/kelpie-system.js';
 import { checkpointGoals } from './builders/coverage-goals.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { type Storage, storageScenario } from './builders/storage-scenario.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const DIGITS = 9;
 /** More than any case has. */
 const PUTS_MAX = 10_000;

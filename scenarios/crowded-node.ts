@@ -9,8 +9,8 @@ import { numbered } from './workloads/draw-operations.js';
 import type { NotebookOperation } from './workloads/notebook-client.js';
 import { notebookScenario } from './builders/notebook-scenario.js';
 import { type Scenario, serverIds } from '../src/core/scenario.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND = 1_000_000;
 const DEADLINE_MICROS = 10 * SECOND;
 export const crowdedNode: Scenario<KelpieParts> = notebookScenario({
   id: 'crowded-node',

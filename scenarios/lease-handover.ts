@@ -8,8 +8,8 @@ import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-cli
 import { notebookScenario } from './builders/notebook-scenario.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { drawOperations, pickHot, evenMoments } from './workloads/draw-operations.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND = 1_000_000;
 const BOOKS = ['notebook:b1', 'notebook:b2'];
 
 export const leaseHandover: Scenario<KelpieParts> = notebookScenario({

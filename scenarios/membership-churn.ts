@@ -9,8 +9,8 @@ import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-cli
 import { notebookScenario } from './builders/notebook-scenario.js';
 import { serverIds, type Scenario } from '../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot, numbered } from './workloads/draw-operations.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND = 1_000_000;
 const BOOKS = numbered('notebook:b', 4);
 
 export const membershipChurn: Scenario<KelpieParts> = notebookScenario({

@@ -5,7 +5,6 @@
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Migrations } from '../src/kelpie/migration/migrations.js';
 import { Reminders } from '../src/kelpie/reminders/reminders.js';
-import type { Micros } from '../src/core/ports.js';
 import { alarmType } from './workloads/alarm-actor.js';
 import { AlarmClient, drawAlarmOperation } from './workloads/alarm-client.js';
 import { reminderGoals } from './builders/coverage-goals.js';
@@ -13,8 +12,8 @@ import { drawBurstMoments, drawOperations, numbered } from './workloads/draw-ope
 import { kelpieScenario } from './builders/kelpie-scenario.js';
 import { allInvariantsExcept } from './builders/kelpie-system.js';
 import type { Scenario } from '../src/core/scenario.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const NODES = 3;
 const ALARMS = numbered('a', 2);
 

@@ -6,7 +6,7 @@ import { Attached } from '../src/core/attached.js';
 import type { ActorType } from '../src/kelpie/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Micros, NodeId, Platform } from '../src/core/ports.js';
+import type { NodeId, Platform } from '../src/core/ports.js';
 import type { HostHandle, Hosts } from '../src/sim/hosts.js';
 import { memberGoals, seen } from './builders/coverage-goals.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, numbered, pickHot } from './workloads/draw-operations.js';
@@ -15,8 +15,8 @@ import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-cli
 import { notebookScenario } from './builders/notebook-scenario.js';
 import { performOnSchedule } from './builders/kelpie-system.js';
 import { type Scenario, serverIds, type Stage } from '../src/core/scenario.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const BOOKS = numbered('notebook:b', 3);
 /** Clients 1 and 2 use notebooks. */
 const OPERATOR = 3;

@@ -15,8 +15,8 @@ import { allInvariantsExcept } from './builders/kelpie-system.js';
 import { notebookActors } from './workloads/notebook-actors.js';
 import { NotebookClient, type NotebookOperation } from './workloads/notebook-client.js';
 import type { Scenario } from '../src/core/scenario.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const KEPT = { min: 9 * SECOND, max: 12 * SECOND, normal: 10 * SECOND };
 /** A client repeats a request within two deadlines and a pause, which is less than `KEPT`. */
 const DEADLINE_MICROS: Micros = 2 * SECOND;

@@ -9,8 +9,8 @@ import type { NotebookOperation } from './workloads/notebook-client.js';
 import { notebookScenario } from './builders/notebook-scenario.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND = 1_000_000;
 const BOOKS = ['notebook:b1', 'notebook:b2', 'diary:d1'];
 
 export const shutdownRestart: Scenario<KelpieParts> = notebookScenario({

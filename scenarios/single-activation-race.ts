@@ -8,8 +8,8 @@ import { drawNoteOrRead, type NotebookOperation } from './workloads/notebook-cli
 import { notebookScenario } from './builders/notebook-scenario.js';
 import { serverIds, type Scenario } from '../src/core/scenario.js';
 import { drawRounds, numbered, evenMoments } from './workloads/draw-operations.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND = 1_000_000;
 const BOOKS = numbered('notebook:b', 3);
 
 export const singleActivationRace: Scenario<KelpieParts> = notebookScenario({

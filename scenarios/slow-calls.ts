@@ -3,14 +3,13 @@
  * last, and some longer than their callers wait.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import type { Micros } from '../src/core/ports.js';
 import { loadGoals, seen } from './builders/coverage-goals.js';
 import type { NotebookOperation } from './workloads/notebook-client.js';
 import { notebookScenario } from './builders/notebook-scenario.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { drawOperations, evenMoments, numbered, pickHot } from './workloads/draw-operations.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const BOOKS = numbered('notebook:b', 3);
 
 export const slowCalls: Scenario<KelpieParts> = notebookScenario({

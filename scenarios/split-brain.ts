@@ -7,8 +7,8 @@ import { Membership } from '../src/kelpie/membership/membership.js';
 import { leaseGoals, memberGoals } from './builders/coverage-goals.js';
 import { drawSteadyUse, notebookScenario } from './builders/notebook-scenario.js';
 import { serverIds, type Scenario } from '../src/core/scenario.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND = 1_000_000;
 const BOOKS = ['notebook:b1', 'notebook:b2'];
 
 export const splitBrain: Scenario<KelpieParts> = notebookScenario({

@@ -17,8 +17,8 @@ import { allInvariantsExcept } from './builders/kelpie-system.js';
 import { walGoals } from './builders/coverage-goals.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { type Storage, storageScenario } from './builders/storage-scenario.js';
+import { SECOND } from '../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 /** How long the log remembers a completed operation: longer than a client repeats a request. A full log refuses requests for as long. */
 const KEPT_MICROS: Micros = 12 * SECOND;
 const CLEANUP_MICROS: Micros = SECOND;

@@ -1,7 +1,5 @@
 /** The highest values that any scenario draws for its time-outs and limits. Checkers assume them for knobs that a scenario does not draw. */
-import type { Micros } from '../../src/core/ports.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../../src/core/time.js';
 
 export const KNOB_MAXIMA = {
   leaseMicros: 15 * SECOND,

@@ -18,6 +18,7 @@ import { simulate } from '../../src/sim/simulate.js';
 import { invoked } from '../fixtures/client-operations.js';
 import type { ViolationDetails, Knobs } from '../../src/core/invariant.js';
 import { workSucceeds } from './work-succeeds.js';
+import { SECOND } from '../../src/core/time.js';
 
 const SEEDS = 25;
 const TIMEOUT_MS = 60_000;
@@ -68,8 +69,6 @@ describe.each<[string, Scenario<KelpieParts>, KelpieParts, string]>([
     TIMEOUT_MS,
   );
 });
-
-const SECOND = 1_000_000;
 
 describe('a lease that expires without a fault', () => {
   const KNOBS: Knobs = {

@@ -21,10 +21,10 @@ import { type Budget, CAPABILITIES } from '../../src/core/seams.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions } from './case.js';
 import { onOtherHost, onServers, OPEN_CAPABILITIES, OTHER_HOST_EPISODES } from './dormant-faults.js';
+import { SECOND } from '../../src/core/time.js';
 
 export { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions };
 
-const SECOND: Micros = 1_000_000;
 const CHAOS_MICROS: readonly Micros[] = [4, 4, 8, 8, 16, 32].map((seconds) => seconds * SECOND);
 /** A shorter phase has no time for a workload. The limits of a longer one would exceed a safe integer. */
 const CHAOS_MICROS_MIN: Micros = 1_000;

@@ -2,8 +2,8 @@
 import type { Scenario } from '../../src/core/scenario.js';
 import type { OwnModules } from '../../src/node/loader/own-modules.js';
 import type { Config } from './project-parts.js';
+import { isObject } from '../../src/core/values.js';
 
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 const isScenario = (value: unknown): value is Scenario => isObject(value) && 'client' in value && 'budget' in value && 'draw' in value;
 export const isConfig = (value: unknown): value is Config =>
   isObject(value) && !isScenario(value) && ('scenarios' in value || 'faults' in value || 'invariants' in value);

@@ -61,6 +61,15 @@ export const COLOUR_FLAG = {
   describe: 'Use colours on a terminal; --no-color or NO_COLOR turns them off',
 } as const;
 
+/** How `replay` and `shrink` report a failure. */
+export const FAILURE_REPORT_FLAGS = {
+  html: HTML_FLAG,
+  when: WHEN_FLAG,
+  verbose: VERBOSE_FLAG,
+  json: JSON_FLAG,
+  color: COLOUR_FLAG,
+} as const;
+
 /** Throws UsageError, which lists the allowed words, for any other one. */
 export function oneOf<T extends string>(flag: string, words: readonly T[], value: string): T {
   const word = words.find((one) => one === value);

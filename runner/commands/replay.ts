@@ -8,7 +8,7 @@ import { type Case, EXIT } from '../../src/core/run.js';
 import { type Expected, expectedOf, verdictOf } from '../runs/case-verdict.js';
 import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
-import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
+import { FAILURE_REPORT_FLAGS, pageText, wantsColour } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { judgedRun } from '../runs/judged-run.js';
 import { type FirstDifference, firstDifference, judgeReplay, type Replayed } from '../runs/replay.js';
@@ -31,11 +31,7 @@ import { openWithNotice } from './built-in-notice.js';
 
 const REPLAY_FLAGS = {
   ...SEED_CASE_FLAGS,
-  html: HTML_FLAG,
-  when: WHEN_FLAG,
-  verbose: VERBOSE_FLAG,
-  json: JSON_FLAG,
-  color: COLOUR_FLAG,
+  ...FAILURE_REPORT_FLAGS,
 } as const;
 
 type ReplayArguments = InferredOptionTypes<typeof REPLAY_FLAGS> & { readonly what: string };

@@ -11,19 +11,7 @@ import { find } from '../cases/catalogue.js';
 import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { parseDuration } from './duration.js';
-import {
-  COLOUR_FLAG,
-  HTML_FLAG,
-  JSON_FLAG,
-  pageText,
-  VERBOSE_FLAG,
-  WHEN_FLAG,
-  WORKERS_FLAG,
-  once,
-  wantsColour,
-  wholeNumber,
-  workersOf,
-} from './flags.js';
+import { FAILURE_REPORT_FLAGS, pageText, WORKERS_FLAG, once, wantsColour, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { judgedRun } from '../runs/judged-run.js';
 import { runCase } from '../runs/run-case.js';
@@ -61,11 +49,7 @@ const SHRINK_FLAGS = {
     describe: 'Where the small case is saved; beside the file, or in this folder, when left out',
     coerce: once('out'),
   },
-  html: HTML_FLAG,
-  when: WHEN_FLAG,
-  verbose: VERBOSE_FLAG,
-  json: JSON_FLAG,
-  color: COLOUR_FLAG,
+  ...FAILURE_REPORT_FLAGS,
 } as const;
 
 type ShrinkArguments = InferredOptionTypes<typeof SHRINK_FLAGS> & { readonly what: string };

@@ -13,6 +13,7 @@ import { realPlatform } from '../entries/real.js';
 import { ConfigError, readNodeConfig } from '../../src/real/node-config.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { actors as demoActors } from './demo-actors.js';
+import { messageOf } from '../../src/core/values.js';
 
 const USAGE = `kelpie-node --config FILE
 
@@ -71,7 +72,7 @@ async function main(args: readonly string[]): Promise<number> {
     process.exit(code);
   } catch (error) {
     const isUsage = error instanceof UsageError || error instanceof ConfigError;
-    console.error(printableLines(`kelpie-node: ${error instanceof Error ? error.message : String(error)}`));
+    console.error(printableLines(`kelpie-node: ${messageOf(error)}`));
     return isUsage ? 2 : 1;
   }
 }
@@ -83,7 +84,7 @@ function configFile(args: readonly string[]): string | undefined {
     if (values.help === true) return undefined;
     if (values.config !== undefined) return values.config;
   } catch (error) {
-    throw new UsageError(`${error instanceof Error ? error.message : String(error)}\nUsage: kelpie-node --config FILE`);
+    throw new UsageError(`${messageOf(error)}\nUsage: kelpie-node --config FILE`);
   }
   throw new UsageError('--config is missing\nUsage: kelpie-node --config FILE');
 }

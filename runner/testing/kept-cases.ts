@@ -15,6 +15,7 @@ import { workloadOf } from '../cases/draw.js';
 import { moduleFor } from '../cases/case-module.js';
 import { expectedOf, verdictOf } from '../runs/case-verdict.js';
 import type { Simulated } from '../../src/sim/simulate.js';
+import { messageOf } from '../../src/core/values.js';
 
 const HASH_LENGTH = 8;
 
@@ -86,7 +87,7 @@ export async function offerCase({ run, trace }: Simulated, { file, module, again
       ...(trace.length === 0 ? {} : { log: logOf(trace) }),
     });
   } catch (error) {
-    return [`The case could not be saved: ${error instanceof Error ? error.message : String(error)}`];
+    return [`The case could not be saved: ${messageOf(error)}`];
   }
   return [
     ...(replay === undefined ? [] : [`Replay it: ${replay}`]),

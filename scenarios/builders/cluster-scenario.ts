@@ -34,8 +34,7 @@ import { auditMemory } from './node-memory.js';
 import { SandboxClient } from '../workloads/sandbox-client.js';
 import { sandboxNode } from './sandbox-scenario.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../../src/core/time.js';
 
 const OPENING = 100;
 /** Mostly short. In the longest runs leases expire and nodes fail and return several times. */

@@ -27,6 +27,7 @@ import {
 import { KELPIE_MEANS } from './kelpie-means.js';
 import { auditMemory } from './node-memory.js';
 import type { CoverageGoal, Scenario, SmallCase, Stage } from '../../src/core/scenario.js';
+import { SECOND } from '../../src/core/time.js';
 
 /** A client that performs the drawn operations of a scenario and records them in its history. */
 export interface WorkloadClient<Op> {
@@ -64,7 +65,6 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   verify(client: Client, workload: W): Promise<void>;
 }
 
-const SECOND: Micros = 1_000_000;
 export const KELPIE_OFFERS: readonly Capability[] = ['network', 'process', 'clock', 'schedule', 'database', 'resource', 'cluster'];
 export const KELPIE_CHAOS_MICROS: readonly Micros[] = [2 * SECOND, 4 * SECOND, 8 * SECOND];
 export const KELPIE_CONVERGENCE_MICROS: Micros = 120 * SECOND;

@@ -19,8 +19,7 @@ import { numbered } from '../workloads/draw-operations.js';
 import { History } from '../workloads/history.js';
 import { memoryProbe } from './node-memory.js';
 import { type KnobRange, type Stage, serverIds } from '../../src/core/scenario.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../../src/core/time.js';
 
 // Nodes
 

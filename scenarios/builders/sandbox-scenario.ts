@@ -7,8 +7,8 @@ import { kelpieScenario, type KelpieScenarioOptions } from './kelpie-scenario.js
 import { allInvariantsExcept } from './kelpie-system.js';
 import { SandboxClient, type SandboxOperation } from '../workloads/sandbox-client.js';
 import type { Scenario } from '../../src/core/scenario.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND = 1_000_000;
 const POOL_TIMES = { acquireMicros: 2 * SECOND, stepMicros: 2 * SECOND, sweepMicros: SECOND };
 
 type SandboxWorkload = Workload & {

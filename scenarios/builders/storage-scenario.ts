@@ -20,8 +20,8 @@ import { KELPIE_MEANS } from './kelpie-means.js';
 import { DRIFT_PARTS_PER_MILLION_MAX, kelpieTopicOf, performOnSchedule, SKEW_MICROS_MAX } from './kelpie-system.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, numbered } from '../workloads/draw-operations.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const ATTEMPT_MICROS: Micros = SECOND;
 /** The servers are independent, so more than two would add nothing. */
 const NODES = 2;

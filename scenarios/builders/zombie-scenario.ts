@@ -4,8 +4,8 @@ import { drawOperations, evenMoments } from '../workloads/draw-operations.js';
 import type { NotebookOperation } from '../workloads/notebook-client.js';
 import { notebookScenario } from './notebook-scenario.js';
 import type { Scenario } from '../../src/core/scenario.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND = 1_000_000;
 const BOOK = 'notebook:b1';
 
 export const zombieScenario = (design: Required<Pick<Scenario, 'id' | 'summary' | 'sometimes'>>): Scenario<KelpieParts> =>

@@ -8,8 +8,8 @@ import { Caller, directedActors, type Turn, TURNS } from './directed-actor.js';
 import { commits, type Director, refusal, emits, type EventBody } from './director.js';
 import type { CounterexampleStep, Playback, Player } from './counterexample.js';
 import { nodeNames } from './stage.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const [NODE, OTHER] = nodeNames(2) as readonly [NodeId, NodeId];
 const LEASE_MICROS: Micros = 4 * SECOND;
 const IDLE_MICROS: Micros = 1 * SECOND;

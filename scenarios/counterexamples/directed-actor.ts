@@ -13,6 +13,7 @@ import { type ActorRef, actorRef } from '../../src/kelpie/ids.js';
 import type { Json } from '../../src/kelpie/json.js';
 import type { Micros, NodeId, Platform } from '../../src/core/ports.js';
 import { Orders } from './orders.js';
+import { SECOND } from '../../src/core/time.js';
 
 export const TURNS = ['SetState', 'PutKv', 'Fail'] as const;
 export type Turn = (typeof TURNS)[number];
@@ -63,7 +64,6 @@ export const directedActors: readonly ActorType[] = [
   },
 ];
 
-const SECOND: Micros = 1_000_000;
 /** Longer than the director holds a request. */
 const ATTEMPT_MICROS: Micros = 20 * SECOND;
 const DEADLINE_MICROS: Micros = 30 * SECOND;

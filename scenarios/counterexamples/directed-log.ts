@@ -12,8 +12,8 @@ import { Emitter } from '../../src/kelpie/emitter.js';
 import { Wal, type WalEntry, type WalParts } from '../../src/kelpie/wal/wal.js';
 import { type Database, type Micros, type NodeId, type Platform, transact } from '../../src/core/ports.js';
 import { Orders } from './orders.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const EXECUTE = 'execute';
 const IMPOSSIBLE = 'impossible';
 const LOOK = 'look';

@@ -9,6 +9,7 @@ import type { DatabaseVerdict, DiskVerdict, Held, PacketVerdict, SeamEvent, Worl
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
 import type { TlaValue } from '../../runner/spec-checking/model-checkers/tla-value.js';
+import { SECOND } from '../../src/core/time.js';
 
 /** Which requests of a node pass its gate; the others are held. */
 export type Gate = 'open' | 'all but commits' | 'writes' | 'reads' | 'closed';
@@ -63,7 +64,6 @@ interface Reaction {
   readonly act: () => void;
 }
 
-const SECOND: Micros = 1_000_000;
 const POLL_MICROS: Micros = 100;
 /** Simulated time after which a step counts as missing. */
 const STEP_MICROS_MAX: Micros = 8 * SECOND;

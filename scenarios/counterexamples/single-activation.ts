@@ -5,8 +5,8 @@ import { Caller, directedActors } from './directed-actor.js';
 import { commits, Departure, type Director, named, refusal, emits, type EventBody } from './director.js';
 import type { CounterexampleStep, Playback, Player } from './counterexample.js';
 import { nodeNames } from './stage.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const NODES = nodeNames(3);
 const LEASE_MICROS: Micros = 2 * SECOND;
 

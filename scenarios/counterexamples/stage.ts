@@ -5,6 +5,7 @@ import type { RunnableScenario } from '../../src/core/scenario.js';
 import { simulate } from '../../src/sim/simulate.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { Director } from './director.js';
+import { SECOND } from '../../src/core/time.js';
 
 export interface StageOptions {
   readonly nodes: number;
@@ -19,7 +20,6 @@ export interface Staged {
   readonly run: Run;
 }
 
-const SECOND: Micros = 1_000_000;
 /** Time until every node is registered. */
 const BOOT_MICROS: Micros = 1 * SECOND;
 const LENGTH_MICROS: Micros = 120 * SECOND;

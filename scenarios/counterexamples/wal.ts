@@ -5,8 +5,8 @@ import { LogCaller, RECOVERED, serveLog } from './directed-log.js';
 import { commits, Departure, type Director, named, type EventBody } from './director.js';
 import type { CounterexampleStep, Playback, Player } from './counterexample.js';
 import { nodeNames } from './stage.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const [NODE] = nodeNames(1) as readonly [NodeId];
 /** The keys of the model, and the key of an additional operation at the end. */
 const AFTERWARDS = 'k3';

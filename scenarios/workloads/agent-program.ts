@@ -1,11 +1,11 @@
 /** What the nodes of agent scenarios run. */
 import { AgentNode } from '../../src/kelpie/agents/agent-node.js';
 import type { KelpieParts } from '../../src/kelpie/parts.js';
-import type { Micros, Platform } from '../../src/core/ports.js';
+import type { Platform } from '../../src/core/ports.js';
 import type { KelpieKnobs, KelpieProgram } from '../builders/kelpie-system.js';
 import type { Stage } from '../../src/core/scenario.js';
+import { SECOND } from '../../src/core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const PREFIX = 'agents.';
 
 /** Time-outs that are short enough to expire within a run. `takeOverMicros` is never below `peerMicros` times `peerTries`. */

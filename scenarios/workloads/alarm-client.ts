@@ -7,6 +7,7 @@ import { agree, all, type AnswerCheck, hasFormOf, isExactly, isSorted, mustFail 
 import { type HistoryEntry, LONG_DEADLINE_MICROS, MIGRATION_REFUSALS, type Outcome } from './history.js';
 import type { WorkloadClient } from '../builders/kelpie-scenario.js';
 import type { ClientContext } from '../builders/kelpie-system.js';
+import { SECOND } from '../../src/core/time.js';
 
 export type AlarmOperation = BaseOperation & { readonly kind: 'alarm'; readonly alarm: string } & (
     | ({ readonly action: 'set'; readonly spoils: boolean } & AlarmSetting)
@@ -15,7 +16,6 @@ export type AlarmOperation = BaseOperation & { readonly kind: 'alarm'; readonly 
     | { readonly action: 'migrate'; readonly to: string }
   );
 
-const SECOND: Micros = 1_000_000;
 const NAMES = numbered('r', 3);
 const ACTIONS = ['set', 'set', 'set', 'set', 'set', 'cancel', 'cancel', 'cancel', 'migrate', 'read', 'erase'] as const;
 const AFTER_MICROS: readonly Micros[] = [0, 0, 500_000, SECOND, 2 * SECOND, 4 * SECOND, 8 * SECOND];

@@ -7,6 +7,7 @@ import type { BankOperation } from './bank-client.js';
 import type { SandboxOperation } from './sandbox-client.js';
 import type { SmallCase } from '../../src/core/scenario.js';
 import { type OperationSlot, drawBurstMoments, pickHot, numbered, pickOther } from './draw-operations.js';
+import { SECOND } from '../../src/core/time.js';
 
 /** An operator migrates a ledger to another node. */
 export type MigrateOperation = Operation & {
@@ -36,7 +37,6 @@ export type ClusterWorkload = Workload & {
   readonly operations: readonly ClusterOperation[];
 };
 
-const SECOND: Micros = 1_000_000;
 const DEADLINES_MICROS: readonly Micros[] = [2 * SECOND, 10 * SECOND, 10 * SECOND, 30 * SECOND];
 /** An agent may need seconds for a message. */
 const MESSAGE_DEADLINES_MICROS: readonly Micros[] = [5 * SECOND, 30 * SECOND];

@@ -1,6 +1,7 @@
 /** What scenarios share when they draw the operations of their clients: at which moments, by which client, on which actor. */
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Operation } from '../../src/core/run.js';
+import { SECOND } from '../../src/core/time.js';
 
 /** The fields that the operations of all clients have. `op` is the operation's name, unique in the run. */
 export type BaseOperation = Operation & { readonly op: string; readonly deadlineMicros: Micros };
@@ -8,7 +9,6 @@ export type BaseOperation = Operation & { readonly op: string; readonly deadline
 /** Who acts, when, and how long the client waits. The scenario adds what is done. */
 export type OperationSlot = { readonly op: string; readonly client: number; readonly atMicros: Micros; readonly deadlineMicros: Micros };
 
-const SECOND: Micros = 1_000_000;
 const DEADLINES_MICROS: readonly Micros[] = [SECOND, 4 * SECOND, 4 * SECOND, 10 * SECOND];
 
 /** One operation for each moment, by a random client. Each is drawn from a random stream of its own. */

@@ -8,6 +8,7 @@
  * `length` counts the payload. Both integers are big-endian. The checksum covers length, version and payload. So a damaged length is
  * noticed where the end of the frame is known otherwise, as in a datagram.
  */
+import { hex } from './values.js';
 
 const FRAME_VERSION = 1;
 export const FRAME_HEADER_BYTES = 9;
@@ -112,8 +113,6 @@ export function decodeFrame(frame: Uint8Array): Uint8Array {
   }
   return frame.subarray(FRAME_HEADER_BYTES);
 }
-
-const hex = (n: number): string => n.toString(16).padStart(8, '0');
 
 /** Finds the frames in a stream of bytes that arrive in pieces of any size. */
 export class FrameReader {

@@ -4,6 +4,7 @@
  */
 import type { FormerTraceEventFields } from './former-fields.js';
 import type { Micros, NodeId, ProgramEvent, TraceValue } from './ports.js';
+import { hex } from './values.js';
 
 /** Emitted by the simulated world, not by the program. */
 export type WorldEvent =
@@ -208,8 +209,6 @@ export class RollingHash {
     return hex(this.#a) + hex(this.#b);
   }
 }
-
-const hex = (n: number): string => (n >>> 0).toString(16).padStart(8, '0');
 
 /** Mixes two integers into one of 32 bits. */
 export function mix(h: number, k: number): number {

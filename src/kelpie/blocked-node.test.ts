@@ -9,8 +9,8 @@ import { actorRef } from './ids.js';
 import { Membership } from './membership/membership.js';
 import { KelpieNode } from './node.js';
 import { correctParts } from './parts.js';
+import { SECOND } from '../core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const BLOCKED_MICROS = 15 * SECOND;
 
 const SHORT_LEASES: Partial<KelpieConfig> = {

@@ -13,8 +13,8 @@ import { leaveRegistry } from './node-registration.js';
 import { HELD_RECORD, leaseRecord, nodeRecord, placementRecord } from './records.js';
 import { actorsPlacedOn, hasEnded, listNodes } from './registry-reads.js';
 import { releaseActors, Releases } from './releases.js';
+import { SECOND } from '../core/time.js';
 
-const SECOND = 1_000_000;
 const DAMAGE = Uint8Array.of(9);
 const requestOf = (id, more = {}) => ({
   actor: labActor(id),

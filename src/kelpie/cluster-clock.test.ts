@@ -7,8 +7,8 @@ import { simulateCluster } from './fixtures/simulated-cluster.js';
 import { ActorKeys } from './keys.js';
 import type { Runtime } from './runtime.js';
 import { inTransaction } from './store.js';
+import { SECOND } from '../core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const MEASURED = 8 * SECOND;
 
 test('the clock of a cluster never runs faster than real time, and hardly slower while a node runs', async () => {

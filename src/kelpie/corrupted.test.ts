@@ -4,8 +4,8 @@ import { type Database, transact } from '../core/ports.js';
 import { eventsOf, lab, labActor, type LabStage } from './fixtures/lab.js';
 import { fromUtf8, utf8 } from './json.js';
 import { ActorKeys, join, registryKeys } from './keys.js';
+import { SECOND } from '../core/time.js';
 
-const SECOND = 1_000_000;
 const { key } = labActor('a');
 const keys = new ActorKeys(key);
 

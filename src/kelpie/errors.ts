@@ -2,6 +2,7 @@
  * Errors of Kelpie. Each has a code for callers to switch on, says whether a retry may succeed, and whether the call may have taken effect.
  */
 import type { NodeId } from '../core/ports.js';
+import { messageOf } from '../core/values.js';
 
 /**
  * `actor-error`: the actor's own code threw. `reentrant`: a chain of calls came back to an actor that waits in it. `store-unavailable`: the
@@ -110,7 +111,7 @@ export class KelpieError extends Error {
   /** Converts anything thrown. Errors from outside of Kelpie become `actor-error`, because only actor code may throw them. */
   static from(error: unknown): KelpieError {
     if (error instanceof KelpieError) return error;
-    return new KelpieError('actor-error', error instanceof Error ? error.message : String(error), { cause: error });
+    return new KelpieError('actor-error', messageOf(error), { cause: error });
   }
 }
 

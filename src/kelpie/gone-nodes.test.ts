@@ -5,10 +5,10 @@ import { registryKeys } from './keys.js';
 import { NODES_MAX } from './limits.js';
 import { HELD_RECORD, nodeRecord, type NodeStatus, presenceRecord } from './records.js';
 import { readNodes } from './registry-reads.js';
+import { SECOND } from '../core/time.js';
 
 vi.setConfig({ testTimeout: 20_000 });
 
-const SECOND = 1_000_000;
 const LIFE = 7;
 
 /** Records of nodes that were there once. */

@@ -1,5 +1,6 @@
 /** Plain JSON: payloads, answers, states and stored values. */
 import { KelpieError } from './errors.js';
+import { messageOf } from '../core/values.js';
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 
@@ -32,7 +33,7 @@ export function toJsonText(value: unknown, what: string): string {
   try {
     text = JSON.stringify(value === undefined ? null : value);
   } catch (error) {
-    throw new KelpieError('invalid-argument', `${what} must be plain JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new KelpieError('invalid-argument', `${what} must be plain JSON: ${messageOf(error)}`);
   }
   if (text === undefined) throw new KelpieError('invalid-argument', `${what} must be plain JSON, is a ${typeof value}`);
   if (!isKept(value)) throw new KelpieError('invalid-argument', `${what} must be plain JSON: ${lostIn(value, '')} would be lost`);

@@ -10,8 +10,7 @@ import { HeldLeases, type RenewalParts, type RenewLeases } from './lease-renewal
 import { ACTORS_PER_TRANSACTION_MAX } from './limits.js';
 import { correctParts } from './parts.js';
 import type { Runtime } from './runtime.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../core/time.js';
 
 /** How long a node serves after a renewal that takes no time. */
 const TERM_MICROS: Micros = 25 * SECOND;

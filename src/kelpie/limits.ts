@@ -3,8 +3,7 @@
  * them.
  */
 import type { Micros } from '../core/ports.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../core/time.js';
 
 export const ACTOR_ID_BYTES_MAX = 256;
 export const NAMESPACE_BYTES_MAX = 128;

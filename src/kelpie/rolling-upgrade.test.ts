@@ -15,8 +15,7 @@ import { KelpieNode } from './node.js';
 import { correctParts } from './parts.js';
 import { nodeRecord } from './records.js';
 import { Rpc } from './rpc.js';
-
-const SECOND = 1_000_000;
+import { SECOND } from '../core/time.js';
 
 /** Answers with the name of its node. */
 const type = (namespace: string, node: NodeId): ActorType => ({

@@ -7,6 +7,7 @@ import { ActorKeys } from './keys.js';
 import { CHUNK_BYTES, KV_KEY_BYTES_MAX } from './limits.js';
 import { leaseRecord, placementRecord } from './records.js';
 import { chunkKey, seal, storedChecksum, unseal } from './sealed.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
 
 async function codeOf(act: () => unknown): Promise<string> {
   try {
@@ -79,9 +80,8 @@ describe('keys of an actor', () => {
       fc.property(text, text, fc.nat(11), fc.nat(11), (one, other, i, j) => {
         fc.pre(one !== other);
         const keys = new ActorKeys(actorRef('ns', 'id').key);
-        const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-        expect(hex(keys.kvKey(one))).not.toBe(hex(keys.kvKey(other)));
-        expect(hex(chunkKey(keys.kvChunksOf(one), i))).not.toBe(hex(chunkKey(keys.kvChunksOf(other), j)));
+        expect(bytesToHex(keys.kvKey(one))).not.toBe(bytesToHex(keys.kvKey(other)));
+        expect(bytesToHex(chunkKey(keys.kvChunksOf(one), i))).not.toBe(bytesToHex(chunkKey(keys.kvChunksOf(other), j)));
         // The chunks of a key are adjacent, with none of another key between them.
         const between = Buffer.from(chunkKey(keys.kvChunksOf(other), j));
         const [first, last] = [Buffer.from(chunkKey(keys.kvChunksOf(one), 0)), Buffer.from(chunkKey(keys.kvChunksOf(one), 0xffff))];

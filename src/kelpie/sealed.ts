@@ -14,6 +14,7 @@ import { join } from './keys.js';
 import { keepRecord, knownRecord } from './known-records.js';
 import { CHUNK_BYTES } from './limits.js';
 import { pooledUtf8 } from './pooled-text.js';
+import { messageOf } from '../core/values.js';
 
 const VERSION = 1;
 const INLINE = 0;
@@ -153,7 +154,7 @@ function parsing<T>(name: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    throw corrupted(name, `does not parse: ${error instanceof Error ? error.message : String(error)}`, error);
+    throw corrupted(name, `does not parse: ${messageOf(error)}`, error);
   }
 }
 

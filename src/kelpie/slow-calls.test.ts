@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Micros } from '../core/ports.js';
 import { eventsOf, lab, labActor, type LabStage } from './fixtures/lab.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../core/time.js';
 
 /** Actors whose call `wait` ends after this time. Returns how often its code ran. */
 function slow<T>(micros: Micros, script: (stage: LabStage) => Promise<T>) {

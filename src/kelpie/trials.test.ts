@@ -4,8 +4,7 @@ import { eventsOf, lab, labActor } from './fixtures/lab.js';
 import { registryKeys } from './keys.js';
 import { correctParts } from './parts.js';
 import { leaseRecord } from './records.js';
-
-const SECOND = 1_000_000;
+import { SECOND } from '../core/time.js';
 
 test('calls on trial in a row do not keep a slow renewal from committing', async () => {
   const { eventLog } = await lab({

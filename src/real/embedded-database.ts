@@ -29,6 +29,7 @@ import { EmbeddedTransaction } from './embedded/transaction.js';
 import type { CommitOutcome, CommitRequest, PendingWatch, TransactionStore } from './embedded/transaction-store.js';
 import { Watches } from './embedded/watches.js';
 import { stampedWith } from './embedded/write-buffer.js';
+import { messageOf } from '../core/values.js';
 
 export interface EmbeddedDatabaseOptions {
   /** Directory of the store, created if missing. Processes with the same directory share the store. */
@@ -370,7 +371,7 @@ function numberBytes(value: number): Buffer {
 
 const bytesNumber = (bytes: Buffer): number => Number(bytes.readBigUInt64BE(0));
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const reasonOf = (error: unknown): string => messageOf(error);
 
 const closedError = (): DatabaseError => new DatabaseError(code.operationCancelled, 'the database is closed');
 

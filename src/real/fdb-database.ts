@@ -27,6 +27,7 @@ import {
   loadFdbModule,
 } from './fdb-module.js';
 import { checkedOptions } from './transaction-options.js';
+import { messageOf } from '../core/values.js';
 
 export interface FoundationDatabaseOptions {
   /** Path of the cluster file. By default that of `FDB_CLUSTER_FILE`, or else the system's. */
@@ -362,7 +363,7 @@ function translated(error: unknown): unknown {
   return new DatabaseError(error.code, error.message);
 }
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const reasonOf = (error: unknown): string => messageOf(error);
 
 /** The same bytes as a Buffer, without a copy. */
 const buffer = (bytes: Bytes): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { DatabaseError, databaseErrorCode, PortError } from '../core/ports.js';
+import { messageOf } from '../core/values.js';
 
 /** The package recognises selectors by `_isKeySelector`. */
 export interface FdbKeySelector {
@@ -78,7 +79,7 @@ export async function loadFdbModule(load: (name: string) => Promise<unknown> = (
   try {
     loaded = await load(PACKAGE);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     const missing = (code === 'ERR_MODULE_NOT_FOUND' || code === 'MODULE_NOT_FOUND') && reason.includes(`'${PACKAGE}'`);
     throw new PortError(

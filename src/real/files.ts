@@ -4,6 +4,7 @@ import { type FileHandle, lstat, mkdir, open, readdir, realpath, rename, rmdir, 
 import { join, sep } from 'node:path';
 import { type Disk, type DiskErrorCode, type DiskFile, type OpenMode, PortError } from '../core/ports.js';
 import { LOCK_NAME } from './directory-lock.js';
+import { messageOf } from '../core/values.js';
 
 const FLAGS: Readonly<Record<OpenMode, number>> = {
   read: constants.O_RDONLY,
@@ -219,6 +220,6 @@ async function attempt<T>(what: string, operation: () => Promise<T>): Promise<T>
     if (error instanceof PortError) throw error;
     const code = codeOf(error);
     const own = OWN_CODES.has(code) ? (code as DiskErrorCode) : (ALIKE[code] ?? 'EIO');
-    throw new PortError(own, `${what}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new PortError(own, `${what}: ${messageOf(error)}`);
   }
 }

@@ -7,6 +7,7 @@ import { LOG_LEVELS } from './log-level.js';
 import { sandboxSettings } from './sandboxes/sandbox-settings.js';
 import { parseJson, readText } from './text-file.js';
 import { suggestion } from '../core/options.js';
+import { messageOf } from '../core/values.js';
 
 const nodeName = z.string().refine(isNodeName, { error: 'expected a node name of 1 to 256 bytes of printable characters' });
 
@@ -196,4 +197,4 @@ function valueAt(value: unknown, path: readonly PropertyKey[]): string {
   return at === undefined || typeof at === 'object' ? '' : `, got ${JSON.stringify(at)}`;
 }
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const reasonOf = (error: unknown): string => messageOf(error);

@@ -6,6 +6,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { type NodeId, PortError } from '../core/ports.js';
 import { readText } from './text-file.js';
+import { messageOf } from '../core/values.js';
 
 /** Files in PEM format. */
 export interface TlsFiles {
@@ -92,5 +93,3 @@ function parse<T>(field: keyof TlsFiles, read: () => T): T {
 function refuse(field: keyof TlsFiles, problem: string): never {
   throw new TlsFileError(field, `the file ${problem}`);
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -5,6 +5,7 @@ import { type HostContext, type JsonValue, micros, REQUEST_TIMEOUT_MS, RequestEr
 import { sleeper } from './sleeper.js';
 import { type OptionNames, wrongOption } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
+import { messageOf } from '../core/values.js';
 
 type Answer =
   | { readonly kind: 'answer'; readonly body: JsonValue }
@@ -66,7 +67,7 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
     try {
       reply({ kind: 'answer', body: (await handler(question.body, from)) ?? null });
     } catch (error) {
-      reply({ kind: 'failed', message: error instanceof Error ? error.message : String(error) });
+      reply({ kind: 'failed', message: messageOf(error) });
     }
   };
 

@@ -11,8 +11,8 @@ import { exploreRun } from './explored-run.js';
 import { Odometer, type Route } from './odometer.js';
 import { smallCase } from './small-case.js';
 import { StateTable } from './state-table.js';
+import { SECOND } from '../../../src/core/time.js';
 
-const SECOND = 1_000_000;
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 const decode = (bytes: Uint8Array): Message => JSON.parse(new TextDecoder().decode(bytes)) as Message;
 interface Message {

@@ -6,6 +6,7 @@ import { API_VERSION } from '../../../src/real/fdb-database.js';
 import { findClusterFile, loadFdbModule } from '../../../src/real/fdb-module.js';
 import { embeddedChecker } from '../../spec-checking/model-checkers/embedded.js';
 import { findTlc, tlcVersion } from '../../spec-checking/model-checkers/tlc.js';
+import { messageOf } from '../../../src/core/values.js';
 
 export interface Finding {
   readonly id: string;
@@ -70,7 +71,7 @@ async function selectApiVersion({ run, resolve }: Host): Promise<void> {
   try {
     await run(process.execPath, ['-e', script, resolve('foundationdb')]);
   } catch (error) {
-    const reasons = (error instanceof Error ? error.message : String(error)).trim().split('\n');
+    const reasons = messageOf(error).trim().split('\n');
     throw new Error(
       `FoundationDB's client library (libfdb_c) refuses API version ${API_VERSION}, so it is older than 7.1: ${reasons.at(-1)}`,
       { cause: error },
@@ -198,7 +199,7 @@ export function examine(host: Host): Promise<readonly Finding[]> {
       try {
         return { id, found: true, version: await look(host), required, purpose, remedy: '', problem: '' };
       } catch (error) {
-        const [problem = ''] = (error instanceof Error ? error.message : String(error)).split('\n');
+        const [problem = ''] = messageOf(error).split('\n');
         return { id, found: false, version: '', required, purpose, remedy, problem };
       }
     }),

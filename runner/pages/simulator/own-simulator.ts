@@ -2,8 +2,7 @@
 import { faults } from '../../../faults/index.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { serveSimulations } from './simulator.js';
-
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+import { isObject } from '../../../src/core/values.js';
 
 /** @param exported what the module exports: scenarios, or a config that lists them. */
 export function serveOwn(exported: Readonly<Record<string, unknown>>): void {

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import type { Micros } from '../../core/ports.js';
 import { KelpieClient } from '../client.js';
 import { simulateCluster, type KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
 import { KelpieNode } from '../node.js';
@@ -7,8 +6,8 @@ import { correctParts, type KelpieParts } from '../parts.js';
 import { AgentNode } from './agent-node.js';
 import { type AgentResult, AgentService } from './agent-service.js';
 import type { IdempotencyLog, KeyRecord } from './idempotency.js';
+import { SECOND } from '../../core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const NODES = ['n1', 'n2', 'n3'];
 const AGENTS = ['a1', 'a2', 'a3'];
 /** Rounds of each client. They run one after the other, so that the expected result is known. */

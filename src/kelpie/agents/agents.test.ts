@@ -10,8 +10,7 @@ import { AgentNode } from './agent-node.js';
 import type { AgentOptions } from './agent-options.js';
 import { type AgentResult, AgentService } from './agent-service.js';
 import { agentRef } from './agent-state.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../../core/time.js';
 
 interface AgentStage extends Stage {
   readonly service: AgentService;

@@ -1,8 +1,8 @@
 /** The tools that every agent has, as the model sees them. `memory-tools.ts` and `loop.ts` carry them out. */
 import { AGENT_PAUSE_MICROS_MAX } from './agent-state.js';
 import { integer, type JsonSchema, type ModelTool, objectSchema, text } from './tool-schemas.js';
+import { SECOND } from '../../core/time.js';
 
-const SECOND = 1_000_000;
 const ANYTHING: JsonSchema = {};
 const KEY = text('Name of the value');
 

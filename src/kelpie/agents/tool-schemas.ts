@@ -2,6 +2,7 @@
 import { Validator } from '@cfworker/json-schema';
 import { KelpieError } from '../errors.js';
 import { checkTextBytes, type Json } from '../json.js';
+import { messageOf } from '../../core/values.js';
 
 /** A tool as the model sees it. */
 export type ModelTool = {
@@ -44,7 +45,7 @@ export function checkSchema(schema: Json, tool: string): JsonSchema {
   try {
     new Validator(schema, DIALECT).validate({});
   } catch (error) {
-    throw new KelpieError('invalid-argument', `${what} are no JSON schema: ${error instanceof Error ? error.message : String(error)}`);
+    throw new KelpieError('invalid-argument', `${what} are no JSON schema: ${messageOf(error)}`);
   }
   return schema as JsonSchema;
 }
@@ -59,6 +60,6 @@ export function misfit(schema: JsonSchema, given: Json): string | undefined {
     return problems.map(({ instanceLocation, error }) => `${instanceLocation.replace(/^#\/?/, '') || 'arguments'}: ${error}`).join(' ');
   } catch (error) {
     // Such as a reference to nothing, which shows only when a value leads there.
-    return `the schema is wrong: ${error instanceof Error ? error.message : String(error)}`;
+    return `the schema is wrong: ${messageOf(error)}`;
   }
 }

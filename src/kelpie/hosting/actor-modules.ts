@@ -4,6 +4,7 @@ import type { ActorType } from '../actor.js';
 import { AGENTS } from '../agents/agent-state.js';
 import { AGENT_DIRECTORY } from '../agents/directory.js';
 import { ConfigError } from '../../real/node-config.js';
+import { messageOf } from '../../core/values.js';
 
 /** Namespaces of the runtime's own actors. */
 export const RESERVED: readonly string[] = [AGENTS, AGENT_DIRECTORY];
@@ -26,7 +27,7 @@ export async function actorTypes(source: string, actors: readonly (ActorType | s
 
 async function exportedBy(path: string, refuse: (problem: string) => never): Promise<readonly ActorType[]> {
   const module = (await import(pathToFileURL(path).href).catch((error: unknown) =>
-    refuse(`${path} cannot be loaded: ${error instanceof Error ? error.message : String(error)}`),
+    refuse(`${path} cannot be loaded: ${messageOf(error)}`),
   )) as { readonly actors?: unknown };
   const list: unknown = module.actors;
   if (Array.isArray(list) && list.every(isActorType)) return list;

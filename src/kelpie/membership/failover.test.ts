@@ -5,10 +5,10 @@ import { failOverNode } from '../fixtures/dead-node.js';
 import { ACTOR, amongServers, eventsOf, holderOf, play } from '../fixtures/member-cluster.js';
 import { ObservingLeaseJudge } from '../lease-judge.js';
 import { correctParts, type KelpieParts } from '../parts.js';
+import { SECOND } from '../../core/time.js';
 
 vi.setConfig({ testTimeout: 30_000 });
 
-const SECOND: Micros = 1_000_000;
 const config = kelpieConfig({ leaseMicros: 6 * SECOND, leaseRenewMicros: SECOND, heartbeatMicros: 300_000 });
 /** Two heartbeats until one is missed, one lease, and one second for the work. */
 const LIMIT: Micros = 2 * config.heartbeatMicros + config.leaseMicros + SECOND;

@@ -19,11 +19,10 @@ import { encodeRecord } from '../sealed.js';
 import { inTransaction } from '../store.js';
 import { countVotes, type ElectPrimary } from './changes.js';
 import { changeView, currentView, MEMBER_CHANGES, MEMBER_STATES, memberKeys } from './view.js';
+import { SECOND } from '../../core/time.js';
 
 /** A slow machine needs more than the default for tens of cluster runs. */
 vi.setConfig({ testTimeout: 20_000 });
-
-const SECOND = 1_000_000;
 
 describe('joining', () => {
   test('the first node founds the cluster, the others are admitted, and one is elected', async () => {

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { clusterAfter, eventsOf, holderOf, names, play } from '../fixtures/member-cluster.js';
 import { actorRef } from '../ids.js';
-
-const SECOND = 1_000_000;
+import { SECOND } from '../../core/time.js';
 
 test('after a failover the first call of an actor does not go to its dead node', async () => {
   const { eventLog, result } = await play(async ({ client, world, sleep, eventLog: sofar }) => {

@@ -11,11 +11,11 @@ import { correctParts, type KelpieParts } from '../parts.js';
 import { decodeOrder } from './messages.js';
 import { type AbortedStep, migrate, type MigrationSteps } from './migration-parts.js';
 import { Migrations } from './migrations.js';
+import { SECOND } from '../../core/time.js';
 
 /** A slow machine needs more than the default for tens of cluster runs. */
 vi.setConfig({ testTimeout: 20_000 });
 
-const SECOND = 1_000_000;
 const NODES = ['n1', 'n2', 'n3'];
 
 /** An actor starts where it is called. */

@@ -7,8 +7,8 @@ import { correctParts } from '../parts.js';
 import { findPlacement } from '../registry-reads.js';
 import { ADMIN, encodeOrder, MIGRATE_ABORT, MIGRATE_COMPLETE, MIGRATE_PREPARE, MIGRATE_TRANSFER } from './messages.js';
 import { Migrations } from './migrations.js';
+import { SECOND } from '../../core/time.js';
 
-const SECOND = 1_000_000;
 const actor = labActor('a');
 
 /** The actor is on `n1`. Answers are `ok` or a code, with a question mark if it is unsure. */

@@ -2,8 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Clock, Micros } from '../../core/ports.js';
 import { type ClockRecord, ReminderClock } from './reminder-clock.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../../core/time.js';
 
 /** A clock whose monotonic side starts at `start`, and whose wall clock may be moved. */
 class ManualClock implements Clock {

@@ -11,8 +11,8 @@ import { REMINDER_PAYLOAD_BYTES_MAX, REMINDERS_PER_ACTOR_MAX } from '../limits.j
 import { correctParts } from '../parts.js';
 import { reminderKeys } from './reminder-records.js';
 import { Reminders } from './reminders.js';
+import { SECOND } from '../../core/time.js';
 
-const SECOND: Micros = 1_000_000;
 const ok = (result: unknown): unknown => ({ kind: 'ok', result });
 
 type Options = { readonly name: string; readonly afterMicros: Micros; readonly everyMicros?: Micros; readonly payload?: Json };

@@ -2,6 +2,7 @@
 import type { Micros } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import { changedSettings, type Ranges } from '../settings.js';
+import { SECOND } from '../../core/time.js';
 
 export interface SandboxOptions {
   /** Most sandboxes of the node at once. */
@@ -18,7 +19,6 @@ export interface SandboxOptions {
   readonly suspendedBytesMax: number;
 }
 
-const SECOND: Micros = 1_000_000;
 const HOUR: Micros = 3_600 * SECOND;
 
 const DEFAULTS: SandboxOptions = {

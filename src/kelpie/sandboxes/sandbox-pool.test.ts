@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { SECOND, sandboxCluster } from '../fixtures/sandbox-cluster.js';
+import { sandboxCluster } from '../fixtures/sandbox-cluster.js';
 import type { KelpieTraceEvent } from '../fixtures/simulated-cluster.js';
+import { SECOND } from '../../core/time.js';
 
 /** The states of the sandboxes of an actor, in order. */
 const statesOf = (eventLog: readonly KelpieTraceEvent[], actor: string | null): string[] =>

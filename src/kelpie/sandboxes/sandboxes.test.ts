@@ -11,8 +11,7 @@ import { correctParts } from '../parts.js';
 import { type CommandOutcome, type RunCommand, sandboxRef } from './commands.js';
 import { SandboxNode } from './sandbox-node.js';
 import { sandboxOptions } from './sandbox-options.js';
-
-const SECOND: Micros = 1_000_000;
+import { SECOND } from '../../core/time.js';
 
 /** Runs a script against two nodes with agents, and with sandboxes unless `pool` is null. */
 const cluster = <T>(

@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { type Bytes, transact } from '../../core/ports.js';
-import { SECOND, type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
+import { type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
 import { type Json, utf8 } from '../json.js';
 import { ActorKeys } from '../keys.js';
 import { parseStored, seal, unseal } from '../sealed.js';
 import { sandboxRef } from './commands.js';
+import { SECOND } from '../../core/time.js';
 
 const ONE = sandboxRef('one');
 const keys = new ActorKeys(ONE.key);

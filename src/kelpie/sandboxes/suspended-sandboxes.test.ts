@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { readFully, writeFully } from '../../core/ports.js';
-import { SECOND, type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
+import { type SandboxStage, sandboxCluster } from '../fixtures/sandbox-cluster.js';
 import { fromUtf8, utf8 } from '../json.js';
 import { sandboxRef } from './commands.js';
+import { SECOND } from '../../core/time.js';
 
 const SHORT_IDLE = { config: { idleMicros: 10 * SECOND } };
 

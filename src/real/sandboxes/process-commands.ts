@@ -7,6 +7,7 @@ import { constants } from 'node:os';
 import { type SandboxCommand, SandboxError } from '../../core/ports.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import type { ProcessSettings } from './sandbox-settings.js';
+import { messageOf } from '../../core/values.js';
 
 /** Sets the limits and becomes the program. A limit that cannot be set ends it. */
 const LIMITED = `
@@ -41,7 +42,7 @@ export class ProcessCommands implements CommandRunner {
     const limits = { program: 'true', timeoutMicros: CHECK_MICROS, outputBytesMax: 10_000 };
     const why = await this.#start(home, ['/bin/sh', '-c', ':'], limits, new AbortController().signal).then(
       ({ exitCode, errors }) => (exitCode === 0 ? undefined : Buffer.from(errors).toString().trim() || `exit code ${exitCode}`),
-      (error: unknown) => (error instanceof Error ? error.message : String(error)),
+      (error: unknown) => messageOf(error),
     );
     if (why === undefined) return;
     const advice =

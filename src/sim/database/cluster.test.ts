@@ -8,8 +8,8 @@ import { SimCluster, type SimClusterOptions } from './cluster.js';
 import { WATCHES_MAX } from './attempt.js';
 import { FakeHost, FakeProcess, type Fate } from './fixtures/fake-host.js';
 import { CommitRequest, Reply } from './requests.js';
+import { SECOND } from '../../core/time.js';
 
-const SECOND = 1_000_000;
 const ARRIVES: Fate = { kind: 'arrive', micros: 100 };
 
 interface World {

@@ -3,8 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type Disk, readFully, writeFully } from '../../core/ports.js';
 import { randomOf } from '../random.js';
 import { Rig } from './fixtures/rig.js';
-
-const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+import { bytesToHex } from '@noble/hashes/utils.js';
 
 /** A log of records with a length, a number and a checksum. It appends and syncs them, and starts new segments. */
 const RECORD_BYTES = 700;
@@ -43,7 +42,7 @@ async function readLog(disk: Disk): Promise<number> {
     const file = await disk.open(path, 'read');
     const bytes = await readFully(file, (last % SEGMENT_RECORDS) * RECORD_BYTES, RECORD_BYTES);
     await file.close();
-    if (hex(bytes) !== hex(record(last + 1))) return last;
+    if (bytesToHex(bytes) !== bytesToHex(record(last + 1))) return last;
     last++;
   }
 }

@@ -17,6 +17,7 @@ import {
   type Serve,
 } from './gate.js';
 import type { Section } from './swap.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
 
 const BYTES = 'use platform.random.bytes';
 const INTEGER = 'use platform.random.int';
@@ -31,17 +32,11 @@ const mathRandom: Rule = {
   serve: ({ ambient }) => ambient.random.int(FRACTION_BOUND) / 2 ** 53,
 };
 
-function hex(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += byte.toString(16).padStart(2, '0');
-  return text;
-}
-
 /** The bytes as a UUID of RFC 9562, with version and variant bits set. */
 function uuid(bytes: Uint8Array, version: 4 | 7): string {
   bytes[6] = ((bytes[6] ?? 0) & 0x0f) | (version << 4);
   bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-  const text = hex(bytes);
+  const text = bytesToHex(bytes);
   return `${text.slice(0, 8)}-${text.slice(8, 12)}-${text.slice(12, 16)}-${text.slice(16, 20)}-${text.slice(20)}`;
 }
 

@@ -2,6 +2,7 @@
 import { ConfigError } from '../../../real/node-config.js';
 import { readText } from '../../../real/text-file.js';
 import type { HttpSettings } from '../../../real/http-settings.js';
+import { messageOf } from '../../../core/values.js';
 
 const TOKEN = /^[\x21-\x7e]{16,1000}$/;
 
@@ -20,8 +21,6 @@ export async function readToken(file: string, { tokenFile, tokenFromEnvironment 
       : checked('tokenFromEnvironment', token);
   }
   if (tokenFile === undefined) return undefined;
-  const text = await readText(tokenFile).catch((error: unknown) =>
-    refuse('tokenFile', `cannot be read: ${error instanceof Error ? error.message : String(error)}`),
-  );
+  const text = await readText(tokenFile).catch((error: unknown) => refuse('tokenFile', `cannot be read: ${messageOf(error)}`));
   return checked('tokenFile', text.trim());
 }

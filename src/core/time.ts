@@ -1,0 +1,3 @@
+import type { Micros } from './ports.js';
+
+export const SECOND: Micros = 1_000_000;
