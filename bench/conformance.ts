@@ -1,10 +1,11 @@
 /** The cost of checking runs against the TLA+ specs, as processor time of the same seeds with and without the check. */
-import { DEFAULT_SCENARIO, find } from '../runner/cases/catalogue.js';
+import { find } from '../runner/cases/catalogue.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { draw } from '../runner/cases/draw.js';
 import { simulateCase } from '../runner/runs/simulate-case.js';
 import type { Case, Run } from '../src/core/run.js';
 import { type BenchRow, median } from './bench.js';
+import { DEFAULT_SCENARIO } from '../runner/cases/built-in.js';
 
 const SEEDS = 16;
 const ROUNDS = 5;

@@ -1,5 +1,5 @@
 /** How the cost of a run grows with its hosts and with its operations. */
-import { DEFAULT_SCENARIO, find } from '../runner/cases/catalogue.js';
+import { find } from '../runner/cases/catalogue.js';
 import { draw } from '../runner/cases/draw.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { simulateCase } from '../runner/runs/simulate-case.js';
@@ -8,6 +8,7 @@ import { defineScenario } from '../runner/entries/definitions.js';
 import type { Case } from '../src/core/run.js';
 import { simulate } from '../src/sim/simulate.js';
 import { type BenchRow, processorMs, sideBySide } from './bench.js';
+import { DEFAULT_SCENARIO } from '../runner/cases/built-in.js';
 
 const ROUNDS = 3;
 const FEW_HOSTS = 3;

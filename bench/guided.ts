@@ -7,6 +7,7 @@ import { runStorm } from '../runner/campaigns/storm/storm.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { WatchedPool } from '../runner/runs/watched-pool.js';
 import type { BenchRow } from './bench.js';
+import { BUILT_IN_URL } from '../runner/cases/built-in.js';
 
 const SHARE = 50;
 const FIRST_SEEDS = [1_000_000, 2_000_000, 3_000_000];
@@ -32,7 +33,14 @@ async function stormFor(ms: number, asked: Asked, pool: WatchedPool): Promise<{ 
   const begun = process.cpuUsage();
   const mayBegin = (): boolean => process.cpuUsage(begun).user < 1_000 * ms && gathered.tally.failed === 0;
   const source = { take: () => batches.take(mayBegin) };
-  await runStorm(plan, { catalogue, workers: 1, pool, source, onResults: (results, visits) => gathered.add(results, visits) });
+  await runStorm(plan, {
+    catalogue,
+    catalogueUrl: BUILT_IN_URL,
+    workers: 1,
+    pool,
+    source,
+    onResults: (results, visits) => gathered.add(results, visits),
+  });
   const { spec, failed } = gathered.tally.report(plan, catalogue, { stopped: 'budget', wallMs: ms, runs: 0, commandOf: () => '' });
   return { states: Object.values(spec).reduce((sum, { statesVisited }) => sum + statesVisited, 0), found: Math.sign(failed) };
 }

@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DEFAULT_SCENARIO, find } from '../runner/cases/catalogue.js';
+import { find } from '../runner/cases/catalogue.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { actors } from '../runner/real-node/demo-actors.js';
 import { draw } from '../runner/cases/draw.js';
@@ -27,6 +27,7 @@ import type { RunnableScenario } from '../src/core/scenario.js';
 import { simulate } from '../src/sim/simulate.js';
 import { type BenchRow, median, perSecond, processorMs, sideBySide } from './bench.js';
 import { SECOND } from '../src/core/time.js';
+import { DEFAULT_SCENARIO } from '../runner/cases/built-in.js';
 
 const ROUNDS = 3;
 /** Each caller has an actor or a key of its own, because a conflict would repeat the work. */

@@ -3,9 +3,9 @@ import { availableParallelism } from 'node:os';
 import { Gathered } from '../runner/campaigns/storm/gathered.js';
 import type { Plan } from '../runner/campaigns/storm/plan.js';
 import { runStorm } from '../runner/campaigns/storm/storm.js';
-import { DEFAULT_SCENARIO } from '../runner/cases/catalogue.js';
 import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { type BenchRow, median } from './bench.js';
+import { BUILT_IN_URL, DEFAULT_SCENARIO } from '../runner/cases/built-in.js';
 
 const FEW = 100;
 const MORE = [1_000, 10_000];
@@ -17,6 +17,7 @@ export async function memory(): Promise<readonly BenchRow[]> {
   const samples: { readonly runs: number; readonly mb: number }[] = [];
   await runStorm(plan, {
     catalogue,
+    catalogueUrl: BUILT_IN_URL,
     workers: availableParallelism(),
     onResults(results, visits) {
       gathered.add(results, visits);

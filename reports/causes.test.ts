@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { TraceEvent } from '../src/core/trace.js';
 import { lastOf, leadingTo } from './causes.js';
+import { meaningOf } from '../src/core/event-descriptions.js';
+import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
 
 /** An event: its node, its type, the index of its cause, and further fields of its body. */
 type Line = readonly [node: string, type: string, cause: number, more?: Readonly<Record<string, string>>];
@@ -13,6 +15,7 @@ const traceOf = (...lines: readonly Line[]): TraceEvent[] =>
     life: node === '' ? 0 : 1,
     cause,
     body: { type, ...more },
+    meaning: meaningOf(kelpieEvents, { type, ...more }),
   }));
 const types = (events: readonly TraceEvent[]): string[] => events.map(({ body }) => body.type);
 const a = { actor: 'ledger:l1' };

@@ -1,15 +1,16 @@
 /**
  * Selects the events of a trace that led to one of them. Each event names its cause, which gives a chain back from the failure. Most
- * violations need a second chain that touched the same actor, so the events of that actor and their causes are selected too. So are faults
- * on the nodes involved, however old, because a crash may show late. When these are too many, faults come first, then the actor, then the
+ * violations need a second chain that touched the same subject, so the events of that subject and their causes are selected too. So are faults
+ * on the nodes involved, however old, because a crash may show late. When these are too many, faults come first, then the subject, then the
  * chain.
  */
 import type { NodeId } from '../src/core/ports.js';
 import type { TraceEvent } from '../src/core/trace.js';
+import { hasTrait, linksOf } from './meanings.js';
 
-/** Latest events of the same subject: an actor or an operation. */
+/** Latest events of the same subject or operation. */
 const OF_SUBJECT_MAX = 24;
-/** Latest events of the same family on the same node. The actors of a node can violate an invariant about the node together. */
+/** Latest events of the same family on the same node. The subjects of a node can violate an invariant about the node together. */
 const SAME_FAMILY_MAX = 8;
 /** Causes followed back from an event of the subject. A few reach its request or timer; more would reach the history of the whole run. */
 const STEPS_BACK_MAX = 6;
@@ -32,8 +33,8 @@ const OF_SERVICES: ReadonlySet<string> = new Set(['database', 'disk', 'service',
 const isRoutine = ({ body }: TraceEvent): boolean =>
   body.type === 'exit' || (body.type === 'boot' && 'reason' in body && body.reason === 'start');
 
-/** Reads and repetitions: a long-lived actor has hundreds. */
-const OF_LITTLE_WEIGHT: ReadonlySet<string> = new Set(['kv.read', 'kv.list', 'request.duplicate', 'client.attempt', 'lease.renew']);
+/** Reads and repetitions: a long-lived subject has hundreds. */
+const isRepetitive = (event: TraceEvent): boolean => hasTrait(event, 'routine');
 
 /** At most `count` events that led to the event with the index `upTo`, in order. That event is the last one. Packets are left out. */
 export function leadingTo(trace: readonly TraceEvent[], upTo: number, count: number): readonly TraceEvent[] {
@@ -74,7 +75,7 @@ export function leadingTo(trace: readonly TraceEvent[], upTo: number, count: num
 }
 
 /**
- * The latest events of unfinished work. `pending` describes that work in sentences, which name its actors and nodes. When they name none of
+ * The latest events of unfinished work. `pending` describes that work in sentences, which name its subjects and nodes. When they name none of
  * the trace, the latest operation without an answer is taken instead; empty when there is none.
  */
 export function lastOf(trace: readonly TraceEvent[], pending: readonly string[], count: number): readonly TraceEvent[] {
@@ -87,8 +88,10 @@ export function lastOf(trace: readonly TraceEvent[], pending: readonly string[],
   };
   const onNamed = trace.filter((event) => names.has(event.node) && !isNoise(event));
   const faults = withFewClocks(onNamed.filter((event) => OF_THE_WORLD.has(event.body.type)));
-  const own = trace.filter((event) => isNamed(event) && !OF_LITTLE_WEIGHT.has(event.body.type));
-  const ofTheNode = onNamed.filter(({ body }) => !('actor' in body || 'op' in body || 'request' in body || OF_SERVICES.has(body.type)));
+  const own = trace.filter((event) => isNamed(event) && !isRepetitive(event));
+  const ofTheNode = onNamed.filter(
+    (event) => subjectOf(event) === undefined && linksOf(event).length === 0 && !OF_SERVICES.has(event.body.type),
+  );
   const relevant = [...own, ...(ofTheNode.length > faults.length ? ofTheNode : onNamed)];
   const chosen = new Map<number, TraceEvent>();
   for (const event of newestFirst(faults).slice(0, Math.floor(count / WORLD_SHARE_DIVISOR))) chosen.set(event.index, event);
@@ -106,15 +109,13 @@ function withFewClocks(events: readonly TraceEvent[]): readonly TraceEvent[] {
 function unanswered(trace: readonly TraceEvent[]): TraceEvent | undefined {
   const answered = new Set<unknown>();
   for (const event of newestFirst(trace)) {
-    const { type } = event.body;
-    if (!type.startsWith('op.') || !('op' in event.body)) continue;
-    if (type === 'op.invoke' && !answered.has(event.body.op)) return event;
-    answered.add(event.body.op);
+    if (hasTrait(event, 'begins-operation') && !answered.has(event.meaning?.operation)) return event;
+    if (hasTrait(event, 'ends-operation')) answered.add(event.meaning?.operation);
   }
   return undefined;
 }
 
-/** All strings of an event. Some are ids of nodes, actors or operations. */
+/** All strings of an event. Some are ids of nodes, subjects or operations. */
 function namesIn(event: TraceEvent | undefined): ReadonlySet<string> {
   const names = new Set<string>();
   const collect = (value: unknown): void => {
@@ -127,20 +128,16 @@ function namesIn(event: TraceEvent | undefined): ReadonlySet<string> {
 
 const newestFirst = (events: readonly TraceEvent[]): TraceEvent[] => [...events].sort((a, b) => b.index - a.index);
 
-/** The latest events of the same family (such as `claim.commit` and `claim.release`) on the same node. */
+/** The latest events of the same family (such as `lock.take` and `lock.release`) on the same node. */
 function sameFamily(trace: readonly TraceEvent[], { index: upTo, node, body }: TraceEvent): readonly TraceEvent[] {
   const [family, member] = body.type.split('.');
   if (member === undefined || node === '') return [];
   const all = trace.filter((event) => event.index < upTo && event.node === node && event.body.type.startsWith(`${family}.`));
-  return all.filter(({ body: { type } }) => !OF_LITTLE_WEIGHT.has(type)).slice(-SAME_FAMILY_MAX);
+  return all.filter((event) => !isRepetitive(event)).slice(-SAME_FAMILY_MAX);
 }
 
-/** The actor that an event is about, or else the operation. */
-function subjectOf({ body }: TraceEvent): string | undefined {
-  const { actor, op } = body as { readonly actor?: unknown; readonly op?: unknown };
-  if (typeof actor === 'string') return actor;
-  return typeof op === 'string' ? op : undefined;
-}
+/** What an event is about, or else its operation. */
+const subjectOf = ({ meaning }: TraceEvent): string | undefined => meaning?.subject ?? meaning?.operation;
 
 /** The subject of the latest event that has one. `events`: the latest first. */
 function nearestSubject(events: readonly TraceEvent[]): string | undefined {
@@ -150,7 +147,7 @@ function nearestSubject(events: readonly TraceEvent[]): string | undefined {
 /** The latest events of one subject. Those of little weight fill the places that are left. */
 function ofSubject(trace: readonly TraceEvent[], upTo: number, subject: string): readonly TraceEvent[] {
   const own = trace.filter((event) => event.index <= upTo && subjectOf(event) === subject);
-  const important = own.filter(({ body }) => !OF_LITTLE_WEIGHT.has(body.type)).slice(-OF_SUBJECT_MAX);
-  const light = own.filter(({ body }) => OF_LITTLE_WEIGHT.has(body.type));
+  const important = own.filter((event) => !isRepetitive(event)).slice(-OF_SUBJECT_MAX);
+  const light = own.filter(isRepetitive);
   return [...important, ...light.slice(-Math.max(0, OF_SUBJECT_MAX - important.length))];
 }

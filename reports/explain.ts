@@ -1,15 +1,15 @@
 /**
  * Selects what explains a failure from its record and trace. The events that contradict each other are known: the one that showed the failure
- * and its witnesses. What led to each of them follows from the causes. A weight for each type of event decides what stays on the first page.
+ * and its witnesses. What led to each of them follows from the causes. The importance of each event decides what stays on the first page.
  */
 import type { NodeId } from '../src/core/ports.js';
 import type { Run, Violation } from '../src/core/run.js';
-import type { TraceEvent } from '../src/core/trace.js';
-import { SENTENCES } from '../src/kelpie/events/kelpie-events.js';
+import type { TraceEvent, WorldEvent } from '../src/core/trace.js';
 import { lastOf } from './causes.js';
 import type { Explanation } from './explanation.js';
 import { headlineOf } from './headline.js';
 import { plainWords } from './plain-events.js';
+import { hasTrait, linksOf, subjectOf } from './meanings.js';
 
 const EVENTS_MIN = 6;
 const EVENTS_MAX = 12;
@@ -27,28 +27,14 @@ const STEPS_BACK_MAX = 60;
 const isPacket = ({ body: { type } }: TraceEvent): boolean => type === 'send' || type === 'deliver';
 
 /** Events at which a story begins: what led to them concerns earlier calls. */
-const BEGINNINGS: ReadonlySet<string> = new Set(['op.invoke', 'client.invoke', 'boot', 'phase']);
+const isBeginning = (event: TraceEvent): boolean =>
+  event.body.type === 'boot' || event.body.type === 'phase' || hasTrait(event, 'begins-operation', 'begins-call');
 
 /** What the world does to a node. */
 const OF_THE_WORLD: ReadonlySet<string> = new Set(['kill', 'crash', 'boot', 'pause', 'resume', 'stop', 'clock']);
 
-/** After these events an actor may have another owner. */
-const CHANGES_OWNER: ReadonlySet<string> = new Set([
-  'claim.commit',
-  'claim.release',
-  'failover.actor',
-  'migrate.move',
-  'lease.expire-local',
-]);
-
-/** Names that tie the events of one call, claim or commit together. */
-const TIES = ['request', 'claim', 'op', 'migration', 'commit'] as const;
-
-/**
- * How much an event of a type explains, from 0 to 100. Types of a user's system have no entry and say much. Some say the same as another
- * event beside them.
- */
-const WEIGHTS: Readonly<Record<string, number>> = {
+/** How much an event of the simulated world explains, from 0 to 100. A project gives the importance of its own events. */
+const WORLD_WEIGHTS: Readonly<Record<string, number>> = {
   kill: 90,
   crash: 90,
   boot: 62,
@@ -67,67 +53,10 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   disk: 14,
   database: 12,
   service: 12,
-  goal: 4,
-  drawn: 20,
-  'op.invoke': 50,
-  'op.ok': 46,
-  'op.fail': 46,
-  'op.info': 46,
-  'client.invoke': 52,
-  'client.attempt': 8,
-  'client.answer': 47,
-  'request.accept': 22,
-  'request.refuse': 48,
-  'request.duplicate': 40,
-  'request.answer': 20,
-  'invoke.start': 44,
-  'invoke.end': 26,
-  'activate.start': 42,
-  'activate.load': 38,
-  'activate.done': 18,
-  'activate.drop': 50,
-  'claim.read': 43,
-  'claim.commit': 64,
-  'claim.release': 56,
-  'lease.renew': 12,
-  'lease.lost': 52,
-  'lease.judge-expired': 56,
-  'agent.key': 26,
-  'node.register': 47,
-  'node.settings': 4,
-  'node.sizes': 4,
-  'node.list': 10,
-  'node.avoid': 14,
-  'node.trust': 14,
-  'node.stop': 58,
-  'failover.actor': 56,
-  'migrate.move': 58,
-  'migrate.stop': 50,
-  'commit.fenced': 50,
-  'commit.unknown': 52,
-  'commit.conflict': 41,
-  rollback: 41,
-  'primary.elect': 56,
-  'member.state': 54,
-  'lease.expire-local': 54,
-  'kv.read': 14,
-  'kv.list': 14,
-  request: 50,
-  handle: 30,
-  answer: 51,
-  'check.failed': 60,
-  'kv.write': 36,
-  'commit.start': 45,
-  'commit.done': 48,
-  'wal.recover': 30,
-  'audit.node': 20,
-  'audit.actor': 20,
-  'audit.end': 4,
-  'heartbeat.trust': 14,
-  'primary.view': 10,
-};
-/** Events of Kelpie that are not listed. */
-const WEIGHT_OF_STEPS = 42;
+  sandbox: 42,
+  log: 42,
+} satisfies Record<WorldEvent['type'], number>;
+/** An event without a description is rare enough to say much. */
 const WEIGHT_OF_OTHERS = 55;
 /** An event of the contradiction itself. */
 const WEIGHT_OF_WITNESSES = 1_000;
@@ -142,22 +71,10 @@ function weightOf(event: TraceEvent): number {
   const { type } = event.body;
   if (type === 'boot' && 'reason' in event.body && event.body.reason === 'start') return 6;
   if ((type === 'disk' || type === 'database' || type === 'service') && isUnusual(event)) return 52;
-  return WEIGHTS[type] ?? (Object.hasOwn(SENTENCES, type) ? WEIGHT_OF_STEPS : WEIGHT_OF_OTHERS);
+  return event.meaning?.importance ?? (Object.hasOwn(WORLD_WEIGHTS, type) ? WORLD_WEIGHTS[type] : undefined) ?? WEIGHT_OF_OTHERS;
 }
 
 const fieldOf = ({ body }: TraceEvent, name: string): unknown => (body as unknown as Readonly<Record<string, unknown>>)[name];
-const actorOf = (event: TraceEvent): string | undefined => {
-  const actor = fieldOf(event, 'actor') ?? event.details?.['actor'];
-  return typeof actor === 'string' ? actor : undefined;
-};
-const tiesOf = (event: TraceEvent): readonly string[] =>
-  // An entry of a log has the name of its operation as its key.
-  (event.body.type.startsWith('wal.') ? [...TIES, 'key'] : TIES).flatMap((name) => {
-    const value = fieldOf(event, name);
-    if (typeof value !== 'string') return [];
-    // Only an actor's own commits have different names.
-    return [name === 'commit' ? `${actorOf(event)} ${value}` : value];
-  });
 
 /** The event that says most, the earliest of several. */
 export const mostTelling = (events: readonly TraceEvent[]): TraceEvent | undefined =>
@@ -176,8 +93,8 @@ class Story {
   readonly #first: number;
   /** The weight of each event that may be shown. */
   readonly #weights = new Map<TraceEvent, number>();
-  /** Actors that the contradiction concerns. */
-  readonly #actors = new Set<string>();
+  /** Subjects that the contradiction concerns. */
+  readonly #subjects = new Set<string>();
 
   constructor(run: Run, trace: readonly TraceEvent[]) {
     this.#trace = trace;
@@ -194,18 +111,18 @@ class Story {
     if (violation !== undefined && witnesses.length === 0) witnesses.push(...this.#otherParty(last));
     const heads = [last, ...witnesses];
     for (const event of heads) {
-      const actor = actorOf(event);
-      if (actor !== undefined) this.#actors.add(actor);
+      const subject = subjectOf(event);
+      if (subject !== undefined) this.#subjects.add(subject);
       this.#add(event, WEIGHT_OF_WITNESSES);
     }
-    const actor = this.#actors.size > 0 ? undefined : this.#nearestActor(heads);
-    if (actor !== undefined) this.#actors.add(actor);
-    for (const head of heads) if (!isAudit(head)) this.#addCauses(head);
+    const subject = this.#subjects.size > 0 ? undefined : this.#nearestSubject(heads);
+    if (subject !== undefined) this.#subjects.add(subject);
+    for (const head of heads) if (!readsBack(head)) this.#addCauses(head);
     this.#addTied(heads);
-    if (this.#actors.size > 0) this.#addActors(heads);
-    else if (!trace.some((event) => tiesOf(event).length > 0)) this.#addLatest(last, violation);
+    if (this.#subjects.size > 0) this.#addSubjects(heads);
+    else if (!trace.some((event) => linksOf(event).length > 0)) this.#addLatest(last, violation);
     const nodes = new Set([...(violation?.nodes ?? []), ...heads.map(({ node }) => node)]);
-    if (this.#actors.size === 0) this.#addMembers(heads, nodes);
+    if (this.#subjects.size === 0) this.#addMembers(heads, nodes);
     this.#addWorld(heads, nodes);
   }
 
@@ -234,71 +151,69 @@ class Story {
   }
 
   #isForeign(event: TraceEvent): boolean {
-    const actor = actorOf(event);
-    return actor !== undefined && this.#actors.size > 0 && !this.#actors.has(actor);
+    const subject = subjectOf(event);
+    return subject !== undefined && this.#subjects.size > 0 && !this.#subjects.has(subject);
   }
 
   /** What led to an event, back to the call or the start that began it. The nearest causes say most. */
   #addCauses(head: TraceEvent): void {
     let event = this.#at(head.cause);
     for (let steps = 0; event !== undefined && steps < STEPS_BACK_MAX; steps++) {
-      const isBeginning = BEGINNINGS.has(event.body.type);
-      if (!this.#isForeign(event)) this.#add(event, weightOf(event) - (isBeginning ? 0 : Math.min(steps, DISTANCE_MAX)));
+      const begins = isBeginning(event);
+      if (!this.#isForeign(event)) this.#add(event, weightOf(event) - (begins ? 0 : Math.min(steps, DISTANCE_MAX)));
       const before = this.#at(event.cause);
-      if (isBeginning && before?.body.type !== 'op.invoke') return;
+      if (begins && (before === undefined || !hasTrait(before, 'begins-operation'))) return;
       event = before;
     }
   }
 
-  /** Other events of the same calls, claims and commits. */
+  /** Other events of the same work. */
   #addTied(heads: readonly TraceEvent[]): void {
-    const ties = new Set([...this.#weights.keys()].flatMap(tiesOf));
+    const ties = new Set([...this.#weights.keys()].flatMap(linksOf));
     const [, to] = spanOf(heads);
     for (const event of this.#trace) {
       if (event.index >= to) return;
-      if (!this.#isForeign(event) && tiesOf(event).some((tie) => ties.has(tie))) this.#add(event, weightOf(event) - 4);
+      if (!this.#isForeign(event) && linksOf(event).some((tie) => ties.has(tie))) this.#add(event, weightOf(event) - 4);
     }
   }
 
-  /** What else happened to the actors, and who owned them just before. */
-  #addActors(heads: readonly TraceEvent[]): void {
+  /** What else happened to the subjects, and who owned them just before. */
+  #addSubjects(heads: readonly TraceEvent[]): void {
     const [from, to] = spanOf(heads);
     let owned: TraceEvent | undefined;
     for (const event of this.#trace) {
       if (event.index >= to) break;
-      if (this.#isForeign(event) || actorOf(event) === undefined) continue;
+      if (this.#isForeign(event) || subjectOf(event) === undefined) continue;
       if (event.index > from) this.#add(event, weightOf(event) - 12);
       else this.#add(event, Math.min(weightOf(event) - 24, WEIGHT_ON_PAGE - 1));
-      if (event.index < from && CHANGES_OWNER.has(event.body.type)) owned = event;
+      if (event.index < from && hasTrait(event, 'gains-subject', 'loses-subject', 'moves-subject')) owned = event;
     }
     if (owned !== undefined) this.#add(owned, WEIGHT_ON_PAGE + 2);
   }
 
-  /** The actor for which the contradicting steps were done. What an audit reads says nothing of it. */
-  #nearestActor(heads: readonly TraceEvent[]): string | undefined {
+  /** The subject for which the contradicting steps were done. What a final check reads says nothing of it. */
+  #nearestSubject(heads: readonly TraceEvent[]): string | undefined {
     for (const head of heads) {
-      let event = isAudit(head) ? undefined : this.#at(head.cause);
+      let event = readsBack(head) ? undefined : this.#at(head.cause);
       for (let steps = 0; event !== undefined && steps < STEPS_BACK_MAX; steps++) {
-        const actor = actorOf(event);
-        if (actor !== undefined) return actor;
-        event = BEGINNINGS.has(event.body.type) ? undefined : this.#at(event.cause);
+        const subject = subjectOf(event);
+        if (subject !== undefined) return subject;
+        event = isBeginning(event) ? undefined : this.#at(event.cause);
       }
     }
     return undefined;
   }
 
-  /** What the cluster decided about these nodes. */
+  /** What was decided about these nodes. */
   #addMembers(heads: readonly TraceEvent[], nodes: ReadonlySet<NodeId>): void {
     const [, to] = spanOf(heads);
     for (const event of this.#trace) {
       if (event.index >= to) return;
-      const member = fieldOf(event, 'member') ?? event.node;
-      const isAboutMembers = /^(?:node|member|failover|primary)\./.test(event.body.type);
-      if (isAboutMembers && typeof member === 'string' && nodes.has(member)) this.#add(event, weightOf(event) - 6);
+      if (hasTrait(event, 'about-host') && nodes.has(event.meaning?.host ?? event.node)) this.#add(event, weightOf(event) - 6);
     }
   }
 
-  /** In a system without actors, what its hosts did last. */
+  /** In a system without subjects, what its hosts did last. */
   #addLatest(last: TraceEvent, violation: Violation | undefined): void {
     const before = this.#trace.filter((event) => event.index < last.index && !isPacket(event));
     // A crash concerns its own host first.
@@ -327,25 +242,24 @@ class Story {
       if (event.index > from) this.#add(event, weightOf(event));
       else before.set(`${event.node} ${type}`, event);
     }
-    // Leases are measured by clocks.
-    const isAboutTime = heads.some(({ body }) => body.type.startsWith('lease.'));
+    const isAboutTime = heads.some((head) => hasTrait(head, 'depends-on-clocks'));
     for (const event of before.values()) {
       if (event.body.type !== 'clock') this.#add(event, WEIGHT_ON_PAGE - 1);
       else if (isAboutTime) this.#add(event, WEIGHT_ON_PAGE + 8);
     }
   }
 
-  /** Where no witness is known: the same step on the same actor by another node, or what the node did before of the same kind. */
+  /** Where no witness is known: the same step on the same subject by another node, or what the node did before of the same kind. */
   #otherParty(last: TraceEvent): readonly TraceEvent[] {
-    const actor = actorOf(last);
+    const subject = subjectOf(last);
     const [family, member] = last.body.type.split('.');
     for (let at = last.index - 1; at >= this.#first; at--) {
       const event = this.#at(at);
       if (event === undefined) break;
       const isElsewhere = event.node !== last.node || event.incarnation !== last.incarnation;
-      if (actor !== undefined && event.body.type === last.body.type && actorOf(event) === actor && isElsewhere) return [event];
+      if (subject !== undefined && event.body.type === last.body.type && subjectOf(event) === subject && isElsewhere) return [event];
       const isBefore = event.node === last.node && event.body.type !== last.body.type && event.body.type.startsWith(`${family}.`);
-      if (actor === undefined && member !== undefined && isBefore) return [event];
+      if (subject === undefined && member !== undefined && isBefore) return [event];
     }
     return [];
   }
@@ -353,10 +267,11 @@ class Story {
   /** Without events that say the same as another one: an operation beside its call, or the same step again. */
   #withoutEchoes(): readonly TraceEvent[] {
     const events = [...this.#weights.keys()].sort((a, b) => a.index - b.index);
-    const isOf = (event: TraceEvent, client: 'op.' | 'client.'): boolean => event.body.type.startsWith(client);
+    const isOperation = (event: TraceEvent): boolean => hasTrait(event, 'begins-operation', 'ends-operation');
+    const isCall = (event: TraceEvent): boolean => hasTrait(event, 'part-of-call');
     // Operations say more than the calls below them only where the scenario has sentences of its own for them.
-    const speaking = new Set(events.filter((event) => isOf(event, 'op.') && event.words !== undefined).map(({ node }) => node));
-    const callers = new Set(events.filter((event) => isOf(event, 'client.')).map(({ node }) => node));
+    const speaking = new Set(events.filter((event) => isOperation(event) && event.words !== undefined).map(({ node }) => node));
+    const callers = new Set(events.filter(isCall).map(({ node }) => node));
     const strongest = new Map<string, TraceEvent>();
     for (const event of events) {
       const words = `${event.node} ${plainWords(event)}`;
@@ -365,7 +280,7 @@ class Story {
     }
     return events.filter((event) => {
       if (this.#weights.get(event) === WEIGHT_OF_WITNESSES) return true;
-      if (isOf(event, speaking.has(event.node) ? 'client.' : 'op.') && callers.has(event.node)) return false;
+      if ((speaking.has(event.node) ? isCall(event) : isOperation(event)) && callers.has(event.node)) return false;
       return strongest.get(`${event.node} ${plainWords(event)}`) === event;
     });
   }
@@ -379,7 +294,7 @@ const namedIn = (sentence: string): readonly string[] =>
 const exchangeOf = (event: TraceEvent): string =>
   `${event.node} ${event.incarnation} ${String(fieldOf(event, 'to') ?? fieldOf(event, 'from'))} ${String(fieldOf(event, 'request'))}`;
 
-const isAudit = ({ body }: TraceEvent): boolean => body.type.startsWith('audit.');
+const readsBack = (event: TraceEvent): boolean => hasTrait(event, 'reads-back');
 
 const inOrder = (events: readonly TraceEvent[]): readonly number[] => events.map(({ index }) => index).sort((a, b) => a - b);
 

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import type { TraceEvent } from '../src/core/trace.js';
-import type { Explanation } from './explanation.js';
+import type { Explanation, FaultImpact } from './explanation.js';
 import { faultsSentence, turningSentence } from './explanation-text.js';
-import type { FaultImpact } from './reporter.js';
 
 const impact = (id: string, effect: FaultImpact['effect']): FaultImpact => ({ id, effect, verdict: 'pass', invariant: null });
 const explanation: Explanation = { headline: '', events: [0, 1], related: [] };

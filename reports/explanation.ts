@@ -1,6 +1,6 @@
 /** What a report says about one failure, beside its record: plain data that the terminal and the page show alike. */
 import type { Micros } from '../src/core/ports.js';
-import type { FaultImpact } from './reporter.js';
+import type { Verdict } from '../src/core/run.js';
 
 /** What happens when everything after a moment of the run is drawn anew. */
 export interface LikelihoodPoint {
@@ -35,4 +35,14 @@ export interface Explanation {
   /** Whether it also fails in the same way when no fault does anything; absent when that was not tried. */
   readonly failsWithoutFaults?: boolean;
   readonly likelihood?: Likelihood;
+}
+
+/** The result of a run that was repeated without one of its faults. */
+export interface FaultImpact {
+  readonly id: string;
+  /** What the fault changes: the verdict or the violated invariant, only events, or nothing. */
+  readonly effect: 'verdict' | 'events' | 'none';
+  /** The verdict without the fault. */
+  readonly verdict: Verdict;
+  readonly invariant: string | null;
 }

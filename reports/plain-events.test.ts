@@ -9,13 +9,8 @@ import type { TraceEvent } from '../src/core/trace.js';
 import { plainWords } from './plain-events.js';
 
 const FILES = [
-  'trace',
-  'kelpie-events',
-  'agent-events',
-  'client-events',
-  'reminder-events',
-  'cluster-events',
-  'audit-events',
+  'core/trace',
+  ...['kelpie', 'agent', 'client', 'reminder', 'cluster', 'audit'].map((name) => `kelpie/events/${name}-events`),
   'simulation/simulation-events',
 ];
 

@@ -29,7 +29,7 @@ const OWN_CODE = 'kelpie-dst/';
 
 export interface PlainLogOptions {
   readonly explanation?: Explanation;
-  /** Also names the lines of Kelpie's own code. */
+  /** Also names the lines of this package's own code. */
   readonly verbose?: boolean;
 }
 

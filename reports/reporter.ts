@@ -1,7 +1,7 @@
 /** Contract of this folder: a reporter turns the record of a run or a storm into text. It knows nothing of the simulator. */
-import type { Case, Run, Verdict } from '../src/core/run.js';
+import type { Case, Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
-import type { Explanation } from './explanation.js';
+import type { Explanation, FaultImpact } from './explanation.js';
 import type { StormReport } from './storm-report.js';
 
 export interface RunReportInput {
@@ -44,16 +44,6 @@ export interface SpecVariable {
   readonly values: readonly string[];
   /** How many different values it has. */
   readonly count: number;
-}
-
-/** The result of a run that was repeated without one of its faults. */
-export interface FaultImpact {
-  readonly id: string;
-  /** What the fault changes: the verdict or the violated invariant, only events, or nothing. */
-  readonly effect: 'verdict' | 'events' | 'none';
-  /** The verdict without the fault. */
-  readonly verdict: Verdict;
-  readonly invariant: string | null;
 }
 
 export interface RunReporter {

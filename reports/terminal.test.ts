@@ -5,6 +5,8 @@ import type { TraceEvent } from '../src/core/trace.js';
 import { json } from './json.js';
 import type { SpecState } from './reporter.js';
 import { terminal } from './terminal.js';
+import { meaningOf } from '../src/core/event-descriptions.js';
+import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
 
 const drawn: Case = {
   version: 1,
@@ -70,6 +72,7 @@ const at = (index: number, node: string, body: ProgramEvent & Readonly<Record<st
   life: 1,
   cause: index - 1,
   body,
+  meaning: meaningOf(kelpieEvents, body),
 });
 const trace = [
   at(0, '', { type: 'phase', phase: 'chaos' }),

@@ -10,8 +10,9 @@ import { eventLog } from './event-log.js';
 import { explain } from './explain.js';
 import { faultsSentence, turningSentence } from './explanation-text.js';
 import { plainFailure, plainLog } from './plain-log.js';
-import type { FaultImpact, RunReporter, RunReportInput, SpecState } from './reporter.js';
+import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable } from './text.js';
+import type { FaultImpact } from './explanation.js';
 
 const LABEL_WIDTH = 11;
 /** More counters would push the verdict off the screen. */

@@ -4,6 +4,15 @@ import { invariants } from '../invariants/index.js';
 import { bugs } from './bugs/index.js';
 import { scenarios } from './index.js';
 import { mappings } from '../specs/index.js';
-import type { Catalogue } from '../runner/cases/catalogue.js';
+import type { Catalogue } from '../src/core/catalogue.js';
+import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
 
-export const catalogue: Catalogue = { scenarios, faults, invariants, bugs, mappings };
+export const catalogue: Catalogue = {
+  scenarios,
+  faults,
+  invariants,
+  bugs,
+  mappings,
+  events: kelpieEvents,
+  players: async () => (await import('./counterexamples/index.js')).players,
+};

@@ -7,7 +7,6 @@ import type { ActorType } from '../src/kelpie/actor.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { NodeId, Platform } from '../src/core/ports.js';
-import type { HostHandle, Hosts } from '../src/sim/hosts.js';
 import { memberGoals, seen } from './builders/coverage-goals.js';
 import { type BaseOperation, drawBurstMoments, drawOperations, numbered, pickHot } from './workloads/draw-operations.js';
 import { notebookActors } from './workloads/notebook-actors.js';
@@ -16,6 +15,7 @@ import { notebookScenario } from './builders/notebook-scenario.js';
 import { performOnSchedule } from './builders/kelpie-system.js';
 import { type Scenario, serverIds, type Stage } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
+import type { HostHandle, Hosts } from '../src/core/hosts.js';
 
 const BOOKS = numbered('notebook:b', 3);
 /** Clients 1 and 2 use notebooks. */

@@ -30,7 +30,7 @@ export interface Projection<Type extends EventBody['type']> {
 export const projectEvents = <Type extends Exclude<EventBody['type'], End>>(
   types: readonly Type[],
   start: (instances: Instances) => Projection<Type>,
-): Pick<Mapping, 'eventTypes' | 'start'> => ({
+): Pick<Mapping<EventBody['type']>, 'eventTypes' | 'start'> => ({
   eventTypes: [...ENDS, ...types],
   start(instances) {
     const projection = start(instances);

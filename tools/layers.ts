@@ -9,8 +9,6 @@ export interface Layer {
   readonly types?: readonly string[];
   /** Behaves alike everywhere, browsers included: no `node:` module, and no time, randomness or locale of the machine. */
   readonly isPure?: true;
-  /** Belongs to Kelpie, the first project of the framework. */
-  readonly isKelpie?: true;
 }
 
 export const CORE = 'src/core/';
@@ -33,6 +31,9 @@ const FRAMEWORK = [CHECKERS, SIM, SIMULATION, REAL, NODE, SERVERS, FAULTS, REPOR
 const ALL_OF_KELPIE = [KELPIE, INVARIANTS, SPECS, SCENARIOS];
 const EVERYTHING = [...FRAMEWORK, ...ALL_OF_KELPIE, RUNNER];
 
+/** The only import by which the framework knows Kelpie. */
+export const REGISTRATION = { path: 'runner/cases/built-in.ts', target: 'scenarios/kelpie-catalogue.ts' } as const;
+
 /** From the bottom up. */
 export const LAYERS: readonly Layer[] = [
   { path: CORE, imports: [], isPure: true },
@@ -42,22 +43,25 @@ export const LAYERS: readonly Layer[] = [
   { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
   { path: REAL, imports: [DATABASE_CLIENT] },
   { path: NODE, imports: [SIM, SIMULATION] },
-  { path: SERVERS, imports: [SIM, NODE] },
-  { path: KELPIE_EVENTS, imports: [], isPure: true, isKelpie: true },
-  { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true, isKelpie: true },
-  { path: 'src/kelpie/hosting/', imports: [KELPIE, REAL], isKelpie: true },
+  { path: SERVERS, imports: [SIM, SIMULATION, NODE] },
+  { path: KELPIE_EVENTS, imports: [], isPure: true },
+  { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true },
+  { path: 'src/kelpie/hosting/', imports: [KELPIE, REAL] },
   { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
-  { path: SPECS, imports: [KELPIE_EVENTS], isPure: true, isKelpie: true },
-  { path: INVARIANTS, imports: [KELPIE_EVENTS, CHECKERS], isPure: true, isKelpie: true },
-  { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS], types: [SIM], isPure: true, isKelpie: true },
-  { path: 'scenarios/counterexamples/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIM], isPure: true, isKelpie: true },
-  { path: 'scenarios/user-actors/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM], isKelpie: true },
-  { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true, isKelpie: true },
-  { path: REPORTS, imports: [KELPIE_EVENTS, 'src/simulation/simulation-events.ts'] },
-  { path: RUNNER, imports: [...FRAMEWORK, ...ALL_OF_KELPIE] },
+  { path: SPECS, imports: [KELPIE_EVENTS], isPure: true },
+  { path: INVARIANTS, imports: [KELPIE_EVENTS, CHECKERS], isPure: true },
+  { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS], types: [SIM], isPure: true },
+  { path: 'scenarios/counterexamples/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIM], isPure: true },
+  { path: 'scenarios/user-actors/', imports: [KELPIE, INVARIANTS, SPECS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM] },
+  { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true },
+  { path: REPORTS, imports: [] },
+  { path: RUNNER, imports: FRAMEWORK },
   { path: 'runner/entries/', imports: EVERYTHING },
-  // A page has the library without Node.
-  { path: 'runner/pages/simulator/', imports: EVERYTHING },
+  { path: 'runner/real-node/', imports: EVERYTHING },
+  { path: 'runner/kelpie-node.ts', imports: EVERYTHING },
+  // Entries for pages, which have the library without Node.
+  { path: 'runner/pages/simulator/library.ts', imports: [...FRAMEWORK, RUNNER] },
+  { path: 'runner/pages/simulator/kelpie-simulator.ts', imports: EVERYTHING },
   { path: 'tools/', imports: EVERYTHING },
   { path: 'bench/', imports: EVERYTHING },
   // They import the package by its name, as a user does.

@@ -8,6 +8,7 @@ import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { exploreFirst } from '../runner/spec-checking/conformance/explore-first.js';
 import { interruptible } from '../runner/commands/interrupt.js';
 import { corpusPage, FAULTS_GOAL, mediansOf, OPERATIONS_GOAL, shrinkCorpus, type ShrunkBug } from '../runner/campaigns/shrink/corpus.js';
+import { BUILT_IN_URL } from '../runner/cases/built-in.js';
 
 const SEEDS_DEFAULT = 10;
 const FROM = 1_000_000;
@@ -25,7 +26,7 @@ const resultText = ({ id, found }: ShrunkBug): string =>
 
 process.exitCode = await interruptible(async (signal) => {
   await exploreFirst(signal, catalogue);
-  const options = { catalogue, seeds, from: FROM, workers: availableParallelism(), signal };
+  const options = { catalogue, catalogueUrl: BUILT_IN_URL, seeds, from: FROM, workers: availableParallelism(), signal };
   const rows = await shrinkCorpus(catalogue.bugs, options, (row) => console.log(resultText(row)));
   const untried = catalogue.bugs.slice(rows.length).map(({ id }) => id);
   const page = corpusPage(rows, { from: FROM, seeds, scenarios: catalogue.scenarios.length, untried });

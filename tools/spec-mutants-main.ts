@@ -5,9 +5,10 @@
 import { specsNamed } from '../runner/spec-checking/model-checkers/check-all.js';
 import { embeddedChecker } from '../runner/spec-checking/model-checkers/embedded.js';
 import { ModelCheckError } from '../runner/spec-checking/model-checkers/model-check-error.js';
-import { type CheckResult, DEFAULT_BOUNDS, type Model, type ModelChecker } from '../runner/spec-checking/model-checkers/model-checker.js';
+import { type CheckResult, DEFAULT_BOUNDS, type ModelChecker } from '../runner/spec-checking/model-checkers/model-checker.js';
 import { findTlc, tlcChecker } from '../runner/spec-checking/model-checkers/tlc.js';
 import { drawn, mutantsOf } from './spec-mutants.js';
+import type { Model } from '../src/core/tla.js';
 
 const [count = '20', seed = '1', ...names] = process.argv.slice(2);
 /** A mutant may have endless states. */

@@ -96,8 +96,8 @@ const NONE: readonly Finding[] = [];
 const planted = (path: string, text: string): SourceFile[] => [{ path, text }];
 
 describe('this project', () => {
-  test('imports in the allowed directions', () => expect(directions(project).slice(12)).toEqual(NONE));
-  test('has no import cycle', () => expect(cycles(project).slice(51)).toEqual(NONE));
+  test('imports in the allowed directions', () => expect(directions(project)).toEqual(NONE));
+  test('has no import cycle', () => expect(cycles(project)).toEqual(NONE));
   test('has no imports between the parts of a catalogue', () => {
     expect(
       strangers(
@@ -147,6 +147,8 @@ describe('a planted violation is found:', () => {
     ['scenarios/ledger.ts', "import { loss } from '../faults/network/loss.js';"],
     ['scenarios/ledger.ts', "import { simulate } from '../src/sim/simulate.js';"],
     ['reports/terminal.ts', "import { draw } from '../runner/cases/draw.js';"],
+    ['reports/explain.ts', "import { SENTENCES } from '../src/kelpie/events/kelpie-events.js';"],
+    ['runner/commands/bugs.ts', "import { catalogue } from '../../scenarios/kelpie-catalogue.js';"],
     ['runner/cases/draw.ts', "import { simulate } from '../entries/library.js';"],
     ['runner/entries/index.ts', "export * from './library.test.js';"],
     ['runner/runs/run-case.ts', "import { contract } from '../../src/fixtures/disk-contract.js';"],

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import { importsOf, type SourceFile } from './imports.js';
-import { CORE, LAYERS, type Layer } from './layers.js';
+import { CORE, LAYERS, type Layer, REGISTRATION } from './layers.js';
 
 /** A sentence that names the file and the rule. */
 export type Finding = string;
@@ -41,7 +41,7 @@ export function directions(files: readonly SourceFile[]): Finding[] {
     const { imports, types = [] } = layer;
     const values = layer.path === 'examples/' ? imports : [CORE, ...imports];
     for (const { specifier, target, typesOnly } of importsOf(file)) {
-      if (target === undefined) continue;
+      if (target === undefined || (file.path === REGISTRATION.path && target === REGISTRATION.target)) continue;
       const other = layerOf(target);
       if (isTest(target) && layer.path !== 'bench/') {
         findings.push(`${file.path} imports the test support ${target}; move the shared code out of it`);

@@ -100,10 +100,10 @@ function whereOf(violation: Violation | undefined, endMicros: Micros): string {
   return `${clockTime(violation?.atMicros ?? endMicros)} s into the run${nodes.length === 0 ? '' : `, on ${nodes.join(' and ')}`}`;
 }
 
-/** The actor of the event that showed the failure, or of the nearest cause that has one. */
+/** The subject of the event that showed the failure, or of the nearest cause that has one. */
 function subjectOf(trace: readonly TraceEvent[], last: number): string | undefined {
   for (let event = trace[last]; event !== undefined; event = trace[event.cause]) {
-    if ('actor' in event.body && typeof event.body.actor === 'string') return event.body.actor;
+    if (event.meaning?.subject !== undefined) return event.meaning.subject;
   }
   return undefined;
 }

@@ -1,11 +1,22 @@
 import { expect, test } from 'vitest';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { spansOf } from './spans.js';
+import { meaningOf } from '../../src/core/event-descriptions.js';
+import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 
 const traceOf = (
   ...rows: readonly (readonly [node: string, type: string, fields?: Readonly<Record<string, string>>])[]
 ): readonly TraceEvent[] =>
-  rows.map(([node, type, fields], index) => ({ index, at: index, node, incarnation: 1, life: 1, cause: -1, body: { type, ...fields } }));
+  rows.map(([node, type, fields], index) => ({
+    index,
+    at: index,
+    node,
+    incarnation: 1,
+    life: 1,
+    cause: -1,
+    body: { type, ...fields },
+    meaning: meaningOf(kelpieEvents, { type, ...fields }),
+  }));
 
 test('a kill ends everything on its host', () => {
   const trace = traceOf(

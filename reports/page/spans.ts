@@ -1,5 +1,6 @@
-/** What lasts for a while on a host: an incarnation, a pause, a call that waits for its answer, an actor that the host owns. */
+/** What lasts for a while on a host: an incarnation, a pause, a call that waits for its answer, a subject that the host owns. */
 import type { TraceEvent } from '../../src/core/trace.js';
+import { hasTrait, subjectOf } from '../meanings.js';
 
 export type SpanKind = 'runs' | 'paused' | 'waits' | 'owns';
 
@@ -21,42 +22,20 @@ interface Change {
   readonly key: string;
 }
 
-const textOf = (event: TraceEvent, name: string): string => {
-  const value = (event.body as unknown as Readonly<Record<string, unknown>>)[name];
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
-};
-
-/** Events of the actor runtime after which a host owns an actor, or no longer does. */
-const OWNERSHIP: Readonly<Record<string, boolean>> = {
-  'claim.commit': true,
-  'claim.release': false,
-  'lease.lost': false,
-  'lease.expire-local': false,
-  'activate.drop': false,
-};
-
-/** Calls: the event that begins one, and those that end it; `key` is the field that both have. */
-const CALLS: Readonly<Record<string, { readonly begins: boolean; readonly key: string }>> = {
-  'op.invoke': { begins: true, key: 'op' },
-  'op.ok': { begins: false, key: 'op' },
-  'op.fail': { begins: false, key: 'op' },
-  'op.info': { begins: false, key: 'op' },
-};
-
 function changeOf(event: TraceEvent, subject: string | undefined): Change | undefined {
   const { type } = event.body;
   if (type === 'boot') return { kind: 'runs', begins: true, key: '' };
   if (type === 'pause' || type === 'resume') return { kind: 'paused', begins: type === 'pause', key: '' };
-  const call = Object.hasOwn(CALLS, type) ? CALLS[type] : undefined;
-  if (call !== undefined) return { kind: 'waits', begins: call.begins, key: textOf(event, call.key) };
-  const owns = Object.hasOwn(OWNERSHIP, type) ? OWNERSHIP[type] : undefined;
-  if (owns === undefined || subject === undefined || textOf(event, 'actor') !== subject) return undefined;
-  return { kind: 'owns', begins: owns, key: '' };
+  if (hasTrait(event, 'begins-operation', 'ends-operation')) {
+    return { kind: 'waits', begins: hasTrait(event, 'begins-operation'), key: event.meaning?.operation ?? '' };
+  }
+  if (subject === undefined || subjectOf(event) !== subject || !hasTrait(event, 'gains-subject', 'loses-subject')) return undefined;
+  return { kind: 'owns', begins: hasTrait(event, 'gains-subject'), key: '' };
 }
 
 const ENDS: ReadonlySet<string> = new Set(['kill', 'crash', 'exit']);
 
-/** @param subject the actor that the failure is about; other actors have no spans. */
+/** @param subject what the failure is about; other subjects have no spans. */
 export function spansOf(trace: readonly TraceEvent[], subject: string | undefined): readonly Span[] {
   const open = new Map<string, Span>();
   const spans: Span[] = [];

@@ -5,11 +5,12 @@
 import type { Fault } from '../../src/core/fault.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Case, FaultDraw } from '../../src/core/run.js';
-import { type Catalogue, find } from './catalogue.js';
+import { find } from './catalogue.js';
 import { nearest } from '../../src/core/nearest.js';
 import { whyNotOffered } from './draw.js';
 import { wrongInWorkload } from './workload-check.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
 
 /** The scenario of the case. Throws UsageError, which names the part that is wrong, when the catalogue cannot run the case. */
 export function checkCase(run: Case, { scenarios, faults, bugs }: Pick<Catalogue, 'scenarios' | 'faults' | 'bugs'>): Scenario {

@@ -1,12 +1,15 @@
 /** Finds the scenarios among what a module exports, and makes them begin with new module state in each run. */
 import type { Scenario } from '../../src/core/scenario.js';
 import type { OwnModules } from '../../src/node/loader/own-modules.js';
-import type { Config } from './project-parts.js';
 import { isObject } from '../../src/core/values.js';
+import { type Config, CONFIG_OPTIONS } from './config.js';
 
 const isScenario = (value: unknown): value is Scenario => isObject(value) && 'client' in value && 'budget' in value && 'draw' in value;
+/** Modules export other objects with a field such as `events` too. */
+const hasOnlyOptions = (value: object): boolean =>
+  Object.keys(value).length > 0 && Object.keys(value).every((name) => Object.hasOwn(CONFIG_OPTIONS, name));
 export const isConfig = (value: unknown): value is Config =>
-  isObject(value) && !isScenario(value) && ('scenarios' in value || 'faults' in value || 'invariants' in value);
+  isObject(value) && !isScenario(value) && ('scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
 
 export const scenariosIn = (exported: readonly unknown[]): readonly Scenario[] =>
   [...new Set([...exported, ...exported.filter(isConfig).flatMap((config) => config.scenarios ?? [])])].filter(isScenario);

@@ -1,13 +1,16 @@
-/** Finds the scenarios, faults and invariants that a user's modules export. */
-import type { Fault } from '../../src/core/fault.js';
-import type { Invariant } from '../../src/core/invariant.js';
+/** Makes the catalogue of a project from what its modules export. */
+import { dirname, resolve } from 'node:path';
+import { faults } from '../../faults/index.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
+import type { Mapping } from '../../src/core/mapping.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import { currentScenario } from '../entries/former-names.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { isConfig, scenariosIn, withOwnModules } from './exported-scenarios.js';
-import { programModules } from './program-bundle.js';
 import { prepareHere } from '../testing/run-here.js';
-import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { loadBuiltIn, ownPartsOf } from './built-in.js';
+import type { Config } from './config.js';
+import { isConfig, scenariosIn, withOwnModules } from './exported-scenarios.js';
+import { currentScenario } from './former-names.js';
+import { programModules } from './program-bundle.js';
 
 export interface ProjectModules {
   /** Bundled modules, each with its path as the user knows it. */
@@ -17,61 +20,101 @@ export interface ProjectModules {
     /** The module itself, and its bundle with all packages; absent where these cannot be bundled. */
     readonly entry?: string;
     readonly program?: string;
+    /** A config whose scenarios the command does not need. */
+    readonly withoutScenarios?: boolean;
   }[];
-  /** Whether the scenarios of Kelpie are needed too. */
-  readonly withKelpie: boolean;
+  /** Whether the built-in scenarios are needed too. */
+  readonly withBuiltIn: boolean;
 }
 
 export interface ProjectParts {
-  readonly scenarios: readonly Scenario[];
-  readonly faults: readonly Fault[];
-  readonly invariants: readonly Invariant[];
-  /** Path of the module of each scenario, by the id of the scenario. */
+  readonly catalogue: Catalogue;
+  /** Path of the module of each scenario of the user, by the id of the scenario. */
   readonly pathOf: ReadonlyMap<string, string>;
 }
 
-/** What `kelpie-dst.config.ts` exports as default. */
-export interface Config {
-  /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
-  readonly scenarios?: readonly (Scenario | string)[];
-  readonly faults?: readonly Fault[];
-  readonly invariants?: readonly Invariant[];
-}
-
-const CONFIG_OPTIONS: OptionNames<Config> = { scenarios: true, faults: true, invariants: true };
-
-/** The config of a project, with its type checked. Throws UsageError for an unknown option. */
-export function defineConfig(config: Config): Config {
-  checkOptions('defineConfig', config, CONFIG_OPTIONS);
-  return config;
+interface ConfigAt extends Config {
+  readonly path: string;
 }
 
 /** Loads the modules and prepares their scenarios, one after the other: preparing one is a run. Throws UsageError for a module without any. */
-export async function partsOf({ modules }: Pick<ProjectModules, 'modules'>): Promise<ProjectParts> {
-  const scenarios = new Map<string, Scenario>();
-  const faults: Fault[] = [];
-  const invariants: Invariant[] = [];
+async function exportsOf(
+  modules: ProjectModules['modules'],
+): Promise<{ scenarios: Scenario[]; configs: ConfigAt[]; pathOf: Map<string, string> }> {
+  const scenarios: Scenario[] = [];
+  const configs: ConfigAt[] = [];
   const pathOf = new Map<string, string>();
-  for (const { url, path, entry, program } of modules) {
-    const own = entry === undefined || program === undefined ? undefined : await programModules(entry, program);
+  for (const { url, path, entry, program, withoutScenarios = false } of modules) {
     const exported = Object.values((await import(url)) as Readonly<Record<string, unknown>>);
-    const configs = exported.filter(isConfig);
+    configs.push(...exported.filter(isConfig).map((config) => ({ ...config, path })));
+    if (withoutScenarios) continue;
+    const own = entry === undefined || program === undefined ? undefined : await programModules(entry, program);
     const found = scenariosIn(exported);
-    faults.push(...configs.flatMap((config) => config.faults ?? []));
-    invariants.push(...configs.flatMap((config) => config.invariants ?? []));
-    if (found.length === 0 && configs.length === 0) {
+    if (found.length === 0 && !exported.some(isConfig)) {
       throw new UsageError(
         `'${path}' exports no simulation and no scenario; export one, as in: export default simulation('name', async (sim) => { ... })`,
       );
     }
     for (const one of found) {
-      if (scenarios.has(one.id)) throw new UsageError(`'${path}' has a second scenario '${one.id}'; give each a name of its own`);
+      if (pathOf.has(one.id)) throw new UsageError(`'${path}' has a second scenario '${one.id}'; give each a name of its own`);
       // Before it is translated: what a simulation offers and its coverage goals are known only then.
       await prepareHere(one);
-      const scenario = currentScenario<Scenario>(one);
-      scenarios.set(scenario.id, own === undefined ? scenario : withOwnModules(scenario, own));
+      const scenario = Object.assign(currentScenario<Scenario>(one), await ownPartsOf(one));
+      scenarios.push(own === undefined ? scenario : withOwnModules(scenario, own));
       pathOf.set(scenario.id, path);
     }
   }
-  return { scenarios: [...scenarios.values()], faults, invariants, pathOf };
+  return { scenarios, configs, pathOf };
+}
+
+/** Each spec of the configs, with the ids of its scenarios if it names any. */
+async function specsOf(configs: readonly ConfigAt[]): Promise<readonly (readonly [Mapping, ids: readonly string[] | undefined])[]> {
+  if (configs.every(({ specs = [] }) => specs.length === 0)) return [];
+  const { mappingOf } = await import('../spec-checking/own-spec.js');
+  return configs.flatMap(({ specs = [], path }) =>
+    specs.map(({ scenarios, module, config, ...options }) => {
+      const paths = { module: resolve(dirname(path), module), ...(config === undefined ? {} : { config: resolve(dirname(path), config) }) };
+      return [mappingOf(`a spec of ${path}`, { ...options, ...paths }), scenarios] as const;
+    }),
+  );
+}
+
+/** Throws UsageError for a module without a scenario or config, and for a spec that cannot be read or names an unknown scenario. */
+export async function partsOf({ modules, withBuiltIn }: ProjectModules): Promise<ProjectParts> {
+  const { scenarios, configs, pathOf } = await exportsOf(modules);
+  const invariants = configs.flatMap((config) => config.invariants ?? []);
+  const events = Object.fromEntries(configs.flatMap((config) => Object.entries(config.events ?? {})));
+  const specs = await specsOf(configs);
+  const isWhole = modules.every(({ withoutScenarios }) => withoutScenarios !== true);
+  for (const [{ module }, ids = []] of specs) {
+    const unknown = ids.find((id) => !pathOf.has(id));
+    if (isWhole && unknown !== undefined) {
+      throw new UsageError(
+        `the spec ${module} describes '${unknown}', which is no scenario of the project; use ${[...pathOf.keys()].join(', ')}`,
+      );
+    }
+  }
+  // Assigned, because a copy would lose what a simulation has learnt of itself.
+  const own = scenarios.map((scenario) =>
+    Object.assign(scenario, {
+      invariants: scenario.startsHosts === true ? [...new Set([...scenario.invariants, ...invariants])] : scenario.invariants,
+      mappings: [
+        ...(scenario.mappings ?? []),
+        ...specs.filter(([, ids]) => ids?.includes(scenario.id) !== false).map(([mapping]) => mapping),
+      ],
+      events: { ...events, ...scenario.events },
+    }),
+  );
+  const builtIn = withBuiltIn ? await loadBuiltIn() : undefined;
+  const { mappings = [], events: builtInEvents = {} } = builtIn ?? {};
+  const all = [...own, ...(builtIn?.scenarios ?? []).map((scenario) => ({ ...scenario, mappings, events: builtInEvents }))];
+  const catalogue: Catalogue = {
+    scenarios: all,
+    faults: [...faults, ...configs.flatMap((config) => config.faults ?? [])],
+    invariants: [...invariants, ...(builtIn?.invariants ?? [])],
+    bugs: [...configs.flatMap((config) => config.bugs ?? []), ...(builtIn?.bugs ?? [])],
+    mappings: [...new Map(all.flatMap((scenario) => scenario.mappings.map((mapping) => [mapping.module, mapping] as const))).values()],
+    specified: new Map(all.map((scenario) => [scenario.id, scenario.mappings.map(({ module }) => module)])),
+  };
+  return { catalogue, pathOf };
 }

@@ -1,5 +1,5 @@
 /**
- * The scenarios and other parts that a command uses: Kelpie's catalogue, or the modules that `--scenario FILE` or the project's
+ * The scenarios and other parts that a command uses: the built-in catalogue, or the modules that `--scenario FILE` or the project's
  * `kelpie-dst.config` names, or else the project's `*.sim.*` files.
  */
 import { existsSync } from 'node:fs';
@@ -7,25 +7,28 @@ import { dirname, relative, resolve } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { bundle, isModulePath } from './bundle.js';
-import { type Catalogue, DEFAULT_SCENARIO, find } from './catalogue.js';
+import { find } from './catalogue.js';
 import { configFile } from './config-file.js';
 import { bundleProgram } from './program-bundle.js';
-import type { Config, ProjectModules } from './project-parts.js';
+import type { ProjectModules } from './project-parts.js';
 import { whileCatchingOutput } from '../output/program-output.js';
 import { flagWords, shellCommand } from '../../reports/shell-command.js';
 import { simulationFiles, simulationFilesLike } from './simulation-files.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
+import type { Config } from './config.js';
+import { BUILT_IN_URL, DEFAULT_SCENARIO, loadBuiltIn } from './built-in.js';
 
 export interface Project {
   readonly catalogue: Catalogue;
-  /** Worker options: `catalogueUrl` is the module that exports the catalogue, for threads. Empty for Kelpie's own. */
-  readonly workers: { readonly catalogueUrl?: URL };
+  /** Worker options: `catalogueUrl` is the module that exports the catalogue, for threads. */
+  readonly workers: { readonly catalogueUrl: URL };
   /** The named scenarios, or the default. */
   readonly scenarios: readonly Scenario[];
   /** The value of `--scenario` that selects a scenario. */
   flagOf(id: string): string;
   /** The words that select a scenario in a printed command. None for the built-in default where a command falls back to it. */
   flagsOf(id: string): readonly string[];
-  /** The module of a scenario, relative to the current folder. Undefined for Kelpie's own. */
+  /** The module of a scenario, relative to the current folder. Undefined for a built-in one. */
   moduleOf(id: string): string | undefined;
 }
 
@@ -34,8 +37,7 @@ const shown = (path: string): string => {
   return near.startsWith('.') ? near : `./${near}`;
 };
 
-/** `addsFaults`: a config with faults, which a command that names only a file would not load. */
-type Module = ProjectModules['modules'][number] & { readonly addsFaults?: boolean };
+type Module = ProjectModules['modules'][number];
 
 /** Splits `PATH#ID`. A path may contain `#` itself. */
 function fileAndId(text: string): readonly [file: string, id?: string] {
@@ -75,16 +77,12 @@ async function projectModules(): Promise<readonly Module[]> {
   const own = await moduleAt(path);
   const { default: config = {} } = await load<{ readonly default?: Config }>(own);
   const files = (config.scenarios ?? []).filter((one) => typeof one === 'string').flatMap((one) => filesOf(one, path));
-  const addsFaults = (config.faults ?? []).length > 0;
-  return [{ ...own, addsFaults }, ...(await Promise.all([...new Set(files)].map(moduleAt)))];
+  return [own, ...(await Promise.all([...new Set(files)].map(moduleAt)))];
 }
 
-/** Loaded only where it is needed, since that takes longer than most runs of a user's program. */
-const loadKelpie = async (): Promise<Catalogue> => (await import('../../scenarios/kelpie-catalogue.js')).catalogue;
-
-const kelpieOnly = (catalogue: Catalogue, scenarios: readonly Scenario[]): Project => ({
+const builtInOnly = (catalogue: Catalogue, scenarios: readonly Scenario[]): Project => ({
   catalogue,
-  workers: {},
+  workers: { catalogueUrl: BUILT_IN_URL },
   scenarios,
   flagOf: (id) => id,
   flagsOf: (id) =>
@@ -95,27 +93,35 @@ const kelpieOnly = (catalogue: Catalogue, scenarios: readonly Scenario[]): Proje
 /** Where the parts of a project are, before any of them is loaded. It can be sent to a thread. */
 export interface ProjectPlace {
   readonly named: Named;
-  /** None for Kelpie's own scenarios. */
+  /** None for the built-in scenarios. */
   readonly modules: readonly Module[];
 }
 
 /**
- * What `--scenario` says: ids, paths of modules, or `PATH#ID`. Undefined: the project's scenarios, or Kelpie's default. `all` takes every
- * scenario of the project, or every one of Kelpie's where there is no project.
+ * What `--scenario` says: ids, paths of modules, or `PATH#ID`. Undefined: the project's scenarios, or the built-in default. `all` takes every
+ * scenario of the project, or every built-in one where there is no project.
  */
 type Named = readonly string[] | 'all' | undefined;
 
-/** What the flags of a command name. Known bugs exist only in the built-in scenarios, so `--bug` alone selects their default. */
+/** What the flags of a command name. `--bug` alone selects the default of the built-in scenarios. */
 export function namedBy(flags: { readonly scenario: string | readonly string[] | undefined; readonly bug: string | undefined }): Named {
   if (flags.scenario !== undefined) return [flags.scenario].flat();
   return flags.bug === undefined ? undefined : [DEFAULT_SCENARIO];
 }
 
+/** The project of the current directory if its config has such parts, and else the built-in one. */
+export async function projectWith(parts: 'bugs' | 'invariants' | 'faults'): Promise<Project> {
+  const path = configFile();
+  const { default: config } =
+    path === undefined ? {} : await load<{ readonly default?: Config }>({ url: (await bundle(path)).href, path: shown(path) });
+  return openProject((config?.[parts] ?? []).length > 0 ? 'all' : [DEFAULT_SCENARIO]);
+}
+
 const textsOf = (named: Named): readonly string[] => (named === 'all' || named === undefined ? [] : named);
 const idsOf = (named: Named): readonly string[] => textsOf(named).filter((text) => !isModulePath(text));
 
-async function kelpieScenarios(ids: readonly string[]): Promise<readonly Scenario[]> {
-  return ids.length === 0 ? [] : (await loadKelpie()).scenarios.filter(({ id }) => ids.includes(id));
+async function builtInScenarios(ids: readonly string[]): Promise<readonly Scenario[]> {
+  return ids.length === 0 ? [] : (await loadBuiltIn()).scenarios.filter(({ id }) => ids.includes(id));
 }
 
 export const openProject = async (named: Named): Promise<Project> => loadProject(await findProject(named));
@@ -125,13 +131,18 @@ export async function findProject(named: Named): Promise<ProjectPlace> {
   const paths = textsOf(named).filter(isModulePath);
   const ids = idsOf(named);
   const mayBeOwn = ids.length > 0 && (configFile() !== undefined || simulationFiles().length > 0);
-  const ofKelpie = mayBeOwn ? await kelpieScenarios(ids) : [];
-  const needsOwn = mayBeOwn && ids.some((id) => !ofKelpie.some((one) => one.id === id));
+  const ofBuiltIn = mayBeOwn ? await builtInScenarios(ids) : [];
+  const needsOwn = mayBeOwn && ids.some((id) => !ofBuiltIn.some((one) => one.id === id));
   const needsConfig = paths.length > 0 && ids.length > 0 && configFile() !== undefined;
   // Files and built-in scenarios start without loading the rest of the project.
   const modules = textsOf(named).length === 0 || needsOwn || needsConfig ? [...(await projectModules())] : [];
   for (const path of new Set(paths.map((text) => fileAndId(text)[0]))) {
     if (!modules.some((one) => one.path === shown(resolve(path)))) modules.push(await moduleAt(path));
+  }
+  // The faults, specs and other parts of a config apply to a file too.
+  const config = configFile();
+  if (paths.length > 0 && config !== undefined && !modules.some(({ path }) => path === shown(config))) {
+    modules.push({ url: (await bundle(config)).href, path: shown(config), withoutScenarios: true });
   }
   return { named, modules };
 }
@@ -141,15 +152,17 @@ export async function loadProject({ named, modules }: ProjectPlace): Promise<Pro
   const asked = textsOf(named);
   const ids = idsOf(named);
   if (modules.length === 0) {
-    const kelpie = await loadKelpie();
-    return kelpieOnly(
-      kelpie,
-      named === 'all' ? kelpie.scenarios : (ids.length > 0 ? ids : [DEFAULT_SCENARIO]).map((id) => find('scenario', kelpie.scenarios, id)),
+    const builtIn = await loadBuiltIn();
+    return builtInOnly(
+      builtIn,
+      named === 'all'
+        ? builtIn.scenarios
+        : (ids.length > 0 ? ids : [DEFAULT_SCENARIO]).map((id) => find('scenario', builtIn.scenarios, id)),
     );
   }
-  const withKelpie = (await kelpieScenarios(ids)).length > 0;
+  const withBuiltIn = (await builtInScenarios(ids)).length > 0;
   const catalogueUrl = new URL('./project-catalogue.js', import.meta.url);
-  catalogueUrl.searchParams.set('modules', JSON.stringify({ modules, withKelpie } satisfies ProjectModules));
+  catalogueUrl.searchParams.set('modules', JSON.stringify({ modules, withBuiltIn } satisfies ProjectModules));
   const { catalogue, pathOf } = await load<{ readonly catalogue: Catalogue; readonly pathOf: ReadonlyMap<string, string> }>({
     url: catalogueUrl.href,
     path: modules.map(({ path }) => path).join(', '),
@@ -159,7 +172,7 @@ export async function loadProject({ named, modules }: ProjectPlace): Promise<Pro
   if (scenarios.length === 0) throw new UsageError(`the config file ${modules[0]?.path ?? ''} lists no scenario; name one with --scenario`);
   const flagOf = (id: string): string => {
     const path = pathOf.get(id);
-    if (path === undefined || (modules[0]?.addsFaults === true && !asked.some(isModulePath))) return id;
+    if (path === undefined) return id;
     return [...pathOf.values()].filter((one) => one === path).length === 1 ? path : `${path}#${id}`;
   };
   return {

@@ -4,9 +4,8 @@ import { checkCase } from './case-check.js';
 import type { CaseFile } from './case.js';
 import { readCaseFile } from './case-file.js';
 import { moduleCandidates } from './case-module.js';
-import { DEFAULT_SCENARIO } from './catalogue.js';
-import { configFile } from './config-file.js';
 import { openProject, type Project } from './project.js';
+import { DEFAULT_SCENARIO } from './built-in.js';
 
 export interface SavedCase {
   readonly file: CaseFile;
@@ -46,17 +45,10 @@ async function projectOfCase(path: string, file: CaseFile): Promise<Project> {
       const modules = [first, ...others].map((project) => project.moduleOf(file.case.scenario));
       throw new UsageError(`'${path}' needs the code of '${file.module}', which may be ${modules.join(' or ')}; ${remedy}`);
     }
-    if (first !== undefined) return withConfigFaults(first, file);
+    if (first !== undefined) return first;
     withoutScenario ??= projects[0];
   }
   // The check of the case then names the missing scenario.
   if (withoutScenario !== undefined) return withoutScenario;
   throw new UsageError(`'${path}' needs the code of '${file.module}', which is not in this project; ${remedy}`);
-}
-
-/** The module together with the config, if the case has a fault that the module alone lacks. */
-async function withConfigFaults(project: Project, { case: run }: CaseFile): Promise<Project> {
-  const config = configFile();
-  const isComplete = run.faults.every(({ id }) => project.catalogue.faults.some((fault) => fault.id === id));
-  return config === undefined || isComplete ? project : openProject([config, project.flagOf(run.scenario)]);
 }

@@ -1,4 +1,6 @@
-/** The catalogue without invariants, so that only the specs judge a run. Threads load it by its address. */
-import { catalogue as whole } from '../../scenarios/kelpie-catalogue.js';
+/** A catalogue without invariants, so that only the specs judge a run. Threads load it by its address, whose query `of` names the whole one. */
+import type { Catalogue } from '../../src/core/catalogue.js';
 
-export const catalogue: typeof whole = { ...whole, scenarios: whole.scenarios.map((scenario) => ({ ...scenario, invariants: [] })) };
+const { catalogue: whole } = (await import(new URL(import.meta.url).searchParams.get('of') ?? '')) as { readonly catalogue: Catalogue };
+
+export const catalogue: Catalogue = { ...whole, scenarios: whole.scenarios.map((scenario) => ({ ...scenario, invariants: [] })) };

@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { writeResult } from '../files/write-whole.js';
 import type { InferredOptionTypes } from 'yargs';
-import type { KnownBug } from '../../scenarios/bugs/bug.js';
 import { EXIT } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
 import {
@@ -16,7 +15,6 @@ import {
 import { baseOf, hunt } from '../campaigns/known-bugs/hunt.js';
 import type { HuntOptions } from '../campaigns/known-bugs/known-bug.js';
 import { find } from '../cases/catalogue.js';
-import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
@@ -31,6 +29,9 @@ import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
+import type { KnownBug } from '../../src/core/known-bug.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
+import { projectWith } from '../cases/project.js';
 
 const SEEDS_DEFAULT = 100;
 const SEEDS_MAX = 1_000_000;
@@ -94,7 +95,11 @@ export const bugsCommand: Command<BugsArguments> = {
 
 async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   const seeds = args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX);
-  const asked = bugsOf(args, seeds);
+  const {
+    catalogue,
+    workers: { catalogueUrl },
+  } = await projectWith('bugs');
+  const asked = bugsOf(catalogue, args, seeds);
   const names = args.scenario ?? catalogue.scenarios.map(({ id }) => id);
   const scenarios = [...new Set(names)].map((id) => find('scenario', catalogue.scenarios, id).id);
   const narrowed = new Map(
@@ -109,9 +114,7 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
     storms: args.storms === undefined ? STORMS_DEFAULT : wholeNumber('storms', args.storms, 1, STORMS_MAX),
     seeds,
     from: parseSeed(args.from ?? FROM_DEFAULT),
-    ...(args['specs-only']
-      ? { verdict: 'spec-divergence', catalogueUrl: new URL('../cases/specs-only-catalogue.js', import.meta.url) }
-      : {}),
+    ...(args['specs-only'] ? { verdict: 'spec-divergence', catalogueUrl: specsOnly(catalogueUrl) } : { catalogueUrl }),
     pool,
     signal,
   };
@@ -169,8 +172,14 @@ const summaryOf = (missed: readonly Detection[], disagreed: readonly Detection[]
       : [`; the model checker does not find the expected violation: ${disagreed.map(({ id }) => id).join(', ')}`]),
   ].join('');
 
+function specsOnly(catalogueUrl: URL): URL {
+  const url = new URL('../cases/specs-only-catalogue.js', import.meta.url);
+  url.searchParams.set('of', catalogueUrl.href);
+  return url;
+}
+
 /** The bugs that the arguments name. */
-function bugsOf({ ids = [], gate, ...args }: BugsArguments, seeds: number): readonly KnownBug[] {
+function bugsOf(catalogue: Catalogue, { ids = [], gate, ...args }: BugsArguments, seeds: number): readonly KnownBug[] {
   const named = [...new Set(ids)].map((id) => find('bug', catalogue.bugs, id));
   const specified = args['specs-only'] ? catalogue.bugs.filter(({ spec }) => spec !== undefined) : catalogue.bugs;
   const asked = named.length === 0 ? specified : named;

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
-import { DEFAULT_SCENARIO } from '../cases/catalogue.js';
 import { findProject, loadProject, type Project, type ProjectPlace } from '../cases/project.js';
 import { isClone } from '../cases/simulation-files.js';
 import { printError, printText } from '../output/print.js';
+import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 
 /** Only in a user's project. With `json`, the line goes to stderr, so that stdout stays one document. */
 export function printBuiltInNotice(line: string, json: boolean): void {

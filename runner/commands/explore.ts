@@ -7,7 +7,7 @@ import { expectedOf } from '../runs/case-verdict.js';
 import { find } from '../cases/catalogue.js';
 import { namedBy, onlyScenario, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
-import { explore, type ExploreReport } from '../campaigns/explore/explore.js';
+import { explore } from '../campaigns/explore/explore.js';
 import type { Search } from '../campaigns/explore/explored-run.js';
 import { beyondPercent, exploredText } from '../campaigns/explore/explored-text.js';
 import { smallCase } from '../campaigns/explore/small-case.js';
@@ -23,6 +23,7 @@ import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
 import { openWithNotice } from './built-in-notice.js';
 import { moduleFor, replayCommandOf } from '../cases/case-module.js';
+import type { ExploreReport } from '../campaigns/explore/search.js';
 
 const DEPTH_DEFAULT = 12;
 const DEPTH_MAX = 10_000;

@@ -1,15 +1,15 @@
 /** `list`: the catalogues. */
 import { checked } from '../../faults/checked.js';
-import { type Catalogue, DEFAULT_SCENARIO } from '../cases/catalogue.js';
 import { nearest } from '../../src/core/nearest.js';
-import { configFile } from '../cases/config-file.js';
-import { openProject, type Project } from '../cases/project.js';
+import { openProject, projectWith, type Project } from '../cases/project.js';
 import { openWithNotice } from './built-in-notice.js';
 import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
+import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 
 interface Row {
   readonly id: string;
@@ -92,10 +92,9 @@ export const listCommand: Command<ListArguments> = {
 const textOf = (rows: readonly Row[], { catalogue, json }: ListArguments): string =>
   json ? jsonDocument(rows) : table(rows, COLUMNS[catalogue] ?? COLUMNS_DEFAULT);
 
-/** Only a config adds faults and invariants, and only the built-in scenarios have known bugs. */
 function projectFor(name: string, json: boolean): Promise<Project> {
   if (name === 'scenarios') return openWithNotice('all', json);
-  return openProject(name === 'bugs' || configFile() === undefined ? [DEFAULT_SCENARIO] : 'all');
+  return name === 'bugs' || name === 'invariants' || name === 'faults' ? projectWith(name) : openProject([DEFAULT_SCENARIO]);
 }
 
 async function rowsOf({ catalogue: name, json }: ListArguments): Promise<readonly Row[]> {

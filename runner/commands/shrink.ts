@@ -19,7 +19,7 @@ import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase } from '../cases/seed-case.js';
 import { explainRun, WHEN_MS } from '../campaigns/likelihood/explain-run.js';
 import { NECESSITY_SEEDS, necessities, type Necessity } from '../campaigns/shrink/necessity.js';
-import { shrink, type Shrunk, type Sizes } from '../campaigns/shrink/shrink.js';
+import { shrink } from '../campaigns/shrink/shrink.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
 import { shrunkText } from '../campaigns/shrink/shrunk-text.js';
 import { logOf, writeCaseFile } from '../cases/case-file.js';
@@ -35,6 +35,7 @@ import type { Command } from './command.js';
 import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
 import { openWithNotice } from './built-in-notice.js';
 import { moduleFor, replayCommandOf } from '../cases/case-module.js';
+import type { Shrunk, Sizes } from '../campaigns/shrink/shrinking.js';
 
 const RUNS_DEFAULT = 1_500;
 const RUNS_MAX = 1_000_000;
@@ -90,7 +91,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     const telling = args.json
       ? {}
       : { onStep: (pass: string, sizes: Sizes, runs: number) => process.stderr.write(`${stepText(pass, sizes, runs)}\n`) };
-    const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal, ...threads, ...telling });
+    const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal, ...telling });
     const rows = await unlessAborted(necessities(shrunk.case, shrunk.verdict, pool, scenario), signal);
     const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
     // Records the events of the smallest case so far, also after an interruption.

@@ -2,8 +2,7 @@
 import type { CommandModule, InferredOptionTypes } from 'yargs';
 import { EXIT } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
-import { DEFAULT_SCENARIO, find } from '../cases/catalogue.js';
-import { catalogue } from '../../scenarios/kelpie-catalogue.js';
+import { find } from '../cases/catalogue.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { leastVisited, type VisitedWhere } from '../spec-checking/conformance/unreached.js';
 import { VisitCounts } from '../spec-checking/conformance/visits.js';
@@ -11,16 +10,19 @@ import { JSON_FLAG, WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.j
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
 import type { Plan } from '../campaigns/storm/plan.js';
-import { runStorm, type Stopped } from '../campaigns/storm/storm.js';
+import { runStorm } from '../campaigns/storm/storm.js';
 import { cachedGraph } from '../spec-checking/model-checkers/graph-cache.js';
 import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../spec-checking/model-checkers/state-graph.js';
-import { formatState, type TlaState } from '../spec-checking/model-checkers/tla-value.js';
+import { formatState } from '../spec-checking/model-checkers/tla-value.js';
 import { specsAsked } from './spec-names.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { printBuiltInNotice } from './built-in-notice.js';
+import type { TlaState } from '../../src/core/tla.js';
+import { BUILT_IN_URL, DEFAULT_SCENARIO, loadBuiltIn } from '../cases/built-in.js';
+import type { Stopped } from '../campaigns/storm/storm-options.js';
 
 const SEEDS_DEFAULT = 200;
 const SEEDS_MAX = 100_000_000;
@@ -76,6 +78,7 @@ interface ModuleCoverage {
 async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<number> {
   const specs = specsAsked(args.names);
   if (args.scenario === undefined) printBuiltInNotice(`Using the built-in scenario ${DEFAULT_SCENARIO}, not your code.`, args.json);
+  const catalogue = await loadBuiltIn();
   const asked = (args.scenario ?? [DEFAULT_SCENARIO]).map((id) => find('scenario', catalogue.scenarios, id).id);
   const plan: Plan = {
     scenarios: [...new Set(asked)],
@@ -92,6 +95,7 @@ async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<n
   let failed = 0;
   const stopped: Stopped | undefined = await runStorm(plan, {
     catalogue,
+    catalogueUrl: BUILT_IN_URL,
     workers,
     signal,
     onResults(results, visited) {

@@ -1,21 +1,9 @@
 /** `spec replay`: plays the counterexample of a bug in a spec, with the runtime that has the same bug and with the correct one. */
 import type { CommandModule, InferredOptionTypes } from 'yargs';
-import type { KnownBug } from '../../scenarios/bugs/bug.js';
-import { mappings } from '../../specs/index.js';
 import { EXIT, type Violation } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
-import type { TraceEvent } from '../../src/core/trace.js';
-import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { nearest } from '../../src/core/nearest.js';
-import type { Player } from '../../scenarios/counterexamples/counterexample.js';
-import {
-  counterexampleOf,
-  knownBugOf,
-  players,
-  type ReplayedRun,
-  replaySpec,
-  type SpecReplay,
-} from '../spec-checking/counterexamples/replay.js';
+import { counterexampleOf, knownBugOf, type ReplayedRun, replaySpec, type SpecReplay } from '../spec-checking/counterexamples/replay.js';
 import { searchRun } from '../spec-checking/counterexamples/search.js';
 import { interruptible } from './interrupt.js';
 import { shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
@@ -26,6 +14,10 @@ import { JSON_FLAG } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { toolCommand } from '../../reports/shell-command.js';
+import type { KnownBug } from '../../src/core/known-bug.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
+import type { CounterexamplePlayer } from '../../src/core/counterexample.js';
+import { loadBuiltIn } from '../cases/built-in.js';
 
 export const REPLAY_SPEC_FLAGS = {
   json: JSON_FLAG,
@@ -49,9 +41,10 @@ export const specReplayCommand: CommandModule<object, Arguments> = {
 };
 
 async function replay({ module = '', bug = '', json }: Arguments, signal: AbortSignal): Promise<number> {
-  const { spec, config, knownBug, player } = wanted(module, bug);
-  if (player === undefined) return search(spec, config, knownBug, json, signal);
-  const { invariants } = catalogue;
+  const catalogue = await loadBuiltIn();
+  const { spec, config, knownBug, player } = await wanted(catalogue, module, bug);
+  if (player === undefined) return search(catalogue, { spec, config, knownBug }, json, signal);
+  const { invariants, mappings = [] } = catalogue;
   const replayed = await replaySpec(spec, config, knownBug, player, { invariants, mappings, bounds: DEFAULT_BOUNDS, signal });
   if (json) printJson(jsonDocument(documentOf(replayed)));
   else printText(textOf(replayed));
@@ -62,8 +55,13 @@ async function replay({ module = '', bug = '', json }: Arguments, signal: AbortS
 const SEEDS_MAX = 60;
 
 /** Shows the counterexample, and a run of the runtime with the same bug that violates the same invariant. */
-async function search(spec: Spec, config: SpecConfig, { id }: KnownBug, json: boolean | undefined, signal: AbortSignal): Promise<number> {
-  const knownBug = catalogue.bugs.find((one) => one.id === id);
+async function search(
+  catalogue: Catalogue,
+  { spec, config, knownBug }: Omit<Wanted, 'player'>,
+  json: boolean | undefined,
+  signal: AbortSignal,
+): Promise<number> {
+  const { id } = knownBug;
   const invariant = config.parsed.expects ?? '';
   const steps = (await counterexampleOf(config, { bounds: DEFAULT_BOUNDS, signal })).map(({ action }) => action.label);
   if (!json) {
@@ -71,10 +69,7 @@ async function search(spec: Spec, config: SpecConfig, { id }: KnownBug, json: bo
     printText(steps.map((step, at) => `  ${String(at + 1).padStart(2)} ${step}\n`).join(''));
     printText(`These steps cannot be played one by one, so seeds are tried in the runtime with the bug ${id}.\n`);
   }
-  const found =
-    knownBug === undefined
-      ? undefined
-      : await searchRun(knownBug, { module: spec.module, invariant }, { catalogue, seeds: SEEDS_MAX, signal });
+  const found = await searchRun(knownBug, { module: spec.module, invariant }, { catalogue, seeds: SEEDS_MAX, signal });
   const faults = found === undefined ? [`no seed below ${SEEDS_MAX} fails because of ${id}`] : [];
   if (json) {
     const none = { steps: [], departure: null, violations: [], divergences: [] };
@@ -111,14 +106,14 @@ interface Wanted {
   readonly config: SpecConfig;
   readonly knownBug: KnownBug;
   /** Undefined when the counterexamples of the module cannot be played step by step. */
-  readonly player: Player | undefined;
+  readonly player: CounterexamplePlayer | undefined;
 }
 
 /** Throws UsageError, which lists the valid names, for an unknown spec or bug. */
-function wanted(module: string, bug: string): Wanted {
+async function wanted(catalogue: Catalogue, module: string, bug: string): Promise<Wanted> {
   const all = readSpecs();
   const [spec] = specsNamed([module], all).specs;
-  const player = players.find((one) => one.module === spec?.module);
+  const player = (await catalogue.players?.())?.find((one) => one.module === spec?.module);
   if (spec === undefined) {
     const near = nearest(
       module,
@@ -140,27 +135,8 @@ function wanted(module: string, bug: string): Wanted {
   return { spec, config, knownBug, player };
 }
 
-/** Events of the simulated world, of clients and of every request. They do not help to understand a step. */
-const HIDDEN_TYPES = /^(disk|database|client\.\w+|op\.\w+|request\.\w+|invoke\.end)$/;
 /** Events shown for one step: half from its beginning, half from its end. */
 const SHOWN_MAX = 8;
-/** Fields that distinguish events of the same type. */
-const SHOWN_FIELDS = ['key', 'id', 'token', 'decision', 'commit', 'outcome', 'code', 'why', 'reason', 'holder', 'pending'] as const;
-
-function eventText({ node, body }: TraceEvent): string {
-  const fields = SHOWN_FIELDS.flatMap((name) => {
-    const value = (body as unknown as Readonly<Record<string, unknown>>)[name];
-    return typeof value === 'string' || typeof value === 'number' ? [`${name}=${value}`] : [];
-  });
-  return [node, body.type, ...fields].join(' ');
-}
-
-const eventsOf = ({ trace }: ReplayedRun, [from, to]: readonly [number, number]): readonly string[] =>
-  trace
-    .slice(from, to)
-    .filter(({ node, body }) => node !== '' && !HIDDEN_TYPES.test(body.type))
-    .map(eventText);
-
 function shortened(events: readonly string[]): readonly string[] {
   if (events.length <= SHOWN_MAX) return events;
   const half = SHOWN_MAX / 2;
@@ -169,7 +145,7 @@ function shortened(events: readonly string[]): readonly string[] {
 
 function documentOf({ buggy, correct, ...rest }: SpecReplay): object {
   const run = (replayed: ReplayedRun): object => ({
-    steps: replayed.steps.map(({ action, did, events }) => ({ action, did, emitted: eventsOf(replayed, events) })),
+    steps: replayed.steps.map(({ action, did, emitted }) => ({ action, did, emitted })),
     departure: replayed.departure ?? null,
     violations: replayed.violations,
     divergences: replayed.divergences,
@@ -185,9 +161,9 @@ function textOf(replayed: SpecReplay): string {
     `${config} violates ${invariant} after ${counted(counterexample.length, 'step')}. The runtime with the bug ${bug} takes them:\n`,
   ];
   const width = Math.max(...counterexample.map((label) => label.length));
-  for (const [at, { action, did, events }] of buggy.steps.entries()) {
+  for (const [at, { action, did, emitted }] of buggy.steps.entries()) {
     lines.push(`  ${String(at + 1).padStart(2)} ${action.padEnd(width)}  ${did}\n`);
-    for (const event of shortened(eventsOf(buggy, events))) lines.push(`     ${' '.repeat(width)}    ${event}\n`);
+    for (const event of shortened(emitted)) lines.push(`     ${' '.repeat(width)}    ${event}\n`);
   }
   const how = {
     invariant: `the run violates ${invariant}`,

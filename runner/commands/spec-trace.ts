@@ -2,12 +2,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CommandModule, InferredOptionTypes } from 'yargs';
-import { mappings } from '../../specs/index.js';
 import { EXIT, type Violation } from '../../src/core/run.js';
 import { InvariantChecker } from '../../src/sim/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { nearest } from '../../src/core/nearest.js';
 import { JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
@@ -18,12 +16,14 @@ import { InstanceRecorder } from '../spec-checking/traces/instance-recorder.js';
 import type { ModuleInstances, RecordedInstance, Rejection, TraceRow } from '../spec-checking/traces/trace.js';
 import { ENGINES, shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
 import { ModelCheckError } from '../spec-checking/model-checkers/model-check-error.js';
-import type { Model } from '../spec-checking/model-checkers/model-checker.js';
 import { readSpecs, type Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { formatState } from '../spec-checking/model-checkers/tla-value.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
+import type { Model } from '../../src/core/tla.js';
+import { loadBuiltIn } from '../cases/built-in.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
 
 export const TRACE_FLAGS = {
   module: { type: 'string', describe: 'Check only this spec, such as KelpieWAL or wal', coerce: once('module') },
@@ -64,9 +64,10 @@ export const specTraceCommand: CommandModule<object, Arguments> = {
 
 async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
   const engine = oneOf('engine', ENGINES, args.engine ?? 'embedded');
-  const specs = specsOf(args.module);
+  const catalogue = await loadBuiltIn();
+  const specs = specsOf(catalogue, args.module);
   const { file = '', instance, out } = args;
-  const { modules, rerun, violations } = await instancesOf(file, specs, instance, signal);
+  const { modules, rerun, violations } = await instancesOf(catalogue, file, specs, instance, signal);
   const { json } = args;
   if (rerun !== undefined && !json) printText(`${rerunText(rerun)}\n`);
   let isFirst = true;
@@ -110,7 +111,7 @@ async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
 }
 
 /** The specs that have a mapping, or the one with this name. Throws UsageError for an unknown name. */
-function specsOf(name: string | undefined): readonly Spec[] {
+function specsOf({ mappings = [] }: Catalogue, name: string | undefined): readonly Spec[] {
   const mapped = readSpecs().filter(({ module }) => mappings.some((mapping) => mapping.module === module));
   if (name === undefined) return mapped;
   const { specs } = specsNamed([name], mapped);
@@ -125,26 +126,25 @@ function specsOf(name: string | undefined): readonly Spec[] {
 }
 
 /** The values in a run, such as those in the store, are no part of the steps. The invariants of the specs compare them in the events. */
-const checkerOf = (specs: readonly Spec[]): InvariantChecker =>
+const checkerOf = ({ invariants }: Catalogue, specs: readonly Spec[]): InvariantChecker =>
   new InvariantChecker(
-    catalogue.invariants.filter(
-      ({ kind, spec }) => kind === 'always' && specs.some(({ module }) => spec?.startsWith(`${module}!`) === true),
-    ),
+    invariants.filter(({ kind, spec }) => kind === 'always' && specs.some(({ module }) => spec?.startsWith(`${module}!`) === true)),
     {},
   );
 
 /** Records the instances of the run. Rejects with UsageError when none has an observation. */
 async function instancesOf(
+  catalogue: Catalogue,
   file: string,
   specs: readonly Spec[],
   name: string | undefined,
   signal: AbortSignal,
 ): Promise<{ readonly modules: readonly ModuleInstances[]; readonly rerun: Rerun | undefined; readonly violations: readonly Violation[] }> {
   const recorders = specs.flatMap((spec) => {
-    const mapping = mappings.find(({ module }) => module === spec.module);
+    const mapping = catalogue.mappings?.find(({ module }) => module === spec.module);
     return mapping === undefined ? [] : [{ spec, mapping, recorder: new InstanceRecorder(mapping) }];
   });
-  const invariants = checkerOf(specs);
+  const invariants = checkerOf(catalogue, specs);
   let events = 0;
   const take = (event: TraceEvent): void => {
     events++;

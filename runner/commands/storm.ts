@@ -29,7 +29,7 @@ import { potencies, type FaultEffect, FAULT_EFFECT_SCHEMA } from '../campaigns/s
 import { progressView } from '../campaigns/storm/progress-view.js';
 import { saveFailures } from '../campaigns/storm/save-failures.js';
 import { Store, type StoredBatch } from '../campaigns/storm/store.js';
-import { runStorm, type Stopped } from '../campaigns/storm/storm.js';
+import { runStorm } from '../campaigns/storm/storm.js';
 import { isBad, type Tally } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
@@ -41,6 +41,7 @@ import { printableStorm } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
 import { openWithNotice } from './built-in-notice.js';
 import { replayCommandOf } from '../cases/case-module.js';
+import type { Stopped } from '../campaigns/storm/storm-options.js';
 
 const SEEDS_DEFAULT = 1_000;
 const SEEDS_MAX = 100_000_000;

@@ -9,7 +9,7 @@ import {
   currentInvariant,
   currentScenario,
   type FormerFaultFields,
-} from './former-names.js';
+} from '../cases/former-names.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
 import type { Seam } from '../../src/core/seams.js';
 import type { WorldEvent } from '../../src/core/trace.js';
@@ -63,7 +63,8 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   prepare: true,
   faults: true,
   network: true,
-  runsKelpie: true,
+  events: true,
+  mappings: true,
   definedIn: true,
   declaredIn: true,
 };
@@ -103,7 +104,7 @@ const DRIFT_PPM_MAX = 500;
  * one client without drawn operations, faults may take down one server at a time, and everything must converge within a minute.
  */
 export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>): Scenario<Parts> => {
-  checkFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, name: true });
+  checkFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, runsKelpie: true, name: true });
   return currentScenario<Scenario<Parts>>({
     summary: scenario.id,
     offers: ['network', 'disk', 'process', 'clock', 'schedule', 'database'],

@@ -1,5 +1,7 @@
 /** The public surface. Everything that is not exported here may change in any version. */
 export { type Fault, FAMILIES, type FaultParams, type Family, type JudgingFault, type StrikingFault } from '../../src/core/fault.js';
+export type { EventDescription, EventDescriptions, EventTrait } from '../../src/core/event-descriptions.js';
+export type { KnownBug } from '../../src/core/known-bug.js';
 export type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
 export { type DrawableScenario, DRAWN_STRATEGIES, type DrawnStrategy, type DrawOptions } from '../cases/draw.js';
 export {
@@ -12,7 +14,7 @@ export {
 } from '../spec-checking/own-spec.js';
 export type { Convergence, CoverageGoal, GoalPredicate, KnobRange, RunnableScenario, Scenario, Stage } from '../../src/core/scenario.js';
 export type { Choices } from '../../src/core/former-fields.js';
-export { type Breach, type Fold, noChoices, type SimScenario, type SimStage, type StoryEvent } from './former-names.js';
+export { type Breach, type Fold, noChoices, type SimScenario, type SimStage, type StoryEvent } from '../cases/former-names.js';
 export { defineFault, defineInvariant, defineScenario, draw, faults, type ScenarioInput, simulate } from './library.js';
 export * from '../../src/core/ports.js';
 export * from '../../src/core/run.js';
@@ -28,7 +30,7 @@ export {
   serviceAddress,
   type World,
 } from '../../src/core/seams.js';
-export type { HostHandle, HostOptions, Hosts, RestartPolicy } from '../../src/sim/hosts.js';
+export type { HostHandle, HostOptions, Hosts, RestartPolicy } from '../../src/core/hosts.js';
 export type {
   HistoryOptions,
   HostContext,
@@ -40,13 +42,13 @@ export type {
   SimulationProgram,
 } from '../../src/simulation/sim.js';
 export { RequestError } from '../../src/simulation/sim.js';
-export { type Config, defineConfig } from '../cases/project-parts.js';
+export { type Config, defineConfig } from '../cases/config.js';
 export { postgres, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';
 export { simulation } from '../../src/node/simulation.js';
 export type { Simulation } from '../../src/simulation/simulation.js';
-export type { ProgramOptions } from '../../src/sim/environment.js';
-export type { Simulated, SimulateOptions } from '../../src/sim/simulate.js';
+export type { ProgramOptions } from '../../src/core/environment.js';
+export type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 export { canonical, encodeEvent, type TraceEvent, type TraceListener, type WorldEvent } from '../../src/core/trace.js';
 export type { Instances, Observation, SpecState, Step } from '../../src/core/mapping.js';
 export { UsageError } from '../../src/core/usage-error.js';

@@ -14,11 +14,13 @@ import {
   type FormerScenarioFields,
   renamed,
   withFormerNames,
-} from './former-names.js';
+} from '../cases/former-names.js';
 import { type Case, PROFILES, type Seed } from '../../src/core/run.js';
-import { type Simulated, type SimulateOptions, simulate as simulateCase, type Watching } from '../../src/sim/simulate.js';
+import { simulate as simulateCase } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
+import type { Watching } from '../../src/core/watching.js';
 
 export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from './definitions.js';
 

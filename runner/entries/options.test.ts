@@ -277,11 +277,28 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
     async observe(options) {
       Reflect.set(globalThis, 'config', defineConfig(options));
       const url = `data:text/javascript,export default globalThis.config // ${++loaded}`;
-      const { scenarios, faults, invariants } = await partsOf({ modules: [{ url, path: 'config' }] });
-      return [scenarios.length, faults.length, invariants.length];
+      const { scenarios, faults, invariants, mappings, bugs } = (await partsOf({ modules: [{ url, path: 'config' }] })).catalogue;
+      return [scenarios.length, faults.length, invariants.length, mappings?.length, bugs.length, Object.keys(scenarios[0]?.events ?? {})];
     },
     base: { scenarios: [] },
-    changes: { scenarios: [plain], faults: library.faults.slice(0, 1), invariants: [planted] },
+    changes: {
+      scenarios: [plain],
+      faults: library.faults.slice(0, 1),
+      invariants: [planted],
+      specs: [
+        {
+          module: file('Idle.tla', '---- MODULE Idle ----\nVARIABLE x\nInit == x = 0\nNext == UNCHANGED x\n===='),
+          config: file('Idle.cfg', 'INIT Init\nNEXT Next'),
+          mapping: { start: () => ({ observe: () => undefined }) },
+        },
+      ],
+      bugs: [{ id: 'none', summary: 'changes nothing', parts: (correct: unknown) => correct }],
+      events: { door: { importance: 60 } },
+    },
+    given: {
+      specs: { scenarios: [defineScenario({ id: 'specified', client: async () => undefined })] },
+      events: { scenarios: [defineScenario({ id: 'described', client: async () => undefined })] },
+    },
   },
   connect: {
     observe: (options) => kelpie.connect(options).then((client) => client.close()),

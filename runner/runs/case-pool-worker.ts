@@ -1,11 +1,11 @@
 /** The thread of a case pool. Runs one case for each order and returns its verdict. Only `case-pool.ts` loads it. */
 import type { Case } from '../../src/core/run.js';
-import type { Redraw } from '../../src/sim/simulate.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
 import { EffectsHash } from './effects.js';
 import { startOrder } from './pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from './simulate-case.js';
 import type { BatchProgressBuffers } from './batch-progress.js';
+import type { Redraw } from '../../src/sim/simulate-options.js';
 
 export interface CaseOrder {
   readonly run: Case;

@@ -3,15 +3,15 @@
  * gets that as its verdict, and the worker is replaced.
  */
 import type { Case } from '../../src/core/run.js';
-import type { Redraw } from '../../src/sim/simulate.js';
-import { runCase } from './run-case.js';
+import { type CaseOutcome, runCase } from './run-case.js';
 import type { CaseAnswer, CaseOrder } from './case-pool-worker.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
 import { WatchedPool, type WatchedPoolOptions } from './watched-pool.js';
+import type { Redraw } from '../../src/sim/simulate-options.js';
 
 export interface CasePoolOptions extends WatchedPoolOptions {
   /** The module that exports the catalogue; the one of this project when absent. */
-  readonly catalogueUrl?: URL;
+  readonly catalogueUrl: URL;
   /** A pool to use, with its own limits. It is not ended afterwards. When absent, a new one is created. */
   readonly pool?: WatchedPool;
 }
@@ -29,7 +29,7 @@ export class CasePool {
 
   constructor(options: CasePoolOptions) {
     this.#signal = options.signal;
-    this.#catalogueUrl = options.catalogueUrl ?? new URL('../../scenarios/kelpie-catalogue.js', import.meta.url);
+    this.#catalogueUrl = options.catalogueUrl;
     this.#isOwn = options.pool === undefined;
     this.#pool = options.pool ?? new WatchedPool(options);
   }
@@ -45,7 +45,7 @@ export class CasePool {
   async judge(run: Case, disabled: readonly string[] = [], redraw?: Redraw): Promise<CaseVerdict> {
     const order = { run, disabled, catalogueUrl: this.#catalogueUrl.href, ...(redraw === undefined ? {} : { redraw }) };
     const attempt = await this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order);
-    if (attempt.kind === 'died') return redraw === undefined ? this.#alone(run) : DIED;
+    if (attempt.kind === 'died') return redraw === undefined ? verdictOf((await this.#alone(run, false)).run) : DIED;
     const { answer } = attempt;
     if (answer.kind === 'refused') throw new Error(answer.reason);
     return answer.verdict;
@@ -55,15 +55,20 @@ export class CasePool {
     if (this.#isOwn) await this.#pool.end();
   }
 
-  /** Runs the case again in a new worker, which shows why it failed. */
-  async #alone(run: Case): Promise<CaseVerdict> {
+  /** Runs the case in a new worker, and keeps its trace and scheduling decisions. */
+  record(run: Case): Promise<CaseOutcome> {
+    return this.#alone(run, true);
+  }
+
+  /** A new worker also shows why a case has ended the previous one. */
+  #alone(run: Case, record: boolean): Promise<CaseOutcome> {
     const { hangTimeoutMs, heapMbMax } = this.#pool;
-    const { run: ran } = await runCase(run, {
+    return runCase(run, {
+      record,
       hangTimeoutMs,
       heapMbMax,
       catalogueUrl: this.#catalogueUrl,
       ...(this.#signal === undefined ? {} : { signal: this.#signal }),
     });
-    return verdictOf(ran);
   }
 }

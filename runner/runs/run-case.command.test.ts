@@ -9,6 +9,7 @@ import { describe, expect, test } from 'vitest';
 import { draw } from '../cases/draw.js';
 import { catalogue } from '../fixtures/hostile-catalogue.js';
 import type { RunCaseOptions } from './run-case.js';
+import { builtIn } from '../fixtures/built.js';
 
 const built = new URL('../../dist/runner/runs/run-case.js', import.meta.url);
 const { drawAndRun, runCase } = (await import(built.href)) as typeof import('./run-case.js');
@@ -30,7 +31,7 @@ describe('a worker that draws its case', () => {
     if (outcome === undefined) throw new Error('no case was drawn');
     expect(drawn).toEqual([outcome.run.case]);
     expect(Object.values(outcome.run.spec).some(({ steps }) => steps > 0)).toBe(true);
-    expect(outcome.run).toEqual((await runCase(outcome.run.case)).run);
+    expect(outcome.run).toEqual((await runCase(outcome.run.case, builtIn)).run);
   });
 
   test('has no outcome for a scenario that does not exist', async () => {

@@ -20,11 +20,13 @@ export interface RunCaseOptions {
   readonly hangTimeoutMs?: number;
   /** Heap of the worker in megabytes; 2048 when absent. */
   readonly heapMbMax?: number;
-  /** A module that exports `catalogue`, for parts that do not belong to this project. */
-  readonly catalogueUrl?: URL;
+  /** A module that exports `catalogue`. */
+  readonly catalogueUrl: URL;
   /** Ends the worker. The promise then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
+
+type WorkerOptions = Omit<RunCaseOptions, 'catalogueUrl'>;
 
 export interface CaseOutcome {
   readonly run: Run;
@@ -44,8 +46,8 @@ export const HEAP_MB_MAX = 2_048;
  * Errors of the program under test never reject the promise. It rejects when aborted, and if the catalogue cannot be loaded or lacks the
  * parts of the case.
  */
-export async function runCase(run: Case, options: RunCaseOptions = {}): Promise<CaseOutcome> {
-  const catalogueUrl = (options.catalogueUrl ?? new URL('../../scenarios/kelpie-catalogue.js', import.meta.url)).href;
+export async function runCase(run: Case, options: RunCaseOptions): Promise<CaseOutcome> {
+  const catalogueUrl = options.catalogueUrl.href;
   return (await watchWorker({ run, catalogueUrl }, options)) as CaseOutcome; // only a case that is not drawn has none
 }
 
@@ -53,10 +55,10 @@ export async function runCase(run: Case, options: RunCaseOptions = {}): Promise<
  * Like `runCase`, for a caller that has not loaded the project: the worker draws the case too. Resolves with undefined if it has not done so
  * within the hang time-out, or cannot. The caller finds the reason by loading the project itself.
  */
-export const drawAndRun = (asked: AskedCase, options: RunCaseOptions, onDrawn: (run: Case) => void): Promise<CaseOutcome | undefined> =>
+export const drawAndRun = (asked: AskedCase, options: WorkerOptions, onDrawn: (run: Case) => void): Promise<CaseOutcome | undefined> =>
   watchWorker({ asked }, options, onDrawn);
 
-function watchWorker(work: WorkOrder['work'], options: RunCaseOptions, onDrawn?: (run: Case) => void): Promise<CaseOutcome | undefined> {
+function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: (run: Case) => void): Promise<CaseOutcome | undefined> {
   const { signal } = options;
   const hangTimeoutMs = options.hangTimeoutMs ?? HANG_TIMEOUT_MS;
   const heapMbMax = options.heapMbMax ?? HEAP_MB_MAX;

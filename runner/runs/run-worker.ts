@@ -3,13 +3,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { Case, Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
-import type { Catalogue } from '../cases/catalogue.js';
 import { loadProject } from '../cases/project.js';
 import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/trackers.js';
 import { Progress } from './progress.js';
 import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
 import { catchOutput } from '../output/program-output.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
 
 export interface WorkOrder {
   /** `catalogueUrl` is a module that exports `catalogue`. */

@@ -1,13 +1,15 @@
 /** Simulates a case in a worker thread, with its parts from the catalogue. */
 import type { Case } from '../../src/core/run.js';
-import { type Simulated, type SimulateOptions, simulate } from '../../src/sim/simulate.js';
-import type { Catalogue } from '../cases/catalogue.js';
+import { simulate } from '../../src/sim/simulate.js';
 import { Conformance } from '../spec-checking/conformance/conformance.js';
 import type { LateTracker, Tracker } from '../spec-checking/conformance/tracker.js';
 import { trackersOf } from '../spec-checking/conformance/trackers.js';
 import type { Progress } from './progress.js';
 import { recorderOf } from './source-lines.js';
 import { withSourceFiles } from './source-frames.js';
+import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
+import { withEmptyRunCheck } from '../spec-checking/conformance/empty-runs.js';
 
 /** Why a case cannot be run at all, in words. */
 export type Refusal = string;
@@ -57,18 +59,24 @@ export async function simulateCase(
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
   const bug = catalogue.bugs.find(({ id }) => id === run.bug);
   if (run.bug !== undefined && bug === undefined) return `there is no known bug '${run.bug}'`;
-  const isSpecified = catalogue.specified?.has(scenario.id) ?? true;
-  const all: readonly (Tracker | LateTracker)[] = judged && isSpecified ? (own ?? (await trackersOf(catalogue.mappings ?? []))) : [];
-  const trackers = all.filter(({ mapping }) => scenario.withoutSpecs?.includes(mapping.module) !== true);
+  const modules = catalogue.specified?.get(scenario.id);
+  const all: readonly (Tracker | LateTracker)[] =
+    judged && modules?.length !== 0 ? (own ?? (await trackersOf(catalogue.mappings ?? []))) : [];
+  const trackers = all.filter(
+    ({ mapping: { module } }) => modules?.includes(module) !== false && scenario.withoutSpecs?.includes(module) !== true,
+  );
   const once = async (invariantBatch: number): Promise<SimulatedCase> => {
     const conformance = new Conformance(trackers);
     const simulated = await simulate(run, {
       scenario: judged ? scenario : { ...scenario, invariants: [] },
       faults: catalogue.faults,
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
-      ...(watching.record === true ? { recorder: recorderOf(scenario, catalogue.recorder) } : {}),
+      ...(watching.record === true ? { recorder: recorderOf(scenario, catalogue) } : {}),
       ...watching,
-      conformance,
+      conformance: withEmptyRunCheck(
+        conformance,
+        trackers.map(({ mapping }) => mapping),
+      ),
       invariantBatch,
     });
     const { reason } = simulated.run;

@@ -1,20 +1,20 @@
 /** Checks the runs of a user's scenario against a spec of their own, and exports the runs as TLA+ modules. */
-import type { Instances } from '../../src/core/mapping.js';
+import type { Instances, Mapping } from '../../src/core/mapping.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
-import type { SpecReport, Violation } from '../../src/core/run.js';
-import type { RunConformance } from '../../src/sim/simulate.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { Conformance } from './conformance/conformance.js';
 import { Tracker } from './conformance/tracker.js';
 import { cachedGraph } from './model-checkers/graph-cache.js';
 import { ModelCheckError } from './model-checkers/model-check-error.js';
-import type { Model } from './model-checkers/model-checker.js';
 import { readModel, specOf } from './model-checkers/model-file.js';
 import { parseConfig } from './model-checkers/tla-config.js';
 import { traceModulesOf } from './traces/check-trace.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
 import { checkOptions, type OptionNames, wrongField } from '../../src/core/options.js';
+import type { RunConformance } from '../../src/sim/simulate-options.js';
+import type { Model } from '../../src/core/tla.js';
+import { withEmptyRunCheck } from './conformance/empty-runs.js';
 
 /** Translates the events of a run into steps of a module. `Body` is the type of the events that it reads. */
 export interface SpecMapping<Body extends ProgramEvent = ProgramEvent> {
@@ -69,13 +69,9 @@ export interface LoadedSpec {
  * spec cannot be explored, and when the mapping hides an action that it does not have.
  */
 export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options: SpecOptions<Body>): Promise<LoadedSpec> {
-  checkOptions('loadSpec', options, SPEC_OPTIONS);
-  const { module: path, config, mapping, allowEmptyRuns = false } = options;
-  const wrong = wrongField('the mapping of loadSpec', mapping, MAPPING_FIELDS);
-  if (wrong !== undefined) throw new UsageError(wrong);
-  const spec = specOf(withStrings(readModel(path, config)));
+  const complete = mappingOf('loadSpec', options);
+  const spec = specOf(complete.model);
   const { module } = spec;
-  const complete = { module, hidden: [], ...mapping } as ConstructorParameters<typeof Tracker>[1];
   const tracker = await cachedGraph(spec.good.model)
     .then((graph) => new Tracker(graph, complete))
     .catch((error: unknown) => {
@@ -85,80 +81,37 @@ export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options
   return {
     module,
     states: tracker.graph.size,
-    run: () =>
-      new OwnRun(new Conformance([tracker]), new InstanceRecorder(complete), allowEmptyRuns, (recorder) => {
-        const instances = recorder.instances();
-        return traceModulesOf({ spec, mapping: complete, instances }, tracker).modules.map(({ model, expected }) => ({
-          name: model.module,
-          source: model.source,
-          config: model.config,
-          isAllowed: expected === 'matched',
-        }));
-      }),
+    run() {
+      const conformance = withEmptyRunCheck(new Conformance([tracker]), [complete]);
+      const recorder = new InstanceRecorder(complete);
+      return {
+        observe(event) {
+          conformance.observe(event);
+          recorder.observe(event);
+        },
+        violations: () => conformance.violations(),
+        unexercised: () => conformance.unexercised?.() ?? [],
+        report: () => conformance.report(),
+        traces: () =>
+          traceModulesOf({ spec, mapping: complete, instances: recorder.instances() }, tracker).modules.map(({ model, expected }) => ({
+            name: model.module,
+            source: model.source,
+            config: model.config,
+            isAllowed: expected === 'matched',
+          })),
+      };
+    },
   };
 }
 
-class OwnRun implements SpecRun {
-  readonly #conformance: Conformance;
-  readonly #recorder: InstanceRecorder;
-  readonly #mayBeEmpty: boolean;
-  /** Those of the run, for the message about a mapping that observed nothing. */
-  readonly #types = new Set<string>();
-  #last: TraceEvent | undefined;
-  readonly #exported: (recorder: InstanceRecorder) => readonly ExportedTrace[];
-
-  constructor(
-    conformance: Conformance,
-    recorder: InstanceRecorder,
-    mayBeEmpty: boolean,
-    exported: (recorder: InstanceRecorder) => readonly ExportedTrace[],
-  ) {
-    this.#conformance = conformance;
-    this.#recorder = recorder;
-    this.#mayBeEmpty = mayBeEmpty;
-    this.#exported = exported;
-  }
-
-  observe(event: TraceEvent): void {
-    this.#types.add(event.body.type);
-    this.#last = event;
-    this.#conformance.observe(event);
-    this.#recorder.observe(event);
-  }
-
-  violations(): readonly Violation[] {
-    return this.#conformance.violations();
-  }
-
-  unexercised(): readonly Violation[] {
-    const { module, eventTypes } = this.#recorder.mapping;
-    if (this.#mayBeEmpty || (this.report()[module]?.steps ?? 0) > 0) return [];
-    const hasNoEvent = eventTypes?.every((type) => !this.#types.has(type)) === true;
-    const why = hasNoEvent
-      ? `the run has no event of the types [${eventTypes.join(', ')}], only of ${[...this.#types].sort().join(', ')}; correct eventTypes`
-      : 'it never called instances.see; correct the mapping';
-    const statement = `A run takes at least one step of the spec ${module}.`;
-    return [
-      {
-        invariant: module,
-        statement,
-        promise: statement,
-        expected: `a step of ${module}`,
-        seen: `the mapping observed nothing: ${why}, or set allowEmptyRuns if a run may have no step`,
-        atMicros: this.#last?.at ?? 0,
-        nodes: [],
-        event: this.#last?.index ?? 0,
-      },
-    ];
-  }
-
-  report(): Readonly<Record<string, SpecReport>> {
-    return this.#conformance.report();
-  }
-
-  traces(): readonly ExportedTrace[] {
-    return this.#exported(this.#recorder);
-  }
+/** Reads the files of a spec. Throws UsageError when one is missing, or for an unknown option. @param caller names the options in errors. */
+export function mappingOf<Body extends ProgramEvent>(caller: string, options: SpecOptions<Body>): Mapping & { readonly model: Model } {
+  checkOptions(caller, options, SPEC_OPTIONS);
+  const { module: path, config, mapping, allowEmptyRuns = false } = options;
+  const wrong = wrongField(`the mapping of ${caller}`, mapping, MAPPING_FIELDS);
+  if (wrong !== undefined) throw new UsageError(wrong);
+  const model = withStrings(readModel(path, config));
+  return { module: model.module, hidden: [], ...(mapping as SpecMapping), model, mustObserve: !allowEmptyRuns };
 }
 
 /** The model with strings for model values, because states and arguments are plain JSON, and without invariants, which could end the search. */

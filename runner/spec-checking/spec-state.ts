@@ -5,9 +5,9 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { summaryOf } from './conformance/state-summary.js';
 import type { CandidateStates, Tracker } from './conformance/tracker.js';
 import { trackerOf } from './conformance/trackers.js';
-import type { Catalogue } from '../cases/catalogue.js';
 import { InstanceRecorder } from './traces/instance-recorder.js';
 import type { RecordedInstance } from './traces/trace.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
 
 /**
  * The state for the first violated invariant that belongs to a spec. It is the state of the instance (an actor, a log, a migration) that

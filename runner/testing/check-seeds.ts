@@ -5,12 +5,13 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { Case, Run, Seed } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { type Shrunk, shrink } from '../campaigns/shrink/shrink.js';
+import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed } from '../cases/seed.js';
 import { type CaseVerdict, verdictOf } from '../runs/case-verdict.js';
 import { prepareHere, runHere } from './run-here.js';
 import { differenceOf } from '../../src/core/printed-output.js';
+import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 
 export interface SeedOptions {
   /** How many seeds, counted from 0; 100 when left out. */
@@ -145,10 +146,13 @@ const nondeterministic = (first: Run, second: Run): Run => ({
 /** The smallest case that fails alike, found in this thread within a bound. */
 function smaller(run: Case, verdict: CaseVerdict, scenario: Scenario, faults: readonly Fault[]): Promise<Shrunk> {
   return shrink(run, verdict, {
-    pool: { workers: 1, judge: async (one) => verdictOf((await runHere(one, { scenario, faults })).run) },
+    pool: {
+      workers: 1,
+      judge: async (one) => verdictOf((await runHere(one, { scenario, faults })).run),
+      record: (one) => runHere(one, { scenario, faults, record: true }),
+    },
     scenario,
     faults,
     bounds: { runs: SHRINK_RUNS, wallMs: SHRINK_MS },
-    record: (one) => runHere(one, { scenario, faults, record: true }),
   });
 }

@@ -14,8 +14,8 @@ import { logOf, readCaseFile, writeCaseFile } from '../cases/case-file.js';
 import { workloadOf } from '../cases/draw.js';
 import { moduleFor } from '../cases/case-module.js';
 import { expectedOf, verdictOf } from '../runs/case-verdict.js';
-import type { Simulated } from '../../src/sim/simulate.js';
 import { messageOf } from '../../src/core/values.js';
+import type { Simulated } from '../../src/sim/simulate-options.js';
 
 const HASH_LENGTH = 8;
 

@@ -3,12 +3,16 @@ import type { RunnableFault } from '../../src/core/fault.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Case } from '../../src/core/run.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
-import { type RunConformance, type Simulated, simulate, type Watching } from '../../src/sim/simulate.js';
+import { simulate } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { recorderOf } from '../runs/source-lines.js';
 import { HANG_TIMEOUT_MS } from '../runs/stall.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
+import type { RunConformance, Simulated } from '../../src/sim/simulate-options.js';
+import type { Watching } from '../../src/core/watching.js';
+import type { Mapping } from '../../src/core/mapping.js';
+import { ownPartsOf } from '../cases/built-in.js';
 
 // Simulations of a test file run through this module, with `simTest` or with `simulate`.
 guardVitestImports();
@@ -50,18 +54,18 @@ export async function watched<T>(work: (options: Watching) => Promise<T>): Promi
   }
 }
 
-/** Loaded only here: other simulations need no specs. */
-async function kelpieConformance(): Promise<RunConformance> {
-  const [{ Conformance }, { trackersOf }, { mappings }] = await Promise.all([
+/** Loaded only here: most simulations have no spec. */
+async function conformanceOf(mappings: readonly Mapping[]): Promise<RunConformance> {
+  const [{ Conformance }, { trackersOf }] = await Promise.all([
     import('../spec-checking/conformance/conformance.js'),
     import('../spec-checking/conformance/trackers.js'),
-    import('../../specs/index.js'),
   ]);
   return new Conformance(await trackersOf(mappings));
 }
 
 async function simulateHere(run: Case, { scenario, faults, record = false, prints = false }: HereOptions): Promise<Simulated> {
-  const conformance = scenario.runsKelpie === true ? { conformance: await kelpieConformance() } : {};
-  const recording = record ? { record, recorder: recorderOf(scenario) } : {};
+  const { mappings, events } = await ownPartsOf(scenario);
+  const conformance = mappings.length === 0 ? {} : { conformance: await conformanceOf(mappings) };
+  const recording = record ? { record, recorder: recorderOf(scenario, { events }) } : {};
   return watched((watching) => simulate(run, { scenario, faults, prints, ...watching, ...conformance, ...recording }));
 }

@@ -2,7 +2,8 @@
  * Vitest answers `import()` from another process, which the guard cannot see. A host that waited for it would never continue in its run, and would
  * continue later outside of it.
  */
-import { asObject, type Callable, globalObject, memberOf, standIn } from '../../src/sim/guard/gate.js';
+import { asObject, globalObject, memberOf, standIn } from '../../src/sim/guard/gate.js';
+import type { Callable } from '../../src/core/ambient.js';
 
 const REMEDY = "import the module at the top of the file, or start the program as a module: sim.host(name, './main.js')";
 

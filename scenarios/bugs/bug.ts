@@ -3,18 +3,7 @@
  * it. The program has no flag for bugs: it gets its parts from the runner.
  */
 import type { KelpieParts } from '../../src/kelpie/parts.js';
-
-export interface KnownBug {
-  readonly id: string;
-  /** What is wrong, in one line. Shown by `list bugs`. */
-  readonly summary: string;
-  /** A spec and its configuration in which a model checker finds the same bug. */
-  readonly spec?: { readonly module: string; readonly config: string };
-  /** For a bug that takes many seeds: the scenarios that are about its part. `bugs` then spends no time on the others. */
-  readonly scenarios?: readonly string[];
-  /** All parts of the program, some of them wrong. */
-  parts(correct: unknown): unknown;
-}
+import type { KnownBug } from '../../src/core/known-bug.js';
 
 /** A bug of Kelpie. `parts` returns only the wrong parts. */
 export const kelpieBug = (bug: Omit<KnownBug, 'parts'> & { parts(correct: KelpieParts): Partial<KelpieParts> }): KnownBug => ({

@@ -1,7 +1,6 @@
 /** All known bugs. A test fails for a file that is missing here. */
 import { activateBeforeMove } from './activate-before-move.js';
 import { blindRelease } from './blind-release.js';
-import type { KnownBug } from './bug.js';
 import { callBesideStoppedCode } from './call-beside-stopped-code.js';
 import { checkpointSequenceFirst } from './checkpoint-sequence-first.js';
 import { checkpointSplit } from './checkpoint-split.js';
@@ -56,6 +55,7 @@ import { walPartialReplay } from './wal-partial-replay.js';
 import { walPrematureComplete } from './wal-premature-complete.js';
 import { walReusedId } from './wal-reused-id.js';
 import { wallClockLease } from './wall-clock-lease.js';
+import type { KnownBug } from '../../src/core/known-bug.js';
 
 export type { KnownBug };
 

@@ -9,7 +9,6 @@ import type { ClientOptions } from '../../src/kelpie/client.js';
 import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import type { Micros, NodeId, Platform, Random } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';
-import type { Hosts } from '../../src/sim/hosts.js';
 import type { Capability } from '../../src/core/seams.js';
 import { ClusterConvergence } from './cluster-convergence.js';
 import {
@@ -28,6 +27,7 @@ import { KELPIE_MEANS } from './kelpie-means.js';
 import { auditMemory } from './node-memory.js';
 import type { CoverageGoal, Scenario, SmallCase, Stage } from '../../src/core/scenario.js';
 import { SECOND } from '../../src/core/time.js';
+import type { Hosts } from '../../src/core/hosts.js';
 
 /** A client that performs the drawn operations of a scenario and records them in its history. */
 export interface WorkloadClient<Op> {

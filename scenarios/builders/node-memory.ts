@@ -3,7 +3,7 @@ import { Attached } from '../../src/core/attached.js';
 import type { NodeService } from '../../src/kelpie/node-service.js';
 import type { Runtime } from '../../src/kelpie/runtime.js';
 import type { Clock, Micros, NodeId } from '../../src/core/ports.js';
-import type { Hosts } from '../../src/sim/hosts.js';
+import type { Hosts } from '../../src/core/hosts.js';
 
 /** Longer than a node waits for a call or a migration whose other side has died. */
 const WAIT_MICROS_MAX: Micros = 70_000_000;

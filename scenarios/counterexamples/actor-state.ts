@@ -6,9 +6,10 @@ import { KelpieNode } from '../../src/kelpie/node.js';
 import { databaseErrorCode, type Micros, type NodeId, type Platform } from '../../src/core/ports.js';
 import { Caller, directedActors, type Turn, TURNS } from './directed-actor.js';
 import { commits, type Director, refusal, emits, type EventBody } from './director.js';
-import type { CounterexampleStep, Playback, Player } from './counterexample.js';
+import type { Playback, Player } from './counterexample.js';
 import { nodeNames } from './stage.js';
 import { SECOND } from '../../src/core/time.js';
+import type { CounterexampleStep } from '../../src/core/counterexample.js';
 
 const [NODE, OTHER] = nodeNames(2) as readonly [NodeId, NodeId];
 const LEASE_MICROS: Micros = 4 * SECOND;

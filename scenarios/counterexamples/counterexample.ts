@@ -4,15 +4,8 @@
  */
 import type { KelpieParts } from '../../src/kelpie/parts.js';
 import type { Platform } from '../../src/core/ports.js';
-import type { ActionCall, TraceStep } from '../../runner/spec-checking/model-checkers/model-checker.js';
 import type { Director } from './director.js';
-
-/** A step of the counterexample after its initial state. */
-export interface CounterexampleStep {
-  readonly action: ActionCall;
-  /** The state of the model after the step. */
-  readonly state: TraceStep['state'];
-}
+import type { CounterexampleStep } from '../../src/core/counterexample.js';
 
 /** Plays the counterexamples of one module. */
 export interface Player {

@@ -8,8 +8,8 @@ import type { RunnableFault } from '../../src/core/fault.js';
 import type { DatabaseVerdict, DiskVerdict, Held, PacketVerdict, SeamEvent, World } from '../../src/core/seams.js';
 import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
-import type { TlaValue } from '../../runner/spec-checking/model-checkers/tla-value.js';
 import { SECOND } from '../../src/core/time.js';
+import type { TlaValue } from '../../src/core/tla.js';
 
 /** Which requests of a node pass its gate; the others are held. */
 export type Gate = 'open' | 'all but commits' | 'writes' | 'reads' | 'closed';

@@ -5,30 +5,25 @@ import type { Micros } from '../../src/core/ports.js';
 import type { Violation } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { Departure } from './director.js';
-import type { CounterexampleStep, Player } from './counterexample.js';
+import type { Player } from './counterexample.js';
 import { stage } from './stage.js';
-
-export interface PlayedStep {
-  /** The action of the model with its arguments. */
-  readonly action: string;
-  /** How the player made it happen. */
-  readonly did: string;
-  /** The events of the step, as indexes of the trace: the first one, and the one after the last. */
-  readonly events: readonly [from: number, to: number];
-}
-
-export interface Played {
-  /** The steps that happened. */
-  readonly steps: readonly PlayedStep[];
-  /** The step at which the runtime did something else; undefined when all steps happened. */
-  readonly departure: { readonly action: string; readonly why: string } | undefined;
-  /** The first violation of each invariant. */
-  readonly violations: readonly Violation[];
-  readonly trace: readonly TraceEvent[];
-}
+import type { CounterexampleStep, PlayedStep, Played } from '../../src/core/counterexample.js';
 
 /** Pause between two steps. Commits within the same millisecond share a version, so their order would not show. */
 const PAUSE_MICROS: Micros = 2_000;
+
+/** Events of the simulated world, of clients and of every request. They do not help to understand a step. */
+const HIDDEN_TYPES = /^(disk|database|client\.\w+|op\.\w+|request\.\w+|invoke\.end)$/;
+/** Fields that distinguish events of the same type. */
+const SHOWN_FIELDS = ['key', 'id', 'token', 'decision', 'commit', 'outcome', 'code', 'why', 'reason', 'holder', 'pending'] as const;
+
+function eventText({ node, body }: TraceEvent): string {
+  const fields = SHOWN_FIELDS.flatMap((name) => {
+    const value = (body as unknown as Readonly<Record<string, unknown>>)[name];
+    return typeof value === 'string' || typeof value === 'number' ? [`${name}=${value}`] : [];
+  });
+  return [node, body.type, ...fields].join(' ');
+}
 
 /** Rejects when the run does not finish. */
 export async function play(
@@ -37,7 +32,7 @@ export async function play(
   parts: KelpieParts,
   invariants: readonly Invariant[],
 ): Promise<Played> {
-  const taken: PlayedStep[] = [];
+  const taken: Omit<PlayedStep, 'emitted'>[] = [];
   let departure: Played['departure'];
   const { clients, play: begin } = player.begin();
   const { trace } = await stage({
@@ -64,7 +59,17 @@ export async function play(
       }
     },
   });
-  return { steps: taken, departure, violations: judged(trace, invariants), trace };
+  const emittedIn = ([from, to]: PlayedStep['events']): readonly string[] =>
+    trace
+      .slice(from, to)
+      .filter(({ node, body }) => node !== '' && !HIDDEN_TYPES.test(body.type))
+      .map(eventText);
+  return {
+    steps: taken.map((step) => ({ ...step, emitted: emittedIn(step.events) })),
+    departure,
+    violations: judged(trace, invariants),
+    trace,
+  };
 }
 
 /** The first violation of each invariant. Liveness is not checked, because the run has no time to converge. */

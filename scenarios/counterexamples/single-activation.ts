@@ -3,9 +3,10 @@ import { KelpieNode } from '../../src/kelpie/node.js';
 import { databaseErrorCode, type Micros, type NodeId, type Platform } from '../../src/core/ports.js';
 import { Caller, directedActors } from './directed-actor.js';
 import { commits, Departure, type Director, named, refusal, emits, type EventBody } from './director.js';
-import type { CounterexampleStep, Playback, Player } from './counterexample.js';
+import type { Playback, Player } from './counterexample.js';
 import { nodeNames } from './stage.js';
 import { SECOND } from '../../src/core/time.js';
+import type { CounterexampleStep } from '../../src/core/counterexample.js';
 
 const NODES = nodeNames(3);
 const LEASE_MICROS: Micros = 2 * SECOND;

@@ -1,11 +1,12 @@
 /** Plays counterexamples of KelpieWAL: one node with a log and one client. The syncs and commits of the node are released one by one. */
 import type { Micros, NodeId, Platform } from '../../src/core/ports.js';
-import type { TlaState } from '../../runner/spec-checking/model-checkers/tla-value.js';
 import { LogCaller, RECOVERED, serveLog } from './directed-log.js';
 import { commits, Departure, type Director, named, type EventBody } from './director.js';
-import type { CounterexampleStep, Playback, Player } from './counterexample.js';
+import type { Playback, Player } from './counterexample.js';
 import { nodeNames } from './stage.js';
 import { SECOND } from '../../src/core/time.js';
+import type { TlaState } from '../../src/core/tla.js';
+import type { CounterexampleStep } from '../../src/core/counterexample.js';
 
 const [NODE] = nodeNames(1) as readonly [NodeId];
 /** The keys of the model, and the key of an additional operation at the end. */

@@ -5,8 +5,8 @@ import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { runHere } from '../../runner/testing/run-here.js';
 import { defineActor } from '../../src/kelpie/define-actor.js';
-import type { Simulated } from '../../src/sim/simulate.js';
 import { type ActorSimulation, type ActorSimulationOptions, actorModel, kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
+import type { Simulated } from '../../src/sim/simulate-options.js';
 
 /** The first run that does not pass, of the seeds from 0. */
 async function firstFailure(scenario: ActorSimulation, seeds: number): Promise<Simulated | undefined> {

@@ -36,6 +36,8 @@ import { watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
 import { checkFaults } from '../../src/simulation/settings.js';
+import { mappings } from '../../specs/index.js';
+import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 
 /** The notes of a user have a type that only the functions of the user know. */
 type Program = ActorSimulationOptions<unknown>;
@@ -113,7 +115,8 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     topicOf: kelpieTopicOf,
     ambient: 'adopt',
     keepsLogs: true,
-    runsKelpie: true,
+    mappings,
+    events: kelpieEvents,
     draw: (random, chaosMicros) => drawActorWorkload(random, chaosMicros, sizes),
     small: () => smallActorWorkload(sizes),
     budget: kelpieBudget,

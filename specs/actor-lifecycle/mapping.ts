@@ -8,6 +8,7 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
 import { getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
   'boot',
@@ -214,7 +215,7 @@ class Lifecycles implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieActorLifecycle',
   hidden: ['Deliver', 'TimeOut', 'IdlePasses', 'Hook'],
   ...projectEvents(EVENT_TYPES, (instances) => new Lifecycles(instances)),

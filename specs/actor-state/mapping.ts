@@ -7,6 +7,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
 import { STATE, StoredValues, type Value } from '../stored-values.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
   'boot',
@@ -297,7 +298,7 @@ class ActorStates implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieActorState',
   hidden: ['SetState', 'PutKv', 'Fail', 'CommitApply', 'Depose', 'OtherCommit'],
   ...projectEvents(EVENT_TYPES, (instances) => new ActorStates(instances)),

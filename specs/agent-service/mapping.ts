@@ -18,6 +18,7 @@ import {
   step,
   bodyOf,
 } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
   'boot',
@@ -423,7 +424,7 @@ class Agents implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieAgentService',
   hidden: ['Commit', 'Forget'],
   ...projectEvents(EVENT_TYPES, (instances) => new Agents(instances)),

@@ -7,6 +7,7 @@ import { DISK_TYPES, DiskTrust } from '../../src/kelpie/events/disk-trust.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [...DISK_TYPES, 'checkpoint.damaged', 'checkpoint.restore', 'checkpoint.save'] as const;
 type Type = (typeof EVENT_TYPES)[number];
@@ -139,7 +140,7 @@ class Checkpoints implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieCheckpoint',
   hidden: ['Operate', 'SaveStart', 'SaveFail', 'Prune', 'Damage', 'ReplayNext', 'Recovered'],
   ...projectEvents(EVENT_TYPES, (instances) => new Checkpoints(instances)),

@@ -7,7 +7,7 @@
  * then. A late event of a change that was inferred in this way is skipped.
  */
 import type { Micros } from '../../src/core/ports.js';
-import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { EventBody, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Step, Instances } from '../../src/core/mapping.js';
 import { orderOfThree, valueAt, ENDS, isEnd, stateIs, step, bodyOf } from '../projection.js';
@@ -438,7 +438,7 @@ const triosOf = (nodes: readonly string[]): readonly (readonly string[])[] =>
     ? [nodes]
     : nodes.map((_, first) => PLACES.map((_place, i) => nodes[(first + i) % nodes.length] ?? '').sort());
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieClusterMembership',
   hidden: ['Stand', 'Withdraw', 'Resign', 'Refresh', 'Fade', 'RestVacates', 'Cut', 'Heal'],
   eventTypes: EVENT_TYPES,

@@ -19,6 +19,7 @@ import {
   stateIs,
   step,
 } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
   'activate.load',
@@ -286,7 +287,7 @@ class Commits implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieFDBTransaction',
   hidden: ['Begin', 'Read', 'Write', 'ReadOwn', 'CommitApply'],
   ...projectEvents(EVENT_TYPES, (instances) => new Commits(instances)),

@@ -18,6 +18,7 @@ import {
   slotOf,
   step,
 } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
   'boot',
@@ -155,7 +156,7 @@ class Leases implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieLease',
   hidden: [
     'See',

@@ -2,7 +2,7 @@
  * One instance for each actor, with all its migrations. The model has two nodes. A node that claims the actor, or agrees to take it over,
  * gets the place of one that is no longer involved. The version of the state is counted modulo two.
  */
-import type { ClaimDecision, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { EventBody, ClaimDecision, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, SpecState, Instances } from '../../src/core/mapping.js';
 import {
@@ -425,7 +425,7 @@ class Actors implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieMigration',
   hidden: ['Deactivate', 'Release', 'MoveSend', 'MoveApply', 'Finish', 'Forget', 'LeaseExpires'],
   ...projectEvents(EVENT_TYPES, (instances) => new Actors(instances)),

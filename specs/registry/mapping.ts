@@ -5,7 +5,7 @@
  * The event of a transaction follows its response, which may be late or missing. So changes of the placement are hidden steps, and their
  * events only check the state that they must have led to. Where the order matters, the database versions decide.
  */
-import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
+import type { EventBody, KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import { PLACED_TYPES, PlacedActors } from '../../src/kelpie/events/placed-actors.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
@@ -291,7 +291,7 @@ class Registry implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieRegistry',
   hidden: [
     'ClaimRead',

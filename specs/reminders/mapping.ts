@@ -5,6 +5,7 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Instances, Mapping, Observation } from '../../src/core/mapping.js';
 import { type BodyOf, getOrInsert, isNewestHolder, type Projection, projectEvents, stateIs, step } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = ['activate.load', 'reminder.fire', 'reminder.write', 'commit.done', 'commit.resolved', 'rollback'] as const;
 type Type = (typeof EVENT_TYPES)[number];
@@ -90,7 +91,7 @@ class Reminders implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieReminders',
   hidden: ['BecomeDue', 'Find', 'Fail', 'Apply'],
   ...projectEvents(EVENT_TYPES, (instances) => new Reminders(instances)),

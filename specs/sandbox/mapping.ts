@@ -2,6 +2,7 @@
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Instances, Mapping } from '../../src/core/mapping.js';
 import { type BodyOf, projectEvents, type Projection, stateIs, step } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = ['sandbox.change', 'sandbox.run'] as const;
 type Type = (typeof EVENT_TYPES)[number];
@@ -49,7 +50,7 @@ class Slots implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieSandbox',
   hidden: ['Made', 'NotMade', 'Withdraw', 'Commit', 'Rollback', 'Ended'],
   ...projectEvents(EVENT_TYPES, (instances) => new Slots(instances)),

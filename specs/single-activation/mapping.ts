@@ -8,6 +8,7 @@ import type { NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { orderOfThree, valueAt, getOrInsert, type Projection, projectEvents, type BodyOf, stateIs, step } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
   'boot',
@@ -193,7 +194,7 @@ class Actors implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieSingleActivation',
   hidden: [
     'ClaimRead',

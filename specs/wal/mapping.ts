@@ -9,6 +9,7 @@ import { REPLAY_TYPES, ReplayProgress } from '../../src/kelpie/events/replay-pro
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { Mapping, Observation, Instances } from '../../src/core/mapping.js';
 import { getOrInsert, type Projection, projectEvents, hashOf, type BodyOf, stateIs, step } from '../projection.js';
+import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
 
 const EVENT_TYPES = [
   'disk',
@@ -216,7 +217,7 @@ class Logs implements Projection<Type> {
   }
 }
 
-export const mapping: Mapping = {
+export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieWAL',
   hidden: ['AppendEntry', 'Retry', 'Dedup', 'AppendFail', 'Ack', 'Apply', 'Complete', 'Fail', 'Tear', 'PutBack', 'Recovered'],
   ...projectEvents(EVENT_TYPES, (instances) => new Logs(instances)),

@@ -1,11 +1,11 @@
 /**
- * The contract of every `mapping.ts` here: it translates the events of a run into steps of a TLA+ module. Code and spec meet only here.
+ * A mapping translates the events of a run into steps of a TLA+ module. Code and spec meet only here.
  *
  * A run contains several instances of a protocol, such as one per actor. Each is compared with the module's graph of reachable states,
  * starting at an initial state. Hidden actions have no event and may happen before any observation. So an instance has a set of candidate
  * states, and diverges when no candidate is left.
  */
-import type { EventBody } from '../kelpie/events/kelpie-events.js';
+import type { Model } from './tla.js';
 import type { TraceEvent } from './trace.js';
 
 /** An action with its arguments, as in `Next` of the module: `{ action: 'ClaimRead', args: ['n1'] }`. */
@@ -35,13 +35,18 @@ export interface Instances {
   leave(instance: string, why: string): void;
 }
 
-export interface Mapping {
+/** `Type` are the types of events that it can ask for. */
+export interface Mapping<Type extends string = string> {
   /** Name of the module: `KelpieLease`. */
   readonly module: string;
+  /** The module with its configuration. Absent for a spec in `specs/`, which is found by its name. */
+  readonly model?: Model;
+  /** Fails a run in which it observes no step. */
+  readonly mustObserve?: boolean;
   /** Actions without an event. All other actions must be observed whenever they happen. */
   readonly hidden: readonly string[];
   /** The types of events that the mapping receives. All if absent. */
-  readonly eventTypes?: readonly EventBody['type'][];
+  readonly eventTypes?: readonly Type[];
   /** Starts the mapping of one run. It keeps what the run has shown so far, such as which node has which place in the model. */
   start(instances: Instances): { observe(event: TraceEvent): void };
 }

@@ -5,11 +5,10 @@
 import type { FormerPlatformFields } from './former-fields.js';
 import { checkOptions, type OptionNames } from './options.js';
 import type { Sandboxes } from './sandbox-port.js';
+import type { Bytes, Micros } from './units.js';
 
 export * from './sandbox-port.js';
-
-/** An integer number of microseconds. */
-export type Micros = number;
+export type { Bytes, Micros };
 
 /** The name of a node; also its network address. */
 export type NodeId = string;
@@ -158,9 +157,6 @@ export async function writeFully(file: DiskFile, offset: number, bytes: Uint8Arr
     done += written;
   }
 }
-
-/** A key or value of the database. Keys are ordered as unsigned bytes. */
-export type Bytes = Uint8Array;
 
 /**
  * Selects a key relative to others, as in FoundationDB: from the last key `< key` (or `<= key` with `orEqual`), go `offset` keys forward.

@@ -2,7 +2,7 @@
  * The port for sandboxes: places where programs run that nobody trusts, such as the tools of an agent. A program in a sandbox reaches the files
  * of its sandbox, and nothing else that it was not given.
  */
-import type { Bytes, Micros } from './ports.js';
+import type { Bytes, Micros } from './units.js';
 
 /** The programs of a sandbox, as a whole with a name and a version: `major.minor.patch`. */
 export interface SandboxImage {

@@ -2,13 +2,15 @@
 import type { Invariant } from './invariant.js';
 import type { Micros, NodeId, Platform, ProgramEvent, Random, TraceValue } from './ports.js';
 import type { NetworkShape, Operation, Profile, Workload } from './run.js';
-import type { Environment } from '../sim/environment.js';
-import type { GuardMode } from '../sim/guard/gate.js';
-import type { Hosts, RestartPolicy } from '../sim/hosts.js';
+import type { Environment } from './environment.js';
 import type { Budget, Capability } from './seams.js';
-import type { Peer } from '../sim/services.js';
-import type { Watching } from '../sim/simulate.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
+import type { GuardMode } from './ambient.js';
+import type { Hosts, RestartPolicy } from './hosts.js';
+import type { Peer } from './peer.js';
+import type { Watching } from './watching.js';
+import type { EventDescriptions } from './event-descriptions.js';
+import type { Mapping } from './mapping.js';
 
 /** Follows the trace and says what has not converged yet, in one sentence each. */
 export interface Convergence {
@@ -98,8 +100,10 @@ export interface RunnableScenario<Parts = unknown> {
   readonly keepsLogs?: boolean;
   /** Ends the chaos phase as soon as every client has finished. */
   readonly endsWithClients?: boolean;
-  /** What the events of the scenario's own types say in plain words, for reports. Kelpie's events have theirs. */
+  /** What the events of the scenario's own types say in plain words, for reports. `events` can say more about them. */
   readonly sentences?: Readonly<Record<string, (event: Readonly<Record<string, TraceValue>>) => string>>;
+  /** Describes its events for reports, in addition to what its project describes. */
+  readonly events?: EventDescriptions;
   /** Simulated peers behind the Services port, by name. */
   readonly peers?: Readonly<Record<string, Peer>>;
   /** Named settings with which faults may restart a server. They replace the drawn knobs. */
@@ -154,8 +158,8 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly faults?: Profile | readonly string[];
   /** Settings of the network that no seed draws. */
   readonly network?: Partial<NetworkShape>;
-  /** Whether its servers are Kelpie nodes, whose runs are checked against the specs of Kelpie. Its own scenarios all are. */
-  readonly runsKelpie?: boolean;
+  /** Specs that its runs are checked against, in addition to those of its project. */
+  readonly mappings?: readonly Mapping[];
   /** The module that defines it, where each process of a run needs module variables of its own. Tests load that module anew for each. */
   readonly definedIn?: string;
   /** The file that called `simulation()`. A case that a test saves names it, so that `replay` finds the simulation. */

@@ -5,6 +5,7 @@
 import type { FormerTraceEventFields } from './former-fields.js';
 import type { Micros, NodeId, ProgramEvent, TraceValue } from './ports.js';
 import { hex } from './values.js';
+import { type EventDescriptions, type EventMeaning, meaningOf } from './event-descriptions.js';
 
 /** Emitted by the simulated world, not by the program. */
 export type WorldEvent =
@@ -132,6 +133,8 @@ export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> extends Fo
   readonly details?: Readonly<Record<string, TraceValue>>;
   /** The event in plain words, by the scenario's own `sentences`. Not part of the hash. */
   words?: string;
+  /** What the descriptions of the project say about it, if the run was recorded for a report. Neither hashed nor stored. */
+  meaning?: EventMeaning | undefined;
   /** What the program printed. Not part of the hash, because errors print paths of their machine. */
   readonly text?: string;
 }
@@ -164,8 +167,19 @@ export function canonical(value: unknown): string {
 
 /** One line of a stored trace. */
 export function encodeEvent(event: TraceEvent): string {
-  return canonical(event);
+  return canonical({ ...event, meaning: undefined });
 }
+
+/** A recorder that adds to each event what reports need to know of it. `sentences` are those of a scenario. */
+export const describer =
+  (descriptions: EventDescriptions, sentences: Readonly<Record<string, (event: never) => string>> = {}): TraceListener =>
+  (event) => {
+    const { body, details } = event;
+    const meaning = meaningOf(descriptions, body, details);
+    if (meaning !== undefined) event.meaning = meaning;
+    const sentence = Object.hasOwn(sentences, body.type) ? sentences[body.type] : undefined;
+    if (sentence !== undefined) event.words = sentence(body as never);
+  };
 
 /**
  * Rolling hash of 64 bits in two lanes. Each event is hashed field by field, and the hashes of an object's fields are added up. So the

@@ -3,20 +3,23 @@ import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
 import { Attached } from '../core/attached.js';
-import type { Environment, RunningProcess } from '../sim/environment.js';
+import type { Environment, RunningProcess } from '../core/environment.js';
 import { NOT_PROVIDED } from '../sim/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
-import { type Call, through } from '../sim/guard/gate.js';
+import { through } from '../sim/guard/gate.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
 import { entryFile } from './loader/entry-file.js';
 import { filesOf } from './fs/files.js';
-import { Agents, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
+import { Agents, HTTP_REQUEST, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
 import { FIGURES } from './process/machine-figures.js';
 import { lookup, lookupPromise, resolve, resolvePromise } from './net/names.js';
 import { runProgram } from './program.js';
 import { connect, listen, secureConnect, setSocketTimeout } from './net/sockets.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
+import type { Call } from '../core/ambient.js';
+import type { EventDescription } from '../core/event-descriptions.js';
+import type { Handled } from '../simulation/simulation-events.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -76,9 +79,10 @@ const each = (names: readonly string[], provided: Provided): Readonly<Record<str
 
 /** Logs the requests of an HTTP server, and limits their time. Also logs the commands of the stand-ins for other servers. */
 function serves({ log, process }: NodeProcess, server: net.Server): () => void {
-  const handles = ({ remoteAddress: from = '' }: net.Socket, body: string): void => log.handles(process.names.find(from) ?? from, body);
+  const handles = ({ remoteAddress: from = '' }: net.Socket, body: string, description: EventDescription<Handled>): void =>
+    log.handles(process.names.find(from) ?? from, body, description);
   server.prependListener('request', (message: http.IncomingMessage) =>
-    handles(message.socket, `${message.method ?? ''} ${message.url ?? ''}`),
+    handles(message.socket, `${message.method ?? ''} ${message.url ?? ''}`, HTTP_REQUEST),
   );
   server.prependListener('service-command', handles);
   return limitRequests(server);

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
-import type { ProgramOptions } from '../sim/environment.js';
-import type { HostOptions } from '../sim/hosts.js';
+import type { ProgramOptions } from '../core/environment.js';
 import { resultOf } from './fixtures/result-of.js';
 import { simulation } from './simulation.js';
+import type { HostOptions } from '../core/hosts.js';
 
 /** The exit code and the output of one process. */
 const run = (task: string, options: HostOptions & ProgramOptions = {}) =>

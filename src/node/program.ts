@@ -1,6 +1,6 @@
 /** Runs an entry module as `node file` would: with modules, globals and a `process` of its own, until it ends. */
 import { dirname } from 'node:path';
-import type { ProgramOptions, RunningProcess } from '../sim/environment.js';
+import type { ProgramOptions, RunningProcess } from '../core/environment.js';
 import type { EntryFile, ModuleScope } from './loader/entry-file.js';
 import { filesOf } from './fs/files.js';
 import type { Agents } from './http/http.js';

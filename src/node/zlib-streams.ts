@@ -1,6 +1,6 @@
 /** Streams of `zlib`, which Node computes in its thread pool. Here they compute at once, and answer in an event of the simulation. */
 import zlib from 'node:zlib';
-import type { RunningProcess } from '../sim/environment.js';
+import type { RunningProcess } from '../core/environment.js';
 import { unguarded } from '../sim/guard/gate.js';
 
 /** The part of Node's native stream that its own class uses. */

@@ -3,7 +3,7 @@
  * children, so fewer moves and cache misses for the same number of comparisons.
  */
 import type { Micros } from '../core/ports.js';
-import type { QueuedEvent } from './event-queue.js';
+import type { QueuedEvent } from './process.js';
 
 /** Numbers of a heap entry: the time of its event, the sequence number, and the index in `#events`. */
 const WIDTH = 3;

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { EventQueue, type QueuedEvent, queuedEvent } from './event-queue.js';
+import { EventQueue, queuedEvent } from './event-queue.js';
+import type { QueuedEvent } from './process.js';
 
 type Step =
   | { readonly kind: 'push'; readonly after: number }

@@ -2,37 +2,7 @@
 import type { Micros } from '../core/ports.js';
 import { EventHeap } from './event-heap.js';
 import { EventWheel } from './event-wheel.js';
-import type { Process } from './process.js';
-
-/** Cancels the events that it created. */
-export interface Canceller {
-  cancel(event: QueuedEvent): void;
-}
-
-/** A scheduled event, and its own handle. */
-export interface QueuedEvent {
-  /** Changes only while the event is in no queue. */
-  at: Micros;
-  readonly sequence: number;
-  readonly owner: Process | undefined;
-  readonly what: string;
-  /** Index of the trace event that caused it. */
-  readonly cause: number;
-  /** Undefined after the event ran or was cancelled. */
-  callback: (() => void) | undefined;
-  readonly canceller: Canceller;
-  /** Drawn by strategies that order by priority. Negative until drawn. */
-  priority: number;
-  /** A fault has delayed it once. Faults do not judge it again, or they could delay it as long as they last. */
-  delayed: boolean;
-  /** Of a timer: the `runningMicros` of its owner's clock before which it must not fire. */
-  deadline: Micros | undefined;
-  /** Takes the place of a timer that came too early. */
-  successor: { cancel(): void } | undefined;
-  /** Belongs to the wheel. */
-  next: QueuedEvent | undefined;
-  cancel(): void;
-}
+import type { Process, Canceller, QueuedEvent } from './process.js';
 
 /** V8 allocates a literal in place. It does not always inline the constructor of a class this large. */
 export const queuedEvent = (

@@ -3,7 +3,7 @@
  * and belongs at the end of its list. Most timers and messages do.
  */
 import type { Micros } from '../core/ports.js';
-import type { QueuedEvent } from './event-queue.js';
+import type { QueuedEvent } from './process.js';
 
 const SPAN_MICROS: Micros = 512;
 /** A power of two. Together the spans last a little over a second. */

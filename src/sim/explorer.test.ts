@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { WorldEvent } from '../core/trace.js';
 import { NodeClock } from './clock.js';
-import { type QueuedEvent, queuedEvent } from './event-queue.js';
+import { queuedEvent } from './event-queue.js';
 import { Exploration } from './explorer.js';
-import { Process } from './process.js';
+import { Process, type QueuedEvent } from './process.js';
 
 const CHAOS: WorldEvent = { type: 'phase', phase: 'chaos' };
 const eventOf = (node: string, sequence: number, at: number): QueuedEvent =>

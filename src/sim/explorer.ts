@@ -25,7 +25,7 @@
  */
 import type { Micros, NodeId, ProgramEvent } from '../core/ports.js';
 import { mix } from '../core/trace.js';
-import type { QueuedEvent } from './event-queue.js';
+import type { QueuedEvent } from './process.js';
 
 /** How the kernel reports to a search and asks it for decisions. */
 export interface Explorer {

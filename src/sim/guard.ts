@@ -15,23 +15,16 @@ import { consoleSection } from './guard/console.js';
 import { dateSections } from './guard/dates.js';
 import { dispatcherSection } from './guard/dispatchers.js';
 import { stopWatchingEscapes, watchEscapes } from './guard/escapes.js';
-import {
-  type Ambient,
-  type AmbientUse,
-  stopGuarding,
-  globalObject,
-  type GuardMode,
-  memberOf,
-  syncImports,
-  startGuarding,
-} from './guard/gate.js';
+import { type AmbientUse, stopGuarding, globalObject, memberOf, syncImports, startGuarding } from './guard/gate.js';
 import { localeSections } from './guard/locale.js';
 import { outsideSections } from './guard/outside.js';
 import { poolSections } from './guard/pool.js';
 import { Swap } from './guard/swap.js';
 import { timerSections } from './guard/timers.js';
+import type { Ambient, GuardMode } from '../core/ambient.js';
 
-export { type Ambient, type AmbientUse, AmbientUseError, type GuardMode, NOT_PROVIDED } from './guard/gate.js';
+export { type AmbientUse, AmbientUseError, NOT_PROVIDED } from './guard/gate.js';
+export type { Ambient, GuardMode } from '../core/ambient.js';
 
 /** Shared by the whole thread, because a storm installs a guard for every run and creating the stand-ins is slow. */
 let swap: Swap | undefined;

@@ -1,9 +1,10 @@
 /** The DNS and the addresses of a run: every machine is found by its name. */
 import type { NodeId } from '../core/ports.js';
+import type { Names } from '../core/environment.js';
 
 const ADDRESSES_PER_NETWORK = 250;
 
-export class HostNames {
+export class HostNames implements Names {
   readonly #nodes: NodeId[] = [];
 
   /** Machines get their addresses in the order in which they are added. */
@@ -11,13 +12,11 @@ export class HostNames {
     this.#nodes.push(node);
   }
 
-  /** The IPv4 address of a machine. */
   addressOf(node: NodeId): string {
     const index = this.#nodes.indexOf(node);
     return `10.0.${Math.floor(index / ADDRESSES_PER_NETWORK)}.${(index % ADDRESSES_PER_NETWORK) + 1}`;
   }
 
-  /** The machine with this name or address. As in DNS, letter case does not matter. */
   find(nameOrAddress: string): NodeId | undefined {
     const wanted = nameOrAddress.toLowerCase().replace(/\.$/, '');
     return this.#nodes.find((node) => node.toLowerCase() === wanted || this.addressOf(node) === wanted);

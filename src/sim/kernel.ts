@@ -6,11 +6,11 @@ import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.
 import type { Limits } from '../core/run.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
 import { inPlaceDrain, macrotask, macrotaskPair } from './drain.js';
-import { EventQueue, type QueuedEvent, queuedEvent } from './event-queue.js';
+import { EventQueue, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { KernelOptions } from './kernel-options.js';
-import { Process } from './process.js';
+import { Process, type QueuedEvent } from './process.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
 import { type Judge, NO_FAULTS } from '../core/seams.js';
 

@@ -5,9 +5,8 @@
 import { buggifyPort } from '../core/former-fields.js';
 import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent, Timer } from '../core/ports.js';
 import type { SimCluster } from './database/cluster.js';
-import type { Environment, Provide, RunningProcess } from './environment.js';
+import type { Environment, Provide, RunningProcess } from '../core/environment.js';
 import type { Ambient } from './guard.js';
-import type { ProcessTimer } from './guard/gate.js';
 import type { HostNames } from './host-names.js';
 import { NodeClock } from './clock.js';
 import { SimDisk } from './disk.js';
@@ -20,6 +19,7 @@ import type { SimServices } from './services.js';
 import type { SimTcp } from './tcp.js';
 import { UsageError } from '../core/usage-error.js';
 import type { OutputHash } from '../core/printed-output.js';
+import type { ProcessTimer } from '../core/ambient.js';
 
 /** Time from power-on or exec to the first instruction of the program. */
 const BOOT_MICROS_MIN: Micros = 1_000;

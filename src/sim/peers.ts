@@ -3,7 +3,7 @@
  * and an HTTP-like key-value resource. They accept and return JSON, and answer anything else with status 400.
  */
 import type { Bytes, Micros, Random, ServiceResponse, TraceValue } from '../core/ports.js';
-import type { Peer, PeerRequest } from './services.js';
+import type { Peer, PeerRequest } from '../core/peer.js';
 
 type Json = TraceValue;
 type JsonObject = { readonly [key: string]: Json };

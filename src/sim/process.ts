@@ -2,9 +2,8 @@
  * One incarnation of a node. Everything that could continue a program (a timer, an answer, a message) is an event that its process owns.
  * The kernel drops events of dead processes. So a killed incarnation never runs again, and its memory is lost.
  */
-import type { NodeId } from '../core/ports.js';
-import type { RunningProcess, UncaughtHandler } from './environment.js';
-import type { QueuedEvent } from './event-queue.js';
+import type { NodeId, Micros } from '../core/ports.js';
+import type { RunningProcess, UncaughtHandler } from '../core/environment.js';
 import type { Ambient } from './guard.js';
 import type { Incarnation } from './host.js';
 import type { NodeClock } from './clock.js';
@@ -38,4 +37,34 @@ export class Process implements Incarnation {
     readonly number: number,
     readonly clock: NodeClock,
   ) {}
+}
+
+/** Cancels the events that it created. */
+export interface Canceller {
+  cancel(event: QueuedEvent): void;
+}
+
+/** A scheduled event, and its own handle. */
+export interface QueuedEvent {
+  /** Changes only while the event is in no queue. */
+  at: Micros;
+  readonly sequence: number;
+  readonly owner: Process | undefined;
+  readonly what: string;
+  /** Index of the trace event that caused it. */
+  readonly cause: number;
+  /** Undefined after the event ran or was cancelled. */
+  callback: (() => void) | undefined;
+  readonly canceller: Canceller;
+  /** Drawn by strategies that order by priority. Negative until drawn. */
+  priority: number;
+  /** A fault has delayed it once. Faults do not judge it again, or they could delay it as long as they last. */
+  delayed: boolean;
+  /** Of a timer: the `runningMicros` of its owner's clock before which it must not fire. */
+  deadline: Micros | undefined;
+  /** Takes the place of a timer that came too early. */
+  successor: { cancel(): void } | undefined;
+  /** Belongs to the wheel. */
+  next: QueuedEvent | undefined;
+  cancel(): void;
 }

@@ -5,7 +5,8 @@ import { draw } from '../../runner/cases/draw.js';
 import { simulateCase } from '../../runner/runs/simulate-case.js';
 import type { Case } from '../core/run.js';
 import { encodeEvent, type TraceEvent } from '../core/trace.js';
-import { type Redraw, simulate } from './simulate.js';
+import { simulate } from './simulate.js';
+import type { Redraw } from './simulate-options.js';
 
 const scenario = find('scenario', catalogue.scenarios, 'wal-recovery');
 

@@ -13,8 +13,9 @@
  * - An error from a `queueMicrotask` callback never reaches the drain: Node passes it to `uncaughtException` immediately.
  * - With the flag `--unhandled-rejections=strict`, Node raises `uncaughtException` before `unhandledRejection`, so run without it.
  */
-import { type Callable, globalObject, isSimulating, syncImports } from './guard/gate.js';
+import { globalObject, isSimulating, syncImports } from './guard/gate.js';
 import { type Entry, Swap } from './guard/swap.js';
+import type { Callable } from '../core/ambient.js';
 
 /**
  * Called with each uncaught error. Must not throw. Returning `false` means that the error does not belong to the simulation, and it then

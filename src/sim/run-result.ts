@@ -2,7 +2,7 @@
 import type { Case, Caveat, FaultReport, Run, Verdict } from '../core/run.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Kernel } from './kernel.js';
-import type { RunConformance } from './simulate.js';
+import type { RunConformance } from './simulate-options.js';
 
 export interface ResultInput {
   readonly run: Case;

@@ -1,7 +1,7 @@
 /** Decides which event runs first when several are ready at the same time. Every decision is a number that can be recorded and replayed. */
 import type { Random } from '../core/ports.js';
 import type { Strategy } from '../core/run.js';
-import type { QueuedEvent } from './event-queue.js';
+import type { QueuedEvent } from './process.js';
 
 /** Returns an index of `ready`, which holds at least two events in the order in which they became ready. */
 export interface Chooser {

@@ -3,7 +3,8 @@ import { type Micros, PortError, ServiceError, type ServiceRequest, type Service
 import { inOneIncarnation, Rig } from './disk/fixtures/rig.js';
 import { Network } from './network.js';
 import type { Seam, SeamEvent, SeamVerdict, ServiceVerdict } from '../core/seams.js';
-import { type Peer, SimServices } from './services.js';
+import { SimServices } from './services.js';
+import type { Peer } from '../core/peer.js';
 
 const SHAPE = { latencyMicrosMin: 1_000, latencyMicrosMax: 1_000, jitterMicros: 0, tailOneIn: 0, tailMicros: 0, bytesPerSecond: 0 };
 const WORK_MICROS: Micros = 10_000;

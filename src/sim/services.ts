@@ -16,16 +16,7 @@ import {
 import type { Host, Incarnation, StreamLink } from './host.js';
 import { defaultPeers } from './peers.js';
 import { type ServiceVerdict, serviceAddress } from '../core/seams.js';
-
-/** The part of a request that a peer gets. */
-export type PeerRequest = Pick<ServiceRequest, 'operation' | 'body'> & Required<Pick<ServiceRequest, 'headers'>>;
-
-/** A peer outside of the cluster. Its answers depend only on the request, its own state and the random stream. */
-export interface Peer {
-  handle(request: PeerRequest, random: Random): ServiceResponse;
-  /** Time between the arrival of a request and the effect. */
-  latencyMicros(random: Random): Micros;
-}
+import type { PeerRequest, Peer } from '../core/peer.js';
 
 /** Bytes of a message besides its body: request line and headers. */
 const HEAD_BYTES = 300;

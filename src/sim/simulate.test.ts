@@ -5,7 +5,8 @@ import type { TraceEvent } from '../core/trace.js';
 import type { RunnableFault } from '../core/fault.js';
 import type { Invariant } from '../core/invariant.js';
 import type { RunnableScenario } from '../core/scenario.js';
-import { type SimulateOptions, simulate } from './simulate.js';
+import { simulate } from './simulate.js';
+import type { SimulateOptions } from './simulate-options.js';
 
 /** A system without Kelpie: servers count in the database for clients that ask over the network. */
 const text = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));

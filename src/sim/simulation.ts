@@ -8,7 +8,7 @@ import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { checkBudget, checkInput } from './check-input.js';
-import type { UncaughtHandler } from './environment.js';
+import type { UncaughtHandler } from '../core/environment.js';
 import { FaultPlan } from './fault-plan.js';
 import { type AmbientUse, Guard } from './guard.js';
 import { HostNames } from './host-names.js';
@@ -23,10 +23,11 @@ import { RejectionCatcher } from './rejections.js';
 import { resultOf } from './run-result.js';
 import type { Budget } from '../core/seams.js';
 import { SimServices } from './services.js';
-import type { Simulated, SimulateOptions, Watching } from './simulate.js';
 import { SimTcp } from './tcp.js';
 import { resume, simulatedWorld } from './world.js';
 import { OutputHash } from '../core/printed-output.js';
+import type { Simulated, SimulateOptions } from './simulate-options.js';
+import type { Watching } from '../core/watching.js';
 
 /** How often convergence is checked after healing. */
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;

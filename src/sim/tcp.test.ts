@@ -6,7 +6,8 @@ import { Kernel } from './kernel.js';
 import { Network } from './network.js';
 import type { Process } from './process.js';
 import { randomOf } from './random.js';
-import { SimTcp, type TcpConnection, type TcpHandler, type TcpStack } from './tcp.js';
+import { SimTcp } from './tcp.js';
+import type { TcpConnection, TcpHandler, TcpStack } from '../core/tcp.js';
 
 interface Host {
   readonly process: Process;

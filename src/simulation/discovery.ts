@@ -5,9 +5,10 @@
 import type { Micros, NodeId } from '../core/ports.js';
 import type { Case } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
-import { simulate, type Watching } from '../sim/simulate.js';
+import { simulate } from '../sim/simulate.js';
 import type { TraceEvent } from '../core/trace.js';
-import type { Simulation } from './simulation.js';
+import type { Scenario } from '../core/scenario.js';
+import type { Watching } from '../core/watching.js';
 
 export interface Discovery {
   /** Hosts whose program does not end by itself, so that faults may crash and restart them. */
@@ -28,7 +29,7 @@ const SHOWN_BY: Readonly<Record<string, Capability>> = { send: 'network', disk: 
 const LATENCY_MICROS: Micros = 500;
 const CHAOS_MICROS: Micros = 3_600_000_000;
 
-const caseOf = ({ id, convergenceMicros }: Simulation): Case => ({
+const caseOf = ({ id, convergenceMicros }: Scenario): Case => ({
   version: 1,
   seed: 0,
   scenario: id,
@@ -50,7 +51,7 @@ const caseOf = ({ id, convergenceMicros }: Simulation): Case => ({
   limits: { events: 5_000_000, simMicros: convergenceMicros, queueLength: 200_000 },
 });
 
-export async function discover(simulation: Simulation, watching: Watching = {}): Promise<Discovery> {
+export async function discover(simulation: Scenario, watching: Watching = {}): Promise<Discovery> {
   const booted = new Set<NodeId>();
   const ended = new Set<NodeId>();
   const stopped = new Set<NodeId>();

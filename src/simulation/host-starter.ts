@@ -1,11 +1,11 @@
 /** Starts the hosts of a simulation: functions with requests between them, and entry modules. */
 import type { Platform } from '../core/ports.js';
-import type { Environment, ProgramOptions, RunningProcess } from '../sim/environment.js';
-import type { HostHandle, HostOptions, Hosts, HostStart, RestartPolicy } from '../sim/hosts.js';
+import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { UsageError } from '../core/usage-error.js';
 import { hostContext } from './host-context.js';
 import type { HostProgram, Sim } from './sim.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
+import type { HostHandle, HostOptions, Hosts, HostStart, RestartPolicy } from '../core/hosts.js';
 
 const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = { env: true, args: true, files: true };
 const HOST_OPTIONS: OptionNames<HostOptions & ProgramOptions> = { restart: true, ...PROGRAM_OPTIONS };

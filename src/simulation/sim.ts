@@ -4,8 +4,8 @@ import type { HistoryModelName } from '../checkers/histories/history-models.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
 import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
-import type { ProgramOptions } from '../sim/environment.js';
-import type { HostHandle, HostOptions } from '../sim/hosts.js';
+import type { ProgramOptions } from '../core/environment.js';
+import type { HostHandle, HostOptions } from '../core/hosts.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;

@@ -1,6 +1,7 @@
 /** Events of a `simulation()`: requests between its hosts, what it states about itself, and the values that it draws. */
 import type { TraceValue } from '../core/ports.js';
 import type { Sentences } from '../core/trace.js';
+import { describing, type EventDescriptions } from '../core/event-descriptions.js';
 
 /** What hosts ask each other, for the trace. `request` counts the requests of their sender. */
 export type HostEvent =
@@ -27,18 +28,29 @@ export type SimulationEvent = HostEvent | CheckEvent | DrawEvent;
 
 const JSON_LENGTH_MAX = 100;
 
-const json = (value: unknown): string => {
+/** A body as a report shows it. */
+export const shownBody = (value: unknown): string => {
   const text = JSON.stringify(value) ?? 'nothing';
   return text.length <= JSON_LENGTH_MAX ? text : `${text.slice(0, JSON_LENGTH_MAX)}...`;
 };
 
 export const SIMULATION_SENTENCES: Sentences<SimulationEvent> = {
-  request: ({ to, body }) => `asks ${to}: ${json(body)}`,
-  handle: ({ from, body }) => `handles a request of ${from}: ${json(body)}`,
-  answer: ({ from, body }) => `gets the answer of ${from}: ${json(body)}`,
+  request: ({ to, body }) => `asks ${to}: ${shownBody(body)}`,
+  handle: ({ from, body }) => `handles a request of ${from}: ${shownBody(body)}`,
+  answer: ({ from, body }) => `gets the answer of ${from}: ${shownBody(body)}`,
   'request.failed': ({ to, code }) => `gets no answer from ${to}: ${code}`,
   'check.failed': ({ seen }) => `fails: ${seen}`,
   'history.undecided': () => 'cannot judge a history: the search reached its bound',
   goal: ({ goal, reached }) => `${reached ? 'reaches' : 'has not reached'} the goal '${goal}'`,
   drawn: ({ value }) => `draws ${value}`,
 };
+
+const IMPORTANCE: Readonly<Record<string, number>> = { request: 50, handle: 30, answer: 51, 'check.failed': 60, goal: 4, drawn: 20 };
+
+export const simulationEvents: EventDescriptions = describing(SIMULATION_SENTENCES, (type) => IMPORTANCE[type]);
+
+/** The fields of `handle` where the request is text, as in HTTP, Redis and SQL. */
+export interface Handled {
+  readonly from: string;
+  readonly body: string;
+}

@@ -3,7 +3,7 @@ import { Attached } from '../core/attached.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Workload } from '../core/run.js';
-import type { Environment } from '../sim/environment.js';
+import type { Environment } from '../core/environment.js';
 import type { Capability } from '../core/seams.js';
 import { UsageError } from '../core/usage-error.js';
 import { Checks } from './running-checks.js';

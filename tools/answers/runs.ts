@@ -3,12 +3,13 @@
  * specs, because the page says which invariants read an answer.
  */
 import { faults } from '../../faults/index.js';
-import { type Catalogue, find } from '../../runner/cases/catalogue.js';
+import { find } from '../../runner/cases/catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { simulateCase } from '../../runner/runs/simulate-case.js';
 import { scenarios } from '../../scenarios/index.js';
 import { type Answer, type Lie, Liar } from './lie.js';
 import { falsifying, type Tell } from './seam.js';
+import type { Catalogue } from '../../src/core/catalogue.js';
 
 /** Without specs. */
 const catalogue: Catalogue = { scenarios, faults, invariants: [], bugs: [] };

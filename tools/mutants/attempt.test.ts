@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { DEFAULT_SCENARIO } from '../../runner/cases/catalogue.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { attempt, caseOf } from './attempt.js';
+import { DEFAULT_SCENARIO } from '../../runner/cases/built-in.js';
 
 test('the storm has every scenario, the default one most often, and bounds every run', () => {
   const runs = Array.from({ length: 100 }, (_, nth) => caseOf(nth));

@@ -3,11 +3,12 @@
  * mutated.
  */
 import type { Case } from '../../src/core/run.js';
-import { DEFAULT_SCENARIO, find } from '../../runner/cases/catalogue.js';
+import { find } from '../../runner/cases/catalogue.js';
 import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../runner/cases/draw.js';
 import { seedAfter } from '../../runner/cases/seed.js';
 import { simulateCase } from '../../runner/runs/simulate-case.js';
+import { DEFAULT_SCENARIO } from '../../runner/cases/built-in.js';
 
 /** Ends the run of a mutant that loops. Runs of the correct runtime have fewer than a fifth of these events. */
 const EVENTS_MAX = 200_000;

@@ -185,7 +185,7 @@ export class Diagram {
     return [...bars.filter((one) => one !== undefined), ...this.#conflict(places, shown)];
   }
 
-  /** Connects hosts that own the same actor at the end. */
+  /** Connects hosts that own the same subject at the end. */
   #conflict(places: Places, shown: readonly Span[]): readonly Node[] {
     const { last, subject } = this.#facts;
     const owners = shown.filter(({ kind, from, to }) => kind === 'owns' && from <= last && (to === -1 || to > last));

@@ -51,7 +51,7 @@ export class FailureView {
               {},
               element('i', { class: 'owner0' }),
               element('i', { class: 'owner1' }),
-              `owns ${facts.subject ?? 'the actor'}`,
+              `owns ${facts.subject ?? 'the subject'}`,
             ),
           ]
         : []),

@@ -3,7 +3,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { catalogue as known } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { catalogue } from '../../fixtures/leaky-catalogue.js';
-import { built } from '../../fixtures/built.js';
+import { built, builtIn } from '../../fixtures/built.js';
 import type { Case } from '../../../src/core/run.js';
 import type { DeterminismOutcome } from './determinism.js';
 
@@ -43,11 +43,11 @@ describe('a determinism check', () => {
   test('passes a run that ends at a violation, because the other process judges it too', async () => {
     const scenario = known.scenarios.find(({ id }) => id === 'single-activation-race');
     if (scenario === undefined) throw new Error('no scenario single-activation-race');
-    const other = new DeterminismCheck();
+    const other = new DeterminismCheck(builtIn);
     try {
       for (let seed = 0; ; seed++) {
         const buggy: Case = { ...draw(seed, scenario, { faults: known.faults }), bug: 'racy-claim' };
-        const { run } = await runCase(buggy, {});
+        const { run } = await runCase(buggy, builtIn);
         if (run.verdict !== 'violation') continue;
         expect(await other.check(buggy, run)).toEqual({ kind: 'equal', traceHash: run.traceHash });
         return;

@@ -13,7 +13,7 @@ type Simulated = Extract<SecondRunAnswer, { readonly kind: 'simulated' }>;
 
 export interface DeterminismCheckOptions {
   /** A module that exports `catalogue`. */
-  readonly catalogueUrl?: URL;
+  readonly catalogueUrl: URL;
   /** Ends both processes; a check under way rejects with the signal's reason. */
   readonly signal?: AbortSignal;
   /** Wall time for one run of a case before its process counts as hung; 120 s when absent. */
@@ -40,7 +40,7 @@ export class DeterminismCheck {
   #process: Forked | undefined;
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(options: DeterminismCheckOptions = {}) {
+  constructor(options: DeterminismCheckOptions) {
     this.#options = options;
   }
 
@@ -140,7 +140,7 @@ class Forked {
   constructor(different: boolean, options: DeterminismCheckOptions) {
     this.#options = options;
     const settings: SecondProcessSettings = {
-      catalogueUrl: (options.catalogueUrl ?? new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url)).href,
+      catalogueUrl: options.catalogueUrl.href,
       different,
     };
     this.#child = fork(new URL('second-process.js', import.meta.url), [JSON.stringify(settings)], {

@@ -2,10 +2,10 @@
 import { startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, type Refusal, progressReporter } from '../../runs/simulate-case.js';
 import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
-import type { Search } from './explore.js';
 import { type Explored, exploreRun } from './explored-run.js';
 import type { Route } from './odometer.js';
 import { StateTable } from './state-table.js';
+import type { Search } from './search.js';
 
 export interface ExploreOrder {
   readonly search: Search;

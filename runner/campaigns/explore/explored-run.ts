@@ -5,13 +5,13 @@ import { judging } from '../../../src/core/fault.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case } from '../../../src/core/run.js';
 import { type DecisionPoint, Exploration } from '../../../src/sim/explorer.js';
-import type { Catalogue } from '../../cases/catalogue.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
 import { EffectsHash } from '../../runs/effects.js';
 import { type Refusal, simulateCase, type Watching } from '../../runs/simulate-case.js';
-import type { Search } from './explore.js';
 import { chosenCase, fatesOf } from './small-case.js';
 import type { StateTable } from './state-table.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Search } from './search.js';
 
 export type { Search };
 

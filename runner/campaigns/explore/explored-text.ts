@@ -1,6 +1,6 @@
 /** Reports a search at the terminal: how much of its space it covered, and its result. */
 import { counted, grouped } from '../../../reports/text.js';
-import type { ExploreReport, Search } from './explore.js';
+import type { ExploreReport, Search } from './search.js';
 
 const SHARE = 100;
 

@@ -4,11 +4,11 @@
  * is the same for any number of workers.
  */
 import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
-import type { CutShort, ExploreOptions, ExploreReport, Failure, Search } from './explore.js';
 import type { ExploreAnswer, ExploreOrder } from './explore-worker.js';
 import type { Explored } from './explored-run.js';
 import { Odometer, type Route } from './odometer.js';
 import { StateTable } from './state-table.js';
+import type { CutShort, ExploreOptions, ExploreReport, Failure, Search } from './search.js';
 
 const WORKER = new URL('explore-worker.js', import.meta.url);
 /** Independent of the number of workers. */
@@ -23,7 +23,7 @@ const STATES = 2 ** 20;
 export async function explore(search: Search, options: ExploreOptions): Promise<ExploreReport> {
   const { runsMax, signal } = options;
   const pool = new WatchedPool(options);
-  const catalogueUrl = (options.catalogueUrl ?? new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url)).href;
+  const catalogueUrl = options.catalogueUrl.href;
   const table = new StateTable(STATES);
   const odometer = new Odometer();
   const counts = { runs: 0, cut: 0, decisions: 0, beyond: 0, longest: 0 };

@@ -4,11 +4,12 @@
  */
 import type { Case } from '../../../src/core/run.js';
 import { randomOf } from '../../../src/sim/random.js';
-import { type Catalogue, find } from '../../cases/catalogue.js';
+import { find } from '../../cases/catalogue.js';
 import { type Batch, type BatchSource, CountedBatches } from '../storm/batches.js';
 import type { Gathered } from '../storm/gathered.js';
 import { caseAt, type Plan, runAt, runsOf } from '../storm/plan.js';
 import { mutateCase } from './mutate-case.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Workers wait for each other at the end of a generation, so later ones are longer: a tenth of the runs so far. */
 const GENERATION_MIN = 32;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { KnownBug } from '../../../scenarios/bugs/bug.js';
 import type { CheckRow } from '../../spec-checking/model-checkers/check-all.js';
 import { type Detection, detectionLine, detectionOf, detectionPage, mediansOf } from './detection.js';
 import type { BugStorm, Finding } from './known-bug.js';
+import type { KnownBug } from '../../../src/core/known-bug.js';
 
 const bug: KnownBug = { id: 'half-done', summary: 'it does half', spec: { module: 'Whole', config: 'Half' }, parts: (correct) => correct };
 

@@ -1,10 +1,10 @@
 /** Summarises the storms against each known bug, for the terminal and for `docs/reports/detection.md`. */
 import { counted } from '../../../reports/text.js';
-import type { KnownBug } from '../../../scenarios/bugs/bug.js';
 import type { Verdict } from '../../../src/core/run.js';
 import { median } from '../median.js';
 import type { CheckRow } from '../../spec-checking/model-checkers/check-all.js';
 import type { BugStorm, Finding } from './known-bug.js';
+import type { KnownBug } from '../../../src/core/known-bug.js';
 
 /** One row for each bug, as `bugs --json` prints it. */
 export interface Detection {

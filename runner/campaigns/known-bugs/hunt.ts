@@ -31,7 +31,7 @@ async function stormAgainst(bug: string, storm: number, options: HuntOptions): P
       workers: 1,
       failFast: true,
       done: skip,
-      ...(options.catalogueUrl === undefined ? {} : { catalogueUrl: options.catalogueUrl }),
+      catalogueUrl: options.catalogueUrl,
       ...(signal === undefined ? {} : { signal }),
       onResults(results) {
         for (const result of results) {

@@ -3,13 +3,13 @@
  * `hunt.ts` runs them, `detection.ts` says how many seeds it took.
  */
 import type { Seed, Verdict } from '../../../src/core/run.js';
-import type { Catalogue } from '../../cases/catalogue.js';
 import type { WatchedPool } from '../../runs/watched-pool.js';
 import type { SeedResult } from '../storm/seed-result.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 export interface HuntOptions {
   readonly catalogue: Catalogue;
-  readonly catalogueUrl?: URL;
+  readonly catalogueUrl: URL;
   readonly scenarios: readonly string[];
   /** Storms against each bug. */
   readonly storms: number;

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Run } from '../../../src/core/run.js';
-import type { Redraw } from '../../../src/sim/simulate.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { CONTINUATIONS, likelihoodOf, shareOf } from './likelihood.js';
+import type { Redraw } from '../../../src/sim/simulate-options.js';
 
 const EVENTS = 1_000;
 const trace = Array.from({ length: EVENTS }, (_, index): TraceEvent => {

@@ -3,8 +3,8 @@ import type { Gathered } from '../storm/gathered.js';
 import { type Plan, runsOf } from '../storm/plan.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import type { StoredBatch } from '../storm/store.js';
-import type { Stopped } from '../storm/storm.js';
 import type { SharedStorm } from './shared-storm.js';
+import type { Stopped } from '../storm/storm-options.js';
 
 /**
  * Exchanges results when a machine joins: reads those of the others, and sends those of its own folder that they lack. So a folder also

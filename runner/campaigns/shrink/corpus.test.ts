@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { corpusPage, mediansOf, type ShrunkBug } from './corpus.js';
-import type { Sizes } from './shrink.js';
+import type { Sizes } from './shrinking.js';
 
 const sizes = (operations: number, faults: number): Sizes => ({
   operations,

@@ -1,15 +1,17 @@
 /** Shrinks the first failure of each known bug, and writes `docs/reports/shrink.md`. */
 import { counted, grouped } from '../../../reports/text.js';
-import type { KnownBug } from '../../../scenarios/bugs/bug.js';
 import type { Seed } from '../../../src/core/run.js';
 import { baseOf, hunt } from '../known-bugs/hunt.js';
 import { CasePool } from '../../runs/case-pool.js';
-import { type Catalogue, find } from '../../cases/catalogue.js';
+import { find } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { median } from '../median.js';
 import { WatchedPool } from '../../runs/watched-pool.js';
 import { NECESSITY_SEEDS, necessities } from './necessity.js';
-import { shrink, type Sizes } from './shrink.js';
+import { shrink } from './shrink.js';
+import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Sizes } from './shrinking.js';
 
 /** The largest medians over all bugs that `npm run shrink:check` accepts. */
 export const OPERATIONS_GOAL = 12;
@@ -20,6 +22,8 @@ const RUNS_MAX = 1_500;
 
 export interface CorpusOptions {
   readonly catalogue: Catalogue;
+  /** The module that exports it. */
+  readonly catalogueUrl: URL;
   /** Seeds of the storm that looks for a failure. Each is run in every scenario. */
   readonly seeds: number;
   readonly from: Seed;
@@ -56,7 +60,7 @@ export async function shrinkCorpus(
 ): Promise<readonly ShrunkBug[]> {
   const { workers, signal } = options;
   const pool = new WatchedPool({ workers, signal });
-  const cases = new CasePool({ workers, signal, pool });
+  const cases = new CasePool({ workers, signal, pool, catalogueUrl: options.catalogueUrl });
   const rows: ShrunkBug[] = [];
   try {
     for (const { id } of bugs) {

@@ -1,6 +1,5 @@
 /** Which faults a failure needs: the same run again without each of them, and without any. */
-import type { Explanation } from '../../../reports/explanation.js';
-import type { FaultImpact } from '../../../reports/reporter.js';
+import type { Explanation, FaultImpact } from '../../../reports/explanation.js';
 import type { Run } from '../../../src/core/run.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Case, Operation } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { Minimiser } from './minimiser.js';
-import type { Bounds } from './shrink.js';
+import type { Bounds } from './shrinking.js';
 
 const UNBOUNDED: Bounds = { runs: 1_000_000, wallMs: Number.POSITIVE_INFINITY };
 const FAILS: CaseVerdict = { verdict: 'violation', invariant: 'x', signature: 'x', traceHash: 'f', events: 1, effects: 'e' };

@@ -6,7 +6,7 @@ import type { Case } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
 import { failsAlike } from '../../runs/case-verdict.js';
-import type { Bounds } from './shrink.js';
+import type { Bounds } from './shrinking.js';
 
 /** Runs one case. */
 export type Judge = (run: Case) => Promise<CaseVerdict>;

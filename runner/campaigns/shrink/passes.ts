@@ -7,7 +7,7 @@ import type { Case, FaultDraw, Operation, Workload } from '../../../src/core/run
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
 import type { Minimiser } from './minimiser.js';
 import { PARTS_IN_DETAIL_MAX, partsOf, withOtherSeeds } from './necessity.js';
-import type { Recording } from './shrink.js';
+import type { Recording } from './shrinking.js';
 
 /** What the passes need beside the case. */
 export interface PassContext {

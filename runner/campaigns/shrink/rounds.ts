@@ -2,23 +2,16 @@
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
-import { runCase } from '../../runs/run-case.js';
 import { Minimiser } from './minimiser.js';
 import { COARSE_PASSES, DECISIONS_PASS, FINE_PASSES, type NamedPass, SEEDS_PASS } from './passes.js';
-import type { Recording, ShrinkOptions, Shrunk, Sizes } from './shrink.js';
+import type { ShrinkOptions, Shrunk, Sizes } from './shrinking.js';
 
 /** Resolves to the smallest case found, also when it is interrupted. That is the original case when nothing can be left out. */
 export async function shrink(from: Case, verdict: CaseVerdict, options: ShrinkOptions): Promise<Shrunk> {
-  const { pool, scenario, faults, bounds, catalogueUrl, signal, onStep, record: own } = options;
+  const { pool, scenario, faults, bounds, signal, onStep } = options;
   const minimiser = new Minimiser(from, verdict, (run) => pool.judge(run), pool.workers, bounds);
-  const recordInWorker = (run: Case): Promise<Recording> =>
-    runCase(run, {
-      record: true,
-      ...(catalogueUrl === undefined ? {} : { catalogueUrl }),
-      ...(signal === undefined ? {} : { signal }),
-    });
   const simplify = async ([name, pass]: NamedPass): Promise<boolean> => {
-    const taken = await pass(minimiser, { scenario, faults, record: own ?? recordInWorker });
+    const taken = await pass(minimiser, { scenario, faults, record: (run) => pool.record(run) });
     if (taken) onStep?.(name, sizesOf(minimiser.best, scenario), minimiser.runs);
     return taken;
   };

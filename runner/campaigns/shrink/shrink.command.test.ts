@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { StormReport } from '../../../reports/storm-report.js';
 import type { CaseFile } from '../../cases/case.js';
-import type { Sizes } from './shrink.js';
 import { bin } from '../../fixtures/built.js';
+import type { Sizes } from './shrinking.js';
 
 let folder: string;
 beforeAll(() => {

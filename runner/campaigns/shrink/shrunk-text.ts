@@ -1,7 +1,7 @@
 /** Reports shrinking at the terminal: how much smaller the case is, and whether it needs each remaining part. */
 import { clockTime, counted, grouped, printable } from '../../../reports/text.js';
 import { NECESSITY_SEEDS, type Necessity } from './necessity.js';
-import type { CutShort, Shrunk, Sizes } from './shrink.js';
+import type { CutShort, Shrunk, Sizes } from './shrinking.js';
 
 const WHAT_WIDTH_MAX = 90;
 const LABEL_WIDTH = 16;

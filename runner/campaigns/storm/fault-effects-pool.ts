@@ -9,8 +9,8 @@ export class FaultEffectsPool {
   readonly #pool: WatchedPool;
   readonly #catalogueUrl: string;
 
-  /** @param catalogueUrl the module that exports the catalogue; the project's own when absent. */
-  constructor(pool: WatchedPool, catalogueUrl = new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url)) {
+  /** @param catalogueUrl the module that exports the catalogue. */
+  constructor(pool: WatchedPool, catalogueUrl: URL) {
     this.#pool = pool;
     this.#catalogueUrl = catalogueUrl.href;
   }

@@ -4,10 +4,10 @@
  */
 import { z } from 'zod';
 import type { Case } from '../../../src/core/run.js';
-import type { Catalogue } from '../../cases/catalogue.js';
 import { caseAt, type Plan } from './plan.js';
 import type { FaultEffectsPool } from './fault-effects-pool.js';
 import type { Steps } from './fault-effects-worker.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Runs tried before a fault counts as without effect. Most faults change the first or second run, some only one run in twenty. */
 export const RUNS_WITHOUT_FAULT_MAX = 100;

@@ -9,8 +9,8 @@ import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
 import { type Batch, batchSize, type BatchSource, CountedBatches } from './batches.js';
 import { caseAt, type Plan, runAt, runsOf } from './plan.js';
 import { afterCheck, resultOf, type SeedResult } from './seed-result.js';
-import type { StormOptions, Stopped } from './storm.js';
 import type { BatchAnswer, BatchOrder } from './storm-worker.js';
+import type { StormOptions, Stopped } from './storm-options.js';
 
 /** Results of a batch before its determinism checks. */
 interface Ran {
@@ -43,7 +43,7 @@ class PlanRunner {
   constructor(plan: Plan, options: StormOptions) {
     this.#plan = plan;
     this.#options = options;
-    this.#catalogueUrl = options.catalogueUrl ?? new URL('../../../scenarios/kelpie-catalogue.js', import.meta.url);
+    this.#catalogueUrl = options.catalogueUrl;
     const { signal } = options;
     this.#determinismCheck = new DeterminismCheck({ catalogueUrl: this.#catalogueUrl, ...(signal === undefined ? {} : { signal }) });
     this.#pool = options.pool ?? new WatchedPool(options);

@@ -1,11 +1,11 @@
 /** The runs of a storm and their order. Pure functions of the plan, so that shards, workers and resumed storms agree. */
 import { type Case, PROFILES, type Profile, type Seed } from '../../../src/core/run.js';
 import { z } from 'zod';
-import type { Catalogue } from '../../cases/catalogue.js';
 import { find } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { seedAfter } from '../../cases/seed.js';
 import { flagWords, toolCommand } from '../../../reports/shell-command.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Is stored with the results. A storm can only be resumed with an equal plan. */
 export interface Plan {

@@ -9,7 +9,7 @@ import type { Explanation } from '../../../reports/explanation.js';
 import type { Seed } from '../../../src/core/run.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { expectedOf } from '../../runs/case-verdict.js';
-import { type Catalogue, find } from '../../cases/catalogue.js';
+import { find } from '../../cases/catalogue.js';
 import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
 import { explainAlone, explainRun, WHEN_IN_STORM_MS } from '../likelihood/explain-run.js';
@@ -24,6 +24,7 @@ import { caseAt, type Plan } from './plan.js';
 import type { SeedResult } from './seed-result.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
 import { writeFailurePage } from '../../pages/failure-file.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Most groups that are saved. More are not worth reading. */
 const SAVED_MAX = 50;
@@ -34,7 +35,7 @@ const SHRINK_RUNS = 400;
 
 export interface SaveOptions {
   readonly catalogue: Catalogue;
-  readonly catalogueUrl?: URL;
+  readonly catalogueUrl: URL;
   /** The module of a scenario; undefined for Kelpie's own. */
   readonly moduleOf?: (scenario: string) => string | undefined;
   readonly hangTimeoutMs?: number;
@@ -112,7 +113,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
       return smallest;
     }
     const bounds = { runs: SHRINK_RUNS, wallMs: Number.POSITIVE_INFINITY };
-    const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, ...runOptions(options) });
+    const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal });
     const reproduce = replayCommandOf(path, options.moduleOf?.(run.scenario));
     const small: SavedCase = { ...saved, case: shrunk.case, expected: expectedOf(shrunk.verdict), reproduce };
     await writeCaseFile(path, small);
@@ -174,8 +175,8 @@ const runOptions = ({
   catalogueUrl,
   hangTimeoutMs,
   signal,
-}: SaveOptions): { readonly catalogueUrl?: URL; readonly hangTimeoutMs?: number; readonly signal: AbortSignal } => ({
-  ...(catalogueUrl === undefined ? {} : { catalogueUrl }),
+}: SaveOptions): { readonly catalogueUrl: URL; readonly hangTimeoutMs?: number; readonly signal: AbortSignal } => ({
+  catalogueUrl,
   ...(hangTimeoutMs === undefined ? {} : { hangTimeoutMs }),
   signal,
 });

@@ -7,8 +7,8 @@ import { UsageError } from '../../../src/core/usage-error.js';
 import { type Plan, wholePosition } from './plan.js';
 import type { FaultEffect } from './fault-effects.js';
 import { parseJson, Store } from './store.js';
-import type { Stopped } from './storm.js';
 import { Tally } from './tally.js';
+import type { Stopped } from './storm-options.js';
 
 export interface StoredStorm {
   /** The plan of the whole storm when there are several shards. */

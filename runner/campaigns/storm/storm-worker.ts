@@ -2,13 +2,14 @@
 import { keepStandIns } from '../../../src/sim/guard.js';
 import type { Batch } from './batches.js';
 import { MeansWatch } from './means.js';
-import { type Catalogue, find } from '../../cases/catalogue.js';
+import { find } from '../../cases/catalogue.js';
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';
 import { caseAt, type Plan } from './plan.js';
 import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
 import { resultOf, type SeedResult } from './seed-result.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 export interface BatchOrder {
   readonly plan: Plan;

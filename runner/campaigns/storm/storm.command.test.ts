@@ -14,8 +14,8 @@ import type { Batch } from './batches.js';
 import type { CaseFile } from '../../cases/case.js';
 import type { Plan } from './plan.js';
 import type { SeedResult } from './seed-result.js';
-import type { StormOptions } from './storm.js';
 import { bin, built } from '../../fixtures/built.js';
+import type { StormOptions } from './storm-options.js';
 
 const { runStorm } = (await import(built('runner/campaigns/storm/storm.js'))) as typeof import('./storm.js');
 /** Of the sixteen seeds from this one on, one throws, one uses too much memory and one hangs. */

@@ -2,36 +2,5 @@
  * Contract of this folder: a storm runs a `Plan` (plan.ts: which seeds in which scenarios) and gives a `SeedResult` (seed-result.ts) for
  * each run. `tally.ts` adds the results up to the report.
  */
-import type { Catalogue } from '../../cases/catalogue.js';
-import type { WatchedPool, WatchedPoolOptions } from '../../runs/watched-pool.js';
-import type { Visits } from '../../spec-checking/conformance/visits.js';
-import type { BatchSource } from './batches.js';
-import type { SeedResult } from './seed-result.js';
 
 export { runStorm } from './plan-runner.js';
-
-export interface StormOptions extends WatchedPoolOptions {
-  readonly catalogue: Catalogue;
-  /** The module that exports this catalogue; the project's own when absent. */
-  readonly catalogueUrl?: URL;
-  /** Workers to use, with the bounds that they have. The caller ends this pool. When absent, the storm makes and ends its own. */
-  readonly pool?: WatchedPool;
-  /** Wall time after which no more runs begin. */
-  readonly budgetMs?: number;
-  /** Every n-th run is repeated in another process, where it must do the same. Never when absent. */
-  readonly checkedOneIn?: number;
-  /** Begins no more runs after the first failure. */
-  readonly failFast?: boolean;
-  /** Positions of the plan that are done already. */
-  readonly done?: ReadonlySet<number>;
-  /** Where the batches come from; every position that is not done, in order, when absent. */
-  readonly source?: BatchSource;
-  /**
-   * Takes the results of a finished batch, and what its runs add to the visits of specs. Until it resolves, that worker runs at most one
-   * more batch. A run that ended its worker shows no visits.
-   */
-  readonly onResults: (results: readonly SeedResult[], visits: readonly Visits[]) => void | Promise<void>;
-}
-
-/** Why a storm ended before its plan did. `queue-lost`: it lost the Redis that it shared with other machines. */
-export type Stopped = 'budget' | 'fail-fast' | 'interrupted' | 'queue-lost';

@@ -3,15 +3,15 @@
  * not grow with the number of runs that pass.
  */
 import type { FailureGroup, FaultFigures, StormReport } from '../../../reports/storm-report.js';
-import type { Catalogue } from '../../cases/catalogue.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
 import { type Plan, runsOf } from './plan.js';
 import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type FaultEffect } from './fault-effects.js';
 import type { SeedResult } from './seed-result.js';
-import type { Stopped } from './storm.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Stopped } from './storm-options.js';
 
 /** A fault that fewer seeds drew may have had nothing to affect. */
 const DRAWN_MIN = 5;

@@ -4,9 +4,9 @@ import type { SpecReport, Violation } from '../../../src/core/run.js';
 import { EventBatch } from '../../../src/sim/event-batch.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { Bits } from './bits.js';
-import type { Coverage, Divergence } from './conformance.js';
 import { summaryOf, summaryText } from './state-summary.js';
 import { addIds, type Answer, type CandidateStates, type LateTracker, type Tracker } from './tracker.js';
+import type { Coverage, Divergence } from './findings.js';
 
 /** A divergence. It is described only if it is one of the first, because that takes time. */
 interface Found {

@@ -1,7 +1,7 @@
 /** Explores specs without a graph before a command starts its threads, and shows the user why it takes time. */
-import type { Catalogue } from '../../cases/catalogue.js';
 import { prepareGraphs } from './trackers.js';
 import { printError } from '../../output/print.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Rejects as `ModelChecker.graph` does. */
 export function exploreFirst(signal: AbortSignal, { mappings = [] }: Pick<Catalogue, 'mappings'>): Promise<void> {

@@ -4,9 +4,11 @@ import type { Mapping } from '../../../src/core/mapping.js';
 import { mapping as actorState } from '../../../specs/actor-state/mapping.js';
 import type { Case, Run } from '../../../src/core/run.js';
 import { type SimulatedCase, simulateCase } from '../../runs/simulate-case.js';
-import { type Catalogue, DEFAULT_SCENARIO, find } from '../../cases/catalogue.js';
+import { find } from '../../cases/catalogue.js';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import { DEFAULT_SCENARIO } from '../../cases/built-in.js';
 
 const scenario = find('scenario', catalogue.scenarios, DEFAULT_SCENARIO);
 

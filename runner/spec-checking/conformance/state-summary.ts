@@ -1,7 +1,8 @@
 /** Summarises a set of candidate states: the value of each variable, or that it has several. */
 import type { SpecVariable } from '../../../reports/reporter.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
-import { formatValue, type TlaState } from '../model-checkers/tla-value.js';
+import { formatValue } from '../model-checkers/tla-value.js';
+import type { TlaState } from '../../../src/core/tla.js';
 
 /** Values that are listed for one variable. */
 const VALUES_MAX = 3;

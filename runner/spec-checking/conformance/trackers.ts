@@ -6,10 +6,10 @@ import type { Mapping } from '../../../src/core/mapping.js';
 import { loading } from '../../../src/sim/guard/gate.js';
 import { type CacheOptions, cachedGraph, graphFile, hasGraph, packagedGraphs } from '../model-checkers/graph-cache.js';
 import { decodeGraph } from '../model-checkers/graph-file.js';
-import type { Model } from '../model-checkers/model-checker.js';
 import { readMainSpecs, type Spec } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { type LateTracker, Tracker } from './tracker.js';
+import type { Model } from '../../../src/core/tla.js';
 
 const made = new WeakMap<readonly Mapping[], Promise<readonly Tracker[]>>();
 
@@ -95,6 +95,7 @@ let specs: readonly Spec[] | undefined;
 
 function withModels(mappings: readonly Mapping[]): readonly { readonly mapping: Mapping; readonly model: Model }[] {
   return mappings.map((mapping) => {
+    if (mapping.model !== undefined) return { mapping, model: mapping.model };
     specs ??= readMainSpecs();
     const spec = specs.find(({ module }) => module === mapping.module);
     if (spec === undefined)

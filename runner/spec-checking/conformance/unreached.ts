@@ -1,5 +1,6 @@
 /** Finds values that are frequent in states which no run visited. They show better what to test than a list of thousands of states. */
-import { formatValue, isSet, type TlaRecord, type TlaState, type TlaValue } from '../model-checkers/tla-value.js';
+import { formatValue, isSet } from '../model-checkers/tla-value.js';
+import type { TlaRecord, TlaState, TlaValue } from '../../../src/core/tla.js';
 
 /** Coverage of the states in which a part of the state has a certain value. */
 export interface VisitedWhere {

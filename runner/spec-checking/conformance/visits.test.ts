@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Bits } from './bits.js';
-import type { Coverage } from './conformance.js';
 import { VISITS_SCHEMA, VisitCounts } from './visits.js';
+import type { Coverage } from './findings.js';
 
 const run = (states: number[], steps: number[] = []): ReadonlyMap<string, Coverage> =>
   new Map([['Door', { states: Bits.of(5, states), steps: Bits.of(9, steps), certain: Bits.of(5, states.slice(0, 1)) }]]);

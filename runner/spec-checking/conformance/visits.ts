@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { SpecFigures } from '../../../reports/storm-report.js';
 import { Bits } from './bits.js';
-import type { Coverage } from './conformance.js';
+import type { Coverage } from './findings.js';
 
 const ids = z.array(z.int().min(0));
 

@@ -4,7 +4,8 @@ import { invariants } from '../../../invariants/index.js';
 import { bugs } from '../../../scenarios/bugs/index.js';
 import { mappings } from '../../../specs/index.js';
 import { readSpecs, type Spec, type SpecConfig } from '../model-checkers/spec-catalogue.js';
-import { knownBugOf, players, replaySpec, type SpecReplay } from './replay.js';
+import { knownBugOf, replaySpec, type SpecReplay } from './replay.js';
+import { players } from '../../../scenarios/counterexamples/index.js';
 
 /** One model check and two runs, on a machine that may be busy. */
 const TIMEOUT_MS = 60_000;

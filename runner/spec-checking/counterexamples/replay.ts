@@ -3,9 +3,7 @@
  * the same violation, and the correct runtime to none.
  */
 import type { Invariant } from '../../../src/core/invariant.js';
-import type { KnownBug } from '../../../scenarios/bugs/bug.js';
 import type { Mapping } from '../../../src/core/mapping.js';
-import { correctParts, type KelpieParts } from '../../../src/kelpie/parts.js';
 import type { Violation } from '../../../src/core/run.js';
 import { Conformance } from '../conformance/conformance.js';
 import { Tracker } from '../conformance/tracker.js';
@@ -13,14 +11,9 @@ import { embeddedChecker } from '../model-checkers/embedded.js';
 import { cachedGraph } from '../model-checkers/graph-cache.js';
 import type { CheckOptions } from '../model-checkers/model-checker.js';
 import type { Spec, SpecConfig } from '../model-checkers/spec-catalogue.js';
-import { actorStatePlayer } from '../../../scenarios/counterexamples/actor-state.js';
-import type { CounterexampleStep, Player } from '../../../scenarios/counterexamples/counterexample.js';
-import { play, type Played } from '../../../scenarios/counterexamples/play.js';
-import { singleActivationPlayer } from '../../../scenarios/counterexamples/single-activation.js';
-import { walPlayer } from '../../../scenarios/counterexamples/wal.js';
-
-/** The modules whose counterexamples can be played. */
-export const players: readonly Player[] = [actorStatePlayer, singleActivationPlayer, walPlayer];
+import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { CounterexampleStep, Played } from '../../../src/core/counterexample.js';
+import type { CounterexamplePlayer } from '../../../src/core/counterexample.js';
 
 /**
  * How the violation of the model shows in the runtime. `invariant`: the run violates the same invariant. `conformance`: the run takes a
@@ -70,7 +63,7 @@ export async function replaySpec(
   spec: Spec,
   config: SpecConfig,
   bug: KnownBug,
-  player: Player,
+  player: CounterexamplePlayer,
   { invariants, mappings, ...options }: ReplayOptions,
 ): Promise<SpecReplay> {
   const steps = await counterexampleOf(config, options);
@@ -78,13 +71,12 @@ export async function replaySpec(
   if (unsupported !== undefined) throw new Error(`the player of ${spec.module} cannot make ${unsupported.action.label} happen`);
   const mapping = mappings.find(({ module }) => module === spec.module);
   const tracker = mapping === undefined ? undefined : new Tracker(await cachedGraph(spec.good.model, options), mapping);
-  const run = async (parts: KelpieParts): Promise<ReplayedRun> => {
-    const played = await play(player, steps, parts, invariants);
+  const run = async (withBug: KnownBug | undefined): Promise<ReplayedRun> => {
+    const played = await player.play(steps, withBug, invariants);
     return { ...played, divergences: tracker === undefined ? [] : divergencesOf(played, tracker) };
   };
-  // A known bug of these modules is one of the Kelpie runtime.
-  const buggy = await run(bug.parts(correctParts) as KelpieParts);
-  const correct = await run(correctParts);
+  const buggy = await run(bug);
+  const correct = await run(undefined);
   const invariant = config.parsed.expects ?? '';
   const shown = shownBy(buggy, spec.module, invariant);
   const faults: string[] = [];

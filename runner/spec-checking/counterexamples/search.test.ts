@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { KnownBug } from '../../../scenarios/bugs/bug.js';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';
 import { knownBugOf, players } from './replay.js';
 import { SCENARIOS, searchRun } from './search.js';
+import type { KnownBug } from '../../../src/core/known-bug.js';
 
 const bugOf = (id: string): KnownBug => {
   const bug = catalogue.bugs.find((one) => one.id === id);

@@ -3,12 +3,12 @@
  * known bugs are put into the runtime, and seeds are tried in the scenarios that use the module.
  */
 import type { Invariant } from '../../../src/core/invariant.js';
-import type { KnownBug } from '../../../scenarios/bugs/bug.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { Seed, Violation } from '../../../src/core/run.js';
 import { simulate } from '../../../src/sim/simulate.js';
-import type { Catalogue } from '../../cases/catalogue.js';
 import { draw } from '../../cases/draw.js';
+import type { KnownBug } from '../../../src/core/known-bug.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
 
 /** Scenarios that show the protocol of a module, the likeliest first. */
 export const SCENARIOS: Readonly<Record<string, readonly string[]>> = {

@@ -5,15 +5,7 @@
 import { EmbeddedSession } from './embedded-session.js';
 import { type LabelledModel, labelledModel } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
-import {
-  type Bounds,
-  type CheckOptions,
-  type CheckResult,
-  DEFAULT_BOUNDS,
-  type Model,
-  type ModelChecker,
-  type TraceStep,
-} from './model-checker.js';
+import { type Bounds, type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type ModelChecker, type TraceStep } from './model-checker.js';
 import { StateGraph } from './state-graph.js';
 import { admit } from './tla/admit.js';
 import { inSourceWords, NO_INVARIANT } from './tla/corrections.js';
@@ -21,7 +13,8 @@ import { engineText } from './tla/parenthesize.js';
 import { Refusal } from './tla/syntax.js';
 import { TlaSyntaxError } from './tla/tokens.js';
 import { parseConfig } from './tla-config.js';
-import { parseValue, stateText, type TlaState } from './tla-value.js';
+import { parseValue, stateText } from './tla-value.js';
+import type { TlaState, Model } from '../../../src/core/tla.js';
 
 /** The result of `check_spec_with_options`. */
 interface EngineReport {

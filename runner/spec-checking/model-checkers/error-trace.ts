@@ -1,6 +1,7 @@
 /** Shows a counterexample as its states, each with what changed. */
 import type { CheckResult } from './model-checker.js';
-import { formatValue, type TlaState, valueText } from './tla-value.js';
+import { formatValue, valueText } from './tla-value.js';
+import type { TlaState } from '../../../src/core/tla.js';
 
 /** A state of a counterexample as plain JSON. */
 export interface ErrorState {

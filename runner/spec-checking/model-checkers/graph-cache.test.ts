@@ -6,9 +6,10 @@ import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { cachedGraph, graphDigest, graphFile, hasGraph, packagedGraphs } from './graph-cache.js';
 import { encodeGraph } from './graph-file.js';
-import type { Model, ModelChecker } from './model-checker.js';
+import type { ModelChecker } from './model-checker.js';
 import { readSpecs } from './spec-catalogue.js';
 import { StateGraph } from './state-graph.js';
+import type { Model } from '../../../src/core/tla.js';
 
 const model: Model = { module: 'M', source: 'module\ntext', configName: 'M.cfg', config: 'config text' };
 

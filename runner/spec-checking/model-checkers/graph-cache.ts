@@ -10,9 +10,10 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { cacheFolder } from '../../files/cache-folder.js';
 import { writeWhole } from '../../files/write-whole.js';
 import { decodeGraph, encodeGraph } from './graph-file.js';
-import type { CheckOptions, Model, ModelChecker } from './model-checker.js';
+import type { CheckOptions, ModelChecker } from './model-checker.js';
 import { packageRoot } from './package-root.js';
 import type { StateGraph } from './state-graph.js';
+import type { Model } from '../../../src/core/tla.js';
 
 /** Must change with the format of the file, and with what a graph has for the same model. */
 const FORMAT = 5;

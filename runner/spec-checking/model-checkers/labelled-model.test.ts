@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { labelledModel } from './labelled-model.js';
-import type { Model } from './model-checker.js';
+import type { Model } from '../../../src/core/tla.js';
 
 const model = (next: string, config = 'SPECIFICATION Spec\nCONSTANT Nodes = {"a", "b"}\nINVARIANT Inv\n'): Model => ({
   module: 'M',

@@ -4,10 +4,10 @@
  * at the end of the module, so that line numbers stay the same.
  */
 import { ModelCheckError } from './model-check-error.js';
-import type { ActionCall, Model } from './model-checker.js';
 import { parenthesize } from './tla/parenthesize.js';
 import { parseConfig, type TlaConfig } from './tla-config.js';
-import { formatValue, isSet, parseValue, type TlaValue } from './tla-value.js';
+import { formatValue, isSet, parseValue } from './tla-value.js';
+import type { TlaValue, ActionCall, Model } from '../../../src/core/tla.js';
 
 export interface LabelledModel {
   readonly model: Model;

@@ -3,19 +3,7 @@
  * engines give equal results, so that they can be compared.
  */
 import type { StateGraph } from './state-graph.js';
-import type { TlaState, TlaValue } from './tla-value.js';
-
-/** A TLA+ module and one of its configurations, as source text. */
-export interface Model {
-  /** Name of the module; its file is `<module>.tla`. */
-  readonly module: string;
-  readonly source: string;
-  /** File name of the configuration, for messages. */
-  readonly configName: string;
-  readonly config: string;
-  /** Modules that it extends or instantiates, besides the standard ones. */
-  readonly others?: readonly { readonly module: string; readonly source: string }[];
-}
+import type { TlaState, Model, ActionCall } from '../../../src/core/tla.js';
 
 /** When a bound is reached, the check rejects with a `ModelCheckError` that names it. */
 export interface Bounds {
@@ -34,14 +22,6 @@ export interface CheckOptions {
   readonly signal?: AbortSignal;
   /** Leaves `trace` empty, which saves time. */
   readonly traceless?: boolean;
-}
-
-/** An action with its arguments. */
-export interface ActionCall {
-  readonly name: string;
-  readonly args: readonly TlaValue[];
-  /** As in TLA+: `ClaimRead("n1")`, or `LeaseEnds`. */
-  readonly label: string;
 }
 
 export interface TraceStep {

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../../src/core/usage-error.js';
-import type { Model } from './model-checker.js';
 import type { Spec } from './spec-catalogue.js';
 import { parseConfig } from './tla-config.js';
+import type { Model } from '../../../src/core/tla.js';
 
 /** Reads `path`, which ends in `.tla`, and `configPath`; without it the file beside the module with its name. Throws UsageError. */
 export function readModel(path: string, configPath: string = path.replace(/\.tla$/, '.cfg')): Model {

@@ -1,10 +1,10 @@
 /** Reads the specs of this project from `specs/`: modules with their configurations. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Model } from './model-checker.js';
 import { packageRoot } from './package-root.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { parseConfig, type TlaConfig } from './tla-config.js';
+import type { Model } from '../../../src/core/tla.js';
 
 export interface SpecConfig {
   /** `KelpieWAL`, or `KelpieWAL_NoReplay`. */

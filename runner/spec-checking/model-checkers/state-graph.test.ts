@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeGraph, encodeGraph } from './graph-file.js';
-import type { ActionCall } from './model-checker.js';
 import { type RawGraph, StateGraph } from './state-graph.js';
+import type { ActionCall } from '../../../src/core/tla.js';
 
 const action = (label: string): ActionCall => {
   const [, name = label, arg] = /^(\w+)\((\w+)\)$/.exec(label) ?? [];

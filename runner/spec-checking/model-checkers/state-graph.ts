@@ -3,8 +3,8 @@
  * an action is allowed in a state, and where it leads. The numbers of states and steps depend only on their content, so they are the same
  * for both engines.
  */
-import type { ActionCall } from './model-checker.js';
-import { stateText, type TlaState, type TlaValue, valueText } from './tla-value.js';
+import { stateText, valueText } from './tla-value.js';
+import type { TlaState, TlaValue, ActionCall } from '../../../src/core/tla.js';
 
 /** The result of an engine, with its own numbers. */
 export interface RawGraph {

@@ -1,7 +1,8 @@
 /** The formats in which both engines print values, and values that must be equal. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { formatValue, parseValue, stateText, TlaValueError, type TlaValue, valueText } from './tla-value.js';
+import { formatValue, parseValue, stateText, TlaValueError, valueText } from './tla-value.js';
+import type { TlaValue } from '../../../src/core/tla.js';
 
 describe('parseValue', () => {
   const cases: readonly (readonly [string, string, TlaValue])[] = [

@@ -3,31 +3,7 @@
  * a function over `1..n` equals a sequence, and a function over strings equals a record.
  */
 import { canonical } from '../../../src/core/trace.js';
-
-/** Members are distinct and sorted by their canonical text. */
-export interface TlaSet {
-  readonly $set: readonly TlaValue[];
-}
-
-/** A function whose domain is neither strings alone nor `1..n`; pairs sorted by the canonical text of the argument. */
-export interface TlaFunction {
-  readonly $fn: readonly (readonly [TlaValue, TlaValue])[];
-}
-
-/** A model value of the configuration. */
-export interface TlaModelValue {
-  readonly $model: string;
-}
-
-/** A record, or a function over strings. */
-export interface TlaRecord {
-  readonly [field: string]: TlaValue;
-}
-
-export type TlaValue = number | string | boolean | readonly TlaValue[] | TlaSet | TlaFunction | TlaModelValue | TlaRecord;
-
-/** The value of each variable. */
-export type TlaState = Readonly<Record<string, TlaValue>>;
+import type { TlaSet, TlaFunction, TlaModelValue, TlaRecord, TlaValue, TlaState } from '../../../src/core/tla.js';
 
 export const isSet = (value: TlaValue): value is TlaSet => isObject(value) && '$set' in value;
 const isFunction = (value: TlaValue): value is TlaFunction => isObject(value) && '$fn' in value;

@@ -2,7 +2,8 @@
  * Parses the output of TLC in tool mode (`-tool`): messages from `@!@!@STARTMSG code:class @!@!@` to `@!@!@ENDMSG code @!@!@`, with text
  * between them.
  */
-import { parseValue, type TlaState } from './tla-value.js';
+import { parseValue } from './tla-value.js';
+import type { TlaState } from '../../../src/core/tla.js';
 
 /** The message codes that matter here, from `EC.java` of TLC. */
 export const TLC_CODE = {

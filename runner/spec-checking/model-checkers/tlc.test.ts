@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { checksSmallModels, COUNTER, smallModel } from '../../fixtures/small-models.js';
 import { type ModelCheckErrorCode } from './model-check-error.js';
-import { DEFAULT_BOUNDS, type Model } from './model-checker.js';
+import { DEFAULT_BOUNDS } from './model-checker.js';
 import { findTlc, installedJar, tlcChecker, type TlcPlace, tlcVersion } from './tlc.js';
+import type { Model } from '../../../src/core/tla.js';
 
 const installed = await findTlc()
   .then(async (place) => ({ place, version: await tlcVersion(place), why: '' }))

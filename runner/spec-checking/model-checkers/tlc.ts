@@ -12,19 +12,11 @@ import { cacheFolder } from '../../files/cache-folder.js';
 import { labelSteps, notAList, refuseIncomplete } from './embedded.js';
 import { type LabelledModel, withModelValues } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
-import {
-  type ActionCall,
-  type CheckOptions,
-  type CheckResult,
-  DEFAULT_BOUNDS,
-  type Model,
-  type ModelChecker,
-  type TraceStep,
-} from './model-checker.js';
+import { type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type ModelChecker, type TraceStep } from './model-checker.js';
 import { StateGraph } from './state-graph.js';
 import { parseConfig } from './tla-config.js';
-import type { TlaState } from './tla-value.js';
 import { loopOf, messageOf, oneLine, parseFailure, parseOutput, parseState, TLC_CODE, type TlcOutput, traceOf } from './tlc-output.js';
+import type { TlaState, ActionCall, Model } from '../../../src/core/tla.js';
 
 /** The path at which `spec install-tlc` installs the jar. */
 export function installedJar(environment: NodeJS.ProcessEnv = process.env): string {

@@ -7,12 +7,13 @@ import { embeddedChecker } from '../model-checkers/embedded.js';
 import type { EngineChoice } from '../model-checkers/check-all.js';
 import { cachedGraph } from '../model-checkers/graph-cache.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
-import { type Bounds, type CheckOptions, DEFAULT_BOUNDS, type Model, type ModelChecker } from '../model-checkers/model-checker.js';
+import { type Bounds, type CheckOptions, DEFAULT_BOUNDS, type ModelChecker } from '../model-checkers/model-checker.js';
 import { findTlc, tlcChecker, type TlcWish } from '../model-checkers/tlc.js';
 import { type Followed, follow } from './follow.js';
 import { StateFormulas } from './state-formula.js';
 import { TRACE_INCOMPLETE, type TracedInstance, traceModule } from './trace-module.js';
 import type { ModuleInstances, RecordedInstance, Rejection, TraceRow, TraceVerdict } from './trace.js';
+import type { Model } from '../../../src/core/tla.js';
 
 export interface CheckTraceOptions {
   readonly tlc?: TlcWish;

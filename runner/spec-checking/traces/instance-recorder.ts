@@ -1,6 +1,5 @@
 /** Records the observations of one run, to check each instance as a whole. */
 import type { Mapping } from '../../../src/core/mapping.js';
-import type { EventBody } from '../../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { RecordedInstance, Seen } from './trace.js';
 
@@ -32,7 +31,7 @@ export class InstanceRecorder {
 
   observe(event: TraceEvent): void {
     const { eventTypes } = this.mapping;
-    if (eventTypes !== undefined && !eventTypes.includes(event.body.type as EventBody['type'])) return;
+    if (eventTypes !== undefined && !eventTypes.includes(event.body.type)) return;
     this.#event = event;
     this.#observer.observe(event);
   }

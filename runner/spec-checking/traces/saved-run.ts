@@ -1,7 +1,6 @@
 /** Reads the events of a saved run: from a trace that `run --trace` wrote, or from a case file, which is run again. */
 import type { Verdict } from '../../../src/core/run.js';
 import type { TraceListener } from '../../../src/core/trace.js';
-import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { exploreFirst } from '../conformance/explore-first.js';
 import { runCase } from '../../runs/run-case.js';
 import { readSavedCase } from '../../cases/saved-case.js';
@@ -27,10 +26,10 @@ export async function readSavedRun(path: string, take: TraceListener, signal: Ab
     await readStoredTrace(path, take);
     return undefined;
   }
-  const { file } = await readSavedCase(path);
+  const { file, project } = await readSavedCase(path);
   const { case: saved, expected } = file;
-  await exploreFirst(signal, catalogue);
-  const { run, trace, completed } = await runCase(saved, { record: true, signal });
+  await exploreFirst(signal, project.catalogue);
+  const { run, trace, completed } = await runCase(saved, { ...project.workers, record: true, signal });
   if (!completed) {
     throw new UsageError(
       `the case in '${path}' does not finish, so it has no trace: verdict ${run.verdict}, ${run.reason ?? 'no reason'}; for details, run: ${toolCommand('replay', pathWord(path))}`,

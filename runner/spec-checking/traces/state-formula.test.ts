@@ -2,11 +2,10 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { SpecState } from '../../../src/core/mapping.js';
 import { embeddedChecker } from '../model-checkers/embedded.js';
-import type { Model } from '../model-checkers/model-checker.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';
 import { StateGraph } from '../model-checkers/state-graph.js';
-import type { TlaState } from '../model-checkers/tla-value.js';
 import { StateFormulas } from './state-formula.js';
+import type { TlaState, Model } from '../../../src/core/tla.js';
 
 const graphOf = (states: readonly TlaState[]): StateGraph =>
   StateGraph.build({ module: 'Small', states, initial: [0], actions: [], steps: [] });

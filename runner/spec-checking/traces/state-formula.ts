@@ -4,7 +4,8 @@
  */
 import type { SpecState } from '../../../src/core/mapping.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
-import { formatValue, isSet, type TlaRecord, type TlaState, type TlaValue, valueText } from '../model-checkers/tla-value.js';
+import { formatValue, isSet, valueText } from '../model-checkers/tla-value.js';
+import type { TlaRecord, TlaState, TlaValue } from '../../../src/core/tla.js';
 
 /** A part of the state: an expression, and its value in a state; undefined when the state has no such part. */
 interface Part {

@@ -10,13 +10,13 @@
  */
 import type { Step } from '../../../src/core/mapping.js';
 import { ModelCheckError } from '../model-checkers/model-check-error.js';
-import type { Model } from '../model-checkers/model-checker.js';
 import type { SpecConfig } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
-import { formatValue, type TlaState } from '../model-checkers/tla-value.js';
+import { formatValue } from '../model-checkers/tla-value.js';
 import type { Execution } from './follow.js';
 import type { StateFormulas } from './state-formula.js';
 import type { RecordedInstance } from './trace.js';
+import type { TlaState, Model } from '../../../src/core/tla.js';
 
 /** Invariant that is violated when the whole trace is matched. */
 export const TRACE_INCOMPLETE = 'TraceIncomplete';

@@ -6,7 +6,7 @@ import type { Mapping, Observation } from '../../../src/core/mapping.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { EngineName } from '../model-checkers/model-checker.js';
 import type { Spec } from '../model-checkers/spec-catalogue.js';
-import type { TlaState } from '../model-checkers/tla-value.js';
+import type { TlaState } from '../../../src/core/tla.js';
 
 /** An observation, and the event that it was made of. */
 export interface Seen {

@@ -1,7 +1,7 @@
 /** The module `fs` of a process: files on the simulated disk of its host. What it writes to the descriptors 1 and 2 goes to the log of the host. */
 import type fs from 'node:fs';
 import { resolve } from 'node:path';
-import type { RunningProcess } from '../../sim/environment.js';
+import type { RunningProcess } from '../../core/environment.js';
 import { WORKING_DIRECTORY } from '../loader/entry-file.js';
 import { simulatedFs } from './simulated-fs.js';
 

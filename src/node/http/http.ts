@@ -4,9 +4,11 @@ import http from 'node:http';
 import https from 'node:https';
 import type net from 'node:net';
 import type { ProgramEvent } from '../../core/ports.js';
-import type { RunningProcess } from '../../sim/environment.js';
+import type { RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { Attached } from '../../core/attached.js';
+import { describeEvent, type EventDescription } from '../../core/event-descriptions.js';
+import { type Handled, shownBody } from '../../simulation/simulation-events.js';
 
 /** As the agents that Node makes for each process. */
 const AGENT_OPTIONS = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const;
@@ -43,6 +45,12 @@ export function withAgent(agent: http.Agent, args: readonly unknown[]): readonly
   return typeof second === 'object' && second !== null ? [first, { ...second, ...own }, ...rest] : [first, own, second, ...rest];
 }
 
+/** A server gets an HTTP request. The client's events show the exchange, so this one says little. */
+export const HTTP_REQUEST: EventDescription<Handled> = {
+  sentence: ({ from, body }) => `handles a request of ${from}: ${shownBody(body)}`,
+  importance: 30,
+};
+
 /** Numbers the requests of a process, and makes events of them. */
 export class RequestLog {
   readonly #process: RunningProcess;
@@ -62,8 +70,10 @@ export class RequestLog {
     };
   }
 
-  handles(from: string, body: string): void {
-    this.#emit({ type: 'handle', from, request: ++this.#requests, body });
+  handles(from: string, body: string, description: EventDescription<Handled>): void {
+    const event = { type: 'handle', from, request: ++this.#requests, body };
+    describeEvent(event, description);
+    this.#emit(event);
   }
 
   /** The same events as those of `host.request`. */

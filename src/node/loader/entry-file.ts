@@ -37,7 +37,7 @@ export const WORKING_DIRECTORY = '/app';
 const STAND_INS: readonly string[] = ['foundationdb'];
 
 const require = createRequire(import.meta.url);
-const FRAME = /(?:\(|at (?:async )?)((?:file:\/\/|[a-z]:\\|\/)[^()]*?):\d+:\d+\)?$/i;
+const FRAME = /(?:\(|at (?:async )?)((?:file:\/\/|[a-z]:\\|\/)(?:[^()]|\([^()]*\))*?):\d+:\d+\)?$/i;
 
 /** The file of the code that called this function. */
 export function fileOfCaller(called: (...args: never) => unknown): string | undefined {

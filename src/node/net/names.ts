@@ -1,5 +1,5 @@
 /** `dns` for simulated processes: the names and addresses of the hosts of a run. */
-import type { RunningProcess } from '../../sim/environment.js';
+import type { RunningProcess } from '../../core/environment.js';
 import { findHost } from './sockets.js';
 import { systemError } from '../system-error.js';
 

@@ -4,10 +4,10 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import net from 'node:net';
-import type { RunningProcess } from '../../sim/environment.js';
-import type { TcpAddress, TcpConnection, TcpFailure, TcpHandler } from '../../sim/tcp.js';
+import type { RunningProcess } from '../../core/environment.js';
 import { afterRun } from '../previous-run.js';
 import { systemError } from '../system-error.js';
+import type { TcpAddress, TcpConnection, TcpFailure, TcpHandler } from '../../core/tcp.js';
 
 /** A parser of Node keeps its socket, and with that the whole program, until it is closed. */
 function closeParser(socket: net.Socket): void {

@@ -1,12 +1,12 @@
 /** `connect`, `listen` and `setTimeout` of Node's sockets and servers, on the simulated network. */
 import net from 'node:net';
 import tls from 'node:tls';
-import type { RunningProcess } from '../../sim/environment.js';
+import type { RunningProcess } from '../../core/environment.js';
 import { NOT_PROVIDED } from '../../sim/guard.js';
 import type { NodeId } from '../../core/ports.js';
-import type { TcpAddress, TcpConnection, TcpFailure, TcpListener } from '../../sim/tcp.js';
 import { SocketHandle, type SocketAddress, type SocketInside } from './socket-handle.js';
 import { systemError } from '../system-error.js';
+import type { TcpAddress, TcpConnection, TcpFailure, TcpListener } from '../../core/tcp.js';
 
 type LookupCallback = (error: Error | null, address: string | readonly { readonly address: string }[]) => void;
 

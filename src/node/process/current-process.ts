@@ -1,5 +1,5 @@
 /** The simulated process that runs now, for parts of this package that a program calls. */
-import type { RunningProcess } from '../../sim/environment.js';
+import type { RunningProcess } from '../../core/environment.js';
 import { NOT_PROVIDED, running } from '../../sim/guard/gate.js';
 import { UsageError } from '../../core/usage-error.js';
 

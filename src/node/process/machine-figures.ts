@@ -1,6 +1,6 @@
 /** What `os` and `process` say about a simulated machine: the same everywhere, so that a program behaves in the same way on every real one. */
 import type { CpuInfo, NetworkInterfaceInfo, UserInfo } from 'node:os';
-import type { RunningProcess } from '../../sim/environment.js';
+import type { RunningProcess } from '../../core/environment.js';
 
 const CPUS = 4;
 const MEMORY_BYTES = 8 * 1024 ** 3;

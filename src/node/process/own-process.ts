@@ -2,7 +2,7 @@
 import { Console } from 'node:console';
 import { EventEmitter } from 'node:events';
 import { Readable, Writable } from 'node:stream';
-import type { ProgramOptions, RunningProcess } from '../../sim/environment.js';
+import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { WORKING_DIRECTORY } from '../loader/entry-file.js';
 

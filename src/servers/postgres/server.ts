@@ -6,10 +6,14 @@ import { checkOptions, type OptionNames } from '../../core/options.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { SERIALIZED, SessionFeatures } from './caveats.js';
 import { unwatched } from '../../sim/guard/gate.js';
+import type { EventDescription } from '../../core/event-descriptions.js';
+import type { Handled } from '../../simulation/simulation-events.js';
 
 const PORT = 5_432;
 /** Characters of a statement that the log shows. */
 const LOGGED_MAX = 100;
+/** No event of the client shows it, so reports need this one. */
+const STATEMENT: EventDescription<Handled> = { sentence: ({ from, body }) => `runs a statement of ${from}: ${body}`, importance: 48 };
 const REFUSED = 'N';
 
 export interface PostgresOptions {
@@ -109,7 +113,8 @@ export function postgres(options: PostgresOptions = {}): () => Promise<void> {
             const sql = sqlOf(type, message);
             if (sql !== undefined) for (const caveat of features.after(sql, connection)) running.caveat(caveat);
             session.send(socket, withOwnStatements(type, message, connection), (answers) => {
-              if (sql !== undefined) server.emit('service-command', socket, sql.replace(/\s+/g, ' ').trim().slice(0, LOGGED_MAX));
+              if (sql !== undefined)
+                server.emit('service-command', socket, sql.replace(/\s+/g, ' ').trim().slice(0, LOGGED_MAX), STATEMENT);
               socket.write(answers);
             });
           }

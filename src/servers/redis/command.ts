@@ -3,12 +3,12 @@ import type { Arguments } from './arguments.js';
 import type { Keyspace } from './keyspace.js';
 import { OK, type Reply } from './reply.js';
 import type { RedisState } from './redis-state.js';
-import type { Session } from './session.js';
+import type { Connection } from './connection.js';
 
 export interface Call {
   readonly args: Arguments;
   readonly db: Keyspace;
-  readonly session: Session;
+  readonly session: Connection;
   readonly state: RedisState;
   /**
    * Answers now with `attempt()`, or later, when one of the keys has changed and `attempt` returns something. Transactions and scripts never

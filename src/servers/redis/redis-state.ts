@@ -1,8 +1,7 @@
 /** What the connections of a server share. */
-import type { Scripts } from './commands/scripts.js';
 import type { AppendOnlyFile } from './append-only-file.js';
 import { Keyspace } from './keyspace.js';
-import type { Session } from './session.js';
+import type { Connection } from './connection.js';
 
 const DATABASES = 16;
 
@@ -19,7 +18,7 @@ export interface Waiting {
 
 export class RedisState {
   readonly databases: readonly Keyspace[];
-  readonly sessions = new Set<Session>();
+  readonly sessions = new Set<Connection>();
   /** Those that wait longest come first. */
   readonly waiting = new Set<Waiting>();
   readonly config = new Map([
@@ -41,7 +40,7 @@ export class RedisState {
   readonly startedAt = Date.now();
   readonly port: number;
   /** Made by the first script. */
-  scripts: Scripts | undefined;
+  scripts: { withSource(words: readonly string[]): readonly string[] } | undefined;
   commands = 0;
   #sessions = 0;
   readonly #changed = new Map<Keyspace, Set<string>>();

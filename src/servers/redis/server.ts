@@ -5,10 +5,14 @@ import { APPEND_ONLY, type AppendOnly, AppendOnlyFile } from './append-only-file
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
 import { checkOptions, type OptionNames } from '../../core/options.js';
+import type { EventDescription } from '../../core/event-descriptions.js';
+import type { Handled } from '../../simulation/simulation-events.js';
 
 const PORT = 6379;
 /** Characters of a command that the log shows. */
 const LOGGED_MAX = 60;
+/** No event of the client shows it, so reports need this one. */
+const COMMAND: EventDescription<Handled> = { sentence: ({ from, body }) => `runs a command of ${from}: ${body}`, importance: 48 };
 
 export interface RedisOptions {
   /** 6379 when left out. */
@@ -51,7 +55,7 @@ export function redis(options: RedisOptions = {}): () => void {
         state,
         (bytes) => void socket.write(bytes),
         () => void socket.end(),
-        (words) => void server.emit('service-command', socket, words.join(' ').slice(0, LOGGED_MAX)),
+        (words) => void server.emit('service-command', socket, words.join(' ').slice(0, LOGGED_MAX), COMMAND),
       );
       socket.setNoDelay(true);
       socket.on('data', (bytes) => session.receive(bytes));

@@ -7,6 +7,7 @@ import type { Keyspace } from './keyspace.js';
 import { encode, NO_ARRAY, type Protocol, type Reply, ReplyError } from './reply.js';
 import type { RedisState } from './redis-state.js';
 import { WatchedKeys } from './watched-keys.js';
+import type { Connection } from './connection.js';
 
 const SHOWN_MAX = 128;
 /** Run at once between MULTI and EXEC. */
@@ -49,7 +50,7 @@ function planned(words: readonly string[]): Planned {
   throw new ReplyError(`ERR wrong number of arguments for '${name}' command`);
 }
 
-export class Session {
+export class Session implements Connection {
   readonly id: number;
   readonly state: RedisState;
   readonly watched = new WatchedKeys();

@@ -7,10 +7,8 @@ import { ReadCache } from '../../database-client/read-cache.js';
 import { MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
 import { KEY_BYTES_MAX, stampOffset, VALUE_BYTES_MAX, versionstamp } from './atomic.js';
 import { earlier, fromBinary, KEYS_END, keyAfter, toBinary } from './binary.js';
-import type { Committed } from './cluster.js';
 import { databaseError, LazyError, TRANSACTION_INVALID_VERSION } from './codes.js';
 import { commitBytes } from './commit-bytes.js';
-import type { SimDatabase } from './database.js';
 import type { Stretch } from './merge.js';
 import { type RangeQuery, RangeRead, type RangeReader } from './range-read.js';
 import { ReadVersion } from './read-version.js';
@@ -19,6 +17,8 @@ import { CommitRequest, GetRequest, ScanRequest, SizeRequest, SplitRequest } fro
 import { type Scan, type Selector, selectorStart } from './store.js';
 import { SimWatch } from './watch.js';
 import { type Overlay, resolvePending, WriteBuffer } from './write-buffer.js';
+import type { Committed } from './commit.js';
+import type { Client } from './request.js';
 
 /** Limit on the pending watches of one client. Further ones fail with 1032. */
 export const WATCHES_MAX = 10_000;
@@ -60,7 +60,7 @@ export class Attempt implements RangeReader {
   #stampWaiters: Waiter<Bytes>[] | undefined;
 
   constructor(
-    readonly database: SimDatabase,
+    readonly database: Client,
     readonly sizeLimit: number,
   ) {
     this.version = new ReadVersion(this);

@@ -13,9 +13,11 @@ import { equalBytes, fromBinary, toBinary } from './binary.js';
 import { databaseError } from './codes.js';
 import { commitDetails } from './commit-details.js';
 import { SimDatabase } from './database.js';
-import { type CommitPayload, CommitRequest, Reply, type Request, type WatchRequest } from './requests.js';
+import { CommitRequest, Reply, type WatchRequest } from './requests.js';
 import { Resolver } from './resolver.js';
 import { type Scan, type ScanLimits, Store } from './store.js';
+import type { Committed, CommitPayload } from './commit.js';
+import type { Request } from './request.js';
 
 /** The version at the start of a run. It exceeds the window, so no version in a run is zero or negative. */
 const FIRST_VERSION = 10_000_000;
@@ -29,13 +31,6 @@ const BATCH_COMMITS_MAX = 65_536;
 export interface SimClusterOptions {
   /** Commits within this time of each other may share a version. With 0, each gets its own. */
   readonly batchMicros?: Micros;
-}
-
-/** The position of a commit among all others. */
-export interface Committed {
-  readonly version: number;
-  /** Its place among the commits of its version. */
-  readonly order: number;
 }
 
 export class SimCluster {

@@ -1,23 +1,20 @@
 /** The database client of one incarnation of a process: its connection to the cluster, its requests and its watches. */
 import { type Database, databaseErrorCode as code, type Random, type Transaction, type TransactionOptions } from '../../core/ports.js';
 import type { Host, Incarnation, StreamLink } from '../host.js';
-import type { SimCluster } from './cluster.js';
 import { databaseError } from './codes.js';
-import type { Request } from './requests.js';
 import { SimTransaction } from './transaction.js';
-import type { SimWatch } from './watch.js';
+import type { Client, Request, Server } from './request.js';
 
-export class SimDatabase implements Database {
-  /** Requests without an outcome. */
+export class SimDatabase implements Database, Client {
   readonly outstanding = new Set<Request>();
-  readonly watches = new Set<SimWatch>();
+  readonly watches = new Set<{ cancel(): void }>();
   #random: Random | undefined;
   #closed = false;
 
   constructor(
     readonly host: Host,
     readonly link: StreamLink,
-    readonly cluster: SimCluster,
+    readonly cluster: Server,
     readonly owner: Incarnation,
   ) {}
 

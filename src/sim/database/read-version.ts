@@ -1,8 +1,8 @@
 /** The read version of one attempt. The first read asks the cluster for it, and requests wait until it has arrived. */
 import type { DatabaseError, Micros } from '../../core/ports.js';
-import type { Attempt } from './attempt.js';
 import type { LazyError } from './codes.js';
 import { ReadVersionRequest, type VersionedRequest } from './requests.js';
+import type { Requester } from './request.js';
 
 /** The callbacks of a promise. */
 interface Waiter {
@@ -15,13 +15,13 @@ export class ReadVersion {
   value: number | undefined;
   /** When it arrived. */
   at: Micros = 0;
-  readonly #attempt: Attempt;
+  readonly #attempt: Requester;
   #failure: DatabaseError | undefined;
   #asked = false;
   #waiters: Waiter[] | undefined;
   #requests: VersionedRequest[] | undefined;
 
-  constructor(attempt: Attempt) {
+  constructor(attempt: Requester) {
     this.#attempt = attempt;
   }
 

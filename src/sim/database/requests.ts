@@ -5,115 +5,15 @@
 import { type Bytes, type DatabaseError, databaseErrorCode as code, type Micros, type NodeId } from '../../core/ports.js';
 import type { Incarnation, StreamMessage } from '../host.js';
 import { DATABASE_ADDRESS, type DatabaseOperation } from '../../core/seams.js';
-import type { Attempt } from './attempt.js';
-import type { Committed, SimCluster } from './cluster.js';
 import { databaseError } from './codes.js';
-import type { SimDatabase } from './database.js';
-import type { ReadVersion } from './read-version.js';
-import type { ReadSet } from './resolver.js';
 import type { Scan, ScanLimits } from './store.js';
-import type { SimWatch } from './watch.js';
-import type { Mutation, Pending } from './write-buffer.js';
+import type { Pending } from './write-buffer.js';
 import { resolvePending } from './write-buffer.js';
+import type { Committed, CommitPayload } from './commit.js';
+import { OVERHEAD_BYTES, Request, type Client, type Requester, type Server } from './request.js';
 
-/** Bytes of a message besides keys and values. */
-const OVERHEAD_BYTES = 64;
-/** Shortest and longest wait before a request is sent again after its connection broke. */
-const RECONNECT_MICROS_MIN: Micros = 10_000;
-const RECONNECT_MICROS_MAX: Micros = 1_000_000;
 /** A read fails after this time, when its read version is certainly too old. */
 const READ_MICROS_MAX: Micros = 5_000_000;
-
-/** A request to the cluster, until it is answered or aborted. */
-export abstract class Request implements StreamMessage {
-  readonly from: NodeId;
-  readonly to = DATABASE_ADDRESS;
-  readonly sender: Incarnation;
-  readonly receiver = undefined;
-  #settled = false;
-  #breaks = 0;
-
-  constructor(
-    readonly database: SimDatabase,
-    /** The attempt that it belongs to. Undefined if it outlives its transaction. */
-    readonly attempt: Attempt | undefined,
-    readonly operation: DatabaseOperation,
-  ) {
-    this.from = database.owner.node;
-    this.sender = database.owner;
-    database.outstanding.add(this);
-  }
-
-  get settled(): boolean {
-    return this.#settled;
-  }
-
-  get bytes(): number {
-    return OVERHEAD_BYTES;
-  }
-
-  /** The version that the server must have reached to answer. */
-  get needsVersion(): number {
-    return 0;
-  }
-
-  /** Server: carries out the request and returns the length of the answer. Undefined if the answer is sent later or never. */
-  abstract perform(cluster: SimCluster): number | undefined;
-  /** Client: the answer has arrived. */
-  protected abstract answered(): void;
-  /** Client: the request has failed with this error. */
-  protected abstract failed(error: DatabaseError): void;
-
-  send(): void {
-    this.database.link.send(this);
-  }
-
-  arrived(): void {
-    this.database.cluster.receive(this);
-  }
-
-  broken(): void {
-    if (!this.#settled) this.lost();
-  }
-
-  /** Client: the cluster has answered, with or without an error. */
-  answer(failure: DatabaseError | undefined): void {
-    if (this.#settled) return;
-    if (failure !== undefined) this.refused(failure);
-    else if (this.settle()) this.answered();
-  }
-
-  /** Client: the answer is no longer needed. */
-  abort(error: DatabaseError): void {
-    if (this.settle()) this.failed(error);
-  }
-
-  /** The cluster answered with an error. */
-  protected refused(error: DatabaseError): void {
-    this.abort(error);
-  }
-
-  /** The connection broke before the answer arrived. A request that changes nothing is sent again. */
-  protected lost(): void {
-    this.sendAgain();
-  }
-
-  protected sendAgain(): void {
-    const most = Math.min(RECONNECT_MICROS_MAX, RECONNECT_MICROS_MIN * 2 ** Math.min(this.#breaks++, 10));
-    const wait = this.database.random().between(most >> 1, most);
-    this.database.host.after(wait, this.sender, 'database reconnects', () => {
-      if (!this.#settled) this.send();
-    });
-  }
-
-  /** True the first time. */
-  protected settle(): boolean {
-    if (this.#settled) return false;
-    this.#settled = true;
-    this.database.outstanding.delete(this);
-    return true;
-  }
-}
 
 /** The cluster's answer on the way to the client. */
 export class Reply implements StreamMessage {
@@ -147,13 +47,13 @@ export class ReadVersionRequest extends Request {
   #version = 0;
 
   constructor(
-    attempt: Attempt,
-    readonly wanted: ReadVersion,
+    attempt: Requester,
+    readonly wanted: { arrived(version: number): void; failed(error: DatabaseError): void },
   ) {
     super(attempt.database, attempt, 'read-version');
   }
 
-  perform(cluster: SimCluster): number {
+  perform(cluster: Server): number {
     this.#version = cluster.readVersion();
     return OVERHEAD_BYTES;
   }
@@ -172,7 +72,7 @@ export abstract class VersionedRequest extends Request {
   #version = 0;
 
   constructor(
-    override readonly attempt: Attempt,
+    override readonly attempt: Requester,
     operation: DatabaseOperation,
   ) {
     super(attempt.database, attempt, operation);
@@ -191,7 +91,7 @@ export abstract class VersionedRequest extends Request {
 }
 
 abstract class ReadRequest extends VersionedRequest {
-  constructor(attempt: Attempt) {
+  constructor(attempt: Requester) {
     super(attempt, 'read');
   }
 
@@ -213,7 +113,7 @@ export class GetRequest extends ReadRequest {
   #stored: Bytes | undefined;
 
   constructor(
-    attempt: Attempt,
+    attempt: Requester,
     readonly key: string,
     readonly pending: Pending | undefined,
     readonly conflicting: boolean,
@@ -229,7 +129,7 @@ export class GetRequest extends ReadRequest {
     return OVERHEAD_BYTES + this.key.length;
   }
 
-  perform(cluster: SimCluster): number {
+  perform(cluster: Server): number {
     this.#stored = cluster.get(this.key, this.version);
     return OVERHEAD_BYTES + (this.#stored?.length ?? 0);
   }
@@ -252,7 +152,7 @@ export class ScanRequest extends ReadRequest {
   #scan: Scan = { items: [], more: false };
 
   constructor(
-    attempt: Attempt,
+    attempt: Requester,
     readonly begin: string,
     readonly end: string,
     readonly limits: ScanLimits,
@@ -267,7 +167,7 @@ export class ScanRequest extends ReadRequest {
     return OVERHEAD_BYTES + this.begin.length + this.end.length;
   }
 
-  perform(cluster: SimCluster): number {
+  perform(cluster: Server): number {
     this.#scan = cluster.range(this.begin, this.end, this.limits, this.reverse, this.version);
     let bytes = OVERHEAD_BYTES;
     for (const { key, value } of this.#scan.items) bytes += key.length + value.length;
@@ -288,7 +188,7 @@ abstract class RangeFigureRequest<T> extends Request {
   #figure: T | undefined;
 
   constructor(
-    attempt: Attempt,
+    attempt: Requester,
     readonly begin: string,
     readonly end: string,
     readonly resolve: (figure: T) => void,
@@ -297,13 +197,13 @@ abstract class RangeFigureRequest<T> extends Request {
     super(attempt.database, attempt, 'read');
   }
 
-  protected abstract ask(cluster: SimCluster): T;
+  protected abstract ask(cluster: Server): T;
 
   override get bytes(): number {
     return OVERHEAD_BYTES + this.begin.length + this.end.length;
   }
 
-  perform(cluster: SimCluster): number {
+  perform(cluster: Server): number {
     this.#figure = this.ask(cluster);
     return OVERHEAD_BYTES;
   }
@@ -324,7 +224,7 @@ abstract class RangeFigureRequest<T> extends Request {
 
 /** Estimates the bytes in a range. */
 export class SizeRequest extends RangeFigureRequest<number> {
-  protected ask(cluster: SimCluster): number {
+  protected ask(cluster: Server): number {
     return cluster.estimateBytes(this.begin, this.end);
   }
 }
@@ -332,7 +232,7 @@ export class SizeRequest extends RangeFigureRequest<number> {
 /** Finds the keys at which a range can be split into chunks. */
 export class SplitRequest extends RangeFigureRequest<readonly string[]> {
   constructor(
-    attempt: Attempt,
+    attempt: Requester,
     begin: string,
     end: string,
     readonly chunkBytes: number,
@@ -342,18 +242,9 @@ export class SplitRequest extends RangeFigureRequest<readonly string[]> {
     super(attempt, begin, end, resolve, reject);
   }
 
-  protected ask(cluster: SimCluster): readonly string[] {
+  protected ask(cluster: Server): readonly string[] {
     return cluster.splitPoints(this.begin, this.end, this.chunkBytes);
   }
-}
-
-/** What a transaction sends to be committed. */
-export interface CommitPayload {
-  readonly mutations: readonly Mutation[];
-  readonly reads: ReadSet;
-  /** Ranges that count as written, besides those of the mutations. */
-  readonly writeRanges: readonly (readonly [begin: string, end: string])[];
-  readonly bytes: number;
 }
 
 /**
@@ -366,7 +257,7 @@ export class CommitRequest extends VersionedRequest {
   decided = false;
 
   constructor(
-    attempt: Attempt,
+    attempt: Requester,
     readonly payload: CommitPayload,
   ) {
     super(attempt, 'commit');
@@ -376,7 +267,7 @@ export class CommitRequest extends VersionedRequest {
     return OVERHEAD_BYTES + this.payload.bytes;
   }
 
-  perform(cluster: SimCluster): number | undefined {
+  perform(cluster: Server): number | undefined {
     // A fence arrived first, so the client has already abandoned this commit.
     if (this.decided) return undefined;
     this.decided = true;
@@ -436,10 +327,10 @@ class FenceRequest extends Request {
 /** Waits in the cluster until a key differs from a value. */
 export class WatchRequest extends Request {
   constructor(
-    database: SimDatabase,
+    database: Client,
     readonly key: string,
     readonly expected: Bytes | undefined,
-    readonly watch: SimWatch,
+    readonly watch: { fire(): void; fail(error: DatabaseError): void },
   ) {
     super(database, undefined, 'watch');
   }
@@ -448,7 +339,7 @@ export class WatchRequest extends Request {
     return OVERHEAD_BYTES + this.key.length + (this.expected?.length ?? 0);
   }
 
-  perform(cluster: SimCluster): number | undefined {
+  perform(cluster: Server): number | undefined {
     return cluster.watch(this) ? OVERHEAD_BYTES : undefined;
   }
 

@@ -18,9 +18,9 @@ import type { Scheduled } from '../host.js';
 import { Attempt } from './attempt.js';
 import { toBinary } from './binary.js';
 import { databaseError, LazyError } from './codes.js';
-import type { SimDatabase } from './database.js';
 import type { RangeQuery } from './range-read.js';
 import type { Selector } from './store.js';
+import type { Client } from './request.js';
 
 /** First back-off. Each further one is twice as long, up to the limit of the transaction. */
 const BACKOFF_MICROS_MIN: Micros = 10_000;
@@ -33,7 +33,7 @@ const SIZE_LIMIT_MIN = 32;
 const SIZE_LIMIT_MAX = 10_000_000;
 
 export class SimTransaction implements Transaction {
-  readonly #database: SimDatabase;
+  readonly #database: Client;
   readonly #timeoutMicros: Micros;
   readonly #retryLimit: number;
   readonly #backoffMax: Micros;
@@ -45,7 +45,7 @@ export class SimTransaction implements Transaction {
   #timeout: Scheduled | undefined;
   #backingOff: { readonly wait: Scheduled; readonly reject: (error: DatabaseError) => void } | undefined;
 
-  constructor(database: SimDatabase, options: TransactionOptions) {
+  constructor(database: Client, options: TransactionOptions) {
     this.#database = database;
     this.#timeoutMicros = natural('timeoutMicros', options.timeoutMicros ?? 0, 0, Number.MAX_SAFE_INTEGER);
     this.#retryLimit = natural('retryLimit', options.retryLimit ?? -1, -1, Number.MAX_SAFE_INTEGER);

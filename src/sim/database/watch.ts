@@ -2,15 +2,15 @@
 import { type Bytes, type DatabaseError, databaseErrorCode as code, type Watch } from '../../core/ports.js';
 import { equalBytes } from './binary.js';
 import { databaseError } from './codes.js';
-import type { SimDatabase } from './database.js';
 import { WatchRequest } from './requests.js';
+import type { Client } from './request.js';
 
 /** A value that may not be known yet. */
 type Known = { readonly value: Bytes | undefined };
 
 export class SimWatch implements Watch {
   readonly changed: Promise<void>;
-  readonly #database: SimDatabase;
+  readonly #database: Client;
   #resolve!: () => void; // set by the executor of the promise, which runs immediately
   #reject!: (error: DatabaseError) => void; // set in the same way
   /** The value that the transaction saw when it created the watch. */
@@ -21,7 +21,7 @@ export class SimWatch implements Watch {
   #settled = false;
 
   constructor(
-    database: SimDatabase,
+    database: Client,
     readonly key: string,
   ) {
     this.#database = database;

@@ -4,9 +4,9 @@
  */
 import { type DiskErrorCode, type OpenMode, PortError } from '../../core/ports.js';
 import type { Attributes } from './attributes.js';
-import type { CrashDraw } from './crash.js';
 import { SimulatedFile } from './file.js';
 import { PAGE_BYTES } from './pages.js';
+import type { DataOperation, Fate } from './file.js';
 
 /** Longest name in a directory, as in most file systems. */
 const NAME_LENGTH_MAX = 255;
@@ -244,7 +244,7 @@ export class Tree {
   }
 
   /** A power loss. Decides what happens to changes that are not durable. The cache then has the content of the platter. */
-  crash(draw: CrashDraw): CrashCounts {
+  crash(draw: CrashFates): CrashCounts {
     const names = this.#journal.length;
     const kept = draw.names(this.#journal);
     let operations = 0;
@@ -393,3 +393,9 @@ function namesOf(path: string): string[] {
 }
 
 export const failure = (code: DiskErrorCode, message: string): PortError => new PortError(code, `${code}: ${message}`);
+
+/** Decides what a crash keeps of the operations that were not durable. */
+export interface CrashFates {
+  fates(operations: readonly DataOperation[]): Fate[];
+  names(journal: readonly NameOperation[]): ReadonlySet<NameOperation>;
+}

@@ -4,20 +4,10 @@
  * draws a nonce (ECDSA, RSA-PSS).
  */
 import { wallMillis } from './dates.js';
-import {
-  type Ambient,
-  builtin,
-  type Callable,
-  classPrototype,
-  eachRule,
-  globalObject,
-  prototypeOf,
-  type Rule,
-  rules,
-  type Serve,
-} from './gate.js';
+import { builtin, classPrototype, eachRule, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
+import type { Ambient, Callable } from '../../core/ambient.js';
 
 const BYTES = 'use platform.random.bytes';
 const INTEGER = 'use platform.random.int';

@@ -2,9 +2,10 @@
  * `MessageChannel` for simulated processes. Programs use it to schedule work ("run this after the current work"). The platform delivers
  * messages when the machine's event loop runs. This one delivers each message as an event of the simulation.
  */
-import type { Ambient, Rule } from './gate.js';
+import type { Rule } from './gate.js';
 import { builtin, rules } from './gate.js';
 import type { Section } from './swap.js';
+import type { Ambient } from '../../core/ambient.js';
 
 /** Most messages that wait at a port that was not started. */
 const PORT_QUEUE_MAX = 100_000;

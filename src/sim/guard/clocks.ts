@@ -5,8 +5,9 @@
  */
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
-import { type Ambient, builtin, classPrototype, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
+import { builtin, classPrototype, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
+import type { Ambient } from '../../core/ambient.js';
 
 const MONOTONIC = 'use platform.clock.monotonicMicros()';
 

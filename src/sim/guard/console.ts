@@ -2,8 +2,9 @@
  * `console` stays allowed, because it helps to understand a failing run. While it prints, it may use the real world (timestamps of
  * `console.time`, a test runner that forwards the output). Nothing of that returns to the program.
  */
-import { builtin, type Callable, functionKeys, globalObject, memberOf, type Rule, ruled, through, unguarded } from './gate.js';
+import { builtin, functionKeys, globalObject, memberOf, type Rule, ruled, through, unguarded } from './gate.js';
 import type { Section } from './swap.js';
+import type { Callable } from '../../core/ambient.js';
 
 const PRINTING: ReadonlySet<string> = new Set(['debug', 'error', 'info', 'log', 'trace', 'warn']);
 

@@ -4,8 +4,9 @@
  * depend on the TZ of the machine. Strict mode refuses everything that reads the clock or the local time zone. The rest of `Date` (an
  * instant given in numbers, UTC getters, ISO texts) is arithmetic and stays allowed.
  */
-import { type Ambient, asObject, type Callable, globalObject, globalValue, memberOf, type Rule, rules, type Serve } from './gate.js';
+import { asObject, globalObject, globalValue, memberOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
+import type { Ambient, Callable } from '../../core/ambient.js';
 
 const READ_CLOCK = 'use platform.clock.wallMicros()';
 

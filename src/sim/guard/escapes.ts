@@ -4,7 +4,8 @@
  * the run would pass without the code that waits for it. Node reports all such work to async hooks. Kinds that are not known to be harmless fail
  * the run, so those that a later version adds do too.
  */
-import { type Ambient, type AmbientUse, asObject, builtin, type Callable, callersOf, memberOf, running, unguarded } from './gate.js';
+import { type AmbientUse, asObject, builtin, callersOf, memberOf, running, unguarded } from './gate.js';
+import type { Ambient, Callable } from '../../core/ambient.js';
 
 interface Hook {
   enable(): void;

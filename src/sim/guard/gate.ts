@@ -3,40 +3,8 @@
  * first. If no guard is installed or no simulated process is running, the original is called. Otherwise the simulation serves or refuses
  * the call. Each thread has its own state, because each has its own globals.
  */
-import type { Random, Timer } from '../../core/ports.js';
 import type { Entry, Section } from './swap.js';
-
-/**
- * `adopt`: the simulation serves time and randomness, so ordinary packages run unmodified. `strict`: they are refused, which proves that a
- * program uses only its `Platform`. Both refuse files, network, processes and threads.
- */
-export type GuardMode = 'strict' | 'adopt' | 'off';
-
-/** The running process, as the simulation provides it. */
-export interface Ambient {
-  readonly node: string;
-  wallMicros(): number;
-  monotonicMicros(): number;
-  after(micros: number, callback: () => void): ProcessTimer;
-  /**
-   * One object for each incarnation of a process. The guard stores the state of a process (timer numbers, time origin, performance marks)
-   * by this object, so a restarted process starts anew.
-   */
-  readonly random: Random;
-  /** Does real work while simulated time stands still. */
-  readonly inRealTime?: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Does synchronous work that may take long and is no hang, such as compiling. Watchdogs wait for it. */
-  readonly unwatched?: <T>(work: () => T) => T;
-  /** Takes what the program prints, one call of `console` at a time. Returns whether the real console prints it too. */
-  readonly print?: (text: string) => boolean;
-  /** Serves what the simulator itself refuses, by the name of the rule. Returns `NOT_PROVIDED` for what it does not serve. */
-  readonly provide?: (api: string, call: Call) => unknown;
-}
-
-/** A timer that can let the process end while it waits, as `unref` does. */
-export interface ProcessTimer extends Timer {
-  readonly keepsRunning?: (isHeld: boolean) => void;
-}
+import type { Ambient, Callable, Call } from '../../core/ambient.js';
 
 export const NOT_PROVIDED: unique symbol = Symbol('not provided');
 
@@ -71,18 +39,6 @@ export interface InstalledGuard {
   refused(use: AmbientUse): void;
   /** Whether a watchdog has terminated code of this run. */
   readonly wasTerminated?: (() => boolean) | undefined;
-}
-
-export type Callable = (this: unknown, ...args: unknown[]) => unknown;
-
-/** One call of a stand-in by a simulated process. */
-export interface Call {
-  readonly ambient: Ambient;
-  readonly original: Callable;
-  readonly receiver: unknown;
-  readonly args: readonly unknown[];
-  /** Set if called with `new`. It is the original if `new` was applied to the stand-in itself. */
-  readonly newTarget: Callable | undefined;
 }
 
 /** Returns `NOT_PROVIDED` for a use that has to be refused. */

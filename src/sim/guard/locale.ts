@@ -4,9 +4,10 @@
  * machine. Strict mode refuses such a default. It allows a call that names its locale and, for dates, its zone. The output for a named
  * locale still depends on the ICU data of the Node version.
  */
-import { type Call, type Callable, type Rule, rules, type Serve, standIn } from './gate.js';
+import { type Rule, rules, type Serve, standIn } from './gate.js';
 import { wallMillis } from './dates.js';
 import type { Section } from './swap.js';
+import type { Call, Callable } from '../../core/ambient.js';
 
 const LOCALE = 'en-US';
 const ZONE = 'UTC';

@@ -6,7 +6,6 @@
 import { later } from './chance.js';
 import {
   builtin,
-  type Callable,
   classPrototype,
   eachRule,
   globalObject,
@@ -18,6 +17,7 @@ import {
   type Serve,
 } from './gate.js';
 import type { Section } from './swap.js';
+import type { Callable } from '../../core/ambient.js';
 
 /** A function with a callback, served by its synchronous counterpart. */
 function byCounterpart(moduleName: string, name: string, counterpart: string): Rule {

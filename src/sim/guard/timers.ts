@@ -4,20 +4,9 @@
  */
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
-import {
-  type Ambient,
-  builtin,
-  type Callable,
-  eachRule,
-  globalObject,
-  globalValue,
-  memberOf,
-  type ProcessTimer,
-  prototypeOf,
-  type Rule,
-  rules,
-} from './gate.js';
+import { builtin, eachRule, globalObject, globalValue, memberOf, prototypeOf, type Rule, rules } from './gate.js';
 import type { Section } from './swap.js';
+import type { Ambient, Callable, ProcessTimer } from '../../core/ambient.js';
 
 const MILLIS_MAX = 2 ** 31 - 1;
 

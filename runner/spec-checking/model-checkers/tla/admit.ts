@@ -1,13 +1,13 @@
 /** Decides whether the embedded engine may check a model. */
 import { ModelCheckError } from '../model-check-error.js';
-import type { Model } from '../model-checker.js';
 import { parseConfig, type TlaConfig } from '../tla-config.js';
-import { parseValue, type TlaValue } from '../tla-value.js';
+import { parseValue } from '../tla-value.js';
 import { checkAssignments } from './assignments.js';
 import { LEVEL, Names, operatorOf } from './names.js';
 import { parseModule } from './parser.js';
 import { type Expression, partOf, Refusal, withoutParentheses } from './syntax.js';
 import { ValueTypes } from './value-types.js';
+import type { TlaValue, Model } from '../../../../src/core/tla.js';
 
 /** `N = 3`, `Nodes = {a, "b"}` or `Limit <- Other`. */
 const ASSIGNMENT = /\s*(\w+)\s*(=|<-)\s*("[^"]*"|-?\w+|\{(?:"[^"]*"|[\w\s,{}-])*\})/y;

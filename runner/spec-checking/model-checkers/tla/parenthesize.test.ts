@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { SYNTAX, SYNTAX_MODEL } from '../../../fixtures/tla-syntax.js';
 import { embeddedChecker } from '../embedded.js';
-import type { Model, ModelChecker } from '../model-checker.js';
+import type { ModelChecker } from '../model-checker.js';
 import { parenthesize } from './parenthesize.js';
 import { TlaSyntaxError } from './tokens.js';
 import { findTlc, tlcChecker } from '../tlc.js';
+import type { Model } from '../../../../src/core/tla.js';
 
 const tlc = await findTlc().then(tlcChecker, () => undefined);
 const TIMEOUT_MS = 60_000;

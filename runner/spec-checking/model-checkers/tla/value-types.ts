@@ -3,11 +3,12 @@
  * error, and the engine takes them for unequal. So every variable must keep one type, in the sense of `type-terms.ts`. The check evaluates
  * nothing, so it also refuses some models that TLC accepts.
  */
-import { isSet, type TlaValue } from '../tla-value.js';
+import { isSet } from '../tla-value.js';
 import type { Names } from './names.js';
 import { type Bound, type Definition, type Expression, partOf, Refusal } from './syntax.js';
 import type { Token } from './tokens.js';
 import { atom, boolean, functionOf, integer, setOf, string, tupleOf, type Type, unify } from './type-terms.js';
+import type { TlaValue } from '../../../../src/core/tla.js';
 
 /** A value, or an operator that is an argument. */
 type Operand = Type | ((operands: readonly Operand[]) => Type);

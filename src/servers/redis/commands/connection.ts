@@ -3,7 +3,7 @@ import { syntaxError } from '../arguments.js';
 import { type Call, command, type Commands, container, WAITING } from '../command.js';
 import { glob } from '../glob.js';
 import { OK, type Reply, ReplyError } from '../reply.js';
-import type { Session } from '../session.js';
+import type { Connection } from '../connection.js';
 
 /** The version whose answers this server gives. */
 const VERSION = '7.0.15';
@@ -69,7 +69,7 @@ const client = container({
   'NO-TOUCH': command(3, () => OK),
 });
 
-const described = ({ id, name, database }: Session): string => `id=${id} name=${name} db=${database}\n`;
+const described = ({ id, name, database }: Connection): string => `id=${id} name=${name} db=${database}\n`;
 
 const config = container({
   GET: command(-3, ({ args, state }) => {

@@ -5,7 +5,7 @@ import { Lua } from '../lua.js';
 import { formatNumber, fromJson, LuaError, luaList, type LuaValue, textOf, toJson } from '../lua-values.js';
 import { pack, unpack } from '../message-pack.js';
 import { formatDouble, OK, type Reply, ReplyError } from '../reply.js';
-import type { Session } from '../session.js';
+import type { Connection } from '../connection.js';
 
 const ARGUMENT_DIGITS = 17;
 const REFUSED = new Set([
@@ -72,7 +72,7 @@ export class Scripts {
   readonly #compiled = new Map<string, number>();
   readonly #sources = new Map<string, string>();
   /** Whose script runs. */
-  #session: Session | undefined;
+  #session: Connection | undefined;
 
   constructor() {
     const call = (args: readonly LuaValue[]): Reply => {
@@ -182,8 +182,9 @@ export class Scripts {
 
 /** Made by the first script, because it needs a package that other programs do without. */
 function scriptsOf({ state }: Call): Scripts {
-  state.scripts ??= new Scripts();
-  return state.scripts;
+  const own = state.scripts instanceof Scripts ? state.scripts : new Scripts();
+  state.scripts = own;
+  return own;
 }
 
 export const scripts: Commands = {

@@ -7,9 +7,9 @@ import type { Checker, Invariant, ViolationDetails } from '../../src/core/invari
 import type { GoalPredicate, RunnableScenario, Scenario, Stage } from '../../src/core/scenario.js';
 import type { ProgramEvent } from '../../src/core/ports.js';
 import type { Explorer } from '../../src/sim/explorer.js';
-import type { SimulateOptions } from '../../src/sim/simulate.js';
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
 import type { Choices } from '../../src/core/former-fields.js';
+import type { SimulateOptions } from '../../src/sim/simulate-options.js';
 
 /** @deprecated Use `ViolationDetails`. */
 export type Breach = ViolationDetails;
@@ -48,6 +48,8 @@ type AcceptedGoal = AcceptedPredicate | { readonly watch: () => AcceptedPredicat
 export interface FormerScenarioFields {
   /** @deprecated Use `buggify`. */
   readonly choices?: Readonly<Record<string, string>>;
+  /** @deprecated Use `kelpieSimulation`, whose runs are checked against the specs of Kelpie. */
+  readonly runsKelpie?: boolean;
 }
 
 export interface FormerOptions {

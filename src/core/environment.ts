@@ -3,12 +3,19 @@
  * scenario brings an environment, and without one the guard refuses these uses.
  */
 import type { NodeId, Platform } from '../core/ports.js';
-import type { Ambient, Call } from './guard/gate.js';
-import type { HostNames } from './host-names.js';
-import type { TcpStack } from './tcp.js';
 import type { Caveat } from '../core/run.js';
+import type { Ambient, Call } from '../core/ambient.js';
+import type { TcpStack } from '../core/tcp.js';
 
 export type UncaughtHandler = (error: unknown, origin: 'uncaughtException' | 'unhandledRejection') => boolean;
+
+/** The DNS of a run. */
+export interface Names {
+  /** The IPv4 address of a machine. */
+  addressOf(node: NodeId): string;
+  /** The machine with this name or address. As in DNS, letter case does not matter. */
+  find(nameOrAddress: string): NodeId | undefined;
+}
 
 /** One incarnation of a process, as its environment sees it. */
 export interface RunningProcess {
@@ -17,7 +24,7 @@ export interface RunningProcess {
   readonly platform: Platform;
   readonly ambient: Ambient;
   readonly tcp: TcpStack;
-  readonly names: HostNames;
+  readonly names: Names;
   /** Says that something may still happen, such as an open socket. Returns the function that takes it back. */
   hold(): () => void;
   /** Called when nothing more can happen in the process, as Node ends then. */

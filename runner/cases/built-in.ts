@@ -1,0 +1,24 @@
+/** Registers the project that comes with the package: Kelpie. No other file of the framework names its catalogue. */
+import type { Catalogue } from '../../src/core/catalogue.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import type { FormerScenarioFields } from './former-names.js';
+
+/** The module that exports its `catalogue`. */
+export const BUILT_IN_URL = new URL('../../scenarios/kelpie-catalogue.js', import.meta.url);
+
+/** The scenario of `run` and `storm` in a project without its own. It tests everything at once. */
+export const DEFAULT_SCENARIO = 'kelpie-cluster';
+
+/** Matches a path below the root of the package that belongs to it, and captures it without `dist`. */
+export const BUILT_IN_SOURCES = /^[\\/](?:dist[\\/])?((?:scenarios|src[\\/]kelpie)[\\/].*)/;
+
+/** Called only where it is needed, since loading it takes longer than most runs of a user's program. */
+export const loadBuiltIn = async (): Promise<Catalogue> => (await import('../../scenarios/kelpie-catalogue.js')).catalogue;
+
+/** The specs and descriptions that a scenario brings itself. One with the former field `runsKelpie` gets the built-in ones. */
+export async function ownPartsOf(scenario: Scenario & FormerScenarioFields): Promise<Required<Pick<Scenario, 'mappings' | 'events'>>> {
+  const { mappings = [], events = {} } = scenario;
+  if (scenario.runsKelpie !== true) return { mappings, events };
+  const builtIn = await loadBuiltIn();
+  return { mappings: builtIn.mappings ?? [], events: { ...builtIn.events, ...events } };
+}

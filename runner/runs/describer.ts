@@ -1,0 +1,11 @@
+/** Joins the descriptions that apply to the events of a scenario. Pages use this too, so it needs nothing of Node. */
+import type { EventDescriptions } from '../../src/core/event-descriptions.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { describer, type TraceListener } from '../../src/core/trace.js';
+import { simulationEvents } from '../../src/simulation/simulation-events.js';
+
+export type Described = Pick<Scenario, 'events' | 'sentences'>;
+
+/** Where several describe a type, the scenario comes before its project, and the project before the framework. */
+export const describerOf = ({ events, sentences }: Described, ofProject: EventDescriptions = {}): TraceListener =>
+  describer({ ...simulationEvents, ...ofProject, ...events }, sentences);

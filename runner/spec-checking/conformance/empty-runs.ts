@@ -1,0 +1,42 @@
+/** A mapping that observes nothing allows every run. This fails such a run instead. */
+import type { Mapping } from '../../../src/core/mapping.js';
+import type { Violation } from '../../../src/core/run.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
+import type { RunConformance } from '../../../src/sim/simulate-options.js';
+
+function unexercised({ module, eventTypes }: Mapping, types: ReadonlySet<string>, last: TraceEvent | undefined): Violation {
+  const why =
+    eventTypes?.every((type) => !types.has(type)) === true
+      ? `the run has no event of the types [${eventTypes.join(', ')}], only of ${[...types].sort().join(', ')}; correct eventTypes`
+      : 'it never called instances.see; correct the mapping';
+  const statement = `A run takes at least one step of the spec ${module}.`;
+  return {
+    invariant: module,
+    statement,
+    promise: statement,
+    expected: `a step of ${module}`,
+    seen: `the mapping observed nothing: ${why}, or set allowEmptyRuns if a run may have no step`,
+    atMicros: last?.at ?? 0,
+    nodes: [],
+    event: last?.index ?? 0,
+  };
+}
+
+/** The check of one run, which also reports each mapping with `mustObserve` that took no step. */
+export function withEmptyRunCheck(conformance: RunConformance, mappings: readonly Mapping[]): RunConformance {
+  const required = mappings.filter(({ mustObserve }) => mustObserve === true);
+  if (required.length === 0) return conformance;
+  const types = new Set<string>();
+  let last: TraceEvent | undefined;
+  return {
+    observe(event) {
+      types.add(event.body.type);
+      last = event;
+      conformance.observe(event);
+    },
+    violations: () => conformance.violations(),
+    report: () => conformance.report(),
+    unexercised: () =>
+      required.filter(({ module }) => (conformance.report()[module]?.steps ?? 0) === 0).map((mapping) => unexercised(mapping, types, last)),
+  };
+}

@@ -1,0 +1,23 @@
+/** Everything that a project brings. The runner and the reports know its parts only from here, and Kelpie has a catalogue like any other project. */
+import type { Fault } from './fault.js';
+import type { Invariant } from './invariant.js';
+import type { Scenario } from './scenario.js';
+import type { Mapping } from './mapping.js';
+import type { KnownBug } from './known-bug.js';
+import type { CounterexamplePlayer } from './counterexample.js';
+import type { EventDescriptions } from './event-descriptions.js';
+
+export interface Catalogue {
+  readonly scenarios: readonly Scenario[];
+  readonly faults: readonly Fault[];
+  readonly invariants: readonly Invariant[];
+  readonly bugs: readonly KnownBug[];
+  /** The specs against which runs are checked. None for a program without a spec. */
+  readonly mappings?: readonly Mapping[];
+  /** The modules that describe each scenario, by its id. Without it, every spec describes every scenario. */
+  readonly specified?: ReadonlyMap<string, readonly string[]>;
+  /** Describes the events of all scenarios for reports. */
+  readonly events?: EventDescriptions;
+  /** Loads what plays counterexamples of the specs, for `spec replay`. */
+  players?(): Promise<readonly CounterexamplePlayer[]>;
+}

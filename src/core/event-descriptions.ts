@@ -1,0 +1,108 @@
+/** How a project describes its events. Reports know the events of the simulated world, and all others only from here. */
+import type { NodeId, ProgramEvent, TraceValue } from './ports.js';
+
+/** The fields of an event. */
+export type EventFields = Readonly<Record<string, TraceValue | undefined>>;
+
+/**
+ * What an event means for the story of a failure.
+ *
+ * - `begins-operation`, `ends-operation`: a client starts an `operation`, or learns its result. The page draws the wait between them.
+ * - `begins-call`, `part-of-call`: steps of a client library below an operation. A story begins there, and shows either them or the operation.
+ * - `gains-subject`, `loses-subject`, `moves-subject`: the host owns the `subject` from now on, no longer does, or gives it to another host.
+ * - `about-host`: a decision about a `host` as a whole, such as its membership. Shown for failures without a subject.
+ * - `reads-back`: a final check reads stored data, so its causes explain nothing.
+ * - `routine`: reads and repetitions, which only fill places that are left.
+ * - `depends-on-clocks`: changes of clocks are shown beside it.
+ */
+export type EventTrait =
+  | 'begins-operation'
+  | 'ends-operation'
+  | 'begins-call'
+  | 'part-of-call'
+  | 'gains-subject'
+  | 'loses-subject'
+  | 'moves-subject'
+  | 'about-host'
+  | 'reads-back'
+  | 'routine'
+  | 'depends-on-clocks';
+
+export interface EventDescription<Body = EventFields> {
+  /** The event in plain words, after the name of its host: `confirms order 4`. */
+  sentence?(event: Body): string;
+  /** How much it explains, from 0 to 100; 55 by default. Reports show events from 40, and those from 20 where there are few others. */
+  readonly importance?: number;
+  /** What it is about, such as an order or a key. A report follows the subject of the failure, and leaves out events about others. */
+  subject?(event: Body, details: EventFields): string | undefined;
+  /** Names that it shares with other events of the same piece of work, such as the id of a request. */
+  links?(event: Body): readonly string[];
+  /** The id of the client's operation that it belongs to. */
+  operation?(event: Body): string | undefined;
+  /** For the trait `about-host`; the host of the event by default. */
+  host?(event: Body): NodeId | undefined;
+  readonly traits?: readonly EventTrait[];
+}
+
+/** By the type of the event. The entry `*` gives every event what its own entry leaves out. */
+export type EventDescriptions = Readonly<Record<string, EventDescription>>;
+
+/** A description applied to one event: plain data, which can be sent to the thread that reports. */
+export interface EventMeaning {
+  readonly sentence: string | undefined;
+  readonly importance: number | undefined;
+  readonly subject: string | undefined;
+  readonly links: readonly string[];
+  readonly operation: string | undefined;
+  readonly host: NodeId | undefined;
+  readonly traits: readonly EventTrait[];
+}
+
+/** Descriptions from sentences, with the importance of each type. */
+export const describing = (
+  sentences: Readonly<Record<string, (event: never) => string>>,
+  importanceOf: (type: string) => number | undefined = () => undefined,
+): EventDescriptions =>
+  Object.fromEntries(
+    Object.entries(sentences).map(([type, sentence]) => {
+      const importance = importanceOf(type);
+      return [type, { sentence: sentence as (event: EventFields) => string, ...(importance === undefined ? {} : { importance }) }];
+    }),
+  );
+
+const own = new WeakMap<ProgramEvent, EventDescription>();
+
+/** Describes one event, for protocols that share a type of event with others, as HTTP and Redis share `handle`. */
+export const describeEvent = <Body>(event: ProgramEvent & Body, description: EventDescription<Body>): void =>
+  void own.set(event, description as EventDescription);
+
+/** A description that throws must not change the run, and a program may emit a described type with other fields. */
+function attempt<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined for an event without a description. */
+export function meaningOf(descriptions: EventDescriptions, event: ProgramEvent, details: EventFields = {}): EventMeaning | undefined {
+  const ofType = Object.hasOwn(descriptions, event.type) ? descriptions[event.type] : undefined;
+  const [ofAll, ofEvent] = [descriptions['*'], own.get(event)];
+  if (ofAll === undefined && ofType === undefined && ofEvent === undefined) return undefined;
+  const description = { ...ofAll, ...ofType, ...ofEvent };
+  const fields = event as unknown as EventFields;
+  const text = (read: () => unknown): string | undefined => {
+    const value = attempt(read);
+    return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
+  };
+  return {
+    sentence: text(() => description.sentence?.(fields)),
+    importance: description.importance,
+    subject: text(() => description.subject?.(fields, details)),
+    links: attempt(() => description.links?.(fields).map(String)) ?? [],
+    operation: text(() => description.operation?.(fields)),
+    host: text(() => description.host?.(fields)),
+    traits: description.traits ?? [],
+  };
+}

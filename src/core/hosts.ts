@@ -1,0 +1,46 @@
+/** How the programs of a scenario start, stop, crash and partition machines during a run. */
+import type { NodeId, Platform } from './ports.js';
+import type { RunningProcess } from './environment.js';
+
+/**
+ * What a supervisor does when a program ends, like systemd's `Restart=`. `never`: an error fails the run, and a program that returns stays
+ * down. `on-failure`: after an error the process ends and starts again after a pause. `always`: also after the program returns.
+ */
+export type RestartPolicy = 'never' | 'on-failure' | 'always';
+
+export interface HostOptions {
+  /** `never` when left out. */
+  readonly restart?: RestartPolicy;
+}
+
+/** One machine. Its disk and clock outlive the processes that run on it. */
+export interface HostHandle<T> {
+  readonly name: NodeId;
+  /** The result of the program. Pending while it runs, is down, or was killed. */
+  readonly finished: Promise<T>;
+  readonly isUp: boolean;
+  /** What its programs have printed, one entry for each call of `console`. */
+  readonly logs: readonly string[];
+  /** Asks the program to stop (SIGTERM). Resolves when the process has ended. */
+  stop(): Promise<void>;
+  /** Kills the process immediately. It loses its memory, and may lose data on the disk that was not synced. */
+  crash(): void;
+  /** Starts the program again. Does nothing while it runs. */
+  restart(): void;
+  /** Pauses the process (SIGSTOP) while the rest of the world continues. */
+  pause(): void;
+  resume(): void;
+}
+
+/** The program of each incarnation of a host. */
+export type HostStart<T> = (platform: Platform, process: RunningProcess) => Promise<T>;
+
+/** Every program of a scenario gets this as `stage.hosts`. */
+export interface Hosts {
+  /** A message finds the programs that were started before its sender, if they listen at once. */
+  start<T>(name: NodeId, program: HostStart<T>, options?: HostOptions): HostHandle<T>;
+  /** Cuts the connection between two hosts, or two groups, in both directions. */
+  partition(a: NodeId | readonly NodeId[], b: NodeId | readonly NodeId[]): void;
+  /** Undoes every `partition`. */
+  heal(): void;
+}

@@ -1,0 +1,68 @@
+/** What a run takes besides its case, and what it returns. */
+import type { RunnableFault } from '../core/fault.js';
+import type { RunnableScenario } from '../core/scenario.js';
+import type { Micros } from '../core/ports.js';
+import type { Run, SpecReport, Violation } from '../core/run.js';
+import type { TraceEvent, TraceListener } from '../core/trace.js';
+import type { Explorer } from './explorer.js';
+import type { Watching } from '../core/watching.js';
+
+/** Checks the events of a run against specs. It only reads, so the trace is the same with and without it. */
+export interface RunConformance {
+  /** Takes every event but packets, in order. */
+  observe(event: TraceEvent): void;
+  /** Steps so far that a spec does not allow. */
+  violations(): readonly Violation[];
+  /** Called at the end of a run that would pass: why that would say nothing, if the run had to exercise a spec and did not. */
+  unexercised?(): readonly Violation[];
+  report(): Readonly<Record<string, SpecReport>>;
+}
+
+/**
+ * Keeps a run as it is up to a moment, and draws everything later anew: all chance, and when the faults begin that have not begun yet. Many
+ * such continuations show how likely a failure was at that moment.
+ */
+export interface Redraw {
+  /** The last moment that stays as it is. */
+  readonly afterMicros: Micros;
+  /** Selects one of many continuations. */
+  readonly nth: number;
+}
+
+export interface SimulateOptions<Parts = unknown> extends Omit<Watching, 'wasTerminated'> {
+  readonly scenario: RunnableScenario<Parts>;
+  /** Every fault that the case may name. */
+  readonly faults: readonly RunnableFault[];
+  /** Replaces the scenario's own parts, for example by an assembly with a known bug. */
+  readonly parts?: Parts;
+  /** Keeps the whole trace and the schedule decisions. */
+  readonly record?: boolean;
+  readonly drain?: 'auto' | 'fallback';
+  /** Labels of drawn faults that begin and heal as drawn but do nothing. Comparing the two runs shows what they change. */
+  readonly disabled?: readonly string[];
+  readonly redraw?: Redraw;
+  readonly conformance?: RunConformance;
+  /**
+   * Checks invariants whenever so many events have happened, instead of at each. This takes less time, but a run that violates one ends late,
+   * so only a run without a violation is the same.
+   */
+  readonly invariantBatch?: number;
+  /** Replaces the strategy of the case while `explore` tries every schedule. */
+  readonly explorer?: Explorer;
+  /** Called with every event except packets. */
+  readonly listeners?: readonly TraceListener[];
+  /** Ends the run at the first event for which it returns true. The verdict of such a run says nothing about the program. */
+  readonly endsAt?: (event: TraceEvent) => boolean;
+  /** Called with every event, packets included, before any checker. The call stack is the emitter's. */
+  readonly recorder?: TraceListener;
+  /** Also prints what the programs of a `simulation()` print. Otherwise only the trace has it. */
+  readonly prints?: boolean;
+  /** Receives the whole simulated world at the start. Keeping a reference preserves V8's compiled code for the next run. */
+  readonly keepAlive?: (world: object) => void;
+}
+
+export interface Simulated {
+  readonly run: Run;
+  /** Empty unless recorded. */
+  readonly trace: readonly TraceEvent[];
+}
