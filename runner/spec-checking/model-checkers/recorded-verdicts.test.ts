@@ -5,6 +5,6 @@ import { findTlc, tlcChecker } from './tlc.js';
 
 const tlc = await findTlc().then(tlcChecker, () => undefined);
 
-test.skipIf(tlc === undefined).each(TLC_VERDICTS)('TLC gives the recorded verdict: $name', async ({ model, verdict }) => {
+test.skipIf(tlc === undefined).each(TLC_VERDICTS.map((one) => [one.name, one] as const))('%s', async (_, { model, verdict }) => {
   expect(tlc && (await verdictOf(tlc, model))).toBe(verdict);
 });
