@@ -6,16 +6,20 @@ import { openWithNotice } from './built-in-notice.js';
 import { readSpecs } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
-import { printJson, printText } from '../output/print.js';
+import { printError, printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import { DEFAULT_SCENARIO } from '../cases/built-in.js';
+import { configFile } from '../cases/config-file.js';
+import { simulationFiles } from '../cases/simulation-files.js';
 
 interface Row {
   readonly id: string;
   readonly summary: string;
   /** What states the same in TLA+. */
   readonly spec?: string;
+  /** For scenarios in a project without a config: a file, or `built-in`. */
+  readonly origin?: string | undefined;
   readonly core?: boolean;
   /** In how many seeds of the last check it fired, and in how many of a few it mattered. */
   readonly fired?: number;
@@ -90,15 +94,37 @@ export const listCommand: Command<ListArguments> = {
 };
 
 const textOf = (rows: readonly Row[], { catalogue, json }: ListArguments): string =>
-  json ? jsonDocument(rows) : table(rows, COLUMNS[catalogue] ?? COLUMNS_DEFAULT);
+  json
+    ? jsonDocument(rows)
+    : table(rows, COLUMNS[catalogue] ?? (rows[0]?.origin === undefined ? COLUMNS_DEFAULT : ['id', 'origin', 'summary']));
 
 function projectFor(name: string, json: boolean): Promise<Project> {
   if (name === 'scenarios') return openWithNotice('all', json);
   return name === 'bugs' || name === 'invariants' || name === 'faults' ? projectWith(name) : openProject([DEFAULT_SCENARIO]);
 }
 
+/** Loads one file at a time, so that the list also helps where two simulations have one name, or a file has a mistake. */
+async function ownRows(files: readonly string[], rowsIn: (catalogue: Catalogue) => readonly Row[]): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (const file of files) {
+    try {
+      const { catalogue, moduleOf } = await openProject([file]);
+      rows.push(...rowsIn(catalogue).map((row) => ({ ...row, origin: moduleOf(row.id) })));
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      printError(`left out of the list: ${error.message}`);
+    }
+  }
+  return rows;
+}
+
 async function rowsOf({ catalogue: name, json }: ListArguments): Promise<readonly Row[]> {
   const rows = Object.hasOwn(CATALOGUES, name) ? CATALOGUES[name] : undefined;
+  const files = name === 'scenarios' && configFile() === undefined ? simulationFiles() : [];
+  if (rows !== undefined && files.length > 0) {
+    const builtIn = rows((await openProject([DEFAULT_SCENARIO])).catalogue);
+    return [...(await ownRows(files, rows)), ...builtIn.map((row) => ({ ...row, origin: 'built-in' }))];
+  }
   if (rows !== undefined) return rows((await projectFor(name, json)).catalogue);
   const names = Object.keys(CATALOGUES);
   const near = nearest(name, names);

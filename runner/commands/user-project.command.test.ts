@@ -41,11 +41,19 @@ test('a bare storm runs every simulation of the project, and none of packages or
   for (const path of ['node_modules/p/a.sim.js', 'dist/a.sim.js', 'lib/a.sim.js', '.cache/a.sim.ts', 'src/build/two.sim.js', 'a.sim.d.ts'])
     write(path, 'throw new Error("not a source");');
   expect(storm()).toMatchObject({ code: 1, stdout: expect.stringContaining('0 of 3 runs passed') as string });
-  expect(JSON.parse(kelpie('list', 'scenarios', '--json').stdout)).toMatchObject([{ id: 'one' }, { id: 'two' }, { id: 'three' }]);
   expect(kelpie('run').stderr).toContain("there are 3: --scenario './src/build/two.sim.ts#one', or");
   expect(kelpie('run', '--scenario', 'two').stdout).toContain('two fails');
   expect(kelpie('run', '--scenario', 'wal-recovery', '--seed', '3').code).toBe(0);
   expect(kelpie('list', 'bugs').stdout).toContain('racy-claim');
+});
+
+test("the list has the project's simulations before the built-in ones, even if a storm cannot start", () => {
+  for (const path of ['a.sim.ts', 'b.sim.ts']) write(path, failing('one'));
+  write('c.sim.ts', 'export default (');
+  const { code, stdout, stderr } = kelpie('list', 'scenarios');
+  expect(stdout).toMatch(/^one +\.\/a\.sim\.ts .*\none +\.\/b\.sim\.ts [^]*\nkelpie-cluster +built-in /);
+  expect([code, stderr]).toEqual([0, expect.stringMatching(/left out of the list: .*c\.sim\.ts/)]);
+  expect(storm().code).toBe(2);
 });
 
 test('the first line says when a built-in scenario runs instead', () => {
