@@ -202,11 +202,13 @@ async function seenIn(
   };
 }
 
-/** A case with a fault that seeds never draw, active for the whole chaos phase. */
+const BOOT_MICROS = 51_000;
+
+/** A case with a fault that seeds never draw, active for the whole chaos phase after the servers have booted. */
 function scripted(seed: number, fault: Fault): Case {
   const run = draw(seed, workbench, { faults, only: [], chaosMicros: CHAOS_MICROS });
   const params = fault.draw(randomOf(seed), workbench.budget(run.workload, CHAOS_MICROS));
-  const whole = { ...params, startMicros: 0, durationMicros: CHAOS_MICROS };
+  const whole = { ...params, startMicros: BOOT_MICROS, durationMicros: CHAOS_MICROS - BOOT_MICROS };
   return { ...run, faults: [{ id: fault.id, label: `${fault.id}#1`, params: whole }] };
 }
 

@@ -29,6 +29,7 @@ import { killBeforeWrite } from './crash/kill-before-write.js';
 import { killInTransaction } from './crash/kill-in-transaction.js';
 import { killLoop } from './crash/kill-loop.js';
 import { kill } from './crash/kill.js';
+import { powerLossNow } from './crash/power-loss.js';
 import { lateReturn } from './crash/late-return.js';
 import { rack } from './crash/rack.js';
 import { rollingUpgrade } from './crash/rolling-upgrade.js';
@@ -122,6 +123,7 @@ import { wasmExecTimeout } from './sandbox/wasm-exec-timeout.js';
 import { wasmInstantiateFail } from './sandbox/wasm-instantiate-fail.js';
 import { wrongAffinity } from './sandbox/wrong-affinity.js';
 import { burst } from './schedule/burst.js';
+import { machineFreeze } from './schedule/freeze.js';
 import { pause } from './schedule/pause.js';
 import { reverse } from './schedule/reverse.js';
 import { spuriousWakeup } from './schedule/spurious-wakeup.js';
@@ -193,6 +195,7 @@ export const faults: readonly Fault[] = [
   killInTransaction,
   killAtAwait,
   killLoop,
+  powerLossNow,
   gracefulStop,
   rack,
   lateReturn,
@@ -210,6 +213,7 @@ export const faults: readonly Fault[] = [
   timerEarly,
   // schedule
   pause,
+  machineFreeze,
   starve,
   burst,
   reverse,

@@ -50,6 +50,7 @@ export const CASE_SCHEMA = z.strictObject({
           host: z.strictObject({ nth: z.int().min(1), clients: z.array(z.string()) }).optional(),
         })
         .optional(),
+      before: z.strictObject({ host: z.string(), step: z.string(), occurrence: z.int().min(1) }).optional(),
     }),
   ),
   network: z

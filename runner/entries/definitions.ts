@@ -78,6 +78,7 @@ const FAULT_FIELDS: OptionNames<Fault> = {
   core: true,
   beyondBudget: true,
   scripted: true,
+  chooseSteps: true,
   allowed: true,
   draw: true,
   shrink: true,

@@ -46,6 +46,7 @@ const SIMULATE_OPTIONS: OptionNames<SimulateOptions> = {
   endsAt: true,
   recorder: true,
   prints: true,
+  onStep: true,
   keepAlive: true,
 };
 const FORMER_OPTIONS: OptionNames<FormerOptions> = { muted: true, keeper: true };

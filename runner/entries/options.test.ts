@@ -255,6 +255,7 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
       endsAt: () => true,
       recorder: counting,
       keepAlive: counting,
+      onStep: counting,
     },
   },
   loadSpec: {

@@ -2,7 +2,7 @@
  * What programs find on a simulated machine besides its ports, such as the sockets and modules of Node. The simulator has none of it: a
  * scenario brings an environment, and without one the guard refuses these uses.
  */
-import type { NodeId, Platform } from '../core/ports.js';
+import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
@@ -35,6 +35,13 @@ export interface RunningProcess {
   onUncaught(handler: UncaughtHandler): void;
   /** Adds a caveat to the result of the run, once for each id. It is no event, so the trace hash stays the same. */
   caveat(caveat: Caveat): void;
+  /**
+   * Declares a step of a server, such as `step('statement', 'commit')` or `step('command', 'SET')`. Call it before the work. Returns false
+   * if a fault has killed the process here: then leave the work undone. A pause holds back the response, and begins after this event.
+   */
+  step(verb: string, text: string): boolean;
+  /** Declares a TTL or timeout that is no timer, so that faults can outlast it. */
+  expiresAfter(micros: Micros): void;
   /** Ends the process at once. Returns false if its supervisor starts it again. */
   exit(code: number): boolean;
 }

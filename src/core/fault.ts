@@ -5,6 +5,7 @@
 import type { Micros, Random, TraceValue } from './ports.js';
 import type { Episode } from './run.js';
 import type { Budget, Capability, Held, Seam, SeamEvent, Seams, SeamVerdict, World } from './seams.js';
+import type { Step, StepContext } from './steps.js';
 
 export const FAMILIES = ['network', 'disk', 'crash', 'clock', 'schedule', 'database', 'resource', 'service', 'sandbox', 'cluster'] as const;
 export type Family = (typeof FAMILIES)[number];
@@ -20,6 +21,9 @@ export interface CompanionFault {
   readonly id: Fault['id'];
   readonly params: FaultParams;
 }
+
+/** Called before each step of the chaos phase. Returns the fault that begins there, if any. */
+export type StepChooser = (step: Step) => CompanionFault | undefined;
 
 export interface Fault<Params extends FaultParams = FaultParams> {
   readonly id: `${Family}/${string}`;
@@ -57,10 +61,12 @@ export interface Fault<Params extends FaultParams = FaultParams> {
   strike?(world: World, params: Params): void | (() => void);
   /** Receives what the last `hold` verdict of `judge` holds back, to release it early. Healing releases the rest. */
   held?(held: Held): void;
+  /** Instead of acting itself, the fault places other faults at steps. Called once for each run. */
+  chooseSteps?(params: Params, random: Random, context: StepContext): StepChooser;
 }
 
 /** The part of a fault that runs a case. */
-export type RunnableFault = Omit<Pick<Fault, 'id' | 'seam' | 'target' | 'judge' | 'strike' | 'held'>, 'id'> & {
+export type RunnableFault = Omit<Pick<Fault, 'id' | 'seam' | 'target' | 'judge' | 'strike' | 'held' | 'chooseSteps'>, 'id'> & {
   readonly id: string;
   check?: Fault['check'];
 };

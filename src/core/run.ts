@@ -1,6 +1,7 @@
 /** A run takes a `Case` and returns a `Run`. Both are plain data that can be stored, sent, shrunk and judged again. */
 import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
+import type { StepAddress } from './steps.js';
 
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
 export type Seed = number | string;
@@ -32,6 +33,8 @@ export interface FaultDraw {
   readonly label: string;
   readonly params: Episode & { readonly [name: string]: TraceValue };
   readonly dormant?: Dormancy;
+  /** The episode begins directly before this step, and `startMicros` is ignored. */
+  readonly before?: StepAddress;
 }
 
 /** What a program can start to use in the middle of a run. */
@@ -203,7 +206,7 @@ export type Judgement = 'holds' | 'violated' | 'unknown';
 export interface Run {
   readonly seed: Seed;
   readonly scenario: string;
-  /** Without dormant faults that never woke. */
+  /** Without dormant faults that never woke. A fault that chose steps is replaced by the faults that it placed. */
   readonly case: Case;
   readonly verdict: Verdict;
   /** True when the drawn faults are within the scenario's budget. Liveness was then checked too. */

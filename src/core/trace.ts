@@ -84,6 +84,13 @@ const CLOCK_CHANGES: Readonly<Record<string, (micros: Micros) => string>> = {
 
 const FAULT_ACTIONS: Readonly<Record<string, string>> = { begins: 'begins', heals: 'ends' };
 
+const STEP_FAULTS: Readonly<Record<string, string>> = {
+  'crash/kill': 'is killed',
+  'crash/power-loss': 'loses power',
+  'schedule/freeze': 'is paused',
+  'network/isolate': 'is isolated',
+};
+
 export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   phase: ({ phase }) => PHASES[phase],
   boot: ({ reason }) => (reason === 'restart' ? 'starts again' : 'starts'),
@@ -93,8 +100,10 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   crash: ({ error }) => `throws ${error}`,
   pause: () => 'is paused',
   resume: () => 'continues after a pause',
-  fault: ({ fault, action, nodes }) =>
-    `fault ${fault} ${FAULT_ACTIONS[action] ?? action}${Array.isArray(nodes) ? ` on ${nodes.join(', ')}` : ''}`,
+  fault: ({ fault, action, nodes, step }) =>
+    typeof step === 'string'
+      ? `${STEP_FAULTS[fault] ?? `is hit by ${fault}`} ${step}`
+      : `fault ${fault} ${FAULT_ACTIONS[action] ?? action}${Array.isArray(nodes) ? ` on ${nodes.join(', ')}` : ''}`,
   send: ({ to, bytes }) => `sends ${bytes} bytes to ${to}`,
   deliver: ({ from }) => `gets a message from ${from}`,
   lose: ({ from, to, why }) => `the message from ${from} to ${to} is lost: ${why}`,

@@ -24,6 +24,7 @@ export const queuedEvent = (
   priority: -1,
   delayed: false,
   deadline: undefined,
+  askedMicros: 0,
   successor: undefined,
   next: undefined,
   cancel: cancelEvent,

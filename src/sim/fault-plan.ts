@@ -1,23 +1,31 @@
 /**
  * Runs the drawn faults of a case at their seams and times, and counts their effects. Episodes are counted from the start of the chaos
  * phase. Healing ends every episode, undoes every strike and releases everything that is held. A dormant fault joins when it wakes.
+ * A fault with `before` begins at its step. Until then it schedules and emits nothing, and neither does a fault that chooses steps. So a run
+ * is the same whether its faults at steps are chosen while it runs or written in its case.
  */
-import type { RunnableFault } from '../core/fault.js';
+import type { RunnableFault, StepChooser } from '../core/fault.js';
 import type { Micros, NodeId, Random, TraceValue } from '../core/ports.js';
 import type { Dormancy, FaultDraw, FaultReport } from '../core/run.js';
+import { describeStep, type Step } from '../core/steps.js';
+import type { Incarnation } from './host.js';
 import type { Kernel } from './kernel.js';
 import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, World } from '../core/seams.js';
+import { Steps } from './steps.js';
 import { WakeUps, withHost } from './wake-ups.js';
 
 /** The world that strikes can change, without the parts that differ between faults. */
 export type SharedWorld = Omit<World, 'random' | 'after' | 'note'> & {
   /** Whether the budget permits this server to go down now. */
-  mayFall(node: NodeId): boolean;
+  readonly mayFall: (node: NodeId) => boolean;
 };
 
 /** Time from death to the next start, by a supervisor that backs off. */
 const RESTART_MICROS_MIN: Micros = 50_000;
 const RESTART_MICROS_MAX: Micros = 3_000_000;
+
+/** Episodes that are placed at steps are numbered from here, after those that seeds draw. */
+const PLACED_EPISODES = 200;
 
 interface Instance {
   readonly fault: RunnableFault;
@@ -35,9 +43,19 @@ interface Instance {
   fired: number;
 }
 
+interface AtStep {
+  readonly step: Step;
+  readonly owner: Incarnation;
+}
+
 export class FaultPlan implements Judge {
   readonly #kernel: Kernel;
-  readonly #instances: readonly Instance[];
+  readonly #registry: ReadonlyMap<string, RunnableFault>;
+  readonly #instances: Instance[];
+  /** Faults that wait for a step, by its label. */
+  readonly #scripted = new Map<string, Instance[]>();
+  readonly #choosers: { readonly instance: Instance; readonly choose: StepChooser }[] = [];
+  #placed = 0;
   readonly #active = new Map<Seam, Instance[]>();
   #lastHolder: Instance | undefined;
   #world: SharedWorld | undefined;
@@ -67,27 +85,65 @@ export class FaultPlan implements Judge {
     this.#kernel = kernel;
     this.#disabled = new Set(disabled);
     this.#startOf = startOf;
-    const byId = new Map(registry.map((fault) => [fault.id, fault]));
-    this.#instances = draws.map((draw) => {
-      const fault = byId.get(draw.id);
-      if (fault === undefined) throw new RangeError(`the case has a fault '${draw.id}' that is not registered`);
-      const random = kernel.random(`fault/${draw.label}/judge`);
-      const restarts = kernel.random(`fault/${draw.label}/restarts`);
-      const isAwake = draw.dormant === undefined;
-      return {
-        fault,
-        draw,
-        params: draw.params,
-        random,
-        restarts,
-        held: [],
-        healStrike: undefined,
-        isAwake,
-        active: false,
-        startedAt: 0,
-        fired: 0,
-      };
-    });
+    this.#registry = new Map(registry.map((fault) => [fault.id, fault]));
+    this.#instances = draws.map((draw) => this.#instanceOf(draw));
+  }
+
+  #instanceOf(draw: FaultDraw): Instance {
+    const fault = this.#registry.get(draw.id);
+    if (fault === undefined) throw new RangeError(`the case has a fault '${draw.id}' that is not registered`);
+    return {
+      fault,
+      draw,
+      params: draw.params,
+      random: this.#kernel.random(`fault/${draw.label}/judge`),
+      restarts: this.#kernel.random(`fault/${draw.label}/restarts`),
+      held: [],
+      healStrike: undefined,
+      isAwake: draw.dormant === undefined,
+      active: false,
+      startedAt: 0,
+      fired: 0,
+    };
+  }
+
+  /** Undefined if neither the observer nor a fault needs steps. */
+  watchSteps(observer: ((step: Step) => void) | undefined): Steps | undefined {
+    const isNeeded = this.#instances.some(({ draw, fault }) => draw.before !== undefined || fault.chooseSteps !== undefined);
+    if (!isNeeded && observer === undefined) return undefined;
+    return new Steps(
+      () => this.#kernel.now(),
+      (step, owner) => {
+        observer?.(step);
+        if (this.#world !== undefined && !this.#ended) this.#beforeStep(step, owner, this.#world);
+      },
+    );
+  }
+
+  #beforeStep(step: Step, owner: Incarnation, world: SharedWorld): void {
+    const { host, occurrence } = step;
+    for (const instance of this.#scripted.get(step.step) ?? []) {
+      const { before, params } = instance.draw;
+      if (before?.host === host && before.occurrence === occurrence) this.#run(instance, world, params.durationMicros, { step, owner });
+    }
+    for (const { instance, choose } of this.#choosers) {
+      const { startMicros, durationMicros } = instance.params;
+      const elapsed = step.atMicros - this.#begunAt - startMicros;
+      const chosen = elapsed >= 0 && elapsed < durationMicros ? choose(step) : undefined;
+      if (chosen === undefined) continue;
+      instance.fired++;
+      const label = this.#freeLabel(chosen.id);
+      const placed = this.#instanceOf({ ...chosen, label, before: { host, step: step.step, occurrence } });
+      this.#instances.push(placed);
+      this.#run(placed, world, chosen.params.durationMicros, { step, owner });
+    }
+  }
+
+  #freeLabel(id: string): string {
+    for (;;) {
+      const label = `${id}#${PLACED_EPISODES + ++this.#placed}`;
+      if (!this.#instances.some(({ draw }) => draw.label === label)) return label;
+    }
   }
 
   /** Schedules every episode, counted from now. */
@@ -95,7 +151,17 @@ export class FaultPlan implements Judge {
     this.#world = world;
     this.#begunAt = this.#kernel.now();
     for (const instance of this.#instances) {
-      const { dormant, params } = instance.draw;
+      const { dormant, before, params, label } = instance.draw;
+      if (before !== undefined) {
+        this.#scripted.set(before.step, [...(this.#scripted.get(before.step) ?? []), instance]);
+        continue;
+      }
+      if (instance.fault.chooseSteps !== undefined) {
+        const context = { mayFall: world.mayFall, timeouts: () => this.#kernel.steps?.timeouts() ?? [] };
+        if (!this.#disabled.has(label))
+          this.#choosers.push({ instance, choose: instance.fault.chooseSteps(params, instance.random, context) });
+        continue;
+      }
       if (dormant === undefined) {
         this.#kernel.after(this.#startOf(instance.draw), undefined, 'fault begins', () =>
           this.#run(instance, world, params.durationMicros),
@@ -112,9 +178,15 @@ export class FaultPlan implements Judge {
     return this.#wakeUps;
   }
 
-  /** The faults of the case, without those that never woke. */
+  /** Whether `awake` may differ from the faults of the case. */
+  get changesCase(): boolean {
+    return this.#wakeUps !== undefined || this.#placed > 0;
+  }
+
+  /** The faults of the case without those that never woke, and with the faults that were placed at steps instead of what chose them. */
   awake(): readonly FaultDraw[] {
-    return this.#instances.filter(({ isAwake }) => isAwake).map(({ draw }) => draw);
+    const isReplaced = ({ fault }: Instance): boolean => this.#placed > 0 && fault.chooseSteps !== undefined;
+    return this.#instances.filter((instance) => instance.isAwake && !isReplaced(instance)).map(({ draw }) => draw);
   }
 
   /**
@@ -223,15 +295,15 @@ export class FaultPlan implements Judge {
     this.#kernel.after(wait, undefined, 'fault begins', run);
   }
 
-  #run(instance: Instance, world: SharedWorld, durationMicros: Micros): void {
-    this.#start(instance, world);
+  #run(instance: Instance, world: SharedWorld, durationMicros: Micros, at?: AtStep): void {
+    this.#start(instance, world, at);
     this.#kernel.after(durationMicros, undefined, 'fault heals', () => {
       this.#heal(instance);
       if (this.#late.delete(instance)) this.#quietSince = this.#kernel.now();
     });
   }
 
-  #start(instance: Instance, shared: SharedWorld): void {
+  #start(instance: Instance, shared: SharedWorld, at: AtStep | undefined): void {
     if (this.#ended && !this.#late.has(instance)) return;
     const { fault, draw } = instance;
     instance.active = true;
@@ -239,7 +311,9 @@ export class FaultPlan implements Judge {
     instance.params = fault.target?.(instance.params, (name) => shared.role(name)) ?? instance.params;
     const { nodes } = instance.params;
     const targeted = instance.params === draw.params || nodes === undefined ? {} : { nodes };
-    this.#kernel.emit(undefined, { type: 'fault', fault: fault.id, label: draw.label, action: 'begins', ...targeted });
+    const place = at === undefined ? targeted : { step: describeStep(at.step) };
+    // As an event of the process, it gets the line of the program that is running.
+    this.#kernel.emit(at?.owner, { type: 'fault', fault: fault.id, label: draw.label, action: 'begins', ...place });
     if (this.#disabled.has(draw.label)) return;
     if (fault.seam !== undefined) {
       const instances = [...(this.#active.get(fault.seam) ?? []), instance];

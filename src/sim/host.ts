@@ -2,6 +2,7 @@
 import type { Micros, NodeId, Random, TraceValue } from '../core/ports.js';
 import type { WorldEvent } from '../core/trace.js';
 import type { Judge } from '../core/seams.js';
+import type { StepKind } from '../core/steps.js';
 
 /** One incarnation of a node. A dead one never runs again. */
 export interface Incarnation {
@@ -18,6 +19,13 @@ export interface Scheduled {
   cancel(): void;
 }
 
+/** Where devices announce a step before it happens. A fault may kill the process in the call, so check `alive` afterwards. */
+export interface StepGate {
+  before(owner: Incarnation, kind: StepKind, verb: string, object: string): void;
+  /** @param content the topic of the message, or bytes of a connection. */
+  message(owner: Incarnation, verb: 'send' | 'receive', peer: NodeId, content?: string | Uint8Array): void;
+}
+
 export interface Host {
   now(): Micros;
   /**
@@ -30,6 +38,8 @@ export interface Host {
   /** A labelled random stream of the run. */
   random(label: string): Random;
   readonly judge: Judge;
+  /** Undefined while nothing watches steps. */
+  readonly steps?: StepGate | undefined;
   /** Index of the trace event that the next event of this step follows from. A host without a trace has none. */
   cause?: number;
   /** Kills the process immediately. Nothing that it still does in this step has an effect, and it never runs again. */
@@ -56,6 +66,8 @@ export interface StreamMessage {
   readonly receiver: Incarnation | undefined;
   /** What faults see as the step in which the receiver gets it. `data` for the bytes of a program's own connection. */
   readonly what?: string | undefined;
+  /** The bytes of a program's own connection, for the label of the step that receives them. */
+  readonly content?: Uint8Array | undefined;
   arrived(): void;
   broken(): void;
 }

@@ -1,4 +1,4 @@
-/** What a kernel is given: its chance, strategy and limits, and who watches it. */
+/** What a kernel is given: its chance, strategy and limits, and who watches it. Also how its loop ends. */
 import type { Micros, NodeId, Random } from '../core/ports.js';
 import type { Limits, Strategy } from '../core/run.js';
 import type { TraceListener } from '../core/trace.js';
@@ -34,3 +34,12 @@ export interface KernelOptions {
   /** Called after each event, when all of its microtasks have run. */
   readonly settled?: () => void;
 }
+
+/** How the event loop ended. */
+export type Ending =
+  | { readonly kind: 'stopped' }
+  /** No event is pending. */
+  | { readonly kind: 'idle' }
+  /** A watchdog ended a program that never returned. */
+  | { readonly kind: 'hung'; readonly reason: string }
+  | { readonly kind: 'limit'; readonly limit: keyof Limits };

@@ -3,27 +3,18 @@
  * takes the next. So a plain variable always names the running process, and a run depends only on its case.
  */
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.js';
-import type { Limits } from '../core/run.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
 import { inPlaceDrain, macrotask, macrotaskPair } from './drain.js';
 import { EventQueue, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
-import type { KernelOptions } from './kernel-options.js';
+import type { Ending, KernelOptions } from './kernel-options.js';
 import { Process, type QueuedEvent } from './process.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
+import type { Steps } from './steps.js';
 import { type Judge, NO_FAULTS } from '../core/seams.js';
 
-export type { KernelOptions };
-
-/** How the event loop ended. */
-export type Ending =
-  | { readonly kind: 'stopped' }
-  /** No event is pending. */
-  | { readonly kind: 'idle' }
-  /** A watchdog ended a program that never returned. */
-  | { readonly kind: 'hung'; readonly reason: string }
-  | { readonly kind: 'limit'; readonly limit: keyof Limits };
+export type { Ending, KernelOptions };
 
 /** Real work of a process, and what continues the process afterwards. */
 interface RealWork {
@@ -44,6 +35,7 @@ export class Kernel implements Host {
   /** The decisions so far, one for each step at which several events were ready. */
   readonly decisions: number[] = [];
   judge: Judge = NO_FAULTS;
+  steps: Steps | undefined;
   /**
    * Index of the trace event that the next event of this step follows from; -1 for none. Code that continues something older, such as an
    * arriving message, sets it first.
@@ -127,10 +119,11 @@ export class Kernel implements Host {
    * A timer of a program. It keeps its exact time, because timers of one process must fire in the order of their deadlines.
    * @param deadline in `runningMicros` of the owner's clock.
    */
-  timer(micros: Micros, owner: Process, callback: () => void, deadline?: Micros): Timer {
+  timer(micros: Micros, owner: Process, callback: () => void, deadline?: Micros, askedMicros: Micros = 0): Timer {
     const event = this.#schedule(this.#now + micros, owner, 'timer', callback);
     if (event === undefined) return INERT;
     event.deadline = deadline;
+    if (this.steps !== undefined) event.askedMicros = askedMicros;
     return event;
   }
 
@@ -362,6 +355,7 @@ export class Kernel implements Host {
       if (callback === undefined) continue;
       const process = event.owner;
       if (process !== undefined) {
+        if (event.askedMicros > 0 && !process.paused) this.steps?.timerFires(process, event);
         if (!process.alive) continue;
         if (process.paused) {
           process.parked.push(event);

@@ -221,7 +221,8 @@ export class Machine {
     const deadline = this.clock.runningMicros(kernel.now()) + micros;
     const wait = this.clock.trueMicrosFor(micros);
     const verdict = kernel.judge.active('timer') ? kernel.judge.ask({ seam: 'timer', node: this.node, micros }) : undefined;
-    return kernel.timer(changedWait(wait, verdict), process, callback, verdict?.kind === 'early' ? undefined : deadline);
+    kernel.steps?.expiresAfter(micros);
+    return kernel.timer(changedWait(wait, verdict), process, callback, verdict?.kind === 'early' ? undefined : deadline, micros);
   }
 
   /** A timer that keeps the process running while it waits. */
@@ -278,6 +279,11 @@ export class Machine {
         process.uncaught = handler;
       },
       caveat: this.#options.caveat,
+      step: (verb, text) => {
+        kernel.steps?.before(process, 'statement', verb, text);
+        return process.alive;
+      },
+      expiresAfter: (micros) => kernel.steps?.expiresAfter(micros),
       exit: (code) => exited(process, code),
     };
     return process.running;

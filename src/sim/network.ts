@@ -125,6 +125,7 @@ export class Network implements StreamLink {
   }
 
   #sendDatagram(sender: Process, to: NodeId, bytes: Uint8Array): void {
+    this.#kernel.steps?.message(sender, 'send', to, this.#topicOf?.(bytes));
     if (!sender.alive) return;
     const number = ++this.#messages;
     this.#count('datagrams');
@@ -241,6 +242,7 @@ export class Network implements StreamLink {
 
   #deliverTo(endpoint: Endpoint, from: NodeId, number: number, payload: Uint8Array): void {
     const { owner } = endpoint;
+    this.#kernel.steps?.message(owner, 'receive', from, this.#topicOf?.(payload));
     this.#kernel.runAs(owner, 'message', () => {
       this.#kernel.tracePacket(owner, 'deliver', number, () => ({ type: 'deliver', from, message: number }));
       endpoint.deliver(from, payload);
@@ -248,7 +250,10 @@ export class Network implements StreamLink {
   }
 
   send(message: StreamMessage): void {
-    if (message.sender !== undefined && !message.sender.alive) return;
+    const { sender, to, bytes, content } = message;
+    // Connections announce their own writes.
+    if (sender !== undefined && bytes > 0 && content === undefined) this.#kernel.steps?.message(sender, 'send', to);
+    if (sender?.alive === false) return;
     const pair = this.#pair(message.from, message.to);
     const entry: StreamEntry = { message, number: ++this.#messages, cause: this.#kernel.cause, state: 'travelling' };
     this.#count('streamed');
@@ -299,7 +304,8 @@ export class Network implements StreamLink {
     entry.state = state;
     while (pair.stream[0] !== undefined && pair.stream[0].state !== 'travelling') {
       const head = pair.stream.shift() as StreamEntry; // the loop condition saw it
-      const { receiver, sender } = head.message;
+      const { receiver, sender, from, bytes, content } = head.message;
+      if (head.state === 'arrived' && receiver !== undefined && bytes > 0) this.#kernel.steps?.message(receiver, 'receive', from, content);
       if (head.state === 'arrived' && (receiver === undefined || receiver.alive)) {
         pair.handed.push(head);
         const arrive = (): void => {

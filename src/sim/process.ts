@@ -62,6 +62,8 @@ export interface QueuedEvent {
   delayed: boolean;
   /** Of a timer: the `runningMicros` of its owner's clock before which it must not fire. */
   deadline: Micros | undefined;
+  /** Of a timer whose step has not been announced yet: the time that the program asked for. Otherwise 0. */
+  askedMicros: Micros;
   /** Takes the place of a timer that came too early. */
   successor: { cancel(): void } | undefined;
   /** Belongs to the wheel. */

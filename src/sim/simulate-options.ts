@@ -3,6 +3,7 @@ import type { RunnableFault } from '../core/fault.js';
 import type { RunnableScenario } from '../core/scenario.js';
 import type { Micros } from '../core/ports.js';
 import type { Run, SpecReport, Violation } from '../core/run.js';
+import type { Step } from '../core/steps.js';
 import type { TraceEvent, TraceListener } from '../core/trace.js';
 import type { Explorer } from './explorer.js';
 import type { Watching } from '../core/watching.js';
@@ -51,6 +52,8 @@ export interface SimulateOptions<Parts = unknown> extends Omit<Watching, 'wasTer
   readonly explorer?: Explorer;
   /** Called with every event except packets. */
   readonly listeners?: readonly TraceListener[];
+  /** Called before every step of every host, including clients. The trace is the same with and without it. */
+  readonly onStep?: (step: Step) => void;
   /** Ends the run at the first event for which it returns true. The verdict of such a run says nothing about the program. */
   readonly endsAt?: (event: TraceEvent) => boolean;
   /** Called with every event, packets included, before any checker. The call stack is the emitter's. */

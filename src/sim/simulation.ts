@@ -144,6 +144,7 @@ export class Simulation<Parts> {
     });
     this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) => this.#startOf(fault));
     this.#kernel.judge = this.#plan;
+    this.#kernel.steps = this.#plan.watchSteps(options.onStep);
     this.#budget = scenario.budget(run.workload, run.chaosMicros);
     checkBudget(run, scenario, this.#budget.nodes);
     this.#withinBudget = run.profile !== 'beyond-budget';
@@ -459,7 +460,7 @@ export class Simulation<Parts> {
     this.#invariants.catchUp();
     if (this.#invariants.violations.length === 0) this.#invariants.finish(this.#withinBudget && this.#phase === 'end');
     return resultOf({
-      run: this.#plan.wakeUps === undefined ? this.#case : { ...this.#case, faults: this.#plan.awake() },
+      run: this.#plan.changesCase ? { ...this.#case, faults: this.#plan.awake() } : this.#case,
       withinBudget: this.#withinBudget,
       ended: this.#verdict,
       pending: this.#pending,

@@ -115,6 +115,7 @@ export class SimTcp {
       sender,
       receiver: to.owner,
       what: bytes === undefined ? undefined : 'data',
+      content: bytes,
       arrived: () => to.received(segment, number),
       broken: () => from.lost(to),
     });
@@ -245,6 +246,8 @@ class End implements TcpConnection {
   }
 
   send(bytes: Uint8Array, accepted: () => void): void {
+    this.#tcp.host.steps?.message(this.owner, 'send', this.remote.node, bytes);
+    if (!this.owner.alive) return;
     this.#waiting.push({ bytes, accepted });
     this.#sendWaiting();
   }

@@ -2,6 +2,7 @@
 import type { MessageHandler, Platform, Transport } from '../core/ports.js';
 import type { CheckEvent, HostEvent } from './simulation-events.js';
 import { type HostContext, type JsonValue, micros, REQUEST_TIMEOUT_MS, RequestError } from './sim.js';
+import { headOf } from '../sim/step-labels.js';
 import { sleeper } from './sleeper.js';
 import { type OptionNames, wrongOption } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
@@ -42,6 +43,19 @@ const encode = (message: (Question | Answer) & Address): Uint8Array => {
   bytes.set(text, 1);
   return bytes;
 };
+
+const TOPIC_BYTES = 72;
+/** The kind of a message, and the first field of its body with the value, if that is a word. */
+const TOPIC = /^.\{"kind":"(\w+)"(?:,"body":(?:\{"([a-z_]+)":)?(?:"?([a-z_]+)[",}])?)?/i;
+
+/** Names a message between host contexts for the labels of steps, such as `request vote` or `response true`. */
+export function topicOfMessage(bytes: Uint8Array): string | undefined {
+  if (bytes[0] !== MARK) return undefined;
+  const [, kind, field, word] = TOPIC.exec(headOf(bytes, TOPIC_BYTES)) ?? [];
+  const name = kind === 'answer' ? 'response' : kind;
+  const about = field === undefined || /^(?:type|kind|op|method)$/.test(field) ? word : field;
+  return about === undefined ? name : `${name} ${about}`;
+}
 
 export interface OwnContext {
   readonly context: HostContext;

@@ -10,6 +10,7 @@ import { Checks } from './running-checks.js';
 import { statedChecks, statedGoal } from './checks.js';
 import { discover, type Discovery } from './discovery.js';
 import { idOf } from './id.js';
+import { topicOfMessage } from './host-context.js';
 import { hostStarter } from './host-starter.js';
 import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
@@ -96,6 +97,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     async prepare(watching) {
       discovery = await discover(this, watching);
     },
+    topicOf: topicOfMessage,
     clientName: () => TEST_HOST,
     draw: workloadNow,
     // Only the chaos phase is searched. It ends when the function does.

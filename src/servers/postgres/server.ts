@@ -111,6 +111,7 @@ export function postgres(options: PostgresOptions = {}): () => Promise<void> {
           else if (type === 'cancel' || type === 'X') socket.end();
           else {
             const sql = sqlOf(type, message);
+            if (sql !== undefined && !running.step('statement', sql.trim().split(/\s+/, 3).join(' '))) return;
             if (sql !== undefined) for (const caveat of features.after(sql, connection)) running.caveat(caveat);
             session.send(socket, withOwnStatements(type, message, connection), (answers) => {
               if (sql !== undefined)

@@ -37,11 +37,11 @@ export class Keyspace {
   readonly #entries = new Map<string, Entry>();
   /** In milliseconds since 1970. */
   readonly now: () => number;
-  readonly #onChange: (key: string) => void;
+  readonly #onChange: (key: string, expiresAt?: number) => void;
   #numbers = 0;
 
   /** @param onChange called with each key that was written, deleted or has expired. */
-  constructor(now: () => number, onChange: (key: string) => void) {
+  constructor(now: () => number, onChange: (key: string, expiresAt?: number) => void) {
     this.now = now;
     this.#onChange = onChange;
   }
@@ -87,7 +87,7 @@ export class Keyspace {
     const entry = this.#find(key);
     if (entry === undefined) this.#entries.set(key, { value, expiresAt, number: ++this.#numbers });
     else Object.assign(entry, { value, expiresAt });
-    this.#onChange(key);
+    this.#onChange(key, expiresAt);
   }
 
   delete(key: string): boolean {

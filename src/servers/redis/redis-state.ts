@@ -1,4 +1,5 @@
 /** What the connections of a server share. */
+import type { RunningProcess } from '../../core/environment.js';
 import type { AppendOnlyFile } from './append-only-file.js';
 import { Keyspace } from './keyspace.js';
 import type { Connection } from './connection.js';
@@ -42,6 +43,8 @@ export class RedisState {
   /** Made by the first script. */
   scripts: { withSource(words: readonly string[]): readonly string[] } | undefined;
   commands = 0;
+  /** Learns of commands and TTLs, for faults at steps. */
+  process: Pick<RunningProcess, 'step' | 'expiresAfter'> | undefined;
   #sessions = 0;
   readonly #changed = new Map<Keyspace, Set<string>>();
 
@@ -56,7 +59,8 @@ export class RedisState {
     if (file !== undefined) this.config.set('appendonly', 'yes');
     this.databases = Array.from({ length: DATABASES }, () => {
       const changed = new Set<string>();
-      const db: Keyspace = new Keyspace(this.now, (key) => {
+      const db: Keyspace = new Keyspace(this.now, (key, expiresAt) => {
+        if (expiresAt !== undefined) this.process?.expiresAfter(Math.max(0, expiresAt - this.now()) * 1_000);
         this.#changes++;
         changed.add(key);
         for (const session of this.sessions) session.watched.noteChange(db, key);

@@ -2,6 +2,7 @@
 import net from 'node:net';
 import { UsageError } from '../../core/usage-error.js';
 import { APPEND_ONLY, type AppendOnly, AppendOnlyFile } from './append-only-file.js';
+import { currentProcess } from '../../node/process/current-process.js';
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
 import { checkOptions, type OptionNames } from '../../core/options.js';
@@ -50,6 +51,7 @@ export function redis(options: RedisOptions = {}): () => void {
   return () => {
     const state = new RedisState(port, appendOnly === undefined ? undefined : new AppendOnlyFile(appendOnly));
     restore(state);
+    state.process = currentProcess('redis()');
     const server = net.createServer((socket) => {
       const session = new Session(
         state,

@@ -143,7 +143,7 @@ export class Session implements Connection {
   #runAll(): void {
     while (this.#stopWaiting === undefined && !this.#isClosed) {
       const words = this.#commands.shift();
-      if (words === undefined) return;
+      if (words === undefined || this.state.process?.step('command', words[0]?.toUpperCase() ?? '') === false) return;
       this.state.commands++;
       this.#log(words);
       const reply = this.#run(words);

@@ -140,6 +140,7 @@ export class Session implements Disk {
   submit<T>(request: Request, effect: Effect<T>, resolve: (value: T) => void, reject: (error: unknown) => void): void {
     const { operation, path, length = 0, refusal } = request;
     const { host } = this.device;
+    this.#announce(request);
     // Code of a dead incarnation gets no answer and affects neither faults nor random streams.
     if (!this.owner.alive) return;
     const verdict = refusal === undefined ? this.#ask(request) : undefined;
@@ -174,6 +175,7 @@ export class Session implements Disk {
   performNow<T>(request: Request, effect: Effect<T>): T {
     const { operation, path, refusal } = request;
     const { host } = this.device;
+    this.#announce(request);
     if (!this.owner.alive) throw new ProcessEnded(this.owner);
     const verdict = refusal === undefined ? this.#ask(request) : undefined;
     if (verdict?.kind !== 'crash') return this.#carryOut(request, verdict, effect);
@@ -216,6 +218,13 @@ export class Session implements Disk {
     }
     if (outcome !== 'ok' || TRACED.has(operation)) this.#emit(operation, path, outcome);
     return value;
+  }
+
+  /** Only what changes the disk is a step. A crash before a read is the same as one before the next change. */
+  #announce({ operation, path, mode }: Request): void {
+    const { steps } = this.device.host;
+    if (steps === undefined || mode === 'read') return;
+    if (CHANGES.has(operation) || TRACED.has(operation)) steps.before(this.owner, 'disk', operation, path);
   }
 
   #ask({ operation, path, offset = 0, length = 0, mode }: Request): DiskVerdict | undefined {

@@ -1,0 +1,24 @@
+/** A machine loses power when the episode begins, and boots when it ends. Seeds do not draw it: it is what happens to a host at a step. */
+import { striking } from '../../src/core/fault.js';
+import { downMax, oneOf, parameters, servers } from '../parameters.js';
+
+export const powerLossNow = striking({
+  id: 'crash/power-loss',
+  summary: 'Servers lose power and unsynced data, and their peers are not notified',
+  needs: ['process'],
+  core: false,
+  scripted: true,
+  allowed: (budget) => budget.downMax > 0,
+  ...parameters({ nodes: servers(downMax), disk: oneOf('lose', 'mixed', 'keep', 'tear', 'reorder', 'lose-names') }),
+  strike(world, { nodes, disk }) {
+    const killed = nodes.filter((node) => {
+      world.disk.crashBehaviour(node, disk);
+      const isKilled = world.kill(node, `power loss (${disk})`, 'power');
+      world.disk.crashBehaviour(node, undefined);
+      return isKilled;
+    });
+    return () => {
+      for (const node of killed) world.restart(node);
+    };
+  },
+});

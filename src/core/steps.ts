@@ -1,0 +1,70 @@
+/**
+ * Steps are the points of a run at which a host can fail: it sends or receives a message, changes its disk, or a timer of it fires. A server
+ * such as PostgreSQL or Redis declares its statements as further steps (`RunningProcess.step`).
+ *
+ * The option `onStep` of `simulate` observes every step and leaves the trace unchanged. A fault of a case with `before: { host, step,
+ * occurrence }` begins directly before that step instead of at a time (`FaultDraw`). `faults/step-actions.ts` makes such faults.
+ *
+ * A label says what the host did last and what it is about to do, such as `receive response 200 from bank > open a.paid`. It has no line
+ * numbers, times or ids. So it is equal on every machine and in every command, and survives edits that leave these two operations alone.
+ */
+import type { Micros, NodeId } from './ports.js';
+
+/** `statement` is any step that a server declares. */
+export type StepKind = 'send' | 'receive' | 'disk' | 'timer' | 'statement';
+
+/** Identifies one step of a run. */
+export interface StepAddress {
+  readonly host: NodeId;
+  /** The label of the step. */
+  readonly step: string;
+  /** How often the host has reached this label in the run, in all of its incarnations. 1 for the first time. */
+  readonly occurrence: number;
+}
+
+/** What a host does at a step. */
+export interface StepOperation {
+  readonly kind: StepKind;
+  /** `send`, `receive`, `timer`, an operation of the disk, or what a server calls its step, such as `statement` or `command`. */
+  readonly verb: string;
+  /** The topic of a message, a path, the length of a timer, or the text of a statement. May be empty. */
+  readonly object: string;
+  /** The other end of a message. Empty for other steps. */
+  readonly peer: NodeId;
+}
+
+/** A step that is about to happen. */
+export interface Step extends StepAddress {
+  readonly operation: StepOperation;
+  /** The step before it in the same process. Undefined for the first one. */
+  readonly previous: StepOperation | undefined;
+  readonly incarnation: number;
+  readonly atMicros: Micros;
+}
+
+/** What a fault that chooses steps knows about the run so far. */
+export interface StepContext {
+  /** Whether the host is a running server, and the budget permits one more to go down. */
+  mayFall(host: NodeId): boolean;
+  /** The timeouts, intervals and TTLs that programs have set: the longest of each power of two, shortest first. */
+  timeouts(): readonly Micros[];
+}
+
+function phraseOf({ kind, verb, object, peer }: StepOperation): string {
+  switch (kind) {
+    case 'send':
+      return `sending ${object === '' ? 'data' : object} to ${peer}`;
+    case 'receive':
+      return `receiving ${object === '' ? 'data' : object} from ${peer}`;
+    case 'disk':
+      return `its ${verb} of ${object}`;
+    case 'timer':
+      return `a timer of ${object}`;
+    case 'statement':
+      return `the ${verb} ${object}`;
+  }
+}
+
+/** Such as `after receiving response 200 from bank, before its open of a.paid`. */
+export const describeStep = ({ operation, previous, incarnation }: Pick<Step, 'operation' | 'previous' | 'incarnation'>): string =>
+  `after ${previous !== undefined ? phraseOf(previous) : incarnation > 1 ? 'its restart' : 'its start'}, before ${phraseOf(operation)}`;

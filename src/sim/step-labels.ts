@@ -1,0 +1,48 @@
+/** Names the operations of steps. Names leave out whatever differs between two runs of the same code: ids, counters and exact times. */
+import type { Micros } from '../core/ports.js';
+import type { StepOperation } from '../core/steps.js';
+import { roughly } from '../core/trace.js';
+
+/** The beginning of a message says what it is. */
+const HEAD_BYTES = 64;
+const OBJECT_LENGTH_MAX = 60;
+const WITH_DIGITS = /[a-z]*\d[a-z\d]*(?:-[a-z\d]+)*|[a-f]{8}(?:-[a-f\d]+)+/gi;
+
+const HTTP_REQUEST = /^([A-Z]{3,7} \/[^\s/?]*)/;
+const HTTP_RESPONSE = /^HTTP\/1\.[01] (\d{3})/;
+/** A simple query, or a parse message with the name of its statement. Four bytes of length follow the type. */
+const SQL = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)\s*([a-z]+(?: +[a-z_."]+){0,2})/is;
+const REDIS_COMMAND = /^\*\d+\r\n\$\d+\r\n([a-z]+)\r\n/i;
+
+/** The first bytes of a message, one character for each. */
+export const headOf = (bytes: Uint8Array, length = HEAD_BYTES): string =>
+  Reflect.apply(String.fromCharCode, undefined, bytes.subarray(0, length)) as string;
+
+/** What bytes on a connection say, if they begin a message of HTTP, PostgreSQL or Redis. Otherwise empty. */
+export function topicOfBytes(bytes: Uint8Array): string {
+  const head = headOf(bytes);
+  const status = HTTP_RESPONSE.exec(head)?.[1];
+  if (status !== undefined) return `response ${status}`;
+  return withoutIds((HTTP_REQUEST.exec(head) ?? SQL.exec(head) ?? REDIS_COMMAND.exec(head))?.[1] ?? '');
+}
+
+/** Replaces each word that has a digit by `#`. */
+export const withoutIds = (text: string): string => text.replace(WITH_DIGITS, '#').slice(0, OBJECT_LENGTH_MAX);
+
+/** The largest of 1, 2, 5, 10, 20... microseconds that is not longer, so that timers with jitter have few names. */
+export function roundedDown(micros: Micros): Micros {
+  let decade = 1;
+  while (decade * 10 <= micros) decade *= 10;
+  return decade * (micros >= 5 * decade ? 5 : micros >= 2 * decade ? 2 : 1);
+}
+
+export const timerName = (micros: Micros): string => {
+  const rounded = roundedDown(micros);
+  return rounded === micros ? roughly(micros) : `over ${roughly(rounded)}`;
+};
+
+/** One half of a label. Peers that differ only by a number, such as replicas, have the same name. */
+export function nameOf({ kind, verb, object, peer }: StepOperation): string {
+  if (kind !== 'send' && kind !== 'receive') return `${verb} ${kind === 'timer' ? object : withoutIds(object)}`;
+  return `${verb}${object === '' ? '' : ` ${object}`} ${kind === 'send' ? 'to' : 'from'} ${peer.replace(/\d+/g, '#')}`;
+}
