@@ -141,6 +141,12 @@ import { slowStart } from './service/slow-start.js';
 import { timeout } from './service/timeout.js';
 import { toolFail } from './service/tool-fail.js';
 import { truncatedStream } from './service/truncated-stream.js';
+import { lostResponse } from './network/lost-response.js';
+import { connectionReset } from './network/connection-reset.js';
+import { dnsFailure } from './network/dns-failure.js';
+import { killProcess } from './crash/kill-process.js';
+import { rollingRestart } from './crash/rolling-restart.js';
+import { eventLoopStall } from './schedule/event-loop-stall.js';
 
 export const faults: readonly Fault[] = [
   // network
@@ -294,4 +300,10 @@ export const faults: readonly Fault[] = [
   agentBusy,
   agentNotFound,
   loopPanic,
+  lostResponse,
+  connectionReset,
+  dnsFailure,
+  killProcess,
+  rollingRestart,
+  eventLoopStall,
 ];

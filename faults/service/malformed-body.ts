@@ -6,6 +6,7 @@ export const malformedBody = judging('service', {
   id: 'service/malformed-body',
   summary: 'External services answer with a damaged body',
   needs: ['service'],
+  onlyByName: true,
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),
   judge: (event, params, random) => (hits(event, params, random) ? { kind: 'garble' } : undefined),

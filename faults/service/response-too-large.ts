@@ -6,6 +6,7 @@ export const responseTooLarge = judging('service', {
   id: 'service/response-too-large',
   summary: 'External services answer with more bytes than the caller accepts',
   needs: ['service'],
+  onlyByName: true,
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), bytes: amount(65_536, 67_108_864) }, LONG_EPISODE),
   judge(event, params, random) {

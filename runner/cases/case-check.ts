@@ -11,6 +11,7 @@ import { whyNotOffered } from './draw.js';
 import { wrongInWorkload } from './workload-check.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
+import { ANY_POINT } from '../../src/sim/buggify-points.js';
 
 /** The scenario of the case. Throws UsageError, which names the part that is wrong, when the catalogue cannot run the case. */
 export function checkCase(run: Case, { scenarios, faults, bugs }: Pick<Catalogue, 'scenarios' | 'faults' | 'bugs'>): Scenario {
@@ -34,7 +35,7 @@ export function checkCase(run: Case, { scenarios, faults, bugs }: Pick<Catalogue
     }
   }
   for (const point of Object.keys(run.choices ?? {})) {
-    if (own(scenario.buggify, point) === undefined) {
+    if ((own(scenario.buggify, point) ?? own(scenario.buggify, ANY_POINT)) === undefined) {
       throw new UsageError(`the case enables ${unknown('buggify point', point, scenario, scenario.buggify)}`);
     }
   }

@@ -47,6 +47,7 @@ export const CASE_SCHEMA = z.strictObject({
           uses: z.array(z.enum(USES)),
           stops: z.boolean(),
           named: z.boolean().optional(),
+          unmarked: z.boolean().optional(),
           host: z.strictObject({ nth: z.int().min(1), clients: z.array(z.string()) }).optional(),
         })
         .optional(),

@@ -15,6 +15,8 @@ export const OPEN_CAPABILITIES: readonly Capability[] = [
   'database',
   'service',
   'resource',
+  'connections',
+  'simulation',
 ];
 
 /** Episodes on other hosts are numbered from here, so that their labels differ from those on the servers of the budget. */
@@ -43,3 +45,7 @@ export function onOtherHost(draw: FaultDraw, fault: Fault, scenario: DrawableSce
   while (random.chance(nth === 1 ? 1 : 2, 3)) nth++;
   return [{ ...draw, dormant: { ...dormancyOf(fault, isNamed), host: { nth, clients: scenario.clientHosts ?? [] } } }];
 }
+
+/** A named fault of services is dormant where no host is known as an outside service. It then acts on the hosts that there are. */
+export const onUnmarkedHosts = (draw: FaultDraw): FaultDraw =>
+  draw.dormant?.uses.includes('service') === true ? { ...draw, dormant: { ...draw.dormant, unmarked: true } } : draw;

@@ -20,8 +20,9 @@ import { randomOf } from '../../src/sim/random.js';
 import { type Budget, CAPABILITIES } from '../../src/core/seams.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions } from './case.js';
-import { onOtherHost, onServers, OPEN_CAPABILITIES, OTHER_HOST_EPISODES } from './dormant-faults.js';
+import { onOtherHost, onServers, onUnmarkedHosts, OPEN_CAPABILITIES, OTHER_HOST_EPISODES } from './dormant-faults.js';
 import { SECOND } from '../../src/core/time.js';
+import { ANY_POINT, BUGGIFY_ONE_IN } from '../../src/sim/buggify-points.js';
 
 export { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions };
 
@@ -45,8 +46,6 @@ const DENSEST_PER_MILLE = 600;
 const MILLE = 1_000;
 /** Episodes of a fault that is part of the run. */
 const SWARM_EPISODES: readonly number[] = [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 3];
-/** An active buggify point returns true once in so many calls. FoundationDB uses one in four. */
-const BUGGIFY_ONE_IN: readonly number[] = [2, 4, 4, 16, 64];
 const EVENTS_MAX = 20_000_000;
 const QUEUE_LENGTH_MAX = 200_000;
 /** Set-up, healing and the final reads each take at most the scenario's convergence time. */
@@ -168,12 +167,13 @@ function drawFaults(random: Random, scenario: DrawableScenario, budget: Budget, 
   if (scenario.isOpenEnded !== true) return draws;
   const faultOf = (one: FaultDraw): Fault => faults.find(({ id }) => id === one.id) as Fault; // it was drawn from these
   const isNamed = only !== undefined;
-  return [
+  const all = [
     ...draws.map((one) => onServers(one, faultOf(one), scenario, isNamed)),
     ...drawEpisodes(random, scenario, withOther, profile, options, OTHER_HOST_EPISODES).flatMap((one) =>
       onOtherHost(one, faultOf(one), scenario, isNamed && !draws.some(({ id }) => id === one.id), random.fork(`host of ${one.label}`)),
     ),
   ];
+  return isNamed ? all.map(onUnmarkedHosts) : all;
 }
 
 /** @param before episodes are numbered from the next number on. */
@@ -192,6 +192,7 @@ function drawEpisodes(
   // By id, so that the order of the catalogue does not matter.
   for (const fault of [...faults].sort((a, b) => (a.id < b.id ? -1 : 1))) {
     if (whyNotDrawable(fault, scenario, profile, budget) !== undefined) continue;
+    if (only === undefined && fault.onlyByName === true && scenario.isOpenEnded === true) continue;
     const own = random.fork(fault.id);
     const isIn = own.fork('in');
     if (only === undefined ? !chosen(profile, fault, density, isIn) : !only.includes(fault.id)) continue;
@@ -289,7 +290,7 @@ function drawBuggify(random: Random, points: readonly string[]): Record<string, 
   const active: Record<string, number> = {};
   for (const point of [...points].sort()) {
     const own = random.fork(`site ${point}`);
-    if (own.chance(1, 2)) active[point] = own.pick(BUGGIFY_ONE_IN);
+    if (point === ANY_POINT || own.chance(1, 2)) active[point] = own.pick(BUGGIFY_ONE_IN);
   }
   return active;
 }

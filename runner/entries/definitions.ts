@@ -74,6 +74,7 @@ const FAULT_FIELDS: OptionNames<Fault> = {
   summary: true,
   needs: true,
   onlyDatagrams: true,
+  onlyByName: true,
   variant: true,
   core: true,
   beyondBudget: true,

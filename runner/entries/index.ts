@@ -36,6 +36,8 @@ export type {
   HostContext,
   HostProgram,
   JsonValue,
+  LinkOptions,
+  LinkSettings,
   OperationHistory,
   Sim,
   SimulationOptions,

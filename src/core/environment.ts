@@ -6,6 +6,7 @@ import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
+import type { ServiceVerdict } from './seams.js';
 
 export type UncaughtHandler = (error: unknown, origin: 'uncaughtException' | 'unhandledRejection') => boolean;
 
@@ -44,6 +45,10 @@ export interface RunningProcess {
   expiresAfter(micros: Micros): void;
   /** Ends the process at once. Returns false if its supervisor starts it again. */
   exit(code: number): boolean;
+  /** What a fault does to a request that this process is about to handle. Undefined if it is handled normally. */
+  judgeRequest(from: NodeId, operation: string): ServiceVerdict | undefined;
+  /** Whether a fault fails this lookup of the name of another host. */
+  lookupFails(host: NodeId): boolean;
 }
 
 /** Serves one use of the outside world, named as in refusals (`net.Socket.connect`), or returns `NOT_PROVIDED`. */

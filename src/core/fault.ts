@@ -35,6 +35,8 @@ export interface Fault<Params extends FaultParams = FaultParams> {
   readonly onlyDatagrams?: boolean;
   /** It restarts servers with this variant of their settings, which simulations do not have. */
   readonly variant?: string;
+  /** Well-behaved services do not do this, so a `simulation()` has it only when it is named. */
+  readonly onlyByName?: boolean;
   /** The profile `calm` draws core faults only. */
   readonly core: boolean;
   /** The protocol need not survive it. Only the profile `beyond-budget` draws it. */

@@ -1,5 +1,5 @@
 /** How the programs of a scenario start, stop, crash and partition machines during a run. */
-import type { NodeId, Platform } from './ports.js';
+import type { Micros, NodeId, Platform } from './ports.js';
 import type { RunningProcess } from './environment.js';
 
 /**
@@ -11,6 +11,11 @@ export type RestartPolicy = 'never' | 'on-failure' | 'always';
 export interface HostOptions {
   /** `never` when left out. */
   readonly restart?: RestartPolicy;
+  /**
+   * The host stands for a service that somebody else runs. Faults never crash or pause it, and leave its disk and clock alone. Instead the
+   * `service/*` faults change its responses.
+   */
+  readonly outside?: boolean;
 }
 
 /** One machine. Its disk and clock outlive the processes that run on it. */
@@ -35,6 +40,20 @@ export interface HostHandle<T> {
 /** The program of each incarnation of a host. */
 export type HostStart<T> = (platform: Platform, process: RunningProcess) => Promise<T>;
 
+/** One host, or several. */
+export type HostGroup = NodeId | readonly NodeId[];
+
+/** What changes about a link. Whatever is left out stays as it is. */
+export interface LinkChange {
+  /** Drops all messages. */
+  readonly isCut?: boolean;
+  /** Keeps arriving messages, in their order, until it is false again. */
+  readonly isHolding?: boolean;
+  readonly latencyMicros?: Micros | undefined;
+  /** Connections send their lost messages again. */
+  readonly lossPerMille?: number;
+}
+
 /** Every program of a scenario gets this as `stage.hosts`. */
 export interface Hosts {
   /** A message finds the programs that were started before its sender, if they listen at once. */
@@ -43,4 +62,8 @@ export interface Hosts {
   partition(a: NodeId | readonly NodeId[], b: NodeId | readonly NodeId[]): void;
   /** Undoes every `partition`. */
   heal(): void;
+  /** Changes the links from these hosts to those, in one direction. */
+  changeLinks(from: HostGroup, to: HostGroup, change: LinkChange): void;
+  /** `buggify` of the platform of the process whose code calls this. */
+  buggify(point: string): boolean;
 }

@@ -38,7 +38,7 @@ export interface FaultDraw {
 }
 
 /** What a program can start to use in the middle of a run. */
-export const USES = ['network', 'datagrams', 'disk', 'database', 'service'] as const;
+export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections'] as const;
 export type Use = (typeof USES)[number];
 
 /** In the parameters of a dormant fault, stands for the host that wakes it. No host can have this name. */
@@ -55,6 +55,8 @@ export interface Dormancy {
   readonly stops: boolean;
   /** The user asked for it by its id, so it is reported even if it never wakes. */
   readonly named?: boolean;
+  /** A fault of services that the user asked for by its id. In a run without an outside service, it acts on every host that handles requests. */
+  readonly unmarked?: boolean;
   /** Selects the host that replaces `OTHER_HOST`: the `nth`, from 1, of those outside the budget that the fault can act on. */
   readonly host?: {
     readonly nth: number;

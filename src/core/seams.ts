@@ -111,7 +111,21 @@ export interface ServiceEvent {
   readonly node: NodeId;
   readonly service: string;
   readonly operation: string;
+  /** The service is a host that is not marked as `outside`. Only faults that the user has named act on it. */
+  readonly isUnmarked?: boolean;
 }
+
+/** A host looks up the name of another one, or writes to a connection with it. */
+export interface ConnectionEvent {
+  readonly seam: 'connection';
+  /** `respond` is the first write of a server after it has read something. Every other write is `send`. */
+  readonly operation: 'lookup' | 'send' | 'respond';
+  readonly from: NodeId;
+  readonly to: NodeId;
+}
+
+/** A lookup fails. A write is lost, and both ends of its connection are reset. */
+export type ConnectionVerdict = { readonly kind: 'fail' };
 
 export type ServiceVerdict =
   | { readonly kind: 'fail'; readonly code: ServiceErrorCode; readonly acted: boolean }
@@ -214,6 +228,7 @@ export interface Seams {
   disk: [DiskEvent, DiskVerdict];
   database: [DatabaseEvent, DatabaseVerdict];
   service: [ServiceEvent, ServiceVerdict];
+  connection: [ConnectionEvent, ConnectionVerdict];
   sandbox: [SandboxEvent, SandboxVerdict];
   timer: [TimerEvent, TimerVerdict];
   step: [StepEvent, StepVerdict];
@@ -249,7 +264,7 @@ export const NO_FAULTS: Judge = {
   },
 };
 
-/** Things in the world that a fault needs in order to have an effect. */
+/** Things in the world that a fault needs in order to have an effect. `connections` are TCP. Every `simulation()` offers `simulation`. */
 export const CAPABILITIES = [
   'network',
   'disk',
@@ -262,6 +277,8 @@ export const CAPABILITIES = [
   'cluster',
   'membership',
   'sandbox',
+  'connections',
+  'simulation',
 ] as const;
 export type Capability = (typeof CAPABILITIES)[number];
 
@@ -296,8 +313,11 @@ export interface World {
   /** The node that holds a role now (`primary`, `lease-holder`), as the scenario derives it from the trace. */
   role(name: string): NodeId | undefined;
   isUp(node: NodeId): boolean;
-  /** With `power`, the machine dies too: peers learn nothing, while that of a dead process closes its connections. */
-  kill(node: NodeId, reason: string, lost?: 'process' | 'power'): boolean;
+  /**
+   * With `power`, the machine dies too: peers learn nothing, while that of a dead process closes its connections. Unsynced data may be
+   * lost in both cases. With `memory` it is kept, as when the process alone is killed.
+   */
+  kill(node: NodeId, reason: string, lost?: 'process' | 'power' | 'memory'): boolean;
   /** Asks the program to stop (SIGTERM). It is killed if it does not stop in time. */
   stop(node: NodeId): boolean;
   /** Boots a dead node again from its disk. A node that is stopping boots after it has stopped. */

@@ -10,7 +10,7 @@ import { type EventDescriptions, type EventMeaning, meaningOf } from './event-de
 /** Emitted by the simulated world, not by the program. */
 export type WorldEvent =
   | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end' }
-  | { readonly type: 'boot'; readonly reason: 'start' | 'restart' }
+  | { readonly type: 'boot'; readonly reason: 'start' | 'restart'; readonly outside?: true }
   | { readonly type: 'kill'; readonly reason: string }
   | { readonly type: 'stop' }
   | { readonly type: 'exit'; readonly code?: number }

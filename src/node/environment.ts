@@ -20,6 +20,7 @@ import { computeHere } from './zlib-streams.js';
 import type { Call } from '../core/ambient.js';
 import type { EventDescription } from '../core/event-descriptions.js';
 import type { Handled } from '../simulation/simulation-events.js';
+import { injectServiceFaults } from './http/service-faults.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -85,6 +86,7 @@ function serves({ log, process }: NodeProcess, server: net.Server): () => void {
     handles(message.socket, `${message.method ?? ''} ${message.url ?? ''}`, HTTP_REQUEST),
   );
   server.prependListener('service-command', handles);
+  injectServiceFaults(process, server);
   return limitRequests(server);
 }
 

@@ -1,8 +1,8 @@
 /** Errors as Node makes them from the answers of an operating system. */
 import { constants } from 'node:os';
 
-/** Of libuv, not of the operating system. */
-const ENOTFOUND = -3008;
+/** Of libuv and its resolver, not of the operating system. */
+const RESOLVER_ERRORS = { ENOTFOUND: -3008, EAI_AGAIN: -3001, ETIMEOUT: undefined } as const;
 
 export type SystemErrorCode =
   | 'EADDRINUSE'
@@ -12,7 +12,7 @@ export type SystemErrorCode =
   | 'EHOSTUNREACH'
   | 'EPIPE'
   | 'ETIMEDOUT'
-  | 'ENOTFOUND';
+  | keyof typeof RESOLVER_ERRORS;
 
 /** @param about follows the code in the message: `connect ECONNREFUSED 10.0.0.1:80`. */
 export function systemError(
@@ -21,6 +21,6 @@ export function systemError(
   about = '',
   fields: Readonly<Record<string, unknown>> = {},
 ): NodeJS.ErrnoException {
-  const errno = code === 'ENOTFOUND' ? ENOTFOUND : -constants.errno[code];
+  const errno = code === 'ENOTFOUND' || code === 'EAI_AGAIN' || code === 'ETIMEOUT' ? RESOLVER_ERRORS[code] : -constants.errno[code];
   return Object.assign(new Error(`${syscall} ${code}${about === '' ? '' : ` ${about}`}`), { errno, code, syscall, ...fields });
 }

@@ -12,6 +12,7 @@ import type { Incarnation } from './host.js';
 import type { Kernel } from './kernel.js';
 import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, World } from '../core/seams.js';
 import { Steps } from './steps.js';
+import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, ServiceEvent, World } from '../core/seams.js';
 import { WakeUps, withHost } from './wake-ups.js';
 
 /** The world that strikes can change, without the parts that differ between faults. */
@@ -228,7 +229,9 @@ export class FaultPlan implements Judge {
     const instances = this.#active.get(event.seam);
     if (instances === undefined) return undefined;
     const now = this.#kernel.now();
+    const onlyNamed = event.seam === 'service' && (event as ServiceEvent).isUnmarked === true;
     for (const instance of instances) {
+      if (onlyNamed && instance.draw.dormant?.unmarked !== true) continue;
       const verdict = instance.fault.judge?.(event, instance.params, instance.random, now - instance.startedAt);
       if (verdict !== undefined && this.#mayAnswer(event, verdict)) {
         instance.fired++;

@@ -8,7 +8,7 @@ import type { Machine } from './machine.js';
 import type { Network } from './network.js';
 import type { Process } from './process.js';
 import { resume } from './world.js';
-import type { RestartPolicy, HostOptions, HostHandle, HostStart, Hosts } from '../core/hosts.js';
+import type { HostGroup, LinkChange, RestartPolicy, HostOptions, HostHandle, HostStart, Hosts } from '../core/hosts.js';
 
 export interface HostControlOptions {
   readonly kernel: Kernel;
@@ -31,6 +31,7 @@ export class HostControl implements Hosts {
   readonly #options: HostControlOptions;
   readonly #policies = new Map<NodeId, RestartPolicy>();
   readonly #started = new Set<NodeId>();
+  readonly #outside = new Set<NodeId>();
   readonly #down = new Map<NodeId, (() => void)[]>();
   /** Hosts that the scenario has stopped or crashed, or that have ended. Healing does not restart them. */
   readonly #leftDown = new Set<NodeId>();
@@ -60,7 +61,8 @@ export class HostControl implements Hosts {
     };
     const machine = make(name, run, random);
     this.supervise(name, options.restart ?? 'never');
-    servers.push(machine);
+    if (options.outside === true) this.#outside.add(name);
+    else servers.push(machine);
     this.#started.add(name);
     // In the order of their starts: a client finds the servers that were started before it.
     const now = kernel.now();
@@ -68,17 +70,29 @@ export class HostControl implements Hosts {
     return this.#handle(machine, finished);
   }
 
-  partition(a: NodeId | readonly NodeId[], b: NodeId | readonly NodeId[]): void {
-    for (const one of [a].flat()) {
-      for (const other of [b].flat()) {
-        for (const name of [one, other]) if (!this.#options.isKnown(name)) throw new UsageError(`there is no host '${name}' to cut off`);
-        this.#options.network.cut(one, other);
-      }
-    }
+  partition(a: HostGroup, b: HostGroup): void {
+    this.changeLinks(a, b, { isCut: true });
+    this.changeLinks(b, a, { isCut: true });
   }
 
   heal(): void {
-    this.#options.network.mend();
+    this.#options.network.links.changeAll({ isCut: false });
+  }
+
+  changeLinks(from: HostGroup, to: HostGroup, change: LinkChange): void {
+    const unknown = [from, to].flat().find((name) => !this.#options.isKnown(name));
+    if (unknown !== undefined) throw new UsageError(`there is no host '${unknown}' to cut off or to change a link of; start it first`);
+    for (const one of [from].flat()) for (const other of [to].flat()) this.#options.network.links.change(one, other, change);
+  }
+
+  buggify(point: string): boolean {
+    return this.#options.kernel.current?.running?.platform.buggify(point) ?? false;
+  }
+
+  /** Whether faults may change the responses of this host: `unmarked` if only faults that the user named may. */
+  serviceKind(node: NodeId): 'outside' | 'unmarked' | undefined {
+    if (this.#outside.size === 0) return 'unmarked';
+    return this.#outside.has(node) ? 'outside' : undefined;
   }
 
   supervise(node: NodeId, policy: RestartPolicy): void {

@@ -14,12 +14,13 @@ import type { Kernel } from './kernel.js';
 import type { Network } from './network.js';
 import type { Process } from './process.js';
 import { SimSandboxes } from './sandboxes.js';
-import type { Seams } from '../core/seams.js';
+import type { Seams, ServiceVerdict } from '../core/seams.js';
 import type { SimServices } from './services.js';
 import type { SimTcp } from './tcp.js';
 import { UsageError } from '../core/usage-error.js';
 import type { OutputHash } from '../core/printed-output.js';
 import type { ProcessTimer } from '../core/ambient.js';
+import { outcomeOf } from './service-verdicts.js';
 
 /** Time from power-on or exec to the first instruction of the program. */
 const BOOT_MICROS_MIN: Micros = 1_000;
@@ -47,6 +48,8 @@ export interface MachineOptions {
   /** What happens to the output of the program: `kept` makes events of it. */
   readonly logs: 'kept' | 'printed' | 'kept and printed';
   readonly output: OutputHash;
+  /** See `HostControl.serviceKind`. */
+  serviceKind(): 'outside' | 'unmarked' | undefined;
   count(name: string, amount: number): void;
   readonly caveat: RunningProcess['caveat'];
   crashed(process: Process, error: unknown): void;
@@ -75,6 +78,8 @@ export class Machine {
   runningVariant: string | undefined;
   /** False from a power loss until a program runs again. Such a machine answers nothing. */
   hasPower = true;
+  /** Set for the next kill, which then takes only the process. */
+  keepsUnsynced = false;
 
   readonly #options: MachineOptions;
   readonly #buggify = new Map<string, Random>();
@@ -110,7 +115,7 @@ export class Machine {
     kernel.after(bootMicros, process, 'boot', () => {
       process.booted = true;
       this.hasPower = true;
-      kernel.emit(process, { type: 'boot', reason });
+      kernel.emit(process, this.#options.serviceKind() === 'outside' ? { type: 'boot', reason, outside: true } : { type: 'boot', reason });
       const platform = this.#platform(process);
       program(platform, this.runningVariant, this.#running(process, platform)).then(
         () => this.end(process, 'exit'),
@@ -152,7 +157,8 @@ export class Machine {
     if (this.process !== process) return;
     this.process = undefined;
     this.#options.tcp.ended(process);
-    this.disk.crash(how);
+    this.disk.crash(this.keepsUnsynced ? 'process' : how);
+    this.keepsUnsynced = false;
     if (how === 'machine') this.#options.ended(process, 'kill');
     if (!this.#restartWhenDown) return;
     this.#restartWhenDown = false;
@@ -285,8 +291,21 @@ export class Machine {
       },
       expiresAfter: (micros) => kernel.steps?.expiresAfter(micros),
       exit: (code) => exited(process, code),
+      judgeRequest: (from, operation) => this.#judgeRequest(process, from, operation),
+      lookupFails: (to) =>
+        kernel.judge.active('connection') &&
+        kernel.judge.ask({ seam: 'connection', operation: 'lookup', from: this.node, to }) !== undefined,
     };
     return process.running;
+  }
+
+  #judgeRequest(process: Process, from: NodeId, operation: string): ServiceVerdict | undefined {
+    const { kernel } = this.#options;
+    const kind = kernel.judge.active('service') && from !== this.node ? this.#options.serviceKind() : undefined;
+    if (kind === undefined) return undefined;
+    const verdict = kernel.judge.ask({ seam: 'service', node: from, service: this.node, operation, isUnmarked: kind === 'unmarked' });
+    if (verdict !== undefined) kernel.emit(process, { type: 'service', service: this.node, operation, outcome: outcomeOf(verdict) });
+    return verdict;
   }
 
   #platform(process: Process): Platform {

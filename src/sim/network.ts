@@ -4,12 +4,14 @@
  * is sent and again when it would arrive, so a partition also drops messages on their way. A sender learns nothing.
  */
 import { decodeFrame, encodeFrame } from '../core/frame.js';
-import { MESSAGE_BYTES_MAX, type MessageHandler, type Micros, type NodeId, PortError, type Random, type Transport } from '../core/ports.js';
+import type { Micros, NodeId, Random, Transport } from '../core/ports.js';
 import type { NetworkShape } from '../core/run.js';
 import type { Incarnation, StreamLink, StreamMessage } from './host.js';
 import type { Kernel } from './kernel.js';
 import type { Process } from './process.js';
 import type { PacketEvent, PacketVerdict } from '../core/seams.js';
+import { Links } from './links.js';
+import { Endpoint } from './endpoint.js';
 
 const LOOPBACK_MICROS: Micros = 20;
 /** The sender of stray messages. No node has this name. */
@@ -73,13 +75,13 @@ export class Network implements StreamLink {
   #messages = 0;
 
   readonly #topicOf: TopicOf | undefined;
-  /** Ordered pairs of hosts that a scenario has partitioned. */
-  readonly #cuts = new Map<NodeId, Set<NodeId>>();
+  readonly links: Links;
 
   constructor(kernel: Kernel, shape: NetworkShape, topicOf?: TopicOf) {
     this.#kernel = kernel;
     this.#shape = shape;
     this.#topicOf = topicOf;
+    this.links = new Links(kernel);
   }
 
   /** Messages sent, lost and damaged, by name. */
@@ -98,21 +100,6 @@ export class Network implements StreamLink {
   limitConnections(node: NodeId, max: number | undefined): void {
     if (max === undefined) this.#connectionsMax.delete(node);
     else this.#connectionsMax.set(node, max);
-  }
-
-  /** Partitions a pair of hosts in both directions until `mend`. */
-  cut(a: NodeId, b: NodeId): void {
-    for (const [from, to] of [
-      [a, b],
-      [b, a],
-    ] as const) {
-      const cut = this.#cuts.get(from) ?? new Set();
-      this.#cuts.set(from, cut.add(to));
-    }
-  }
-
-  mend(): void {
-    this.#cuts.clear();
   }
 
   /** Sends an empty message from an unknown sender to a node. */
@@ -225,7 +212,9 @@ export class Network implements StreamLink {
     this.#deliver(pair, datagram);
   }
 
-  #deliver(pair: Pair, datagram: Datagram): void {
+  #deliver(pair: Pair, datagram: Datagram, isReleased = false): void {
+    if (isReleased) this.#kernel.cause = datagram.sent;
+    else if (this.links.find(pair.from, pair.to)?.holds(() => this.#deliver(pair, datagram, true)) === true) return;
     const { number, from } = datagram;
     const endpoint = this.#endpoints.get(pair.to);
     if (endpoint === undefined || !endpoint.listening) return this.#lose(undefined, from, pair.to, number, datagram.sent, 'nobody listens');
@@ -300,7 +289,8 @@ export class Network implements StreamLink {
   }
 
   /** Delivers in the order of sending. A message that arrives early waits for the earlier ones. */
-  #handOver(pair: Pair, entry: StreamEntry, state: 'arrived' | 'broken'): void {
+  #handOver(pair: Pair, entry: StreamEntry, state: 'arrived' | 'broken', isReleased = false): void {
+    if (!isReleased && this.links.find(pair.from, pair.to)?.holds(() => this.#handOver(pair, entry, state, true)) === true) return;
     entry.state = state;
     while (pair.stream[0] !== undefined && pair.stream[0].state !== 'travelling') {
       const head = pair.stream.shift() as StreamEntry; // the loop condition saw it
@@ -352,7 +342,8 @@ export class Network implements StreamLink {
     message: number,
     latencyMicros: Micros,
   ): PacketVerdict | undefined {
-    if (this.#cuts.size > 0 && this.#cuts.get(pair.from)?.has(pair.to) === true) return { kind: 'drop' };
+    const link = this.links.find(pair.from, pair.to);
+    if (link !== undefined && (link.isCut || (phase === 'send' && link.loses()))) return { kind: 'drop' };
     const judge = this.#kernel.judge;
     if (!judge.active('packet')) return undefined;
     const bytes = typeof content === 'number' ? content : content.length;
@@ -362,6 +353,8 @@ export class Network implements StreamLink {
 
   #latency(pair: Pair, bytes: number): Micros {
     if (pair.from === pair.to) return LOOPBACK_MICROS;
+    const fixed = this.links.find(pair.from, pair.to)?.latencyMicros;
+    if (fixed !== undefined) return fixed;
     const { jitterMicros, tailOneIn, tailMicros, bytesPerSecond } = this.#shape;
     let latency = pair.baseMicros;
     if (jitterMicros > 0) latency += pair.random.int(jitterMicros + 1);
@@ -444,46 +437,5 @@ function decodeDamaged(payload: Uint8Array, damage: NonNullable<Datagram['damage
     return decodeFrame(frame);
   } catch {
     return undefined;
-  }
-}
-
-class Endpoint implements Transport {
-  readonly self: NodeId;
-  #handler: MessageHandler | undefined;
-  #closed = false;
-
-  constructor(
-    readonly owner: Process,
-    readonly sendBytes: (to: NodeId, bytes: Uint8Array) => void,
-  ) {
-    this.self = owner.node;
-  }
-
-  get listening(): boolean {
-    return this.owner.alive && !this.#closed && this.#handler !== undefined;
-  }
-
-  send(to: NodeId, bytes: Uint8Array): void {
-    if (this.#closed) throw new PortError('closed', `transport of ${this.self} is closed`);
-    if (!(bytes instanceof Uint8Array)) throw new PortError('invalid-argument', `a message is a Uint8Array, not ${typeof bytes}`);
-    if (bytes.length > MESSAGE_BYTES_MAX) {
-      throw new PortError('too-large', `message of ${bytes.length} bytes to ${to}; the most is ${MESSAGE_BYTES_MAX}`);
-    }
-    this.sendBytes(to, bytes);
-  }
-
-  listen(handler: MessageHandler): void {
-    if (this.#closed) throw new PortError('closed', `transport of ${this.self} is closed`);
-    if (this.#handler !== undefined) throw new PortError('in-use', `transport of ${this.self} has a handler already`);
-    this.#handler = handler;
-  }
-
-  deliver(from: NodeId, bytes: Uint8Array): void {
-    this.#handler?.(from, bytes);
-  }
-
-  close(): Promise<void> {
-    this.#closed = true;
-    return Promise.resolve();
   }
 }

@@ -18,6 +18,8 @@ export interface ResultInput {
   readonly sometimes: Readonly<Record<string, number>>;
   readonly caveats: readonly Caveat[];
   readonly outputHash: string | undefined;
+  /** Replaces the buggify points of the case. */
+  readonly choices: Case['choices'] | undefined;
   readonly recorded: boolean;
 }
 
@@ -36,7 +38,7 @@ export function resultOf(input: ResultInput): Run {
   return {
     seed: run.seed,
     scenario: run.scenario,
-    case: run,
+    case: input.choices === undefined ? run : { ...run, choices: input.choices },
     verdict,
     withinBudget: input.withinBudget,
     ...(reason === undefined ? {} : { reason }),

@@ -28,6 +28,7 @@ import { resume, simulatedWorld } from './world.js';
 import { OutputHash } from '../core/printed-output.js';
 import type { Simulated, SimulateOptions } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
+import { BuggifyPoints } from './buggify-points.js';
 
 /** How often convergence is checked after healing. */
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;
@@ -86,7 +87,7 @@ export class Simulation<Parts> {
   readonly #caveats = new Map<string, Caveat>();
   readonly #output = new OutputHash();
   readonly #counts = new Map<string, number>();
-  readonly #buggify: ReadonlyMap<string, number>;
+  readonly #buggify: BuggifyPoints;
   readonly #busyClients = new Set<NodeId>();
   #phase: Phase = 'setup';
   #isCut = false;
@@ -100,11 +101,11 @@ export class Simulation<Parts> {
     this.#case = run;
     this.#options = options;
     this.#scenario = scenario;
-    this.#buggify = new Map(Object.entries(run.choices ?? {}));
     const { redraw } = options;
     const isRedrawn = redraw === undefined ? undefined : (): boolean => this.#now() > redraw.afterMicros;
     const random = redraw === undefined || isRedrawn === undefined ? randomOf(run.seed) : redrawnRandomOf(run.seed, isRedrawn, redraw.nth);
     this.#random = random;
+    this.#buggify = new BuggifyPoints(run.choices ?? {}, random.fork('buggify'));
     this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run));
     this.#convergence = scenario.convergence?.();
     this.#goals = Object.entries(scenario.sometimes ?? {}).map(([name, goal]) => {
@@ -405,8 +406,9 @@ export class Simulation<Parts> {
             : 'kept'
           : 'printed',
       output: this.#output,
+      serviceKind: () => this.#hosts.serviceKind(node),
       // Like faults, buggify points are active only in the chaos phase.
-      buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.get(point) : undefined),
+      buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.oneIn(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       crashed: (process, error) => this.#crash(process, error),
@@ -472,6 +474,7 @@ export class Simulation<Parts> {
       sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
       caveats: [...this.#caveats.values()],
       outputHash: this.#output.digest(),
+      choices: this.#buggify.named(),
       recorded: this.#options.record === true,
     });
   }

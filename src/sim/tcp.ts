@@ -217,12 +217,17 @@ class End implements TcpConnection {
   #hasEnded = false;
   #isEndSent = false;
   #isClosed = false;
+  /** A fault has reset it. Nothing more is sent. */
+  #isBroken = false;
   /** Bytes that the peer has not read. */
   #unreadThere = 0;
   /** Bytes read here that the peer does not know of. */
   #readHere = 0;
   #sent = 0;
   #received = 0;
+  readonly #isServer: boolean;
+  /** Whether the program has read something since it last wrote. */
+  #hasRead = false;
 
   constructor(tcp: SimTcp, owner: Incarnation, local: TcpAddress, remote: TcpAddress, handler?: TcpHandler) {
     this.#tcp = tcp;
@@ -230,7 +235,8 @@ class End implements TcpConnection {
     this.local = local;
     this.remote = remote;
     this.handler = handler;
-    this.#isConnected = handler === undefined;
+    this.#isServer = handler === undefined;
+    this.#isConnected = this.#isServer;
   }
 
   get isClosed(): boolean {
@@ -248,6 +254,7 @@ class End implements TcpConnection {
   send(bytes: Uint8Array, accepted: () => void): void {
     this.#tcp.host.steps?.message(this.owner, 'send', this.remote.node, bytes);
     if (!this.owner.alive) return;
+    if (this.#isBrokenByFault()) return accepted();
     this.#waiting.push({ bytes, accepted });
     this.#sendWaiting();
   }
@@ -356,12 +363,27 @@ class End implements TcpConnection {
     }
   }
 
+  /** Asks the faults about a write. The kernel accepts it either way, and the program learns of a reset afterwards. */
+  #isBrokenByFault(): boolean {
+    if (this.#isBroken) return true;
+    const { host } = this.#tcp;
+    const [from, to] = [this.local.node, this.remote.node];
+    const operation = this.#isServer && this.#hasRead ? 'respond' : 'send';
+    this.#hasRead = false;
+    if (!this.#isConnected || from === to || !host.judge.active('connection')) return false;
+    if (host.judge.ask({ seam: 'connection', operation, from, to }) === undefined) return false;
+    this.#transmit({ kind: 'reset' });
+    this.#isBroken = true;
+    host.after(0, this.owner, 'connection', () => this.fail('reset'));
+    return true;
+  }
+
   #hasUnread(): boolean {
     return this.#inbox.some(({ item }) => item !== 'end');
   }
 
   #transmit(segment: Segment, sender: 'process' | 'machine' = 'process'): void {
-    if (this.peer === undefined) return;
+    if (this.peer === undefined || this.#isBroken) return;
     this.#tcp.carry(this, this.peer, segment, this.#sent++, sender === 'process' ? this.owner : undefined);
   }
 
@@ -382,6 +404,7 @@ class End implements TcpConnection {
     const { item, cause } = received;
     if (cause !== undefined) this.#tcp.host.cause = cause;
     if (item === 'end') return this.handler.ended();
+    this.#hasRead = true;
     this.#readHere += item.length;
     if (this.#readHere >= WINDOW_BYTES / 2) {
       this.#transmit({ kind: 'read', bytes: this.#readHere });

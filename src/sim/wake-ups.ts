@@ -9,10 +9,11 @@ const SEAM_OF: Readonly<Record<Use, Seam>> = {
   disk: 'disk',
   database: 'database',
   service: 'service',
+  connections: 'connection',
 };
 
 /** What a host has for itself. A fault of such a device waits for a host that uses it. */
-const isDevice = (use: Use): boolean => SEAM_OF[use] !== 'packet';
+const isDevice = (use: Use): boolean => SEAM_OF[use] !== 'packet' && use !== 'connections';
 
 /** A server handles requests, listens on a port or has a supervisor. Only such a host is expected to survive a restart. */
 type Fact = Use | 'boots' | 'serves';
@@ -30,6 +31,7 @@ export class WakeUps {
   readonly #facts = new Map<NodeId, Set<Fact>>();
   readonly #budgeted: readonly NodeId[];
   #seams: ReadonlySet<Seam> = new Set();
+  #awaitsNamedService = false;
 
   /** @param budgeted the servers and clients of the budget, which other faults cover. */
   constructor(budgeted: readonly NodeId[]) {
@@ -39,6 +41,7 @@ export class WakeUps {
   /** `wake` is called at most once, with the host that replaces `OTHER_HOST`. */
   add(dormancy: Dormancy, wake: Sleeper['wake']): void {
     this.#sleepers.add({ dormancy, wake, candidates: [] });
+    this.#awaitsNamedService ||= dormancy.unmarked === true;
     this.#seams = new Set([...this.#seams, ...dormancy.uses.map((use) => SEAM_OF[use])]);
   }
 
@@ -48,10 +51,13 @@ export class WakeUps {
 
   /** Called before the faults judge the event, so that the first use can fail too. */
   see(event: SeamEvent): void {
+    // Otherwise every HTTP server would wake the faults of services.
+    if (event.seam === 'service' && event.isUnmarked === true && !this.#awaitsNamedService) return;
     if (event.seam === 'packet') {
       this.learn(event.from, 'network');
       if (event.carrier === 'datagram') this.learn(event.from, 'datagrams');
-    } else if (event.seam === 'disk' || event.seam === 'database' || event.seam === 'service') this.learn(event.node, event.seam);
+    } else if (event.seam === 'connection') this.learn(event.from, 'connections');
+    else if (event.seam === 'disk' || event.seam === 'database' || event.seam === 'service') this.learn(event.node, event.seam);
   }
 
   learn(node: NodeId, fact: Fact): void {

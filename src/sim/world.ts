@@ -47,6 +47,7 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
       const machine = server(node);
       if (!mayFell(machine) || machine.process === undefined) return false;
       if (lost === 'power') machine.hasPower = false;
+      machine.keepsUnsynced = lost === 'memory';
       kernel.kill(machine.process, reason);
       return true;
     },

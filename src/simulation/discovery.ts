@@ -15,6 +15,8 @@ export interface Discovery {
   readonly hosts: readonly NodeId[];
   /** Hosts whose program ends by itself. */
   readonly clients: readonly NodeId[];
+  /** Hosts that stand for outside services. */
+  readonly outside: readonly NodeId[];
   readonly goals: readonly string[];
   readonly offers: readonly Capability[];
   /** Whether hosts send single messages, and not only bytes over connections. */
@@ -23,7 +25,7 @@ export interface Discovery {
 }
 
 const TEST_HOST: NodeId = 'test';
-const ALWAYS_OFFERED: readonly Capability[] = ['schedule', 'clock'];
+const ALWAYS_OFFERED: readonly Capability[] = ['schedule', 'clock', 'simulation'];
 /** Which events show that a simulation uses something that faults can act on. */
 const SHOWN_BY: Readonly<Record<string, Capability>> = { send: 'network', disk: 'disk', database: 'database', service: 'service' };
 const LATENCY_MICROS: Micros = 500;
@@ -53,6 +55,7 @@ const caseOf = ({ id, convergenceMicros }: Scenario): Case => ({
 
 export async function discover(simulation: Scenario, watching: Watching = {}): Promise<Discovery> {
   const booted = new Set<NodeId>();
+  const outside = new Set<NodeId>();
   const ended = new Set<NodeId>();
   const stopped = new Set<NodeId>();
   const goals = new Set<string>();
@@ -63,7 +66,9 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
   const recorder = ({ node, body, at }: TraceEvent): void => {
     endAt = at;
     if (body.type === 'phase' && 'phase' in body && body.phase === 'chaos') chaosAt = at;
-    if (body.type === 'boot' && node !== TEST_HOST) booted.add(node);
+    if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);
+    if (body.type === 'handle' && outside.has(node)) offers.add('service');
+    if (body.type === 'send' && 'port' in body) offers.add('connections');
     if (body.type === 'stop') stopped.add(node);
     if (body.type === 'exit' && node !== TEST_HOST && !stopped.has(node)) ended.add(node);
     if (body.type === 'goal' && 'goal' in body) goals.add(body.goal as string);
@@ -74,5 +79,13 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
   await simulate(caseOf(simulation), { scenario: simulation, faults: [], recorder, ...watching });
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
-  return { hosts, clients: [...ended], goals: [...goals].sort(), offers: [...offers], sendsDatagrams, micros: endAt - chaosAt };
+  return {
+    hosts,
+    clients: [...ended],
+    outside: [...outside],
+    goals: [...goals].sort(),
+    offers: [...offers],
+    sendsDatagrams,
+    micros: endAt - chaosAt,
+  };
 }

@@ -7,6 +7,8 @@ import { sleeper } from './sleeper.js';
 import { type OptionNames, wrongOption } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
+import type { RunningProcess } from '../core/environment.js';
+import { handleUnder } from './service-faults.js';
 
 type Answer =
   | { readonly kind: 'answer'; readonly body: JsonValue }
@@ -63,8 +65,11 @@ export interface OwnContext {
   readonly handles: () => boolean;
 }
 
-/** @param hostNames names of all hosts that have been started, for requests to one that does not exist. */
-export function hostContext(platform: Platform, hostNames: () => readonly string[]): OwnContext {
+/**
+ * @param hostNames names of all hosts that have been started, for requests to one that does not exist.
+ * @param judge what faults of outside services do to a request.
+ */
+export function hostContext(platform: Platform, hostNames: () => readonly string[], judge?: RunningProcess['judgeRequest']): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
   const waiting = new Map<number, (answer: Answer) => void>();
@@ -77,9 +82,15 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
       transport.send(from, encode({ ...message, to: from, session: question.session, id: question.id }));
     if (handler === undefined) return reply({ kind: 'refused' });
     if (question.kind === 'probe') return reply({ kind: 'answer', body: null });
-    tracer.emit({ type: 'handle', from, request: question.id, body: question.body } satisfies HostEvent);
+    const own = handler;
+    const handle = (): Promise<JsonValue> | JsonValue => {
+      tracer.emit({ type: 'handle', from, request: question.id, body: question.body } satisfies HostEvent);
+      return own(question.body, from);
+    };
+    const verdict = judge?.(from, 'request');
     try {
-      reply({ kind: 'answer', body: (await handler(question.body, from)) ?? null });
+      const body = await (verdict === undefined ? handle() : handleUnder(verdict, handle, clock));
+      reply({ kind: 'answer', body: body ?? null });
     } catch (error) {
       reply({ kind: 'failed', message: messageOf(error) });
     }

@@ -8,7 +8,7 @@ import { checkOptions, type OptionNames } from '../core/options.js';
 import type { HostHandle, HostOptions, Hosts, HostStart, RestartPolicy } from '../core/hosts.js';
 
 const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = { env: true, args: true, files: true };
-const HOST_OPTIONS: OptionNames<HostOptions & ProgramOptions> = { restart: true, ...PROGRAM_OPTIONS };
+const HOST_OPTIONS: OptionNames<HostOptions & ProgramOptions> = { restart: true, outside: true, ...PROGRAM_OPTIONS };
 const RESTART_POLICIES: readonly RestartPolicy[] = ['never', 'on-failure', 'always'];
 
 function checkHostOptions(name: string, program: unknown, options: (HostOptions & ProgramOptions) | undefined): void {
@@ -47,7 +47,7 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
       return start(name, (_platform, process) => run(process), options);
     }
     const run = async (own: Platform, process: RunningProcess): Promise<T> => {
-      const { context, handles } = hostContext(own, () => started);
+      const { context, handles } = hostContext(own, () => started, process.judgeRequest);
       const value = await program(context);
       return handles() || process.tcp.isListening() ? await new Promise<never>(() => undefined) : value;
     };

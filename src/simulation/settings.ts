@@ -29,17 +29,29 @@ export function checkFaults(owner: string, faults: unknown): void {
   );
 }
 
-function checkValues(owner: string, { faults, timeoutMs, latencyMs, lossPercent, crashesMax }: SimulationOptions): void {
-  const check = (name: string, value: number | undefined, wanted: string, isRight: (value: number) => boolean): void => {
-    if (value === undefined || (Number.isFinite(value) && isRight(value))) return;
-    throw new UsageError(`${owner}: ${name} must be ${wanted}, not ${typeof value === 'number' ? value : JSON.stringify(value)}`);
-  };
-  checkFaults(owner, faults);
-  check('timeoutMs', timeoutMs, 'above 0', (ms) => ms > 0);
-  check('latencyMs', latencyMs, 'a number from 0', (ms) => ms >= 0);
-  check('lossPercent', lossPercent, 'from 0 to 100', (percent) => percent >= 0 && percent <= 100);
-  check('lossPercent', lossPercent, `0 or at least ${LOSS_PERCENT_STEP}`, (percent) => percent === 0 || percent >= LOSS_PERCENT_STEP / 2);
-  check('crashesMax', crashesMax, 'a whole number from 0', (count) => Number.isInteger(count) && count >= 0);
+function check(owner: string, name: string, value: number | undefined, wanted: string, isRight: (value: number) => boolean): void {
+  if (value === undefined || (Number.isFinite(value) && isRight(value))) return;
+  throw new UsageError(`${owner}: ${name} must be ${wanted}, not ${typeof value === 'number' ? value : JSON.stringify(value)}`);
+}
+
+/** Throws UsageError for a latency or loss out of range. */
+export function checkNetwork(owner: string, { latencyMs, lossPercent }: Pick<SimulationOptions, 'latencyMs' | 'lossPercent'>): void {
+  check(owner, 'latencyMs', latencyMs, 'a number from 0', (ms) => ms >= 0);
+  check(owner, 'lossPercent', lossPercent, 'from 0 to 100', (percent) => percent >= 0 && percent <= 100);
+  check(
+    owner,
+    'lossPercent',
+    lossPercent,
+    `0 or at least ${LOSS_PERCENT_STEP}`,
+    (percent) => percent === 0 || percent >= LOSS_PERCENT_STEP / 2,
+  );
+}
+
+function checkValues(owner: string, options: SimulationOptions): void {
+  checkFaults(owner, options.faults);
+  check(owner, 'timeoutMs', options.timeoutMs, 'above 0', (ms) => ms > 0);
+  checkNetwork(owner, options);
+  check(owner, 'crashesMax', options.crashesMax, 'a whole number from 0', (count) => Number.isInteger(count) && count >= 0);
 }
 
 const networkOf = ({ latencyMs, lossPercent }: SimulationOptions): Partial<NetworkShape> => ({

@@ -5,7 +5,7 @@ import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
 import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../core/environment.js';
-import type { HostHandle, HostOptions } from '../core/hosts.js';
+import type { HostGroup, HostHandle, HostOptions } from '../core/hosts.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
@@ -35,10 +35,23 @@ export interface Sim {
    * process has modules of its own, so a restarted one begins anew.
    */
   host(name: string, entryModule: string, options?: HostOptions & ProgramOptions): HostHandle<number>;
-  /** Cuts the connection between two hosts, or two groups of hosts, in both directions. */
-  partition(a: string | readonly string[], b: string | readonly string[]): void;
+  /** Drops all messages between two hosts, or two groups of hosts. */
+  partition(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
   /** Undoes every `partition`. */
   heal(): void;
+  /** Undoes the partition between these hosts only. */
+  heal(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
+  /** Keeps the messages between these hosts back, including those on their way. None is lost. */
+  hold(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
+  /** Delivers the held messages in their order, and lets new ones pass. */
+  release(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
+  /** Sets the latency or loss between these hosts from now on. */
+  link(a: HostGroup, b: HostGroup, settings: LinkSettings): void;
+  /**
+   * Whether to take a rare but legal path now, such as a retry or a tiny batch. Each name is active in about a quarter of the seeds, and returns
+   * true now and then in these. Always false with `faults: 'none'`. A program that is started as a module calls `process.buggify?.(name)`.
+   */
+  buggify(name: string): boolean;
 
   /** Waits in simulated time. Tasks that wake at the same moment go on a few microtasks or turns of the event loop apart, as the seed decides. */
   sleep(ms: number): Promise<void>;
@@ -66,6 +79,18 @@ export interface Sim {
   history(model: HistoryModelName, options?: HistoryOptions): OperationHistory;
   /** A coverage goal: a storm reports it when no seed reached it with a true condition. */
   sometimes(name: string, condition?: boolean): void;
+}
+
+export interface LinkOptions {
+  /** Applies only to messages from the first hosts to the second. Both directions by default. */
+  readonly oneWay?: boolean;
+}
+
+export interface LinkSettings extends LinkOptions {
+  /** How long every message takes. */
+  readonly latencyMs?: number;
+  /** Messages of 100 that get lost. Connections send theirs again. */
+  readonly lossPercent?: number;
 }
 
 export interface HistoryOptions {

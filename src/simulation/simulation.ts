@@ -18,6 +18,8 @@ import { sleeper } from './sleeper.js';
 import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { SIMULATION_OPTIONS, withSettings } from './settings.js';
+import { ANY_POINT } from '../sim/buggify-points.js';
+import { linkControl } from './links.js';
 
 /** The machine on which the user's function runs. Faults never act on it. */
 const TEST_HOST: NodeId = 'test';
@@ -56,7 +58,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
   const owner = `simulation '${name}'`;
   checkOptions(owner, options, SIMULATION_OPTIONS);
-  let discovery: Discovery = { hosts: [], clients: [], goals: [], offers: [], sendsDatagrams: true, micros: 0 };
+  let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0 };
   const checks = new Attached<object, Checks>();
 
   const workloadNow = (): SimulationWorkload => ({
@@ -89,6 +91,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     },
     parts: { program },
     faults: 'none',
+    buggify: { [ANY_POINT]: 'every point that the program names' },
     ambient: 'adopt',
     startsHosts: true,
     isOpenEnded: true,
@@ -104,7 +107,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     small: () => ({ workload: workloadNow(), chaosMicros: scenario.convergenceMicros, readyMicros: 0, seed: 0 }),
     budget: (workload, chaosMicros) => ({
       nodes: workloadOf({ workload }).hosts,
-      clients: [TEST_HOST],
+      // Like the test, outside services may be cut off but are never killed.
+      clients: [TEST_HOST, ...discovery.outside],
       downMax: 1,
       lyingDisksMax: 0,
       clockSkewMicrosMax: SKEW_MICROS_MAX,
@@ -132,8 +136,8 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
   let drawn = 0;
   return {
     host: hostStarter(hosts, environment),
-    partition: (a, b) => hosts.partition(a, b),
-    heal: () => hosts.heal(),
+    ...linkControl(hosts),
+    buggify: (name) => hosts.buggify(name),
     sleep: sleeper(platform),
     now: () => (clock.monotonicMicros() - begun) / 1_000,
     random: repeatingRandom(random),

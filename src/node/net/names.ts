@@ -1,6 +1,6 @@
 /** `dns` for simulated processes: the names and addresses of the hosts of a run. */
 import type { RunningProcess } from '../../core/environment.js';
-import { findHost } from './sockets.js';
+import { findHost, lookupFailure } from './sockets.js';
 import { systemError } from '../system-error.js';
 
 interface Found {
@@ -17,6 +17,8 @@ type LookupCallback = (error: Error | null, address?: string | readonly Found[],
 function look(process: RunningProcess, host: string, call: string): Found {
   const node = findHost(process, host);
   if (node === undefined) throw systemError('ENOTFOUND', call, host, { hostname: host });
+  const failure = lookupFailure(process, host, call);
+  if (failure !== undefined) throw failure;
   return { address: node === process.node && host !== node ? '127.0.0.1' : process.names.addressOf(node), family: 4 };
 }
 

@@ -64,6 +64,13 @@ function portOf(port: number | string): number {
 export const findHost = (process: RunningProcess, host: string): NodeId | undefined =>
   LOOPBACK.test(host) || ANY_ADDRESS.has(host) ? process.node : process.names.find(host);
 
+/** The error of a lookup that a fault fails. Addresses and the host's own names need no resolver. */
+export function lookupFailure(process: RunningProcess, host: string, call: string): Error | undefined {
+  const node = net.isIP(host) === 0 ? findHost(process, host) : undefined;
+  if (node === undefined || node === process.node || !process.lookupFails(node)) return undefined;
+  return systemError(call === 'getaddrinfo' ? 'EAI_AGAIN' : 'ETIMEOUT', call, host, { hostname: host });
+}
+
 export function connect(process: RunningProcess, socket: net.Socket, args: readonly unknown[]): net.Socket {
   const [options, callback] = normalized<ConnectOptions>(args);
   const own = inside(socket);
@@ -92,6 +99,14 @@ export function connect(process: RunningProcess, socket: net.Socket, args: reado
   };
   const reach = (node: NodeId): void => open(process, socket, handle, { node, port });
   const found = path === undefined ? findHost(process, host) : process.node;
+  const failure = path === undefined ? lookupFailure(process, host, 'getaddrinfo') : undefined;
+  if (failure !== undefined) {
+    process.ambient.after(0, () => {
+      socket.emit('lookup', failure, undefined, undefined, host);
+      socket.destroy(failure);
+    });
+    return socket;
+  }
   if (lookup === undefined || found !== undefined) {
     if (found !== undefined) reach(found);
     else process.ambient.after(0, unknownHost);

@@ -168,6 +168,9 @@ export class OwnProcess extends EventEmitter {
     return true;
   };
 
+  /** `sim.buggify` for a program that cannot import it: `process.buggify?.('name')` is undefined in production. */
+  buggify = (point: string): boolean => this.#process.platform.buggify(point);
+
   uptime = (): number => (this.#process.ambient.monotonicMicros() - this.#startedMicros) / 1e6;
 
   nextTick = (callback: (...args: unknown[]) => void, ...args: unknown[]): void => globalThis.process.nextTick(callback, ...args);

@@ -1,0 +1,135 @@
+/**
+ * Faults of outside services, for hosts that serve HTTP. A fault comes between the server and its listeners, as a proxy would: the program either
+ * never sees the request, or handles it normally while its response is replaced.
+ */
+import http from 'node:http';
+import https from 'node:https';
+import type net from 'node:net';
+import { Writable } from 'node:stream';
+import type { RunningProcess } from '../../core/environment.js';
+import type { ServiceVerdict } from '../../core/seams.js';
+
+/** A connection without a response is reset after this time, as by a load balancer. */
+const SILENCE_MICROS = 30_000_000;
+/** Headers that describe how the original response was framed. */
+const FRAMING = /^(?:content-length|transfer-encoding|connection|keep-alive)$/i;
+
+interface Captured {
+  readonly status: number;
+  /** Names and values in turn. */
+  readonly headers: readonly string[];
+  readonly body: Buffer;
+}
+
+type Handle = (request: http.IncomingMessage, response: http.ServerResponse) => void;
+
+/** Lets the program handle the request, and takes its response instead of sending it. */
+function capture(handle: Handle, request: http.IncomingMessage, captured: (response: Captured) => void): void {
+  const chunks: Buffer[] = [];
+  const sink = new Writable({ write: (chunk: Buffer, _encoding, written) => written(void chunks.push(chunk)) });
+  const response = new http.ServerResponse(request);
+  // The body then has no framing.
+  response.useChunkedEncodingByDefault = false;
+  response.assignSocket(Object.assign(sink, { setTimeout: () => sink, setNoDelay: () => sink }) as unknown as net.Socket);
+  response.once('finish', () => {
+    const bytes = Buffer.concat(chunks);
+    const end = bytes.indexOf('\r\n\r\n');
+    const lines = bytes.toString('latin1', 0, end).split('\r\n').slice(1);
+    const headers = lines.map((line) => line.split(/: (.*)/s, 2)).filter(([name = '']) => !FRAMING.test(name));
+    request.resume();
+    response.emit('close');
+    captured({ status: response.statusCode, headers: headers.flat(), body: bytes.subarray(end + 4) });
+  });
+  handle(request, response);
+}
+
+/** Reads the request, and passes on a function that makes copies of it. */
+function withCopies(request: http.IncomingMessage, then: (copy: () => http.IncomingMessage) => void): void {
+  const chunks: Buffer[] = [];
+  request.on('data', (chunk: Buffer) => chunks.push(chunk));
+  request.once('end', () =>
+    then(() => {
+      const { method, url, rawHeaders, httpVersion, httpVersionMajor, httpVersionMinor } = request;
+      const fields = {
+        method,
+        url,
+        rawHeaders,
+        httpVersion,
+        httpVersionMajor,
+        httpVersionMinor,
+        headers: { ...request.headers },
+        complete: true,
+      };
+      const copy = Object.assign(new http.IncomingMessage(request.socket), fields);
+      for (const chunk of [...chunks, null]) copy.push(chunk);
+      return copy;
+    }),
+  );
+}
+
+function apply(
+  process: RunningProcess,
+  verdict: ServiceVerdict,
+  handle: Handle,
+  request: http.IncomingMessage,
+  response: http.ServerResponse,
+): void {
+  const { socket } = request;
+  const send = ({ status, headers, body }: Captured): http.ServerResponse =>
+    response.writeHead(status, [...headers, 'Content-Length', String(body.length)]);
+  const withBody = (change: (body: Buffer) => Buffer): void =>
+    capture(handle, request, (captured) => {
+      const body = change(captured.body);
+      send({ ...captured, body }).end(body);
+    });
+  const afterActing = (acts: boolean, then: () => void): void =>
+    acts ? capture(handle, request, then) : void request.resume().once('end', then);
+  switch (verdict.kind) {
+    case 'delay':
+      return void process.ambient.after(verdict.micros, () => handle(request, response));
+    case 'status':
+      return afterActing(verdict.acted, () => {
+        const body = Buffer.from(http.STATUS_CODES[verdict.status] ?? '');
+        send({ status: verdict.status, headers: ['Content-Type', 'text/plain', ...Object.entries(verdict.headers).flat()], body }).end(
+          body,
+        );
+      });
+    case 'fail':
+      if (verdict.code !== 'truncated') {
+        const micros = verdict.code === 'timeout' ? SILENCE_MICROS : 0;
+        return afterActing(verdict.acted, () => process.ambient.after(micros, () => socket.destroy()));
+      }
+      return capture(handle, request, (captured) => {
+        const half = captured.body.subarray(0, captured.body.length >> 1);
+        // Without a body there is only the head to cut.
+        if (captured.body.length === 0) socket.end('HTTP/1.1 ');
+        else send(captured).write(half, () => socket.end());
+      });
+    case 'garble':
+      return withBody((body) => Buffer.concat([body.subarray(0, body.length >> 1), Buffer.from([0xff, 0])]));
+    case 'answer':
+      return withBody(() => Buffer.from(JSON.stringify(verdict.body)));
+    case 'inflate':
+      return withBody((body) => Buffer.concat([body, Buffer.alloc(Math.max(0, verdict.bytes - body.length), ' ')]));
+    case 'duplicate':
+      return withCopies(request, (copy) => capture(handle, copy(), () => handle(copy(), response)));
+  }
+}
+
+/** Asks the faults about each request of the server. */
+export function injectServiceFaults(process: RunningProcess, server: net.Server): void {
+  if (!(server instanceof http.Server || server instanceof https.Server) || Object.hasOwn(server, 'emit')) return;
+  // Looked up for each call, because packages patch the prototype.
+  const emit = (...args: unknown[]): boolean => Reflect.apply((Object.getPrototypeOf(server) as net.Server).emit, server, args) as boolean;
+  const judged = (event: unknown, ...args: unknown[]): boolean => {
+    const [request, response] = args;
+    if (event !== 'request' || !(request instanceof http.IncomingMessage && response instanceof http.ServerResponse))
+      return emit(event, ...args);
+    const { remoteAddress = '' } = request.socket;
+    const verdict = process.judgeRequest(process.names.find(remoteAddress) ?? process.node, `${request.method ?? ''} ${request.url ?? ''}`);
+    if (verdict === undefined) return emit(event, ...args);
+    apply(process, verdict, (...given) => void emit(event, ...given), request, response as http.ServerResponse);
+    return true;
+  };
+  Object.defineProperty(server, 'emit', { value: judged, writable: true, configurable: true });
+}

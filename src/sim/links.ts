@@ -1,0 +1,80 @@
+/** What a scenario has set by hand for the link from one host to another: a partition, held messages, latency and loss. */
+import type { LinkChange } from '../core/hosts.js';
+import type { Micros, NodeId, Random } from '../core/ports.js';
+import type { Host } from './host.js';
+
+const MILLE = 1_000;
+
+export class Link {
+  isCut = false;
+  latencyMicros: Micros | undefined;
+  #lossPerMille = 0;
+  #isHolding = false;
+  /** Deliveries of held messages, oldest first. */
+  readonly #held: (() => void)[] = [];
+  readonly #host: Host;
+  readonly #random: Random;
+
+  constructor(host: Host, from: NodeId, to: NodeId) {
+    this.#host = host;
+    this.#random = host.random(`link/${from}->${to}`);
+  }
+
+  change({
+    isCut = this.isCut,
+    isHolding = this.#isHolding,
+    latencyMicros = this.latencyMicros,
+    lossPerMille = this.#lossPerMille,
+  }: LinkChange): void {
+    const releases = this.#isHolding && !isHolding;
+    [this.isCut, this.#isHolding, this.latencyMicros, this.#lossPerMille] = [isCut, isHolding, latencyMicros, lossPerMille];
+    if (releases) this.#releaseNext();
+  }
+
+  /** Whether the message that is being sent gets lost. */
+  loses(): boolean {
+    return this.#lossPerMille > 0 && this.#random.chance(this.#lossPerMille, MILLE);
+  }
+
+  /** Keeps an arriving message while the link holds, and behind those that are still being released. Returns false if it may pass. */
+  holds(deliver: () => void): boolean {
+    if (!this.#isHolding && this.#held.length === 0) return false;
+    this.#held.push(deliver);
+    return true;
+  }
+
+  /** One event for each message, so that they keep their order under every schedule. */
+  #releaseNext(): void {
+    if (this.#held.length === 0) return;
+    this.#host.after(0, undefined, 'released message', () => {
+      if (this.#isHolding) return;
+      const deliver = this.#held.shift();
+      this.#releaseNext();
+      deliver?.();
+    });
+  }
+}
+
+export class Links {
+  readonly #host: Host;
+  readonly #links = new Map<string, Link>();
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  /** Undefined for a link that nothing has changed. */
+  find(from: NodeId, to: NodeId): Link | undefined {
+    return this.#links.size === 0 ? undefined : this.#links.get(`${from} ${to}`);
+  }
+
+  change(from: NodeId, to: NodeId, change: LinkChange): void {
+    const link = this.find(from, to) ?? new Link(this.#host, from, to);
+    this.#links.set(`${from} ${to}`, link);
+    link.change(change);
+  }
+
+  changeAll(change: LinkChange): void {
+    for (const link of this.#links.values()) link.change(change);
+  }
+}
