@@ -212,7 +212,10 @@ function scripted(seed: number, fault: Fault): Case {
   return { ...run, faults: [{ id: fault.id, label: `${fault.id}#1`, params: whole }] };
 }
 
-describe.each(faults.map((fault) => [fault.id, fault] as const))('%s', (id, fault) => {
+/** The others need Node programs: `src/node/http/service-faults.test.ts` shows their effects. */
+const onPorts = faults.filter(({ needs }) => !needs.includes('connections'));
+
+describe.each(onPorts.map((fault) => [fault.id, fault] as const))('%s', (id, fault) => {
   it(
     'changes what programs see, in the same way in every repetition',
     async () => {

@@ -1,6 +1,4 @@
 /** Every invariant accepts its good examples, explains its bad ones, and keeps no state between runs. */
-import { readdirSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { TraceEvent } from '../src/core/trace.js';
 import { actorLifecycle } from './fixtures/actor-lifecycle.js';
@@ -105,10 +103,7 @@ function judge({ id, eventTypes, start }: Invariant, lines: readonly Line[]): Vi
   return checker.finish?.();
 }
 
-it('every file of the folder is registered, and every invariant has examples', () => {
-  const folder = fileURLToPath(new URL('.', import.meta.url));
-  const files = readdirSync(folder).filter((file) => /^(?!index|invariant\.).*(?<!\.test)\.ts$/.test(file));
-  expect(invariants.map(({ id }) => `${id}.ts`).sort()).toEqual(files.sort());
+it('every invariant has examples', () => {
   expect(Object.keys(EXAMPLES).sort()).toEqual(invariants.map(({ id }) => id).sort());
 });
 

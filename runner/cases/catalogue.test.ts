@@ -33,8 +33,8 @@ test('at most three are named', () => {
 });
 
 test('ids are unique within each catalogue', () => {
-  const { mappings = [], ...byId } = catalogue;
-  const named = [...Object.values(byId).map((parts) => parts.map(({ id }) => id)), mappings.map(({ module }) => module)];
+  const { mappings = [], scenarios, faults, invariants, bugs } = catalogue;
+  const named = [...[scenarios, faults, invariants, bugs].map((parts) => parts.map(({ id }) => id)), mappings.map(({ module }) => module)];
   for (const names of named) {
     expect(names.length).toBeGreaterThan(0);
     expect(new Set(names).size).toBe(names.length);

@@ -185,12 +185,12 @@ function drawEpisodes(
   { faults, only }: DrawOptions,
   before: number,
 ): FaultDraw[] {
-  // There are no servers that faults could affect.
-  if (budget.nodes.length === 0) return [];
   const density = Math.min(random.fork('density').pick(SWARM_PER_MILLE) * (scenario.faultFactor ?? 1), DENSEST_PER_MILLE);
   const draws: FaultDraw[] = [];
   // By id, so that the order of the catalogue does not matter.
   for (const fault of [...faults].sort((a, b) => (a.id < b.id ? -1 : 1))) {
+    // Without servers, only the connections to outside services can be affected.
+    if (budget.nodes.length === 0 && !(fault.needs.includes('connections') && scenario.offers.includes('connections'))) continue;
     if (whyNotDrawable(fault, scenario, profile, budget) !== undefined) continue;
     if (only === undefined && fault.onlyByName === true && scenario.isOpenEnded === true) continue;
     const own = random.fork(fault.id);

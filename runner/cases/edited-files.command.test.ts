@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ConfigError, readNodeConfig } from '../../src/real/node-config.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { built } from '../fixtures/built.js';
+import { built, builtIn } from '../fixtures/built.js';
 import type { CasePool } from '../runs/case-pool.js';
 import { readSavedCase } from './saved-case.js';
 

@@ -298,9 +298,17 @@ describe('list', () => {
   });
 
   test('faults show their family, whether they are core faults, and the counts of the last check', () => {
-    type Row = { readonly id: string; readonly fired: number; readonly hadEffect: number; readonly scripted: boolean };
+    type Row = {
+      readonly id: string;
+      readonly fired: number;
+      readonly hadEffect: number;
+      readonly scripted: boolean;
+      readonly needs: readonly string[];
+    };
     const faults = JSON.parse(kelpie('list', 'faults', '--json').stdout) as readonly Row[];
-    for (const { id, fired, hadEffect, scripted } of faults)
+    // The counts come from Kelpie's scenarios, which are no simulations and have no TCP.
+    const ofKelpie = faults.filter(({ needs }) => !needs.includes('simulation') && !needs.includes('connections'));
+    for (const { id, fired, hadEffect, scripted } of ofKelpie)
       expect({ id, shown: fired > 0 && hadEffect > 0 && hadEffect <= fired }).toEqual({ id, shown: !scripted });
     expect(faults).toContainEqual(expect.objectContaining({ id: 'network/loss', family: 'network', core: true, needs: ['network'] }));
   });

@@ -68,7 +68,15 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   definedIn: true,
   declaredIn: true,
 };
-const INVARIANT_FIELDS: OptionNames<Invariant> = { id: true, statement: true, kind: true, spec: true, eventTypes: true, start: true };
+const INVARIANT_FIELDS: OptionNames<Invariant> = {
+  id: true,
+  statement: true,
+  kind: true,
+  spec: true,
+  whenUnknown: true,
+  eventTypes: true,
+  start: true,
+};
 const FAULT_FIELDS: OptionNames<Fault> = {
   id: true,
   summary: true,

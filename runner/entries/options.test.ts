@@ -136,9 +136,35 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
         const host = sim.host('program', join(directory, 'program.cjs'), options);
         await sim.sleep(10_000);
         return host.logs;
+      }).then(async (logs) => {
+        file('waiting.cjs', 'setInterval(() => {}, 1000)');
+        // Faults never crash an outside service, so a simulation does not count it among its servers.
+        const scenario = simulation('servers', (sim) => {
+          sim.host('waiting', join(directory, 'waiting.cjs'), options);
+          return sim.sleep(100);
+        });
+        await scenario.prepare?.();
+        return [logs, scenario.offers];
       }),
-    changes: { restart: 'always', env: { MODE: 'on' }, args: ['fast'], files: { 'data.txt': 'text' } },
+    changes: { restart: 'always', env: { MODE: 'on' }, args: ['fast'], files: { 'data.txt': 'text' }, outside: true },
   },
+  ...Object.fromEntries(
+    (['partition', 'hold', 'link'] as const).map((method) => [
+      `sim.${method}`,
+      {
+        observe: (options: never) =>
+          outcomeOf(async (sim) => {
+            let arrivedAt = -1;
+            sim.host('server', (host) => host.handle(() => (arrivedAt = sim.now())));
+            const client = sim.host('client', (host) => host.request('server', 'ping').catch(() => 'failed'));
+            sim[method]('server', 'client', options);
+            return [await client.finished, arrivedAt];
+          }),
+        base: method === 'link' ? { latencyMs: 50 } : {},
+        changes: method === 'link' ? { oneWay: true, latencyMs: 70, lossPercent: 100 } : { oneWay: true },
+      },
+    ]),
+  ),
   'sim.history': {
     observe: (options) =>
       outcomeOf(async (sim) => {

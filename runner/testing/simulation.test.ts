@@ -69,7 +69,7 @@ describe('checks', () => {
       await history.operation('ann', 'read', null, async () => -1);
     });
     const { run } = await simulate(draw(1, scenario), { scenario });
-    expect(run.judgements['stated-checks']).toBe('unknown');
+    expect([run.verdict, run.judgements['stated-checks']]).toEqual(['unknown', 'unknown']);
   });
 
   test('transactions must keep a consistency model', async () => {

@@ -31,6 +31,8 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
   readonly kind: 'always' | 'eventually';
   /** `Module!Operator` of the spec that states the same. */
   readonly spec?: string;
+  /** A run that this invariant cannot judge gets the verdict `unknown` with this reason. Without it, such a run passes. */
+  readonly whenUnknown?: string;
   /** The types of events that the checker reads. All when left out. */
   readonly eventTypes?: readonly Body['type'][];
   /**

@@ -10,7 +10,6 @@ import type { Dormancy, FaultDraw, FaultReport } from '../core/run.js';
 import { describeStep, type Step } from '../core/steps.js';
 import type { Incarnation } from './host.js';
 import type { Kernel } from './kernel.js';
-import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, World } from '../core/seams.js';
 import { Steps } from './steps.js';
 import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, ServiceEvent, World } from '../core/seams.js';
 import { WakeUps, withHost } from './wake-ups.js';

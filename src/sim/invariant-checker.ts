@@ -97,6 +97,12 @@ export class InvariantChecker {
     }
   }
 
+  /** Why the run must not pass although nothing is violated. */
+  undecided(): string | undefined {
+    return this.#checkers.find(({ invariant, judgement }) => judgement === 'unknown' && invariant.whenUnknown !== undefined)?.invariant
+      .whenUnknown;
+  }
+
   judgements(): Record<string, Judgement> {
     return Object.fromEntries(this.#checkers.map(({ invariant, judgement }) => [invariant.id, judgement]));
   }

@@ -28,7 +28,9 @@ export interface ResultInput {
  * explains it.
  */
 export function resultOf(input: ResultInput): Run {
-  const { run, ended, invariants, conformance, kernel } = input;
+  const undecided = input.invariants.undecided();
+  const ended = input.ended ?? (undecided === undefined ? undefined : { verdict: 'unknown' as const, reason: undecided });
+  const { run, invariants, conformance, kernel } = input;
   const diverged = conformance?.violations() ?? [];
   const wouldPass = diverged.length === 0 && invariants.violations.length === 0 && (ended?.verdict ?? 'pass') === 'pass';
   const divergences = wouldPass ? (conformance?.unexercised?.() ?? []) : diverged;

@@ -14,6 +14,7 @@ export const statedChecks: Invariant<CheckEvent> = {
   id: 'stated-checks',
   statement: 'Everything that the simulation asserts holds.',
   kind: 'always',
+  whenUnknown: 'a history could not be judged, because the search reached its bound; record fewer concurrent operations for each key',
   eventTypes: ['check.failed', 'history.undecided'],
   start() {
     let isUndecided = false;

@@ -20,7 +20,8 @@ async function trio(sim: Sim) {
     });
   }
   await sim.sleep(200);
-  const send = (from: string, to: string, ...numbers: number[]) => numbers.forEach((one) => contexts.get(from)!.transport.send(to, Uint8Array.of(one)));
+  const send = (from: string, to: string, ...numbers: number[]) =>
+    numbers.forEach((one) => contexts.get(from)!.transport.send(to, Uint8Array.of(one)));
   const arrived = async (ms = 100) => (await sim.sleep(ms), seen.splice(0));
   return { send, arrived };
 }
@@ -38,7 +39,11 @@ test('a partition may be one-way, and one link heals without the others', async 
     sim.heal();
     return [oneWay, healedOne, await all()];
   }, FIXED);
-  expect(result).toEqual([['ba1', 'ca1'], ['ab1', 'ba1'], ['ab1', 'ac1', 'ba1', 'ca1']]);
+  expect(result).toEqual([
+    ['ba1', 'ca1'],
+    ['ab1', 'ba1'],
+    ['ab1', 'ac1', 'ba1', 'ca1'],
+  ]);
 });
 
 test('held messages arrive in their order when they are released, including those that were on their way', async () => {
@@ -60,7 +65,7 @@ test('a connection survives being held for longer than it survives a partition',
   const result = await resultOf(async (sim) => {
     const { createServer } = process.getBuiltinModule('http');
     sim.host('server', () => void createServer((_request, response) => response.end('late')).listen(80));
-    const client = sim.host('client', async (host) => (await host.sleep(500), (await fetch('http://server')).text()));
+    const client = sim.host('client', (host) => host.sleep(500).then(async () => (await fetch('http://server')).text()));
     await sim.sleep(200);
     sim.hold('client', 'server');
     await sim.sleep(9_000);

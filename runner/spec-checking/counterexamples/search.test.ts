@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { catalogue } from '../../../scenarios/kelpie-catalogue.js';
 import { readSpecs } from '../model-checkers/spec-catalogue.js';
-import { knownBugOf, players } from './replay.js';
+import { knownBugOf } from './replay.js';
 import { SCENARIOS, searchRun } from './search.js';
 import type { KnownBug } from '../../../src/core/known-bug.js';
+import { players } from '../../../scenarios/counterexamples/index.js';
 
 const bugOf = (id: string): KnownBug => {
   const bug = catalogue.bugs.find((one) => one.id === id);

@@ -16,7 +16,11 @@ type Program = (sim: Sim, note: (what: string) => void) => Promise<unknown>;
 /** Everything that the program notes in some seeds, each of which must pass and repeat. */
 async function notedUnder(named: NonNullable<SimulationOptions['faults']>, program: Program, seeds = 8): Promise<readonly string[]> {
   const noted = new Set<string>();
-  const scenario = simulation('faulted', { faults: named, latencyMs: 1, timeoutMs: 600_000 }, async (sim) => void (await program(sim, (what) => noted.add(what))));
+  const scenario = simulation(
+    'faulted',
+    { faults: named, latencyMs: 1, timeoutMs: 600_000 },
+    async (sim) => void (await program(sim, (what) => noted.add(what))),
+  );
   await prepareHere(scenario);
   for (let seed = 0; seed < seeds; seed++) {
     const { run } = await runHere(draw(seed, scenario, { faults }), { scenario, faults });
@@ -34,7 +38,14 @@ const paying =
   (outside: boolean): Program =>
   async (sim, note) => {
     const processed: string[] = [];
-    sim.host('bank', () => void express().post('/', async (request, response) => (processed.push(await text(request)), response.send(BODY))).listen(80), { outside });
+    sim.host(
+      'bank',
+      () =>
+        void express()
+          .post('/', async (request, response) => (processed.push(await text(request)), response.send(BODY)))
+          .listen(80),
+      { outside },
+    );
     await sim.host('shop', async (host) => {
       await host.sleep(100);
       for (let order = 0; order < ORDERS; order++) {
@@ -42,7 +53,8 @@ const paying =
         const seen = await fetch('http://bank/', { method: 'POST', body: String(order) }).then(
           (response) =>
             response.text().then(
-              (body) => `${response.status}${response.headers.has('retry-after') ? ' retry-after' : ''}${!response.ok || body === BODY ? '' : body.length > 1_000 ? ' huge' : ' damaged'}`,
+              (body) =>
+                `${response.status}${response.headers.has('retry-after') ? ' retry-after' : ''}${!response.ok || body === BODY ? '' : body.length > 1_000 ? ' huge' : ' damaged'}`,
               () => 'cut body',
             ),
           (error) => codeOf(Promise.reject(error)),
@@ -70,18 +82,28 @@ describe('an outside service', () => {
   ])('under %s', async (id, expected) => {
     const noted = await notedUnder([id], paying(true));
     for (const one of expected) expect(noted).toContainEqual(expect.stringMatching(one));
-    expect(noted.filter((one) => one !== '200, 1x' && !expected.some((other) => one.match(other)))).toEqual(id === 'network/connection-reset' ? expect.any(Array) : []);
+    expect(noted.filter((one) => one !== '200, 1x' && !expected.some((other) => one.match(other)))).toEqual(
+      id === 'network/connection-reset' ? expect.any(Array) : [],
+    );
   });
 
   test('is never crashed, and swarm keeps it well-behaved', async () => {
-    const noted = await notedUnder('swarm', async (sim, note) => {
-      let starts = 0;
-      sim.host('other', () => void http.createServer().listen(80));
-      sim.host('mail', (host) => (note(`start ${++starts}`), host.handle(() => 'sent')), { outside: true });
-      await sim.host('app', async (host) => {
-        for (let i = 0; i < ORDERS; i++) await host.request('mail', i, { timeoutMs: 500 }).catch((error: Error) => note(error.message.replace(/.*: /, ''))).then(() => host.sleep(100));
-      }).finished;
-    }, 60);
+    const noted = await notedUnder(
+      'swarm',
+      async (sim, note) => {
+        let starts = 0;
+        sim.host('other', () => void http.createServer().listen(80));
+        sim.host('mail', (host) => (note(`start ${++starts}`), host.handle(() => 'sent')), { outside: true });
+        await sim.host('app', async (host) => {
+          for (let i = 0; i < ORDERS; i++)
+            await host
+              .request('mail', i, { timeoutMs: 500 })
+              .catch((error: Error) => note(error.message.replace(/.*: /, '')))
+              .then(() => host.sleep(100));
+        }).finished;
+      },
+      60,
+    );
     expect(noted.filter((one) => one.startsWith('start'))).toEqual(['start 1']);
     expect(noted).toContainEqual(expect.stringMatching(/^status (?:5|429)/));
     expect(noted.filter((one) => /damaged|large|status 4(?!29)/.test(one))).toEqual([]);
@@ -108,7 +130,8 @@ describe('a process', () => {
     for (const name of ['one', 'two']) {
       let written = 0;
       sim.host(name, (host) => {
-        if (written > 0) note(fs.existsSync('log') && fs.readFileSync('log').length >= written ? 'restarts with its data' : 'restarts without');
+        if (written > 0)
+          note(fs.existsSync('log') && fs.readFileSync('log').length >= written ? 'restarts with its data' : 'restarts without');
         host.lifecycle.onStop(async () => note(`${name} gets SIGTERM`));
         let last = Date.now();
         setInterval(() => {
