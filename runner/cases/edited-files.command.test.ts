@@ -69,7 +69,7 @@ let pool: CasePool;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-edited-'));
   const { CasePool: Pool } = (await import(built('runner/runs/case-pool.js'))) as { readonly CasePool: typeof CasePool };
-  pool = new Pool({ workers: 1, heapMbMax: HEAP_MB_MAX, hangTimeoutMs: HANG_MS_MAX });
+  pool = new Pool({ ...builtIn, workers: 1, heapMbMax: HEAP_MB_MAX, hangTimeoutMs: HANG_MS_MAX });
 });
 afterAll(async () => {
   await pool.end();

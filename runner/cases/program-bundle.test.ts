@@ -9,9 +9,8 @@ import { partsOf } from './project-parts.js';
 test('a simulation begins each run with new module state', async () => {
   const entry = join(import.meta.dirname, '..', 'fixtures', 'pool.sim.ts');
   const program = (await bundleProgram(entry)) ?? expect.fail('the module was not bundled');
-  const parts = await partsOf({ modules: [{ url: pathToFileURL(entry).href, path: entry, entry, program }] });
-  const catalogue = { ...parts, bugs: [] };
-  const scenario = parts.scenarios[0] ?? expect.fail('there is no scenario');
+  const { catalogue } = await partsOf({ modules: [{ url: pathToFileURL(entry).href, path: entry, entry, program }] });
+  const scenario = catalogue.scenarios[0] ?? expect.fail('there is no scenario');
   const ids = async (seed: number): Promise<readonly string[]> => {
     const simulated = await simulateCase(draw(seed, scenario, { faults: catalogue.faults }), catalogue, { record: true });
     if (typeof simulated === 'string') throw new Error(simulated);

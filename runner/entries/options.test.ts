@@ -144,7 +144,7 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
           return sim.sleep(100);
         });
         await scenario.prepare?.();
-        return [logs, scenario.offers];
+        return typeof logs === 'string' ? logs : [logs, scenario.offers];
       }),
     changes: { restart: 'always', env: { MODE: 'on' }, args: ['fast'], files: { 'data.txt': 'text' }, outside: true },
   },
