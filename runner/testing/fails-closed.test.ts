@@ -90,6 +90,13 @@ test('what a terminated program had queued is guarded', async () => {
   expect(seen).not.toContain(false);
 });
 
+test('a tick that the test runner queues just after a termination runs', async () => {
+  let hasRun = false;
+  const queue = () => process.nextTick(() => (hasRun = true));
+  expect((await asHost(() => [unguarded(() => setImmediate(queue)), forever()])).verdict).toBe('hang');
+  expect(hasRun).toBe(true);
+});
+
 test('hosts are guarded after a test runner has put real functions back', async () => {
   net.Server.prototype.listen = realListen;
   Math.random = realRandom;

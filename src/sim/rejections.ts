@@ -139,7 +139,8 @@ export class RejectionCatcher {
         const original = own.value as Callable;
         const contain = (callback: Callable): Callable => {
           const takes = (error: unknown): boolean => this.#takes(error, handledRejection(error));
-          const isAbandoned = isSimulating() ? this.#isAbandoned : undefined;
+          // After a termination the process still counts as running, but what is queued then comes from the host, such as a test runner's messages.
+          const isAbandoned = isSimulating() && !this.#isAbandoned() ? this.#isAbandoned : undefined;
           return function (this: unknown, ...args) {
             if (isAbandoned?.() === true) return;
             try {
