@@ -46,7 +46,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
   },
   explore: {
     command: 'explore',
-    describe: 'Try every schedule and fault choice of a small case, up to a bound, without a seed',
+    describe: 'Try every schedule of a small case, or every fault at every crash point, up to a bound',
     load: async () => (await import('./explore.js')).exploreCommand,
   },
   list: {

@@ -27,7 +27,18 @@ export async function loadCatalogue(url: string): Promise<Catalogue | Refusal> {
 /** How to observe a case. This does not change the run, except that a checked run ends at its first violation. */
 export type Watching = Pick<
   SimulateOptions,
-  'record' | 'prints' | 'redraw' | 'drain' | 'disabled' | 'recorder' | 'listeners' | 'onProgress' | 'explorer' | 'endsAt' | 'keepAlive'
+  | 'record'
+  | 'prints'
+  | 'redraw'
+  | 'drain'
+  | 'disabled'
+  | 'recorder'
+  | 'listeners'
+  | 'onProgress'
+  | 'explorer'
+  | 'endsAt'
+  | 'keepAlive'
+  | 'onStep'
 > & {
   /** False if only the events are needed. Invariants and specs are then not checked, which saves much of the time. */
   readonly judged?: boolean;

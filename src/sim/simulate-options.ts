@@ -68,4 +68,6 @@ export interface Simulated {
   readonly run: Run;
   /** Empty unless recorded. */
   readonly trace: readonly TraceEvent[];
+  /** With `onStep`: the timeouts that programs have set, as in `StepContext`. */
+  readonly timeouts?: readonly Micros[];
 }

@@ -203,7 +203,8 @@ export class Simulation<Parts> {
     } finally {
       this.#rejections.uninstall();
     }
-    return { run: this.#result(ending), trace: correctCauses(this.#trace) };
+    const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
+    return { run: this.#result(ending), trace: correctCauses(this.#trace), ...(timeouts && { timeouts }) };
   }
 
   #checkGuards(): void {

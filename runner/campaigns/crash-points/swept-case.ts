@@ -1,0 +1,31 @@
+/** The case that a sweep adds its faults to: a workload of the scenario in a plain world, with exact times. */
+import type { Seed } from '../../../src/core/run.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import { limitsOf, workloadOf } from '../../cases/draw.js';
+import { PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
+import type { Sweep } from './crash-points.js';
+
+/** The seed decides the workload, and what the programs draw. */
+export function sweptCase(scenario: Scenario, seed: Seed, bug?: string): Pick<Sweep, 'run' | 'servers' | 'downMax'> {
+  const { workload, chaosMicros } = scenario.small?.() ?? workloadOf(seed, scenario);
+  const { nodes: servers, downMax } = scenario.budget(workload, chaosMicros);
+  return {
+    servers,
+    downMax,
+    run: {
+      version: 1,
+      seed,
+      scenario: scenario.id,
+      profile: 'none',
+      ...(bug === undefined ? {} : { bug }),
+      strategy: { kind: 'fifo' },
+      quantumMicros: PLAIN_QUANTUM_MICROS,
+      faults: [],
+      network: plainNetworkOf(scenario),
+      workload,
+      knobs: Object.fromEntries(Object.entries(scenario.knobs ?? {}).map(([name, { normal }]) => [name, normal])),
+      chaosMicros,
+      limits: limitsOf(chaosMicros, scenario.convergenceMicros),
+    },
+  };
+}
