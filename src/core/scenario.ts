@@ -73,6 +73,8 @@ export interface Means {
 /** The part of a scenario that runs a case. */
 export interface RunnableScenario<Parts = unknown> {
   readonly id: string;
+  /** Hosts that end by themselves, in an open-ended scenario. Faults never stop them. */
+  readonly clientHosts?: readonly NodeId[];
   readonly invariants: readonly Invariant[];
   /** Coverage goals by name. A storm lists those that no run reached. */
   readonly sometimes?: Readonly<Record<string, CoverageGoal>>;
@@ -135,8 +137,6 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly offers: readonly Capability[];
   /** False if hosts reach each other by connections only, as programs of Node do. */
   readonly sendsDatagrams?: boolean;
-  /** Hosts that end by themselves, in an open-ended scenario. Faults never stop them. */
-  readonly clientHosts?: readonly NodeId[];
   /** Lengths of the chaos phase to draw from. The runner has its own when left out. */
   readonly chaosMicros?: readonly Micros[];
   /** Multiplies how often each fault is drawn, for scenarios that few kinds of faults can affect. 1 when left out. */

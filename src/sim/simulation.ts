@@ -261,6 +261,10 @@ export class Simulation<Parts> {
         cluster: this.#cluster,
         servers: this.#servers,
         budget: this.#budget,
+        // Clients end by themselves, and a host that the scenario is just starting has not gone down.
+        isExcused: ({ node, process }) =>
+          this.#scenario.clientHosts?.includes(node) === true ||
+          (this.#scenario.startsHosts === true && process?.incarnation === 1 && !process.booted),
         withinBudget: this.#withinBudget,
         variants: this.#scenario.variants ?? {},
         role: (name) => this.#convergence?.role?.(name),

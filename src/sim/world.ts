@@ -16,6 +16,8 @@ export interface WorldOptions {
   readonly cluster: SimCluster;
   readonly servers: readonly Machine[];
   readonly budget: Budget;
+  /** Whether a machine that is not up uses none of the budget. */
+  readonly isExcused: (machine: Machine) => boolean;
   /** False if faults may take down more servers than the budget allows. */
   readonly withinBudget: boolean;
   readonly variants: Readonly<Record<string, Readonly<Record<string, number>>>>;
@@ -27,7 +29,7 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
   const server = (node: NodeId): Machine | undefined => servers.find((machine) => machine.node === node);
   const mayFell = (machine: Machine | undefined): machine is Machine => {
     if (machine?.isUp !== true) return false;
-    const down = servers.filter((other) => !other.isUp).length;
+    const down = servers.filter((other) => !other.isUp && !options.isExcused(other)).length;
     return !withinBudget || down < budget.downMax;
   };
   const now = (): Micros => kernel.now();
