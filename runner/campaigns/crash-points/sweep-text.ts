@@ -14,7 +14,7 @@ export function sweepText(report: SweepReport, sweep: Sweep, wallMs: number): st
   const { scenario, bug, seed } = sweep.run;
   const subject = bug === undefined ? scenario : `${scenario} with ${bug}`;
   const rows: readonly (readonly [string, readonly string[]])[] = [
-    ['tried', report.crashPoints.total === 0 ? [] : triedLines(report, sweep)],
+    ['faults', report.crashPoints.total === 0 ? [] : triedLines(report, sweep)],
     ['not tried', report.crashPoints.total === 0 ? [] : notTriedLines(report, sweep)],
     ['caveat', report.caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${text}`)],
     ['result', [resultText(report, sweep)]],
@@ -29,16 +29,17 @@ function triedLines({ steps, pairs, outagesMicros }: SweepReport, { servers, act
   const { tried, total, recoverySteps, recoveryStepsTried } = pairs;
   const recovery = recoverySteps === 0 ? '' : `, at ${recoveryStepsTried} of ${counted(recoverySteps, 'step')} seen only after a fault`;
   return [
-    `${actions.join(', ')} at the crash points of ${counted(steps, 'distinct step')} of ${servers.join(', ')}`,
+    `${actions.join(', ')} on ${servers.join(', ')}, with ${counted(steps, 'distinct step')}`,
     `outages of ${outagesMicros.map(duration).join(', ')}`,
     ...(tried === 0 ? [] : [`${grouped(tried)} of ${grouped(total)} pairs of faults${recovery}`]),
   ];
 }
 
-function notTriedLines({ notTried, pairs }: SweepReport, { downMax }: Sweep): readonly string[] {
+function notTriedLines({ notTried, pairs, crashPoints: { tried, total } }: SweepReport, { downMax }: Sweep): readonly string[] {
   const { occurrences, overBudget, stepsOutsideChaos, hosts, timeoutMicros } = notTried;
   const lines: readonly (readonly [boolean, string])[] = [
     [occurrences > 0, `${counted(occurrences, 'further occurrence')} of repeating steps (--occurrences)`],
+    [tried + overBudget < total, `${counted(total - tried - overBudget, 'crash point')}, or not with every fault`],
     [pairs.tried === 0, 'pairs of faults (--pairs)'],
     [pairs.tried > 0 && pairs.tried < pairs.total, `${grouped(pairs.total - pairs.tried)} further pairs (--pairs)`],
     [
