@@ -35,6 +35,7 @@ export const checked: Readonly<Record<string, { readonly fired: number; readonly
   'crash/late-return': { fired: 62, hadEffect: 5 },
   'crash/power-loss': { fired: 0, hadEffect: 0 },
   'crash/rack': { fired: 56, hadEffect: 5 },
+  'crash/rare-steps': { fired: 0, hadEffect: 0 },
   'crash/rolling-upgrade': { fired: 42, hadEffect: 5 },
   'database/chosen-commits': { fired: 0, hadEffect: 0 },
   'database/client-clock-timeout': { fired: 95, hadEffect: 5 },

@@ -130,8 +130,27 @@ const events: { readonly [S in Seam]: (node: NodeId, peer: NodeId) => Seams[S][0
   schedule: (node, peer) => [{ seam: 'schedule', nodes: [peer, node, ''] }],
 };
 
+/** How many faults it places at new steps of these hosts. */
+function choices(fault: Fault, params: FaultParams, hosts: readonly NodeId[]): number {
+  const choose = fault.chooseSteps?.(params, randomOf(7), { mayFall: () => true, timeouts: () => [] });
+  const operation = { kind: 'send', verb: 'send', object: '', peer: 'peer' } as const;
+  const steps = hosts.flatMap((host) =>
+    Array.from({ length: 200 }, (_, nth) => ({
+      host,
+      step: `${nth}`,
+      occurrence: 1,
+      operation,
+      previous: operation,
+      incarnation: 1,
+      atMicros: 0,
+    })),
+  );
+  return steps.filter((step) => choose?.(step) !== undefined).length;
+}
+
 /** How often the fault answers, over many events among these addresses. */
 function answers(fault: Fault, params: FaultParams, addresses: readonly NodeId[]): number {
+  if (fault.chooseSteps !== undefined) return choices(fault, params, addresses);
   if (fault.seam === undefined) return 0;
   const { seam } = fault;
   const random = randomOf(7);
@@ -249,8 +268,8 @@ describe.each(faults.map((fault) => [fault.id, fault] as const))('%s', (id, faul
     expect(fault.needs.length).toBeGreaterThan(0);
   });
 
-  it('answers at a seam or strikes', () => {
-    expect(fault.judge !== undefined || fault.strike !== undefined).toBe(true);
+  it('answers at a seam, strikes or chooses steps', () => {
+    expect(fault.judge !== undefined || fault.strike !== undefined || fault.chooseSteps !== undefined).toBe(true);
     expect(fault.judge !== undefined).toBe(fault.seam !== undefined);
   });
 

@@ -31,6 +31,7 @@ import { killLoop } from './crash/kill-loop.js';
 import { kill } from './crash/kill.js';
 import { powerLossNow } from './crash/power-loss.js';
 import { lateReturn } from './crash/late-return.js';
+import { rareSteps } from './crash/rare-steps.js';
 import { rack } from './crash/rack.js';
 import { rollingUpgrade } from './crash/rolling-upgrade.js';
 import { chosenCommits } from './database/chosen-commits.js';
@@ -202,6 +203,7 @@ export const faults: readonly Fault[] = [
   killAtAwait,
   killLoop,
   powerLossNow,
+  rareSteps,
   gracefulStop,
   rack,
   lateReturn,

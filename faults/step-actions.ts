@@ -41,3 +41,7 @@ export function faultBefore({ host, step, occurrence }: StepAddress, fault: Step
   const { id, params } = faultOfAction(host, fault);
   return { id, label: `${id}#${episode}`, params, before: { host, step, occurrence } };
 }
+
+/** The action that a fault with this id carries out. Undefined for other faults. */
+export const actionOfFault = (id: string): StepAction | undefined =>
+  id === 'schedule/pause' ? 'pause' : STEP_ACTIONS.find((action) => faultOfAction('', { action, durationMicros: 0 }).id === id);

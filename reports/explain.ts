@@ -67,8 +67,13 @@ const CONFLICT = 1020;
 const isUnusual = ({ body }: TraceEvent): boolean =>
   'outcome' in body && !['ok', 'committed'].includes(String(body.outcome)) && !('code' in body && body.code === CONFLICT);
 
+/** A fault that begins at a step says what happens to its host, and where. */
+const isAtStep = (event: TraceEvent | undefined): boolean => event?.body.type === 'fault' && 'step' in event.body;
+const WEIGHT_AT_STEP = 90;
+
 function weightOf(event: TraceEvent): number {
   const { type } = event.body;
+  if (isAtStep(event)) return WEIGHT_AT_STEP;
   if (type === 'boot' && 'reason' in event.body && event.body.reason === 'start') return 6;
   if ((type === 'disk' || type === 'database' || type === 'service') && isUnusual(event)) return 52;
   return event.meaning?.importance ?? (Object.hasOwn(WORLD_WEIGHTS, type) ? WORLD_WEIGHTS[type] : undefined) ?? WEIGHT_OF_OTHERS;
@@ -238,7 +243,7 @@ class Story {
     for (const event of this.#trace) {
       if (event.index >= to) break;
       const { type } = event.body;
-      if (!OF_THE_WORLD.has(type) || !nodes.has(event.node) || weightOf(event) < WEIGHT_ON_PAGE / 2) continue;
+      if (!(OF_THE_WORLD.has(type) || isAtStep(event)) || !nodes.has(event.node) || weightOf(event) < WEIGHT_ON_PAGE / 2) continue;
       if (event.index > from) this.#add(event, weightOf(event));
       else before.set(`${event.node} ${type}`, event);
     }
@@ -280,6 +285,9 @@ class Story {
     }
     return events.filter((event) => {
       if (this.#weights.get(event) === WEIGHT_OF_WITNESSES) return true;
+      const cause = this.#at(event.cause);
+      const isAction = event.body.type === 'kill' || event.body.type === 'pause';
+      if (isAction && cause !== undefined && isAtStep(cause) && this.#weights.has(cause)) return false;
       if ((speaking.has(event.node) ? isCall(event) : isOperation(event)) && callers.has(event.node)) return false;
       return strongest.get(`${event.node} ${plainWords(event)}`) === event;
     });

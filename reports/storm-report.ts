@@ -35,6 +35,16 @@ export interface FaultFigures {
   readonly seedsFired: number;
 }
 
+/** How many distinct steps of servers the runs with faults at steps have reached, and how many of them had each kind of fault before them. */
+export interface StepFigures {
+  readonly seen: number;
+  readonly crashed: number;
+  readonly paused: number;
+  readonly isolated: number;
+  /** Steps without any fault, sorted. */
+  readonly neverHit: readonly string[];
+}
+
 /** Estimate for one kind of behaviour. */
 export interface NewBehaviour {
   /** The chance that one more run shows a new behaviour. It equals the share of runs that showed a behaviour that no other run did. */
@@ -84,6 +94,8 @@ export interface StormReport {
   /** The smallest first. */
   readonly failures: readonly FailureGroup[];
   readonly faults: readonly FaultFigures[];
+  /** Absent if no run had faults at steps. */
+  readonly steps?: StepFigures;
   /** Drawn several times and never fired. */
   readonly inert: readonly string[];
   /** Fired, but changed nothing in any run that was repeated without them; null when that was not tried. */

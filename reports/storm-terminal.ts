@@ -1,8 +1,8 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk } from 'chalk';
 import type { StormReporter } from './reporter.js';
-import type { FailureGroup, NewBehaviour, SpecFigures, StormReport, Untried } from './storm-report.js';
-import { counted, folded, grouped, percent, printable } from './text.js';
+import type { FailureGroup, SpecFigures, StepFigures, StormReport, Untried } from './storm-report.js';
+import { counted, folded, grouped, printable } from './text.js';
 
 const LABEL_WIDTH = 15;
 /** The JSON document has all of them. */
@@ -10,6 +10,7 @@ const GROUPS_MAX = 20;
 const SEEDS_MAX = 8;
 /** Names shown of missing coverage that does not fail the storm. */
 const NAMED_MAX = 8;
+const STEPS_MAX = 3;
 const WIDTH = 120;
 
 export function stormTerminal({ colour }: { readonly colour: boolean }): StormReporter {
@@ -53,7 +54,7 @@ function specText(module: string, { statesVisited, statesReachable, transitionsV
 }
 
 function figures(storm: StormReport): (readonly [string, string])[] {
-  const { newBehaviourEstimate: estimate, shard, scenarios, faults, determinismChecks } = storm;
+  const { shard, scenarios, faults, determinismChecks } = storm;
   const fired = faults.filter(({ seedsFired }) => seedsFired > 0).length;
   const goals = Object.keys(storm.sometimes);
   return [
@@ -86,6 +87,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
             storm.withoutEffect.length === 0 ? 'none: without each of the faults, some run changes' : storm.withoutEffect.join(', '),
           ] as const,
         ]),
+    ...(storm.steps === undefined ? [] : stepLines(storm.steps)),
     ...(goals.length === 0
       ? []
       : [['reached', `${goals.length - storm.neverReached.length} of ${counted(goals.length, 'coverage goal')}`] as const]),
@@ -101,8 +103,6 @@ function figures(storm: StormReport): (readonly [string, string])[] {
           ] as const,
         ]),
     ...Object.entries(storm.spec).map(([module, visited], at) => [at === 0 ? 'specs' : '', specText(module, visited)] as const),
-    ['next seed', `shows new behaviour with a chance of about ${percent(estimate.probability)}`],
-    ...Object.entries(estimate.kinds).map(([kind, one]) => ['', newText(kind, one)] as const),
   ];
 }
 
@@ -122,15 +122,17 @@ function notCovered(label: string, names: readonly string[], decides: boolean): 
   return lines.map((line, at) => [at === 0 ? label : '', line]);
 }
 
-const KINDS: Readonly<Record<string, string>> = {
-  goals: 'coverage goals',
-  faultsWithGoals: 'faults with goals',
-  failures: 'failures',
-  specStates: 'states of specs',
-};
-
-const newText = (kind: string, { probability, singletons, behaviours }: NewBehaviour): string =>
-  `${(KINDS[kind] ?? kind).padEnd(SPEC_WIDTH)}  ${percent(probability).padStart(7)}: ${grouped(singletons)} of ${grouped(behaviours)} seen in exactly one run`;
+function stepLines({ seen, crashed, paused, isolated, neverHit }: StepFigures): (readonly [string, string])[] {
+  const others = neverHit.length - STEPS_MAX;
+  const shown = [...neverHit.slice(0, STEPS_MAX).map(printable), ...(others > 0 ? [`and ${grouped(others)} more; --json lists all`] : [])];
+  return [
+    [
+      'steps',
+      `${grouped(seen)} seen on servers: ${grouped(crashed)} had a crash, ${grouped(paused)} a pause, ${grouped(isolated)} an isolation`,
+    ],
+    ...shown.map((line, at) => [at === 0 ? 'never hit' : '', line] as const),
+  ];
+}
 
 const STOPPED: Readonly<Record<NonNullable<StormReport['stopped']>, string>> = {
   budget: 'its budget of wall time',

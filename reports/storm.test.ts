@@ -77,11 +77,22 @@ test('the terminal shows a few lines for each failure, with the command, and the
   ])
     expect(text).toMatch(line);
   expect(stormTerminal({ colour: false }).report(clean)).toMatch(/checked +19 of 20 repeated runs equal in another process/);
-  expect(text).toContain(
-    `  next seed      shows new behaviour with a chance of about 1.4 %\n                 coverage goals              0.1 %: 1 of 50 seen in exactly one run`,
-  );
+  expect(text).not.toContain('new behaviour');
   expect(stormTerminal({ colour: false }).report(clean)).not.toMatch(/never fired|rule|stopped/);
   expect(stormTerminal({ colour: true }).report(clean)).toContain('\u001b[');
+});
+
+test('the terminal says how many steps had each kind of fault, and names a few that had none', () => {
+  const steps = {
+    seen: 40,
+    crashed: 33,
+    paused: 21,
+    isolated: 9,
+    neverHit: ['a', 'b', 'c', 'd', 'e'].map((host) => `${host}: start > timer 1 s`),
+  };
+  const text = stormTerminal({ colour: false }).report({ ...clean, steps });
+  expect(text).toMatch(/steps +40 seen on servers: 33 had a crash, 21 a pause, 9 an isolation\n/);
+  expect(text).toMatch(/never hit +a: start > timer 1 s\n +b: .*\n +c: .*\n +and 2 more/);
 });
 
 test('the terminal says which machines shared a storm, and that it lost its Redis', () => {

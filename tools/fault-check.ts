@@ -112,6 +112,7 @@ function outOfReach(fault: Fault, scenario: Scenario): string | undefined {
   const missing = fault.needs.filter((need) => !scenario.offers.includes(need));
   if (missing.length > 0) return `needs ${missing.join(', ')}`;
   if (fault.scripted === true) return 'never drawn';
+  if (fault.chooseSteps !== undefined) return 'only by name';
   return fault.beyondBudget === true ? 'beyond the budget' : undefined;
 }
 

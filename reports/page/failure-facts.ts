@@ -122,13 +122,17 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
   const chaosMicros = trace.find(({ body }) => body.type === 'phase' && 'phase' in body && body.phase === 'chaos')?.at ?? 0;
   const fired = new Map(run.faults.map((fault) => [fault.id, fault.fired]));
   const effects = new Map((explanation.faultEffects ?? []).map((impact) => [impact.id, impact.effect]));
+  const beginOf = ({ before, label, params }: FaultDraw): Micros =>
+    before === undefined
+      ? chaosMicros + params.startMicros
+      : (trace.find(({ body }) => body.type === 'fault' && 'label' in body && body.label === label)?.at ?? Number.POSITIVE_INFINITY);
   return run.case.faults
-    .filter(({ params }) => chaosMicros + params.startMicros <= endMicros)
+    .filter((fault) => beginOf(fault) <= endMicros)
     .map((fault): FaultFacts => {
       const times = fired.get(fault.id) ?? 0;
       const effect = effects.get(fault.id);
       const needed = times === 0 ? false : effect === undefined ? undefined : effect === 'verdict';
-      const fromMicros = chaosMicros + fault.params.startMicros;
+      const fromMicros = beginOf(fault);
       return {
         label: fault.label,
         hosts: hostsOf(fault),

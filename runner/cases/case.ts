@@ -26,6 +26,7 @@ export type DrawableScenario = Pick<
   | 'budget'
   | 'convergenceMicros'
   | 'chaosMicros'
+  | 'chaosMicrosOn'
   | 'faultFactor'
   | 'faults'
   | 'network'

@@ -170,7 +170,9 @@ describe('faults', () => {
 
   test('number four to twelve in most seeds, and many in a few, where any two meet', () => {
     const everything: DrawableScenario = { ...scenario, offers: CAPABILITIES, budget: roomy };
-    const drawable = registry.filter((fault) => fault.beyondBudget !== true && fault.scripted !== true).map(({ id }) => id);
+    const drawable = registry
+      .filter((fault) => fault.beyondBudget !== true && fault.scripted !== true && fault.chooseSteps === undefined)
+      .map(({ id }) => id);
     const met = new Set<string>();
     const sizes = seeds(1_000).map((seed) => {
       const ids = [...new Set(draw(seed, everything, { faults: registry }).faults.map(({ id }) => id))].sort();

@@ -20,6 +20,7 @@ import { randomOf } from '../../src/sim/random.js';
 import { type Budget, CAPABILITIES } from '../../src/core/seams.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { DRAWN_STRATEGIES, type DrawableScenario, type DrawnStrategy, type DrawOptions } from './case.js';
+import { withStepFaults } from './draw-step-faults.js';
 import { onOtherHost, onServers, onUnmarkedHosts, OPEN_CAPABILITIES, OTHER_HOST_EPISODES } from './dormant-faults.js';
 import { SECOND } from '../../src/core/time.js';
 import { ANY_POINT, BUGGIFY_ONE_IN } from '../../src/sim/buggify-points.js';
@@ -63,7 +64,9 @@ export function draw(seed: Seed, scenario: DrawableScenario, given: DrawOptions)
   }
   const options = withFaultsOf(scenario, given);
   const profile = options.profile ?? 'swarm';
-  const chaosMicros = options.chaosMicros ?? drawChaos(random, scenario);
+  const network = { ...drawNetwork(random.fork('network')), ...scenario.network };
+  const quantumMicros = random.fork('quantum').pick(QUANTA_MICROS);
+  const chaosMicros = options.chaosMicros ?? drawChaos(random, scenario.chaosMicrosOn?.(network, quantumMicros) ?? scenario.chaosMicros);
   if (!Number.isSafeInteger(chaosMicros) || chaosMicros < CHAOS_MICROS_MIN || chaosMicros > CHAOS_MICROS_MAX) {
     throw new UsageError(`the chaos phase cannot last ${chaosMicros} us; it takes from 1 ms to 365 days of simulated time`);
   }
@@ -71,6 +74,8 @@ export function draw(seed: Seed, scenario: DrawableScenario, given: DrawOptions)
   const survivable = scenario.budget(workload, chaosMicros);
   const widest = profile === 'beyond-budget' ? widened(survivable) : survivable;
   const budget = { ...widest, lyingDisks: drawLyingDisks(random.fork('lying disks'), widest) };
+  const atTimes = (): FaultDraw[] => drawFaults(random.fork('faults'), scenario, budget, profile, options);
+  const chaos = withStepFaults(random.fork('steps'), scenario, budget, profile, options, atTimes);
   return {
     version: 1,
     seed,
@@ -78,19 +83,18 @@ export function draw(seed: Seed, scenario: DrawableScenario, given: DrawOptions)
     profile,
     ...(options.bug === undefined ? {} : { bug: options.bug }),
     strategy: drawStrategy(random.fork('strategy'), options.strategy),
-    quantumMicros: random.fork('quantum').pick(QUANTA_MICROS),
-    faults: drawFaults(random.fork('faults'), scenario, budget, profile, options),
-    network: { ...drawNetwork(random.fork('network')), ...scenario.network },
+    quantumMicros,
+    faults: chaos.faults,
+    network,
     workload,
     knobs: drawKnobs(random.fork('knobs'), scenario.knobs ?? {}),
     choices: profile === 'none' ? {} : drawBuggify(random.fork('choices'), Object.keys(scenario.buggify ?? {})),
-    chaosMicros,
-    limits: limitsOf(chaosMicros, scenario.convergenceMicros),
+    chaosMicros: chaos.chaosMicros,
+    limits: limitsOf(chaos.chaosMicros, scenario.convergenceMicros),
   };
 }
 
-const drawChaos = (random: Random, scenario: Pick<Scenario, 'chaosMicros'>): Micros =>
-  random.fork('chaos').pick(scenario.chaosMicros ?? CHAOS_MICROS);
+const drawChaos = (random: Random, lengths = CHAOS_MICROS): Micros => random.fork('chaos').pick(lengths);
 const drawWorkload = (random: Random, scenario: Pick<Scenario, 'draw'>, chaosMicros: Micros): Workload =>
   scenario.draw(random.fork('workload'), chaosMicros);
 
@@ -100,7 +104,7 @@ export function workloadOf(
   scenario: Pick<Scenario, 'chaosMicros' | 'draw'>,
 ): { readonly workload: Workload; readonly chaosMicros: Micros } {
   const random = randomOf(seed).fork('draw');
-  const chaosMicros = drawChaos(random, scenario);
+  const chaosMicros = drawChaos(random, scenario.chaosMicros);
   return { workload: drawWorkload(random, scenario, chaosMicros), chaosMicros };
 }
 
@@ -193,10 +197,12 @@ function drawEpisodes(
     if (budget.nodes.length === 0 && !(fault.needs.includes('connections') && scenario.offers.includes('connections'))) continue;
     if (whyNotDrawable(fault, scenario, profile, budget) !== undefined) continue;
     if (only === undefined && fault.onlyByName === true && scenario.isOpenEnded === true) continue;
+    // See `withStepFaults`.
+    if (fault.chooseSteps !== undefined && (only === undefined || scenario.isOpenEnded === true)) continue;
     const own = random.fork(fault.id);
     const isIn = own.fork('in');
     if (only === undefined ? !chosen(profile, fault, density, isIn) : !only.includes(fault.id)) continue;
-    const episodes = profile === 'all' ? 1 : own.fork('episodes').pick(SWARM_EPISODES);
+    const episodes = profile === 'all' || fault.chooseSteps !== undefined ? 1 : own.fork('episodes').pick(SWARM_EPISODES);
     for (let episode = before + 1; episode <= before + episodes; episode++) {
       const label = `${fault.id}#${episode}`;
       const params = fault.draw(own.fork(`#${episode}`), budget);

@@ -53,6 +53,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   sendsDatagrams: true,
   clientHosts: true,
   chaosMicros: true,
+  chaosMicrosOn: true,
   faultFactor: true,
   knobs: true,
   means: true,

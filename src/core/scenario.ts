@@ -139,6 +139,8 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly sendsDatagrams?: boolean;
   /** Lengths of the chaos phase to draw from. The runner has its own when left out. */
   readonly chaosMicros?: readonly Micros[];
+  /** Replaces `chaosMicros` for a workload that takes longer on a slow network or a coarse time grid. */
+  chaosMicrosOn?(network: NetworkShape, quantumMicros: Micros): readonly Micros[];
   /** Multiplies how often each fault is drawn, for scenarios that few kinds of faults can affect. 1 when left out. */
   readonly faultFactor?: number;
   /** Limits and time-outs of the program, drawn by the seed. */

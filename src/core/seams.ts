@@ -3,6 +3,7 @@
  * instead). The world knows verdicts, never faults. `undefined` lets the event happen normally.
  */
 import type { DiskErrorCode, Micros, NodeId, OpenMode, Random, ServiceErrorCode, TraceValue } from './ports.js';
+import type { StepCounts } from './steps.js';
 
 /** Address of the simulated database on the network. No node has this name. */
 export const DATABASE_ADDRESS: NodeId = 'database';
@@ -298,6 +299,8 @@ export interface Budget {
   readonly clockSkewMicrosMax: Micros;
   /** Largest drift of a monotonic clock, in parts per million. */
   readonly clockDriftPpmMax: number;
+  /** Absent if unknown. */
+  readonly steps?: StepCounts;
   /** Length of the chaos phase. Episodes start and end within it. */
   readonly chaosMicros: Micros;
 }

@@ -11,7 +11,8 @@
 import type { Micros, NodeId } from './ports.js';
 
 /** `statement` is any step that a server declares. */
-export type StepKind = 'send' | 'receive' | 'disk' | 'timer' | 'statement';
+export const STEP_KINDS = ['send', 'receive', 'disk', 'timer', 'statement'] as const;
+export type StepKind = (typeof STEP_KINDS)[number];
 
 /** Identifies one step of a run. */
 export interface StepAddress {
@@ -40,6 +41,15 @@ export interface Step extends StepAddress {
   readonly previous: StepOperation | undefined;
   readonly incarnation: number;
   readonly atMicros: Micros;
+}
+
+/** The steps that the servers take in a run without faults. */
+export interface StepCounts {
+  readonly all: number;
+  /** The most servers that have a label in common, and so probably run the same program. */
+  readonly replicas: number;
+  /** By kind. The nth occurrence of a label counts as about 1/n. */
+  readonly rare: Readonly<Record<StepKind, number>>;
 }
 
 /** What a fault that chooses steps knows about the run so far. */

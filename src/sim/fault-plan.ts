@@ -72,7 +72,7 @@ export class FaultPlan implements Judge {
 
   /**
    * Throws RangeError for a drawn fault that the registry does not have.
-   * @param disabled Labels of faults that begin and heal as drawn but do nothing. All other events are as if these faults were absent.
+   * @param disabled Labels or ids of faults that begin and heal as drawn but do nothing. All other events are as if these faults were absent.
    * @param startOf When a fault begins, called at the start of the chaos phase.
    */
   constructor(
@@ -115,12 +115,14 @@ export class FaultPlan implements Judge {
       () => this.#kernel.now(),
       (step, owner) => {
         observer?.(step);
-        if (this.#world !== undefined && !this.#ended) this.#beforeStep(step, owner, this.#world);
+        return this.#world !== undefined && !this.#ended && this.#beforeStep(step, owner, this.#world);
       },
     );
   }
 
-  #beforeStep(step: Step, owner: Incarnation, world: SharedWorld): void {
+  /** Returns whether a fault has begun. */
+  #beforeStep(step: Step, owner: Incarnation, world: SharedWorld): boolean {
+    const { traceEvents } = this.#kernel;
     const { host, occurrence } = step;
     for (const instance of this.#scripted.get(step.step) ?? []) {
       const { before, params } = instance.draw;
@@ -137,6 +139,7 @@ export class FaultPlan implements Judge {
       this.#instances.push(placed);
       this.#run(placed, world, chosen.params.durationMicros, { step, owner });
     }
+    return this.#kernel.traceEvents > traceEvents;
   }
 
   #freeLabel(id: string): string {
@@ -316,7 +319,7 @@ export class FaultPlan implements Judge {
     const place = at === undefined ? targeted : { step: describeStep(at.step) };
     // As an event of the process, it gets the line of the program that is running.
     this.#kernel.emit(at?.owner, { type: 'fault', fault: fault.id, label: draw.label, action: 'begins', ...place });
-    if (this.#disabled.has(draw.label)) return;
+    if (this.#disabled.has(draw.label) || this.#disabled.has(fault.id)) return;
     if (fault.seam !== undefined) {
       const instances = [...(this.#active.get(fault.seam) ?? []), instance];
       // In the order of the case, not of the beginning, so that the first fault in the case has priority.

@@ -19,11 +19,11 @@ export interface Scheduled {
   cancel(): void;
 }
 
-/** Where devices announce a step before it happens. A fault may kill the process in the call, so check `alive` afterwards. */
+/** Where devices announce a step before it happens. True if a fault has begun there. It may have killed the process. */
 export interface StepGate {
-  before(owner: Incarnation, kind: StepKind, verb: string, object: string): void;
+  before(owner: Incarnation, kind: StepKind, verb: string, object: string): boolean;
   /** @param content the topic of the message, or bytes of a connection. */
-  message(owner: Incarnation, verb: 'send' | 'receive', peer: NodeId, content?: string | Uint8Array): void;
+  message(owner: Incarnation, verb: 'send' | 'receive', peer: NodeId, content?: string | Uint8Array): boolean;
 }
 
 export interface Host {

@@ -226,12 +226,16 @@ export class Network implements StreamLink {
       if (survivor === undefined) return this.#lose(undefined, from, pair.to, number, datagram.sent, 'frame damaged');
       payload = survivor;
     }
+    const isHit = this.#kernel.steps?.message(endpoint.owner, 'receive', from, this.#topicOf?.(payload)) === true;
+    // An isolation that begins at this step takes the message too.
+    if (isHit && this.#ask('arrive', pair, 'datagram', payload, number, 0)?.kind === 'drop') {
+      return this.#lose(undefined, from, pair.to, number, datagram.sent, 'dropped on the way');
+    }
     this.#deliverTo(endpoint, from, number, payload);
   }
 
   #deliverTo(endpoint: Endpoint, from: NodeId, number: number, payload: Uint8Array): void {
     const { owner } = endpoint;
-    this.#kernel.steps?.message(owner, 'receive', from, this.#topicOf?.(payload));
     this.#kernel.runAs(owner, 'message', () => {
       this.#kernel.tracePacket(owner, 'deliver', number, () => ({ type: 'deliver', from, message: number }));
       endpoint.deliver(from, payload);

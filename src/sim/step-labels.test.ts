@@ -14,5 +14,5 @@ test.each([
 test('paths lose their counters', () => expect(withoutIds('wal/000017.log.tmp4f')).toBe('wal/#.log.#'));
 
 test('timers with jitter have one name', () => {
-  expect([100_000, 123_456, 199_999, 5_000_000].map(timerName)).toEqual(['100 ms', 'over 100 ms', 'over 100 ms', '5 s']);
+  expect([100_000, 123_456, 199_999, 30_000_000].map(timerName)).toEqual(['100 ms', 'over 100 ms', 'over 100 ms', '30 s']);
 });

@@ -30,15 +30,15 @@ export function topicOfBytes(bytes: Uint8Array): string {
 export const withoutIds = (text: string): string => text.replace(WITH_DIGITS, '#').slice(0, OBJECT_LENGTH_MAX);
 
 /** The largest of 1, 2, 5, 10, 20... microseconds that is not longer, so that timers with jitter have few names. */
-export function roundedDown(micros: Micros): Micros {
+function roundedDown(micros: Micros): Micros {
   let decade = 1;
   while (decade * 10 <= micros) decade *= 10;
   return decade * (micros >= 5 * decade ? 5 : micros >= 2 * decade ? 2 : 1);
 }
 
 export const timerName = (micros: Micros): string => {
-  const rounded = roundedDown(micros);
-  return rounded === micros ? roughly(micros) : `over ${roughly(rounded)}`;
+  const isRound = /^\d0*$/.test(String(micros));
+  return isRound ? roughly(micros) : `over ${roughly(roundedDown(micros))}`;
 };
 
 /** One half of a label. Peers that differ only by a number, such as replicas, have the same name. */

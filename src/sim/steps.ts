@@ -33,23 +33,23 @@ interface HostSteps {
 
 export class Steps implements StepGate {
   readonly #now: () => Micros;
-  readonly #listener: (step: Step, owner: Incarnation) => void;
+  readonly #listener: (step: Step, owner: Incarnation) => boolean;
   readonly #hosts = new Map<NodeId, HostSteps>();
   readonly #timerNames = new Map<Micros, string>();
   /** By the number of binary digits of the milliseconds. */
   readonly #timeouts: Micros[] = [];
 
-  constructor(now: () => Micros, listener: (step: Step, owner: Incarnation) => void) {
+  constructor(now: () => Micros, listener: (step: Step, owner: Incarnation) => boolean) {
     this.#now = now;
     this.#listener = listener;
   }
 
-  message(owner: Incarnation, verb: 'send' | 'receive', peer: NodeId, content: string | Uint8Array = ''): void {
+  message(owner: Incarnation, verb: 'send' | 'receive', peer: NodeId, content: string | Uint8Array = ''): boolean {
     const topic = typeof content === 'string' ? content : topicOfBytes(content);
     const last = this.#hosts.get(owner.node)?.last?.operation;
     // The network splits what a connection carries at random, and programs write a message in several parts.
-    if (typeof content !== 'string' && topic === '' && last?.verb === verb && last.peer === peer) return;
-    this.before(owner, verb, verb, topic, peer);
+    if (typeof content !== 'string' && topic === '' && last?.verb === verb && last.peer === peer) return false;
+    return this.before(owner, verb, verb, topic, peer);
   }
 
   timerFires(owner: Incarnation, timer: { askedMicros: Micros }): void {
@@ -64,8 +64,8 @@ export class Steps implements StepGate {
     this.before(owner, 'timer', 'timer', name);
   }
 
-  before(owner: Incarnation, kind: StepKind, verb: string, object: string, peer: NodeId = ''): void {
-    if (!owner.alive) return;
+  before(owner: Incarnation, kind: StepKind, verb: string, object: string, peer: NodeId = ''): boolean {
+    if (!owner.alive) return false;
     const { node, incarnation } = owner;
     const host = this.#hostOf(node);
     const previous = host.incarnation === incarnation ? host.last : undefined;
@@ -80,7 +80,7 @@ export class Steps implements StepGate {
       labels.set(known.name, label);
     }
     const { operation } = known;
-    this.#listener(
+    return this.#listener(
       {
         host: node,
         step: label.text,

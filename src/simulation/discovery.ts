@@ -9,6 +9,7 @@ import { simulate } from '../sim/simulate.js';
 import type { TraceEvent } from '../core/trace.js';
 import type { Scenario } from '../core/scenario.js';
 import type { Watching } from '../core/watching.js';
+import { type Pace, PaceMeter } from './pace.js';
 
 export interface Discovery {
   /** Hosts whose program does not end by itself, so that faults may crash and restart them. */
@@ -22,13 +23,14 @@ export interface Discovery {
   /** Whether hosts send single messages, and not only bytes over connections. */
   readonly sendsDatagrams: boolean;
   readonly micros: Micros;
+  readonly pace: Pace;
 }
 
 const TEST_HOST: NodeId = 'test';
 const ALWAYS_OFFERED: readonly Capability[] = ['schedule', 'clock', 'simulation'];
 /** Which events show that a simulation uses something that faults can act on. */
 const SHOWN_BY: Readonly<Record<string, Capability>> = { send: 'network', disk: 'disk', database: 'database', service: 'service' };
-const LATENCY_MICROS: Micros = 500;
+export const LATENCY_MICROS: Micros = 500;
 const CHAOS_MICROS: Micros = 3_600_000_000;
 
 const caseOf = ({ id, convergenceMicros }: Scenario): Case => ({
@@ -76,7 +78,8 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
     const shown = SHOWN_BY[body.type];
     if (shown !== undefined) offers.add(shown);
   };
-  await simulate(caseOf(simulation), { scenario: simulation, faults: [], recorder, ...watching });
+  const meter = new PaceMeter(LATENCY_MICROS);
+  await simulate(caseOf(simulation), { scenario: simulation, faults: [], recorder, onStep: (step) => meter.see(step), ...watching });
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
   return {
@@ -87,5 +90,6 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
     offers: [...offers],
     sendsDatagrams,
     micros: endAt - chaosAt,
+    pace: meter.paceOf(hosts),
   };
 }

@@ -8,10 +8,11 @@ import type { Capability } from '../core/seams.js';
 import { UsageError } from '../core/usage-error.js';
 import { Checks } from './running-checks.js';
 import { statedChecks, statedGoal } from './checks.js';
-import { discover, type Discovery } from './discovery.js';
+import { discover, type Discovery, LATENCY_MICROS } from './discovery.js';
 import { idOf } from './id.js';
 import { topicOfMessage } from './host-context.js';
 import { hostStarter } from './host-starter.js';
+import { addedMicros, NO_PACE } from './pace.js';
 import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
 import { sleeper } from './sleeper.js';
@@ -47,6 +48,9 @@ interface SimulationWorkload extends Workload {
   readonly values: Readonly<Record<string, ValuePath>>;
 }
 
+const chaosLengths = (workloadMicros: Micros): readonly Micros[] =>
+  CHAOS_FACTORS.map((factor) => Math.max(CHAOS_MICROS_MIN, factor * workloadMicros));
+
 const workloadOf = ({ workload }: Pick<Stage<unknown>, 'workload'>): SimulationWorkload => workload as SimulationWorkload;
 
 export function simulation(name: string, program: SimulationProgram): Simulation;
@@ -58,7 +62,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
   const owner = `simulation '${name}'`;
   checkOptions(owner, options, SIMULATION_OPTIONS);
-  let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0 };
+  let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE };
   const checks = new Attached<object, Checks>();
 
   const workloadNow = (): SimulationWorkload => ({
@@ -87,8 +91,10 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
       return Object.fromEntries(discovery.goals.map((goal) => [goal, statedGoal(goal)]));
     },
     get chaosMicros() {
-      return CHAOS_FACTORS.map((factor) => Math.max(CHAOS_MICROS_MIN, factor * discovery.micros));
+      return chaosLengths(discovery.micros);
     },
+    chaosMicrosOn: (network, quantumMicros) =>
+      chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, LATENCY_MICROS)),
     parts: { program },
     faults: 'none',
     buggify: { [ANY_POINT]: 'every point that the program names' },
@@ -113,6 +119,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
       lyingDisksMax: 0,
       clockSkewMicrosMax: SKEW_MICROS_MAX,
       clockDriftPpmMax: DRIFT_PPM_MAX,
+      steps: discovery.pace.steps,
       chaosMicros,
     }),
     serve: () => Promise.reject(new Error('a simulation starts its hosts itself')),

@@ -87,7 +87,7 @@ export function partsOf(run: Case, scenario: Scenario): readonly CasePart[] {
     ...faults.map(
       (fault): CasePart => ({
         kind: 'fault',
-        what: fault.label,
+        what: fault.before === undefined ? fault.label : `${fault.label} on ${fault.before.host}: ${fault.before.step}`,
         without: { ...run, faults: faults.filter((other) => other !== fault) },
       }),
     ),

@@ -2,6 +2,7 @@
  * Finds the faults that fired in a storm without any effect. Runs in which a fault fired are repeated with that fault disabled, until one
  * of them differs. If none does, the fault only seemed to be tested.
  */
+import { rareSteps } from '../../../faults/crash/rare-steps.js';
 import { z } from 'zod';
 import type { Case } from '../../../src/core/run.js';
 import { caseAt, type Plan } from './plan.js';
@@ -58,7 +59,9 @@ export async function potencies(
       for (const [nth, { position }] of runs.entries()) {
         const { run, steps } = await completeRunAt(position);
         const labels = run.faults.filter((fault) => fault.id === id).map(({ label }) => label);
-        if (steps !== undefined && (await pool.differs(run, labels, steps))) return { id, tried: nth + 1, hadEffect: true };
+        // The id disables the faults of this kind that the run places at steps.
+        const disabled = run.faults.some((fault) => fault.id === rareSteps.id) ? [...labels, id] : labels;
+        if (steps !== undefined && (await pool.differs(run, disabled, steps))) return { id, tried: nth + 1, hadEffect: true };
       }
       return { id, tried: runs.length, hadEffect: false };
     }),

@@ -6,6 +6,7 @@ import { CASE_SCHEMA } from '../../cases/case-file.js';
 import { SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
 import { signatureOf } from '../../runs/signature.js';
+import type { StepSightings } from './step-coverage.js';
 
 export interface SeedResult {
   /** Position in the plan. */
@@ -33,6 +34,8 @@ export interface SeedResult {
   readonly twin: string | null;
   /** See `means.ts`. Absent for a run that ended its worker. */
   readonly tried?: readonly string[] | undefined;
+  /** See `step-coverage.ts`. */
+  readonly steps?: StepSightings | undefined;
   /** The whole case of a guided run. `seed` has only drawn how it differs from an earlier one. */
   readonly case?: Case | undefined;
 }
@@ -57,6 +60,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   caveats: z.array(z.strictObject({ id: z.string(), text: z.string() })).optional(),
   twin: z.string().nullable(),
   tried: z.array(z.string()).optional(),
+  steps: z.partialRecord(z.enum(['seen', 'crashed', 'paused', 'isolated']), z.array(z.string())).optional(),
   case: CASE_SCHEMA.transform((run) => run as Case).optional(),
 });
 

@@ -9,6 +9,7 @@ import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simula
 import { caseAt, type Plan } from './plan.js';
 import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
 import { resultOf, type SeedResult } from './seed-result.js';
+import { StepWatch } from './step-coverage.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 
 export interface BatchOrder {
@@ -38,19 +39,33 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   keepStandIns();
   const results: SeedResult[] = [];
   const visits = new VisitCounts();
+  const stepWatch = new StepWatch();
   const onProgress = progressReporter(batchProgress.progress);
   for (const [nth, position] of order.positions.entries()) {
     batchProgress.begin(nth);
     const run = order.cases?.get(position) ?? caseAt(order.plan, position, catalogue);
     const scenario = find('scenario', catalogue.scenarios, run.scenario);
     const means = new MeansWatch(scenario);
-    const simulated = await simulateCase(run, catalogue, { onProgress, keepAlive, batched: !failed, listeners: [means.listener] });
+    const onStep = stepWatch.observerOf(run, scenario);
+    const simulated = await simulateCase(run, catalogue, {
+      ...(onStep === undefined ? {} : { onStep }),
+      onProgress,
+      keepAlive,
+      batched: !failed,
+      listeners: [means.listener],
+    });
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
     failed = simulated.run.verdict !== 'pass';
     visits.addRun(position, simulated.conformance.coverage());
     const { sometimes } = simulated.run;
     const missed = scenario.isOpenEnded === true ? { missed: Object.keys(sometimes).filter((name) => sometimes[name] === 0) } : {};
-    results.push({ ...resultOf(simulated.run, position), ...missed, tried: means.tried(simulated.run) });
+    const steps = stepWatch.sightings(simulated.run.case);
+    results.push({
+      ...resultOf(simulated.run, position),
+      ...missed,
+      ...(steps === undefined ? {} : { steps }),
+      tried: means.tried(simulated.run),
+    });
   }
   return { kind: 'done', results, visits: visits.packed() };
 }

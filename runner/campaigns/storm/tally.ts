@@ -8,6 +8,7 @@ import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
 import { type Plan, runsOf } from './plan.js';
 import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type FaultEffect } from './fault-effects.js';
+import { StepTally } from './step-coverage.js';
 import type { SeedResult } from './seed-result.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
@@ -51,6 +52,7 @@ export class Tally {
   readonly #missed = new Set<string>();
   readonly #caveats = new CaveatCounts();
   readonly #tried = new Set<string>();
+  readonly #steps = new StepTally();
   #guidedRuns = 0;
   readonly #determinismChecks = { checked: 0, differed: 0 };
   readonly #visits = new VisitCounts();
@@ -81,6 +83,7 @@ export class Tally {
     for (const name of result.missed ?? []) this.#missed.add(name);
     this.#caveats.add(result.caveats);
     for (const name of result.tried ?? []) this.#tried.add(name);
+    this.#steps.add(result.steps, this.#scenarios.size > 1 ? `${result.scenario}, ` : '');
     if (result.case !== undefined) this.#guidedRuns++;
     this.#see(result);
     if (result.twin !== null) this.#determinismChecks.checked++;
@@ -122,6 +125,7 @@ export class Tally {
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
     const caveats = this.#caveats.all();
+    const steps = this.#steps.figures();
     return {
       scenarios: [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed })),
       profile: plan.profile,
@@ -140,6 +144,7 @@ export class Tally {
       sometimes,
       neverReached: Object.keys(sometimes).filter((name) => sometimes[name] === 0),
       ...(caveats.length === 0 ? {} : { caveats }),
+      ...(steps === undefined ? {} : { steps }),
       ...(untried === undefined ? {} : { untried }),
       ...(plan.guided === undefined ? {} : { guidedRuns: this.#guidedRuns }),
       coverage: this.coverage(plan, catalogue),

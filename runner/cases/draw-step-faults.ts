@@ -1,0 +1,46 @@
+/** Which seeds of a simulation place their faults at steps instead of at times, and how long their chaos phase is. */
+import { drawRareSteps, rareSteps } from '../../faults/crash/rare-steps.js';
+import { actionOfFault } from '../../faults/step-actions.js';
+import type { Micros, Random } from '../../src/core/ports.js';
+import type { Case, FaultDraw, Profile } from '../../src/core/run.js';
+import type { Budget } from '../../src/core/seams.js';
+import type { DrawableScenario, DrawOptions } from './case.js';
+
+/** What a fault costs a workload besides its own length, while clients wait for their timeouts. */
+const RECOVERY_MICROS: Micros = 10_000_000;
+/** A run that never converges lasts for all of its chaos phase. */
+const RECOVERIES_MAX = 12;
+/** In these of ten seeds, faults come at steps. The others find what needs a bad network, disk or clock. */
+const SEEDS_OF_TEN = 7;
+
+/**
+ * The faults and the chaos phase of a seed. A list of faults that names a kill, a pause or an isolation gets just these at steps too.
+ * Other scenarios than simulations get faults at steps only by name, as any other fault.
+ * @param atTimes draws the other faults of the seed.
+ */
+export function withStepFaults(
+  random: Random,
+  scenario: DrawableScenario,
+  budget: Budget,
+  profile: Profile,
+  { faults, only, chaosMicros: givenMicros }: DrawOptions,
+  atTimes: () => readonly FaultDraw[],
+): Pick<Case, 'faults' | 'chaosMicros'> {
+  const unchanged = (): Pick<Case, 'faults' | 'chaosMicros'> => ({ faults: atTimes(), chaosMicros: budget.chaosMicros });
+  const { id } = rareSteps;
+  const isPossible = budget.nodes.length > 0 && rareSteps.allowed?.(budget) !== false && faults.some((fault) => fault.id === id);
+  if (scenario.isOpenEnded !== true || !isPossible) return unchanged();
+  const isNamed = only?.includes(id) === true;
+  const actions = isNamed ? undefined : only?.flatMap((one) => actionOfFault(one) ?? []);
+  const isWanted = actions === undefined ? profile === 'swarm' || profile === 'beyond-budget' : actions.length > 0;
+  if (!isNamed && !(isWanted && budget.steps?.all !== 0 && random.fork('in').chance(SEEDS_OF_TEN, 10))) return unchanged();
+  const params = drawRareSteps(random.fork(id), budget, actions);
+  // Outages outlast timeouts however short the workload is. The phase still ends with the workload.
+  const chaosMicros =
+    givenMicros ?? budget.chaosMicros + 2 * params.longestMicros + Math.min(params.hitsMax, RECOVERIES_MAX) * RECOVERY_MICROS;
+  const keepsOthers = only !== undefined || random.fork('others').chance(1, 6);
+  return {
+    faults: [...(keepsOthers ? atTimes() : []), { id, label: `${id}#1`, params: { ...params, durationMicros: chaosMicros } }],
+    chaosMicros,
+  };
+}
