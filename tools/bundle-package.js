@@ -24,7 +24,13 @@ const IMPORTED_BY_PATH = [
   'src/sim/simulate.ts',
 ];
 const SHIPPED = ['faults', 'invariants', 'reports', 'runner', 'scenarios', 'specs', 'src'];
-const BENCH_ENTRIES = ['bench/main.ts', 'bench/node-process.ts', 'bench/porcupine/compare.ts', 'bench/porcupine/measure.ts'];
+const BENCH_ENTRIES = [
+  'bench/main.ts',
+  'bench/node-process.ts',
+  'bench/search/main.ts',
+  'bench/porcupine/compare.ts',
+  'bench/porcupine/measure.ts',
+];
 const TOOL_ENTRY = /-main\.ts$|^tools\/mutants\/(?:attempt|plugins)\.ts$/;
 
 /** Their functions wrap inner ones of the same name, and would be renamed. Keeping all names would slow down every closure. */

@@ -174,7 +174,7 @@ const replica: System = {
       host.handle(async (key) => {
         for (let attempts = 0; attempts < 4; attempts++) {
           if (
-            await host.request('backup', key).then(
+            await host.request('backup', key, { timeoutMs: 1_000 }).then(
               () => true,
               () => host.sleep(1_000).then(() => false),
             )

@@ -97,7 +97,8 @@ export async function checkSeeds(
     const run = file === undefined ? draw(entry, scenario, drawing) : await (await keptCases()).readKeptCase(file, directory, scenario);
     const first = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
     onRun?.(first);
-    for (const { id } of first.case.faults) asleep.delete(id);
+    // The case of the result lacks a fault that has chosen steps.
+    for (const { id } of [...first.case.faults, ...run.faults.filter(({ dormant }) => dormant === undefined)]) asleep.delete(id);
     const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined);
     if (failure !== undefined) return { seed: run.seed, tried: index + 1, ...(file === undefined ? {} : { file }), ...failure };
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);

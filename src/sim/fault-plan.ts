@@ -133,7 +133,6 @@ export class FaultPlan implements Judge {
       const elapsed = step.atMicros - this.#begunAt - startMicros;
       const chosen = elapsed >= 0 && elapsed < durationMicros ? choose(step) : undefined;
       if (chosen === undefined) continue;
-      instance.fired++;
       const label = this.#freeLabel(chosen.id);
       const placed = this.#instanceOf({ ...chosen, label, before: { host, step: step.step, occurrence } });
       this.#instances.push(placed);
@@ -215,7 +214,8 @@ export class FaultPlan implements Judge {
   reports(): FaultReport[] {
     const byId = new Map<string, { drawn: number; fired: number }>();
     for (const { fault, fired, isAwake, draw } of this.#instances) {
-      if (!isAwake && draw.dormant?.named !== true) continue;
+      // A fault that chooses steps is reported as the faults that it has placed.
+      if (fault.chooseSteps !== undefined || (!isAwake && draw.dormant?.named !== true)) continue;
       const report = byId.get(fault.id) ?? { drawn: 0, fired: 0 };
       byId.set(fault.id, { drawn: report.drawn + 1, fired: report.fired + fired });
     }

@@ -20,6 +20,9 @@ export const NO_PACE: Pace = {
 /** Handshakes and closing segments are no steps, but take their time. */
 const HOPS_PER_MESSAGE = 1.5;
 
+/** Hosts may take this much longer to start than they did in the discovery run. */
+const BOOT_MICROS: Micros = 50_000;
+
 export class PaceMeter {
   readonly #latencyMicros: Micros;
   readonly #counts = new Map<NodeId, Map<string, number>>();
@@ -67,5 +70,5 @@ export class PaceMeter {
 export function addedMicros({ hops, waits }: Pace, network: NetworkShape, quantumMicros: Micros, discoveryLatencyMicros: Micros): Micros {
   const latency = Math.floor((network.latencyMicrosMin + network.latencyMicrosMax + network.jitterMicros) / 2);
   const hop = Math.max(quantumMicros, latency + (quantumMicros >> 1));
-  return hops * Math.max(0, hop - discoveryLatencyMicros) + waits * (quantumMicros - 1);
+  return hops * Math.max(0, hop - discoveryLatencyMicros) + waits * (quantumMicros - 1) + BOOT_MICROS;
 }

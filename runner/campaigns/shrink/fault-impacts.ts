@@ -10,8 +10,7 @@ const FAULTS_MAX = 30;
 export type FaultImpacts = Pick<Explanation, 'faultEffects' | 'failsWithoutFaults'>;
 
 export async function faultImpacts(run: Run, pool: Pick<CasePool, 'judge'>): Promise<FaultImpacts> {
-  // A fault that chose steps has fired, but the case has the faults that it placed.
-  const fired = run.faults.filter((fault) => fault.fired > 0 && run.case.faults.some(({ id }) => id === fault.id));
+  const fired = run.faults.filter((fault) => fault.fired > 0);
   if (run.case.faults.length === 0 || fired.length > FAULTS_MAX) return {};
   if (fired.length === 0) return { faultEffects: [] };
   const drawn = run.case;
