@@ -29,6 +29,7 @@ const SWEEPS = [
   'runner/spec-checking/model-checkers/{recorded-verdicts,specs}.test.ts',
   'scenarios/scenarios.test.ts',
   'src/kelpie/agents/agents-storm.test.ts',
+  'src/servers/postgres/{as-real-server,migration,server,sessions}.test.ts',
 ];
 const NOT_OURS = ['**/node_modules/**', 'dist/**'];
 const QUICK = { exclude: [...NOT_OURS, ...SWEEPS] };

@@ -212,8 +212,8 @@ function scripted(seed: number, fault: Fault): Case {
   return { ...run, faults: [{ id: fault.id, label: `${fault.id}#1`, params: whole }] };
 }
 
-/** The others need Node programs: `src/node/http/service-faults.test.ts` shows their effects. */
-const onPorts = faults.filter(({ needs }) => !needs.includes('connections'));
+/** The others need Node programs: `src/node/http/service-faults.test.ts` and `src/servers/postgres/server.test.ts` show their effects. */
+const onPorts = faults.filter(({ needs }) => !needs.includes('connections') && !needs.includes('postgres'));
 
 describe.each(onPorts.map((fault) => [fault.id, fault] as const))('%s', (id, fault) => {
   it(

@@ -106,6 +106,7 @@ const events: { readonly [S in Seam]: (node: NodeId, peer: NodeId) => Seams[S][0
     ),
   service: (node) => ['model', 'tools', 'http'].map((service) => ({ seam: 'service', node, service, operation: 'call' })),
   connection: (from, to) => (['lookup', 'send', 'respond'] as const).map((operation) => ({ seam: 'connection', operation, from, to })),
+  sql: (node) => (['connect', 'statement', 'commit'] as const).map((operation) => ({ seam: 'sql', node, operation })),
   sandbox: (node) =>
     (
       [

@@ -148,6 +148,10 @@ import { dnsFailure } from './network/dns-failure.js';
 import { killProcess } from './crash/kill-process.js';
 import { rollingRestart } from './crash/rolling-restart.js';
 import { eventLoopStall } from './schedule/event-loop-stall.js';
+import { backendTerminated } from './database/backend-terminated.js';
+import { commitResponseLost } from './database/commit-response-lost.js';
+import { slowStatement } from './database/slow-statement.js';
+import { tooManyConnections } from './database/too-many-connections.js';
 
 export const faults: readonly Fault[] = [
   // network
@@ -308,4 +312,8 @@ export const faults: readonly Fault[] = [
   killProcess,
   rollingRestart,
   eventLoopStall,
+  backendTerminated,
+  commitResponseLost,
+  slowStatement,
+  tooManyConnections,
 ];

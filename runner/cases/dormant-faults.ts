@@ -17,6 +17,7 @@ export const OPEN_CAPABILITIES: readonly Capability[] = [
   'resource',
   'connections',
   'simulation',
+  'postgres',
 ];
 
 /** Episodes on other hosts are numbered from here, so that their labels differ from those on the servers of the budget. */

@@ -173,11 +173,13 @@ describe('faults', () => {
     const drawable = registry
       .filter((fault) => fault.beyondBudget !== true && fault.scripted !== true && fault.chooseSteps === undefined)
       .map(({ id }) => id);
+    // The numbers are those of the largest scenarios, Kelpie's, which have no PostgreSQL.
+    const ofPostgres = new Set<string>(registry.filter(({ needs }) => needs.includes('postgres')).map(({ id }) => id));
     const met = new Set<string>();
     const sizes = seeds(1_000).map((seed) => {
       const ids = [...new Set(draw(seed, everything, { faults: registry }).faults.map(({ id }) => id))].sort();
       for (const [i, one] of ids.entries()) for (const other of ids.slice(i + 1)) met.add(`${one} ${other}`);
-      return ids.length;
+      return ids.filter((id) => !ofPostgres.has(id)).length;
     });
     const share = (least: number, most: number): number => sizes.filter((size) => size >= least && size <= most).length / sizes.length;
     expect(share(0, 0)).toBeGreaterThan(0.1);

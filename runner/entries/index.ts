@@ -45,7 +45,7 @@ export type {
 } from '../../src/simulation/sim.js';
 export { RequestError } from '../../src/simulation/sim.js';
 export { type Config, defineConfig } from '../cases/config.js';
-export { postgres, type PostgresOptions } from '../../src/servers/postgres/server.js';
+export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';
 export { simulation } from '../../src/node/simulation.js';
 export type { Simulation } from '../../src/simulation/simulation.js';

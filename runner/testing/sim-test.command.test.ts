@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { bin } from '../fixtures/built.js';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -136,6 +136,8 @@ export default simulation('locks', async (sim) => {
     'locks.test.ts',
     "import { simTest } from 'kelpie-dst/vitest';\nimport locks from './locks.sim.js';\nsimTest(locks, { seeds: 2 });",
   );
+  vi.stubEnv('KELPIE_DST_SINGLE_SESSION', '1');
+  onTestFinished(() => void vi.unstubAllEnvs());
   const scenario = `--scenario "./${TESTS}/locks.sim.ts"`;
   expect(shell('npx vitest run locks.test')).toEqual({
     code: 0,

@@ -6,7 +6,7 @@ import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
-import type { ServiceVerdict } from './seams.js';
+import type { ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
 
 export type UncaughtHandler = (error: unknown, origin: 'uncaughtException' | 'unhandledRejection') => boolean;
 
@@ -47,6 +47,8 @@ export interface RunningProcess {
   exit(code: number): boolean;
   /** What a fault does to a request that this process is about to handle. Undefined if it is handled normally. */
   judgeRequest(from: NodeId, operation: string): ServiceVerdict | undefined;
+  /** What a fault does to an operation of the PostgreSQL server in this process. */
+  judgeSql(operation: SqlOperation): SqlVerdict | undefined;
   /** Whether a fault fails this lookup of the name of another host. */
   lookupFails(host: NodeId): boolean;
 }

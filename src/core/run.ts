@@ -38,7 +38,7 @@ export interface FaultDraw {
 }
 
 /** What a program can start to use in the middle of a run. */
-export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections'] as const;
+export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections', 'postgres'] as const;
 export type Use = (typeof USES)[number];
 
 /** In the parameters of a dormant fault, stands for the host that wakes it. No host can have this name. */

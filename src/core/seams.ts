@@ -139,6 +139,26 @@ export type ServiceVerdict =
   /** The peer acts twice on one request. */
   | { readonly kind: 'duplicate' };
 
+/** `connect`: a client begins a session. `statement`: one is about to run. `commit`: changes were committed, and the response is about to be sent. */
+export type SqlOperation = 'connect' | 'statement' | 'commit';
+
+/** A host that runs `postgres()` serves a client. */
+export interface SqlEvent {
+  readonly seam: 'sql';
+  readonly node: NodeId;
+  readonly operation: SqlOperation;
+}
+
+export type SqlVerdict =
+  /** The server has no connection left. connect. */
+  | { readonly kind: 'refuse' }
+  /** The backend is terminated first. statement. */
+  | { readonly kind: 'terminate' }
+  /** The statement takes this long after it got its snapshot and table locks. statement. */
+  | { readonly kind: 'delay'; readonly micros: Micros }
+  /** The connection breaks instead. commit. */
+  | { readonly kind: 'lose-response' };
+
 /**
  * A step in the life of a sandbox. `host`: a node asks where its sandboxes run. `create`, `receive` (files travel to the sandbox), `boot` and
  * `unpack` make one. `start` and `run` are those of a command, with `compile` and `instantiate` between them if its program is WebAssembly. `pack`
@@ -230,6 +250,7 @@ export interface Seams {
   database: [DatabaseEvent, DatabaseVerdict];
   service: [ServiceEvent, ServiceVerdict];
   connection: [ConnectionEvent, ConnectionVerdict];
+  sql: [SqlEvent, SqlVerdict];
   sandbox: [SandboxEvent, SandboxVerdict];
   timer: [TimerEvent, TimerVerdict];
   step: [StepEvent, StepVerdict];
@@ -280,6 +301,7 @@ export const CAPABILITIES = [
   'sandbox',
   'connections',
   'simulation',
+  'postgres',
 ] as const;
 export type Capability = (typeof CAPABILITIES)[number];
 

@@ -10,6 +10,7 @@ const SEAM_OF: Readonly<Record<Use, Seam>> = {
   database: 'database',
   service: 'service',
   connections: 'connection',
+  postgres: 'sql',
 };
 
 /** What a host has for itself. A fault of such a device waits for a host that uses it. */
@@ -57,6 +58,7 @@ export class WakeUps {
       this.learn(event.from, 'network');
       if (event.carrier === 'datagram') this.learn(event.from, 'datagrams');
     } else if (event.seam === 'connection') this.learn(event.from, 'connections');
+    else if (event.seam === 'sql') this.learn(event.node, 'postgres');
     else if (event.seam === 'disk' || event.seam === 'database' || event.seam === 'service') this.learn(event.node, event.seam);
   }
 

@@ -71,6 +71,7 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
     if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);
     if (body.type === 'handle' && outside.has(node)) offers.add('service');
     if (body.type === 'send' && 'port' in body) offers.add('connections');
+    if (body.type === 'handle' && 'pid' in body && 'transaction' in body) offers.add('postgres');
     if (body.type === 'stop') stopped.add(node);
     if (body.type === 'exit' && node !== TEST_HOST && !stopped.has(node)) ended.add(node);
     if (body.type === 'goal' && 'goal' in body) goals.add(body.goal as string);

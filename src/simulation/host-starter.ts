@@ -3,7 +3,7 @@ import type { Platform } from '../core/ports.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { UsageError } from '../core/usage-error.js';
 import { hostContext } from './host-context.js';
-import type { HostProgram, Sim } from './sim.js';
+import type { HostProgram, ServerProgram, Sim } from './sim.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import type { HostHandle, HostOptions, Hosts, HostStart, RestartPolicy } from '../core/hosts.js';
 
@@ -33,6 +33,7 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
     started.push(name);
     return handle;
   };
+  function host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;
   function host<T>(name: string, program: HostProgram<T>, options?: HostOptions): HostHandle<T>;
   function host(name: string, entryModule: string, options?: HostOptions & ProgramOptions): HostHandle<number>;
   function host<T>(
@@ -51,7 +52,8 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
       const value = await program(context);
       return handles() || process.tcp.isListening() ? await new Promise<never>(() => undefined) : value;
     };
-    return start(name, run, options);
+    const handle = start(name, run, options);
+    return Object.assign(handle, (program as Partial<ServerProgram<object>>).methodsOf?.(handle));
   }
   return host;
 }

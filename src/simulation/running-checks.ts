@@ -2,7 +2,7 @@
 import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
 import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transactions/transaction.js';
-import type { HistoryOptions } from './sim.js';
+import { type HistoryOptions, NotReadyError } from './sim.js';
 import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import type { HistoryEvidence } from '../core/run.js';
@@ -23,6 +23,15 @@ class AssertionFailed extends Error {
 }
 
 const messageOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
+
+function whenReady(check: () => boolean | string): boolean | string {
+  try {
+    return check();
+  } catch (error) {
+    if (error instanceof NotReadyError) return error.message;
+    throw error;
+  }
+}
 
 export class Checks {
   readonly #platform: Platform;
@@ -54,7 +63,7 @@ export class Checks {
     const { clock } = this.#platform;
     let quietMicros = 0;
     for (;;) {
-      const seen = check();
+      const seen = whenReady(check);
       if (seen !== false && typeof seen !== 'string') return;
       if (quietMicros >= withinMicros) {
         const message = `${name} within ${withinMicros / 1_000} ms without faults`;
@@ -98,6 +107,7 @@ export class Checks {
       try {
         seen = check();
       } catch (error) {
+        if (error instanceof NotReadyError) continue;
         seen = messageOf(error);
       }
       if (seen !== false && typeof seen !== 'string') continue;

@@ -10,6 +10,18 @@ import type { HostGroup, HostHandle, HostOptions } from '../core/hosts.js';
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
 
+/** The program of a server such as `postgres()`, whose host has further methods. */
+export interface ServerProgram<Methods extends object> {
+  (): Promise<void>;
+  /** Called by `sim.host`, which adds the result to the handle. */
+  methodsOf(handle: HostHandle<unknown>): Methods;
+}
+
+/** Thrown when the state that a check reads is not available at this moment. `always` skips the moment, and `eventually` tries again. */
+export class NotReadyError extends Error {
+  override readonly name = 'NotReadyError';
+}
+
 export type JsonValue = string | number | boolean | null | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
 /** What a host's program is handed: every port of the platform, and requests between hosts. */
@@ -28,6 +40,8 @@ export interface HostContext extends Platform {
 }
 
 export interface Sim {
+  /** Starts a server such as `postgres()` on a machine of its own. */
+  host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;
   /** Starts a program on a machine of its own, with its own clock, disk and address. A request finds the hosts that were started before. */
   host<T>(name: string, program: HostProgram<T>, options?: HostOptions): HostHandle<T>;
   /**

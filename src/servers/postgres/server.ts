@@ -1,130 +1,127 @@
 /** A real PostgreSQL for the hosts of a simulation. Unmodified clients reach it over the simulated network. */
 import net from 'node:net';
-import { type PostgresInstance, postgresInstance } from './instance.js';
-import { MessageReader, query, sqlOf, statusAfter, sync, withOwnStatements } from './messages.js';
+import { dirname } from 'node:path';
+import type { RunningProcess } from '../../core/environment.js';
+import type { HostHandle } from '../../core/hosts.js';
 import { checkOptions, type OptionNames } from '../../core/options.js';
+import { UsageError } from '../../core/usage-error.js';
+import { fileOfCaller } from '../../node/loader/entry-file.js';
+import { afterRun, beginRun } from '../../node/previous-run.js';
 import { currentProcess } from '../../node/process/current-process.js';
-import { SERIALIZED, SessionFeatures } from './caveats.js';
-import { unwatched } from '../../sim/guard/gate.js';
-import type { EventDescription } from '../../core/event-descriptions.js';
-import type { Handled } from '../../simulation/simulation-events.js';
+import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
+import { type Build, INSTALL, installedDirectory, knownBuild } from './binary/builds.js';
+import { Database } from './database.js';
+import { PreparedCluster } from './setup/prepared-clusters.js';
+import { checkSchema, type Schema, scriptsOf } from './setup/schema.js';
+import { type PostgresInstance, startInstance } from './single-session/instance.js';
+import { SingleSessionServer } from './single-session/session.js';
 
 const PORT = 5_432;
-/** Characters of a statement that the log shows. */
-const LOGGED_MAX = 100;
-/** No event of the client shows it, so reports need this one. */
-const STATEMENT: EventDescription<Handled> = { sentence: ({ from, body }) => `runs a statement of ${from}: ${body}`, importance: 48 };
-const REFUSED = 'N';
 
 export interface PostgresOptions {
   /** 5432 when left out. */
   readonly port?: number;
-  /** SQL that runs before the first client connects, such as the schema. */
-  readonly schema?: string;
+  /** What the database contains before the first client connects: SQL, or SQL files. It runs once, and all seeds start from the result. */
+  readonly schema?: Schema;
+}
+
+/** What the handle of a PostgreSQL host has, besides what every host has. */
+export interface PostgresMethods {
+  /** Resolves when the server has started for the first time. */
+  readonly ready: Promise<void>;
+  /**
+   * Runs SQL as a superuser and returns its rows at once, without network or faults, even while the host is down. Booleans, integers, floats and
+   * JSON are converted, and other values are strings. Throws the error of the statement, with its SQLSTATE as `code`. Before `ready`, or if it
+   * would wait for a lock, it throws an error at which `sim.always` skips the moment and `sim.eventually` tries again.
+   */
+  query<Row = Record<string, unknown>>(sql: string, values?: readonly unknown[], options?: QueryOptions): Row[];
+}
+
+export interface QueryOptions {
+  /** The main database when left out. */
+  readonly database?: string;
 }
 
 const OPTIONS: OptionNames<PostgresOptions> = { port: true, schema: true };
+const QUERY_OPTIONS: OptionNames<QueryOptions> = { database: true };
 
-/** One session of PostgreSQL, which its connections use in turn: each until its transaction ends. */
-class Session {
-  readonly #instance: PostgresInstance;
-  readonly #waiting: { readonly connection: object; readonly run: () => void }[] = [];
-  readonly #onBlocked: () => void;
-  #owner: object | undefined;
-  #isInTransaction = false;
+let installed: { readonly build: Build | undefined } | undefined;
+/** To start a server takes long, so the thread keeps those of its previous run. */
+const freeClusters: PreparedCluster[] = [];
+const freeInstances: PostgresInstance[] = [];
 
-  /** @param onBlocked called when a connection has to wait for the transaction of another one. */
-  constructor(instance: PostgresInstance, onBlocked: () => void) {
-    this.#onBlocked = onBlocked;
-    this.#instance = instance;
-  }
-
-  /** Sends the message when it is the turn of the connection. */
-  send(connection: object, message: Uint8Array, answered: (answers: Uint8Array) => void): void {
-    this.#waiting.push({
-      connection,
-      run: () => {
-        const answers = this.#instance.exchange(message);
-        const status = statusAfter(answers);
-        this.#owner = status === 'idle' ? undefined : connection;
-        if (status !== undefined) this.#isInTransaction = status !== 'idle';
-        answered(answers);
-      },
-    });
-    this.#next();
-  }
-
-  /** A connection has ended. Its transaction is rolled back, as by any server. */
-  leave(connection: object): void {
-    for (let at = this.#waiting.length - 1; at >= 0; at--) if (this.#waiting[at]?.connection === connection) this.#waiting.splice(at, 1);
-    if (this.#owner !== connection) return;
-    this.rollBack();
-    this.#next();
-  }
-
-  rollBack(): void {
-    this.#instance.exchange(sync());
-    this.#instance.exchange(query('ROLLBACK'));
-    this.#owner = undefined;
-    this.#isInTransaction = false;
-  }
-
-  #next(): void {
-    for (;;) {
-      const at = this.#waiting.findIndex(({ connection }) => this.#owner === undefined || this.#owner === connection);
-      const [next] = at < 0 ? [] : this.#waiting.splice(at, 1);
-      if (next === undefined) break;
-      next.run();
+/** A server in the state after the schema, for the rest of this run. */
+async function openServer({ ambient, names: run }: RunningProcess, schema: Schema | undefined, directory: string) {
+  if (ambient.inRealTime === undefined) throw new Error('this simulation cannot wait for real work');
+  // The servers of the previous run are free then.
+  beginRun(run);
+  // Waiting is a step of the run. So a run that finds a free server waits too, and has the trace of the run that started it.
+  const create = await ambient.inRealTime(async (): Promise<() => Database | SingleSessionServer> => {
+    installed ??= { build: process.env['KELPIE_DST_SINGLE_SESSION'] === '1' ? undefined : knownBuild(installedDirectory()) };
+    const scripts = scriptsOf(schema, directory);
+    if (installed.build === undefined) {
+      const instance = freeInstances.pop() ?? (await startInstance());
+      afterRun(run, () => freeInstances.push(instance));
+      instance.putBack();
+      return () => new SingleSessionServer(instance, scripts);
     }
-    if (this.#isInTransaction && this.#waiting.length > 0) this.#onBlocked();
-  }
+    const prepared = freeClusters.shift() ?? (await PreparedCluster.start(installed.build));
+    afterRun(run, () => freeClusters.push(prepared));
+    await prepared.reset(scripts);
+    return () => new Database(prepared.cluster);
+  });
+  return create();
+}
+
+interface Host {
+  run?: object;
+  server?: Database | SingleSessionServer;
+  onReady?: () => void;
 }
 
 /**
- * A program for `sim.host` that answers as a PostgreSQL server: `sim.host('database', postgres())`. What was committed is still there after a
- * restart. Needs the package `@electric-sql/pglite`.
+ * A program for `sim.host` that is a PostgreSQL server: `sim.host('database', postgres())`. Each connection has its own backend. What was
+ * committed survives a crash. Needs the package `@electric-sql/pglite`.
  */
-export function postgres(options: PostgresOptions = {}): () => Promise<void> {
+export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresMethods> {
   checkOptions('postgres()', options, OPTIONS);
   const { port = PORT, schema } = options;
-  let instance: PostgresInstance | undefined;
-  let connections = 0;
-  const features = new SessionFeatures();
-  return async () => {
+  checkSchema(schema);
+  const directory = typeof schema === 'object' ? dirname(fileOfCaller(postgres) ?? '.') : '.';
+  const hosts = new Map<string, Host>();
+
+  const program = async (): Promise<void> => {
     const running = currentProcess('postgres()');
-    const isNew = instance === undefined;
-    instance ??= await postgresInstance();
-    const session = new Session(instance, () => running.caveat(SERIALIZED));
-    session.rollBack();
-    if (isNew && schema !== undefined) {
-      const started = instance;
-      unwatched(() => started.exchange(query(schema)));
-      features.after(schema);
+    const host = hosts.get(running.node) ?? {};
+    hosts.set(running.node, host);
+    if (host.server === undefined || host.run !== running.names) {
+      host.server = await openServer(running, schema, directory);
+      host.run = running.names;
     }
-    const server = net.createServer((socket) => {
-      const connection = ++connections;
-      const reader = new MessageReader();
-      socket.setNoDelay(true);
-      socket.on('data', (bytes) => {
-        for (const { type, message } of reader.read(bytes)) {
-          if (type === 'encrypt') socket.write(REFUSED);
-          else if (type === 'cancel' || type === 'X') socket.end();
-          else {
-            const sql = sqlOf(type, message);
-            if (sql !== undefined && !running.step('statement', sql.trim().split(/\s+/, 3).join(' '))) return;
-            if (sql !== undefined) for (const caveat of features.after(sql, connection)) running.caveat(caveat);
-            session.send(socket, withOwnStatements(type, message, connection), (answers) => {
-              if (sql !== undefined)
-                server.emit('service-command', socket, sql.replace(/\s+/g, ' ').trim().slice(0, LOGGED_MAX), STATEMENT);
-              socket.write(answers);
-            });
-          }
-        }
-      });
-      // A connection that broke is closed, and its client connects again.
-      socket.on('error', () => undefined);
-      socket.on('close', () => session.leave(socket));
-    });
-    server.listen(port);
+    const listener = net.createServer();
+    host.server.serve(running, listener);
+    listener.listen(port);
+    host.onReady?.();
   };
+
+  const methodsOf = (handle: HostHandle<unknown>): PostgresMethods => {
+    const host: Host = {};
+    hosts.set(handle.name, host);
+    return {
+      ready: new Promise((resolve) => {
+        host.onReady = resolve;
+      }),
+      query: <Row>(sql: string, values: readonly unknown[] = [], queryOptions: QueryOptions = {}): Row[] => {
+        checkOptions('query()', queryOptions, QUERY_OPTIONS);
+        if (typeof sql !== 'string' || !Array.isArray(values))
+          throw new UsageError("query() takes SQL and an array: query('select $1', [5])");
+        const { server } = host;
+        if (server === undefined) throw new NotReadyError(`PostgreSQL on '${handle.name}' has not started yet; await its 'ready' first`);
+        if (server instanceof SingleSessionServer) throw new UsageError(`query() needs another version of PGlite: ${INSTALL}`);
+        if (!handle.isUp) server.recover();
+        return server.query(sql, values, queryOptions.database) as Row[];
+      },
+    };
+  };
+  return Object.assign(program, { methodsOf });
 }

@@ -1,11 +1,13 @@
 import pg from 'pg';
-import { expect, test } from 'vitest';
-import { faults } from '../../../faults/index.js';
-import { draw } from '../../../runner/cases/draw.js';
-import { runHere } from '../../../runner/testing/run-here.js';
-import { simulation } from '../../node/simulation.js';
+import { expect, test, vi } from 'vitest';
+import { faults } from '../../../../faults/index.js';
+import { draw } from '../../../../runner/cases/draw.js';
+import { runHere } from '../../../../runner/testing/run-here.js';
+import { simulation } from '../../../node/simulation.js';
 import { SessionFeatures } from './caveats.js';
-import { postgres } from './server.js';
+import { postgres } from '../server.js';
+
+vi.mock(import('../binary/builds.js'), async (original) => ({ ...(await original()), knownBuild: () => undefined }));
 
 const LOCKING = 'create function take() returns void language sql as $$ select pg_advisory_lock(1) $$';
 
@@ -24,7 +26,7 @@ test.each<readonly [string, string, readonly string[]]>([
 test.each([
   ['overlap', 0, ['postgres/serialized-transactions']],
   ['follow each other', 2_000, undefined],
-])('transactions that %s', async (_, laterMs, ids) => {
+])('with an unknown build of PGlite, transactions that %s', async (_, laterMs, ids) => {
   const scenario = simulation('transactions', { latencyMs: 1 }, async (sim) => {
     sim.host('db', postgres());
     await sim.sleep(100);
@@ -33,6 +35,7 @@ test.each([
         await host.sleep(ms);
         const client = new pg.Client({ host: 'db', user: 'postgres' });
         await client.connect();
+        await client.query('do $$ begin end $$');
         await client.query('begin');
         await host.sleep(500);
         await client.query('commit');
@@ -44,4 +47,5 @@ test.each([
   const { run } = await runHere(draw(0, scenario, { faults }), { scenario, faults });
   expect(run.verdict).toBe('pass');
   expect(run.caveats?.map(({ id }) => id)).toEqual(ids);
+  for (const { text } of run.caveats ?? []) expect(text).toContain('npm install --save-dev --save-exact @electric-sql/pglite@');
 });

@@ -1,17 +1,20 @@
 /** Notices where a program can tell that all its connections share one session of PostgreSQL. */
-import type { Caveat } from '../../core/run.js';
+import type { Caveat } from '../../../core/run.js';
+import { INSTALL } from '../binary/builds.js';
+
+const REMEDY = `The installed version of PGlite has only one session. For concurrent sessions: ${INSTALL}`;
 
 export const SERIALIZED: Caveat = {
   id: 'postgres/serialized-transactions',
-  text: 'postgres() made a connection wait for the transaction of another one, because it runs one transaction at a time. Bugs that need overlapping transactions, such as lost updates, write skew and deadlocks, were not tested.',
+  text: `postgres() made a connection wait for the transaction of another one, because it runs one transaction at a time. Bugs that need overlapping transactions, such as lost updates, write skew and deadlocks, were not tested. ${REMEDY}`,
 };
 const LISTEN: Caveat = {
   id: 'postgres/listen',
-  text: 'LISTEN was used with several connections, which share one session in postgres(). A notification goes to the connection that sends it, so delivery to listeners was not tested.',
+  text: `LISTEN was used with several connections, which share one session in postgres(). A notification goes to the connection that sends it, so delivery to listeners was not tested. ${REMEDY}`,
 };
 const ADVISORY_LOCKS: Caveat = {
   id: 'postgres/advisory-locks',
-  text: 'Advisory locks were used with several connections, which share one session in postgres(). Every connection gets every lock, so mutual exclusion was not tested.',
+  text: `Advisory locks were used with several connections, which share one session in postgres(). Every connection gets every lock, so mutual exclusion was not tested. ${REMEDY}`,
 };
 
 const COMMENTS_AND_STRINGS = /--.*|\/\*[^]*?\*\/|'[^']*'/g;

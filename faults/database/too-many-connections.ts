@@ -1,0 +1,12 @@
+/** Other clients have taken all connections of PostgreSQL. New ones get SQLSTATE 53300, and those that are open keep working. */
+import { judging } from '../../src/core/fault.js';
+import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
+
+export const tooManyConnections = judging('sql', {
+  id: 'database/too-many-connections',
+  summary: 'PostgreSQL has no connections left',
+  needs: ['postgres'],
+  core: false,
+  ...parameters({ nodes: callers(), rate: rate(300, 1000) }, LONG_EPISODE),
+  judge: (event, params, random) => (event.operation === 'connect' && hits(event, params, random) ? { kind: 'refuse' } : undefined),
+});

@@ -1,0 +1,38 @@
+/** Finds the installed PGlite, and tells whether it is a build with which the edits of its binary were tested. */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { UsageError } from '../../../core/usage-error.js';
+
+export const PACKAGE = '@electric-sql/pglite';
+export const INSTALL = `npm install --save-dev --save-exact ${PACKAGE}@0.6.4`;
+
+/** The version for each SHA-256 of `pglite.wasm`. To add one, run the tests of this directory with it installed. */
+const KNOWN: Readonly<Record<string, string>> = {
+  '7bff1593788f8125cd9d1aeaef1ec7fd6f078f1f3949966d13023b900f7663e0': '0.6.3',
+  c1a3ac5a4d29723133b4fdff6dc8ea7d0e2754dd3820992ca72a525a35cb7ad8: '0.6.4',
+};
+
+export interface Build {
+  readonly version: string;
+  /** The directory `dist` of the package. */
+  readonly directory: string;
+}
+
+/** Throws UsageError if the package is not installed. */
+export function installedDirectory(): string {
+  try {
+    return dirname(createRequire(import.meta.url).resolve(PACKAGE));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error;
+    throw new UsageError(`postgres() needs the package ${PACKAGE}, which is not installed: ${INSTALL}`);
+  }
+}
+
+/** Undefined for any other build. */
+export function knownBuild(directory: string): Build | undefined {
+  const binary = join(directory, 'pglite.wasm');
+  const version = existsSync(binary) ? KNOWN[createHash('sha256').update(readFileSync(binary)).digest('hex')] : undefined;
+  return version === undefined ? undefined : { version, directory };
+}

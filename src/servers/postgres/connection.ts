@@ -1,0 +1,222 @@
+/** Carries the messages between the socket of a client and its backend. This is where statements become steps and events, and meet faults. */
+import type net from 'node:net';
+import type { RunningProcess } from '../../core/environment.js';
+import type { Micros, Random } from '../../core/ports.js';
+import type { SqlOperation, SqlVerdict } from '../../core/seams.js';
+import { createUser, provideDatabase, UNKNOWN_DATABASE, UNKNOWN_USER } from './accounts.js';
+import type { Cluster } from './engine/cluster.js';
+import { CONNECTIONS_MAX } from './engine/postmaster.js';
+import type { Session } from './engine/world.js';
+import type { Origin, ServerEvents } from './events.js';
+import { errorOf, fatal, type Message, MessageReader, startup, startupOf, statusAfter } from './messages.js';
+import { type Statement, Statements } from './statements.js';
+
+const TOO_MANY_CLIENTS = fatal('53300', 'sorry, too many clients already');
+/** One in so many statements takes one of these times, if there are other connections. Those that write are the ones that race. */
+const DELAY = { writes: 3, reads: 12, micros: [250, 1_000, 4_000, 16_000] };
+/** For what one statement runs inside, as a function or a trigger does. Each delay costs a replay. */
+const DELAYS_MAX = 2;
+const WRITE_TAG = /^(?:COMMIT|INSERT|UPDATE|DELETE|MERGE|COPY)\b/;
+
+/** What the connections of one incarnation of the host share. */
+export interface Shared {
+  readonly cluster: Cluster;
+  readonly process: RunningProcess;
+  readonly random: Random;
+  readonly events: ServerEvents;
+  /** Those that have a backend, by its pid. */
+  readonly connections: Map<number, Connection>;
+  nextTransaction(): number;
+}
+
+export class Connection {
+  readonly #shared: Shared;
+  readonly #socket: net.Socket;
+  readonly #from: string;
+  readonly #requests = new MessageReader('client');
+  readonly #answers = new MessageReader('server');
+  readonly #statements = new Statements();
+  #session: Session | undefined;
+  /** Messages that the backend has yet to get. */
+  #unsent: Buffer[] = [];
+  #isReady = false;
+  #isClosed = false;
+  #transaction = 0;
+  #hasWritten = false;
+  #delays = 0;
+  #slowMicros: Micros = 0;
+  #blockers = '';
+
+  constructor(shared: Shared, socket: net.Socket) {
+    const { remoteAddress = '' } = socket;
+    this.#shared = shared;
+    this.#socket = socket;
+    this.#from = shared.process.names.find(remoteAddress) ?? remoteAddress;
+    socket.setNoDelay(true);
+    socket.on('data', (bytes) => this.#receive(bytes));
+    // A connection that broke is closed, and its client connects again.
+    socket.on('error', () => undefined);
+    socket.on('close', () => this.#close());
+  }
+
+  get origin(): Origin {
+    return { from: this.#from, pid: this.#session?.pid ?? 0, transaction: this.#transaction };
+  }
+
+  /** The backend rolls back, tells its client, and exits. */
+  terminate(): void {
+    this.#session?.terminate();
+  }
+
+  #judge(operation: SqlOperation): SqlVerdict | undefined {
+    return this.#shared.process.judgeSql(operation);
+  }
+
+  #receive(bytes: Buffer): void {
+    let last = '';
+    for (const message of this.#requests.read(bytes)) {
+      if (this.#isClosed) return;
+      last = message.type;
+      // The simulation's TLS encrypts nothing, so the client goes on in plain text.
+      if (last === 'ssl') this.#socket.write('S');
+      else if (last === 'gss') this.#socket.write('N');
+      else if (last === 'begin') this.#accept(message);
+      else if (last === 'cancel') this.#shared.cluster.connect({ data: () => undefined, end: () => this.#end() }).write(message.message);
+      else if (last === 'X' || last === 'invalid') this.#end();
+      else if (!this.#forward(message)) return;
+    }
+    // The data of COPY is held back until its end, because each part would cost a replay.
+    if (last !== 'd') this.#flush();
+  }
+
+  /** False if a fault has killed the server. */
+  #forward(message: Message): boolean {
+    const statement = this.#statements.fromClient(message);
+    if (statement !== undefined && !this.#begin(statement)) return false;
+    this.#unsent.push(message.message);
+    if (message.type === 'Q' || message.type === 'S') this.#flush();
+    return true;
+  }
+
+  #begin({ sql }: Statement): boolean {
+    if (!this.#shared.process.step('statement', sql.trim().split(/\s+/, 3).join(' '))) return false;
+    const verdict = this.#judge('statement');
+    if (verdict?.kind === 'terminate') this.terminate();
+    this.#slowMicros = verdict?.kind === 'delay' ? verdict.micros : 0;
+    this.#delays = 0;
+    return true;
+  }
+
+  #flush(): void {
+    if (!this.#isReady || this.#unsent.length === 0) return;
+    const messages = Buffer.concat(this.#unsent);
+    this.#unsent = [];
+    this.#session?.write(messages);
+  }
+
+  #accept(message: Message): void {
+    if (this.#shared.connections.size < CONNECTIONS_MAX && this.#judge('connect')?.kind !== 'refuse') this.#start(message, []);
+    else {
+      this.#send(TOO_MANY_CLIENTS);
+      this.#end();
+    }
+  }
+
+  /** Starts the backend. If its user or database is unknown, provides that and starts another. */
+  #start(message: Message, provided: readonly string[]): void {
+    const { cluster, connections } = this.#shared;
+    let greeting = Buffer.alloc(0);
+    const session = cluster.connect({
+      data: (bytes) => {
+        if (this.#isReady) return this.#send(bytes);
+        greeting = Buffer.concat([greeting, bytes]);
+        if (statusAfter(greeting) === undefined) return;
+        this.#socket.write(greeting);
+        this.#isReady = true;
+        this.#flush();
+      },
+      end: () => {
+        connections.delete(session.pid);
+        if (!this.#isReady) {
+          const code = errorOf(greeting)?.code ?? '';
+          const repaired = provided.includes(code) || this.#isClosed ? undefined : this.#provide(message, code);
+          if (repaired !== undefined) return this.#start(repaired, [...provided, code]);
+          this.#send(greeting);
+        }
+        this.#end();
+      },
+      blocked: (pids) => this.#blocked(pids),
+      delayMicros: (isWrite) => this.#delayMicros(isWrite),
+    });
+    this.#session = session;
+    connections.set(session.pid, this);
+    session.write(message.message);
+  }
+
+  /** The startup message to try next; undefined if the error stands. */
+  #provide(message: Message, code: string): Message | undefined {
+    const { cluster } = this.#shared;
+    const { protocol, parameters } = startupOf(message);
+    const { user = '' } = parameters;
+    if (code === UNKNOWN_USER) {
+      createUser(cluster, user);
+      return message;
+    }
+    if (code !== UNKNOWN_DATABASE) return undefined;
+    return {
+      type: 'begin',
+      message: startup({ ...parameters, database: provideDatabase(cluster, parameters['database'] || user) }, protocol),
+    };
+  }
+
+  #delayMicros(isWrite: boolean): Micros {
+    const { random, connections } = this.#shared;
+    const slowMicros = this.#slowMicros;
+    this.#slowMicros = 0;
+    if (slowMicros > 0) return slowMicros;
+    if (connections.size < 2 || this.#delays >= DELAYS_MAX || !random.chance(1, isWrite ? DELAY.writes : DELAY.reads)) return 0;
+    this.#delays++;
+    return random.pick(DELAY.micros);
+  }
+
+  #blocked(pids: readonly number[]): void {
+    // It also wakes to check for a deadlock, and then waits for the same again.
+    if (pids.join() === this.#blockers) return;
+    this.#blockers = pids.join();
+    const { connections, events } = this.#shared;
+    const blockers = pids.map((pid) => connections.get(pid)?.origin ?? { from: 'query()', pid, transaction: 0 });
+    events.waits(this.origin, this.#statements.current, blockers);
+  }
+
+  #send(bytes: Buffer): void {
+    let hasCommitted = false;
+    for (const answer of this.#answers.read(bytes)) {
+      const outcome = this.#statements.fromServer(answer);
+      if (outcome !== undefined) {
+        const begins = outcome.tags.some((tag) => tag === 'BEGIN' || tag === 'START TRANSACTION');
+        if (begins) this.#transaction ||= this.#shared.nextTransaction();
+        this.#hasWritten = outcome.error === undefined && WRITE_TAG.test(outcome.tags.at(-1) ?? '');
+        this.#blockers = '';
+        this.#shared.events.ended(this.origin, outcome);
+      }
+      if (answer.type !== 'Z' || statusAfter(answer.message) !== 'idle') continue;
+      hasCommitted ||= this.#hasWritten;
+      [this.#transaction, this.#hasWritten] = [0, false];
+    }
+    if (!this.#socket.writable) return;
+    if (hasCommitted && this.#judge('commit')?.kind === 'lose-response') this.#socket.destroy();
+    else this.#socket.write(bytes);
+  }
+
+  #end(): void {
+    this.#close();
+    this.#socket.end();
+  }
+
+  #close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#flush();
+    this.#session?.close();
+  }
+}

@@ -1,0 +1,76 @@
+/** The database of one host during one run. It outlives the processes of the host, as the data directory on its disk would. */
+import type net from 'node:net';
+import type { RunningProcess } from '../../core/environment.js';
+import { UsageError } from '../../core/usage-error.js';
+import { unwatched } from '../../sim/guard/gate.js';
+import { NotReadyError } from '../../simulation/sim.js';
+import { nameOfMainDatabase } from './accounts.js';
+import { Connection, type Shared } from './connection.js';
+import { DirectSession, type Row } from './direct-session.js';
+import type { Cluster } from './engine/cluster.js';
+import { ServerEvents } from './events.js';
+
+export class Database {
+  readonly #cluster: Cluster;
+  /** For `query()`, by the name that it was given. */
+  readonly #sessions = new Map<string | undefined, DirectSession>();
+  /** True while a process serves it, and after that process was killed. */
+  #isInUse = false;
+  #transactions = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Serves the connections of one incarnation of the host. */
+  serve(process: RunningProcess, server: net.Server): void {
+    const { ambient, platform } = process;
+    const cluster = this.#cluster;
+    const random = ambient.random.fork('postgres');
+    cluster.world = { random, nowMicros: () => ambient.wallMicros(), after: (micros, callback) => ambient.after(micros, callback) };
+    this.recover();
+    this.#isInUse = true;
+    const shared: Shared = {
+      cluster,
+      process,
+      random: random.fork('delays'),
+      events: new ServerEvents(platform.tracer),
+      connections: new Map(),
+      nextTransaction: () => ++this.#transactions,
+    };
+    server.on('connection', (socket) => void new Connection(shared, socket));
+    // A fast shutdown. Shared memory stays for the next process, which has the same effect as writing it out and reading it again.
+    platform.lifecycle.onStop(async () => {
+      server.close();
+      for (const connection of [...shared.connections.values()]) connection.terminate();
+      this.#isInUse = shared.connections.size > 0;
+    });
+  }
+
+  /** Runs crash recovery if the last process was killed. No process may serve now. */
+  recover(): void {
+    if (!this.#isInUse) return;
+    this.#isInUse = false;
+    this.#sessions.clear();
+    unwatched(() => this.#cluster.recover());
+  }
+
+  query(sql: string, values: readonly unknown[], database: string | undefined): Row[] {
+    const known = this.#sessions.get(database);
+    const session = known ?? new DirectSession(this.#cluster, database ?? nameOfMainDatabase(this.#cluster));
+    this.#sessions.set(database, session);
+    const result = session.run(sql, values);
+    if (session.hasEnded) {
+      this.#sessions.delete(database);
+      // An application may terminate all other backends.
+      if (known !== undefined) return this.query(sql, values, database);
+    }
+    if (result === undefined) throw new NotReadyError(`query() cannot wait, and this statement has to, probably for a lock: ${sql}`);
+    const { rows, error, isInTransaction } = result;
+    if (isInTransaction) session.run('rollback');
+    if (error !== undefined) throw Object.assign(new Error(`${error.message}, in query(): ${sql}`), { code: error.code });
+    if (isInTransaction)
+      throw new UsageError(`query() cannot leave a transaction open, and has rolled it back; commit in the same call: ${sql}`);
+    return rows;
+  }
+}

@@ -1,0 +1,196 @@
+/** What surrounds the sessions: accounts, the schema, `query()`, events, restarts and faults. */
+import { describe, expect, test } from 'vitest';
+import { faults } from '../../../faults/index.js';
+import { draw } from '../../../runner/cases/draw.js';
+import { resultOf } from '../../node/fixtures/result-of.js';
+import { simulation } from '../../node/simulation.js';
+import { simulate } from '../../sim/simulate.js';
+import type { Sim } from '../../simulation/sim.js';
+import { answer, connect, database, runs, SCHEMA, sleep } from './fixtures/clients.js';
+import { postgres } from './server.js';
+
+const problemOf = async (program: (sim: Sim) => Promise<void>): Promise<string> =>
+  runs(1, program).then(
+    ([run]) => JSON.stringify([run?.reason, run?.violations]),
+    (error: Error) => error.message,
+  );
+
+describe('accounts', () => {
+  test('a usual URL finds the schema, and a second name gets a copy of it', async () => {
+    const seen = await resultOf(async (sim) => {
+      const db = await database(sim);
+      const answers = await sim.host('app', async () => {
+        const shop = await connect({ connectionString: 'postgres://app:secret@db:5432/shop', ssl: true });
+        await shop.query('delete from t where k = 1');
+        const others = [await connect(), await connect({ user: 'b"ill', database: 'bill ing' })];
+        return Promise.all([shop, ...others].map((client) => answer(client, 'select current_user, current_database(), count(*) from t')));
+      }).finished;
+      const count = 'select count(*) from t';
+      return [answers, db.query(count), db.query(count, [], { database: 'bill ing' })];
+    });
+    expect(seen).toEqual([['app,shop,1', 'postgres,shop,1', 'b"ill,bill ing,2'], [{ count: 1 }], [{ count: 2 }]]);
+  });
+
+  test('the server takes 100 connections, and query() works beside them', async () => {
+    let seen: unknown;
+    await runs(1, async (sim) => {
+      const db = await database(sim);
+      const app = sim.host('app', async (host) => {
+        host.handle(() => null);
+        await Promise.all(Array.from({ length: 100 }, () => connect()));
+        const code = await connect().catch((error: { readonly code: string }) => error.code);
+        seen = [code, db.query('select count(*) from pg_stat_activity')];
+      });
+      await sim.eventually('all have connected', () => app.isUp && seen !== undefined, { withinMs: 30_000 });
+    });
+    expect(seen).toEqual(['53300', [{ count: 101 }]]);
+  });
+});
+
+describe('the schema', () => {
+  test('may be a directory of files, which run in their order', async () => {
+    const rows = await resultOf(async (sim) => {
+      const db = sim.host('db', postgres({ schema: { files: './fixtures/migrations' } }));
+      await db.ready;
+      return db.query("insert into item (name) values ('ink'); select * from item order by id");
+    });
+    expect(rows).toEqual([
+      { id: 1, name: 'pen', price: 3 },
+      { id: 2, name: 'ink', price: null },
+    ]);
+  });
+
+  test.each([
+    ['select 1;\nselect * from missing', 'the schema of postgres() fails in line 2: relation'],
+    ['begin', 'leaves a transaction open'],
+    [{ files: './missing' }, "the schema './missing' of postgres() does not exist"],
+  ])('%j is an error', async (schema, message) => {
+    expect(await problemOf(async (sim) => void (await database(sim, { schema })))).toContain(message);
+  });
+
+  test('of another type is rejected at once', () => {
+    expect(() => postgres({ schema: { file: 'a.sql' } as never })).toThrow("has no option 'file'; did you mean 'files'?");
+  });
+});
+
+describe('query()', () => {
+  test('converts values in both directions, and throws errors with their code', async () => {
+    const seen = await resultOf(async (sim) => {
+      const db = await database(sim);
+      const values = [true, 2n ** 62n, { a: [1] }, ['x"', null], new Date(0), null];
+      const rows = db.query('select $1::bool a, $2::int8 b, $3::jsonb c, to_json($4::text[]) d, $5::timestamptz e, $6::int f', values);
+      expect(() => db.query('select 1 / 0')).toThrow(expect.objectContaining({ code: '22012' }));
+      expect(() => db.query('begin; delete from t')).toThrow('cannot leave a transaction open');
+      return [rows, db.query('select count(*) from t')];
+    });
+    const row = { a: true, b: '4611686018427387904', c: { a: [1] }, d: ['x"', null], e: '1970-01-01 00:00:00+00', f: null };
+    expect(seen).toEqual([[row], [{ count: 2 }]]);
+  });
+
+  test.each([
+    ['begin', 'pass'],
+    ['select 1', 'violation'],
+  ])('in `always` sees only what is committed: a transfer after %s is a %s', async (begin, verdict) => {
+    const [run] = await runs(1, async (sim) => {
+      const db = sim.host('db', postgres({ schema: SCHEMA }));
+      sim.always('the sum stays', () => db.query('select sum(v) from t')[0]?.['sum'] === 30);
+      await db.ready;
+      sim.host('app', async () => {
+        const client = await connect();
+        // The check has to skip the moments in which the table is locked.
+        for (const sql of [
+          'begin; lock t',
+          'commit',
+          begin,
+          'update t set v = 5 where k = 1',
+          'update t set v = 25 where k = 2',
+          'commit',
+        ]) {
+          await client.query(sql);
+        }
+      });
+      await sim.eventually('it arrives', () => db.query('select from t where v = $1', [25]).length === 1, { withinMs: 20_000 });
+    });
+    expect(run?.verdict).toBe(verdict);
+  });
+});
+
+test('events have values, results, errors and who waits for whom', async () => {
+  const scenario = simulation('events', { latencyMs: 1 }, async (sim) => {
+    await database(sim);
+    const ann = sim.host('ann', async () => {
+      const client = await connect();
+      await client.query('begin');
+      await client.query('update t set v = $1 where k = 1 returning v', [5]);
+      await sleep(3_000);
+      await client.query('commit');
+    });
+    await sim.sleep(500);
+    await sim.host('ben', async () => answer(await connect(), 'insert into t values (1, 0)')).finished;
+    await ann.finished;
+  });
+  const events: unknown[] = [];
+  await simulate(draw(0, scenario, { faults }), {
+    scenario,
+    faults,
+    recorder: ({ body }) => void (['handle', 'postgres.wait'].includes(body.type) && events.push(body)),
+  });
+  expect(events).toMatchObject([
+    { from: 'ann', transaction: 1, result: 'BEGIN' },
+    { from: 'ann', transaction: 1, values: ['5'], result: 'UPDATE 1', rows: [['5']] },
+    { type: 'postgres.wait', from: 'ben', body: 'insert into t values (1, 0)', blockers: [{ from: 'ann', transaction: 1 }] },
+    { from: 'ann', transaction: 1, result: 'COMMIT' },
+    { from: 'ben', transaction: 0, sqlstate: '23505' },
+  ]);
+});
+
+test.each([
+  ['crash', ['committed'], 0, 34],
+  ['stop', ['committed', 'not yet flushed'], 1, 2],
+] as const)('after a %s the log has %j, an unlogged table %i rows, and a sequence gives %i', async (how, entries, count, next) => {
+  const seen = await resultOf(async (sim) => {
+    const db = await database(sim);
+    const app = sim.host('app', async () => {
+      const [a, b] = [await connect(), await connect()];
+      await a.query('create unlogged table cache as select 1; create sequence ids');
+      await b.query("begin; insert into log values ('open')");
+      await a.query("select nextval('ids'); insert into log values ('committed')");
+      await a.query("set synchronous_commit = off; insert into log values ('not yet flushed')");
+      console.log('written');
+      await answer(b, 'select pg_sleep(1000)');
+    });
+    await sim.eventually('the client has written', () => app.logs.length === 1, { withinMs: 30_000 });
+    await db[how]();
+    const whileDown = db.query('select entry from log').map(({ entry }) => entry);
+    db.restart();
+    await sim.sleep(100);
+    return [
+      whileDown,
+      await sim.host('reader', async () => answer(await connect(), "select count(*), nextval('ids') from cache")).finished,
+    ];
+  });
+  expect(seen).toEqual([entries, `${count},${next}`]);
+});
+
+test.each([
+  ['database/backend-terminated', '57P01, not stored'],
+  ['database/commit-response-lost', 'no code, stored'],
+  ['database/slow-statement', '57014, not stored'],
+  ['database/too-many-connections', '53300, not stored'],
+])('%s ends an insert with %s', async (id, expected) => {
+  const seen = new Set<string>();
+  const program = async (sim: Sim): Promise<void> => {
+    const db = await database(sim);
+    await sim.host('app', async () => {
+      for (let nth = 0; nth < 8; nth++) {
+        const end = await connect({ statement_timeout: 1 }).then(
+          (client) => answer(client, `insert into log values ('${nth}')`).finally(() => void client.end()),
+          (error: { readonly code: string }) => error.code,
+        );
+        seen.add(`${end}, ${db.query('select from log where entry = $1', [nth]).length === 1 ? 'stored' : 'not stored'}`);
+      }
+    }).finished;
+  };
+  await runs(10, program, { faults: [id], latencyMs: 1 });
+  expect([...seen].sort()).toEqual([expected, 'INSERT, stored'].sort());
+});

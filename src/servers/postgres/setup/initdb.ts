@@ -1,0 +1,50 @@
+/** The data directory of a new server, from PGlite's `initdb`. That needs several hundred MB, so it runs in a thread that ends afterwards. */
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { Worker } from 'node:worker_threads';
+import type { Build } from '../binary/builds.js';
+import type { FileTree } from '../engine/files.js';
+import { SETUP_MICROS } from '../engine/instant-world.js';
+import { DATA_DIRECTORY } from '../engine/machine.js';
+
+/** The thread has a fixed clock and fixed random bytes, because both end up in the files. */
+const THREAD = `
+const { parentPort, workerData: { entry, nowMs, directory } } = require('node:worker_threads');
+let counter = 0;
+const fill = (view) => {
+  const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = Math.imul(++counter, 0x9e3779b1) >>> 24;
+  return view;
+};
+require('node:crypto').randomFillSync = crypto.getRandomValues = fill;
+Date.now = () => nowMs;
+performance.now = () => counter++;
+import(entry).then(async ({ PGlite }) => {
+  const server = await PGlite.create({ initDbStartParams: ['--wal-segsize=1'] });
+  const { FS } = server.Module;
+  const tree = new Map();
+  const visit = (prefix) => {
+    for (const name of FS.readdir(directory + '/' + prefix).filter((one) => one !== '.' && one !== '..').sort()) {
+      const path = directory + '/' + prefix + name;
+      const isDirectory = FS.isDir(FS.stat(path).mode);
+      tree.set(prefix + name, isDirectory ? undefined : FS.readFile(path));
+      if (isDirectory) visit(prefix + name + '/');
+    }
+  };
+  await server.exec('checkpoint');
+  visit('');
+  parentPort.postMessage(tree);
+});`;
+
+export async function initdb({ directory }: Build): Promise<FileTree> {
+  const workerData = { entry: pathToFileURL(join(directory, 'index.js')).href, nowMs: SETUP_MICROS / 1_000, directory: DATA_DIRECTORY };
+  const thread = new Worker(THREAD, { eval: true, workerData, execArgv: [] });
+  try {
+    return await new Promise<FileTree>((resolve, reject) => {
+      thread.once('message', resolve).once('error', reject);
+      thread.once('exit', (code) => reject(new Error(`initdb of PGlite ended with code ${code} and without a result`)));
+    });
+  } finally {
+    await thread.terminate();
+  }
+}
