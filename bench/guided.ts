@@ -1,72 +1,68 @@
-/** Guided storms against plain ones: the same first seeds and the same time on one worker, in turn. */
+/**
+ * Guided storms against plain ones: the runs up to the first failure of Raft with a bug, from the same first seeds. The runs are those of
+ * `storm --fail-fast`, done in this thread.
+ */
+import { faults } from '../faults/index.js';
 import { GuidedBatches } from '../runner/campaigns/guided/guided-batches.js';
-import { batchSize } from '../runner/campaigns/storm/batches.js';
-import { Gathered } from '../runner/campaigns/storm/gathered.js';
-import type { Plan } from '../runner/campaigns/storm/plan.js';
-import { runStorm } from '../runner/campaigns/storm/storm.js';
-import { catalogue } from '../scenarios/kelpie-catalogue.js';
-import { WatchedPool } from '../runner/runs/watched-pool.js';
-import type { BenchRow } from './bench.js';
-import { BUILT_IN_URL } from '../runner/cases/built-in.js';
+import { type Signal, SignalWatch } from '../runner/campaigns/guided/signal.js';
+import { caseAt, type Plan } from '../runner/campaigns/storm/plan.js';
+import { type Simulation, simulation } from '../runner/entries/index.js';
+import { keepStandIns } from '../src/sim/guard.js';
+import { simulate } from '../src/sim/simulate.js';
+import { type BenchRow, processorMs } from './bench.js';
+import { raftCluster } from './search/consensus.js';
 
-const SHARE = 50;
-const FIRST_SEEDS = [1_000_000, 2_000_000, 3_000_000];
-const STATES_MS = 40_000;
-const BUG_MS = 8_000;
-/** The known bugs that take the most seeds, each with a scenario that shows it. The others are found before a storm has learnt anything. */
-const HARD_BUGS = {
-  'checkpoint-split': 'checkpoint-restore',
-  'claim-leak': 'actor-lifecycle',
-  'default-state-on-read-error': 'lease-handover',
-  'lost-update': 'lease-handover',
-  'no-fencing': 'idle-deactivation',
-  'snapshot-weak-checksum': 'snapshot-disks',
-};
+const SHARE = 75;
+const FIRST_SEEDS = [0, 100_000, 200_000];
+const RUNS_MAX = 2_000;
 
-type Asked = Pick<Plan, 'scenarios' | 'bug' | 'from' | 'guided'>;
-
-/** Ends after this much processor time, or at the first failure. */
-async function stormFor(ms: number, asked: Asked, pool: WatchedPool): Promise<{ readonly states: number; readonly found: number }> {
-  const plan: Plan = { ...asked, profile: 'swarm', seeds: 1_000_000, shard: { index: 1, of: 1 } };
-  const gathered = new Gathered(plan.scenarios);
-  const batches = new GuidedBatches(plan, catalogue, gathered, batchSize(false));
-  const begun = process.cpuUsage();
-  const mayBegin = (): boolean => process.cpuUsage(begun).user < 1_000 * ms && gathered.tally.failed === 0;
-  const source = { take: () => batches.take(mayBegin) };
-  await runStorm(plan, {
-    catalogue,
-    catalogueUrl: BUILT_IN_URL,
-    workers: 1,
-    pool,
-    source,
-    onResults: (results, visits) => gathered.add(results, visits),
-  });
-  const { spec, failed } = gathered.tally.report(plan, catalogue, { stopped: 'budget', wallMs: ms, runs: 0, commandOf: () => '' });
-  return { states: Object.values(spec).reduce((sum, { statesVisited }) => sum + statesVisited, 0), found: Math.sign(failed) };
+/** Infinity if no run fails. */
+async function runsToFail(scenario: Simulation, asked: Pick<Plan, 'from' | 'guided'>): Promise<number> {
+  const plan: Plan = { ...asked, scenarios: [scenario.id], profile: 'swarm', bug: null, seeds: RUNS_MAX, shard: { index: 1, of: 1 } };
+  const catalogue = { scenarios: [scenario], faults, invariants: [], bugs: [] };
+  const batches = new GuidedBatches(plan, catalogue, new Set(), 1);
+  for (let position = 0; position < RUNS_MAX; position++) {
+    const batch = await batches.take(() => true);
+    const drawn = batch?.cases?.get(position) ?? caseAt(plan, position, catalogue);
+    const watch = plan.guided === undefined ? undefined : new SignalWatch(scenario, drawn);
+    const { run } = await simulate(drawn, { scenario, faults, ...watch?.beside() });
+    if (run.verdict !== 'pass') return position + 1;
+    const signal = watch?.signalOf(run);
+    await batch?.end(new Map<number, Signal>(signal === undefined ? [] : [[position, signal]]));
+  }
+  return Number.POSITIVE_INFINITY;
 }
 
 export async function guided(): Promise<readonly BenchRow[]> {
-  const pool = new WatchedPool({ workers: 1 });
-  const pair = async (ms: number, asked: Asked) =>
-    [await stormFor(ms, { ...asked, guided: SHARE }, pool), await stormFor(ms, asked, pool)] as const;
-  const common = { bench: 'guided', against: 'plain draws', goal: 1 };
-  const cluster = { scenarios: ['kelpie-cluster'], bug: null };
+  keepStandIns();
   const rows: BenchRow[] = [];
-  const bugs = { ...common, unit: 'bugs found', ours: 0, theirs: 0 };
-  try {
-    // Compiles the code.
-    await stormFor(STATES_MS / 2, { ...cluster, from: 0 }, pool);
-    for (const from of FIRST_SEEDS) {
-      const [ours, theirs] = await pair(STATES_MS, { ...cluster, from });
-      rows.push({ ...common, unit: 'spec states', ours: ours.states, theirs: theirs.states });
-      for (const [bug, scenario] of Object.entries(HARD_BUGS)) {
-        const [own, other] = await pair(BUG_MS, { scenarios: [scenario], bug, from });
-        bugs.ours += own.found;
-        bugs.theirs += other.found;
-      }
+  const common = { bench: 'guided', goal: 1, lessIsBetter: true };
+  for (const bug of ['vote', 'figure8'] as const) {
+    const scenario = simulation(`raft-${bug}`, { faults: 'swarm' }, raftCluster(bug, true));
+    await scenario.prepare?.();
+    const measure = async (asked: Pick<Plan, 'guided'>) => {
+      const found: number[] = [];
+      const ms = await processorMs(async () => {
+        for (const from of FIRST_SEEDS) {
+          found.push(await runsToFail(scenario, { ...asked, from }));
+          console.error(`${scenario.id} from ${from}, ${asked.guided ?? 0} % guided: ${found.at(-1)} runs`);
+        }
+      });
+      return { found, msPerRun: ms / found.reduce((sum, runs) => sum + Math.min(runs, RUNS_MAX), 0) };
+    };
+    const [ours, theirs] = [await measure({ guided: SHARE }), await measure({})];
+    for (const [nth, from] of FIRST_SEEDS.entries()) {
+      const against = `plain, ${scenario.id} from ${from}`;
+      rows.push({ ...common, unit: 'runs to fail', against, ours: ours.found[nth] ?? Number.NaN, theirs: theirs.found[nth] ?? Number.NaN });
     }
-  } finally {
-    await pool.end();
+    rows.push({
+      ...common,
+      unit: 'CPU ms a run',
+      against: `plain, ${scenario.id}`,
+      ours: ours.msPerRun,
+      theirs: theirs.msPerRun,
+      goal: 1.5,
+    });
   }
-  return [...rows, bugs];
+  return rows;
 }

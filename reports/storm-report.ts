@@ -107,7 +107,7 @@ export interface StormReport {
   readonly caveats?: readonly (Caveat & { readonly runs: number })[];
   /** Absent for scenarios without knobs and means, and for results of version 0.1.0. */
   readonly untried?: Untried;
-  /** Runs whose case was a changed copy of an earlier one. Absent without `--guided`. */
+  /** Runs that branched from an earlier one. Absent without `--guided`. */
   readonly guidedRuns?: number;
   /** Whether missing coverage (`inert`, `withoutEffect`, `neverReached`) fails this storm, and by which rule. */
   readonly coverage: {

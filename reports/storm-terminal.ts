@@ -68,7 +68,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
     ],
     ...(storm.guidedRuns === undefined
       ? []
-      : [['guided', `${counted(storm.guidedRuns, 'run')} changed a case that had shown rare behaviour`] as const]),
+      : [['guided', `${counted(storm.guidedRuns, 'run')} branched from a rare step or goal of an earlier run`] as const]),
     ['took', `${(storm.wallMs / 1_000).toFixed(1)} s, ${storm.seedsPerSecond} seeds per second`],
     ...(storm.machines === undefined
       ? []

@@ -92,7 +92,7 @@ const STORM_FLAGS = {
   },
   guided: {
     type: 'string',
-    describe: 'Per cent of the runs that change a case which has shown rare behaviour, instead of drawing a new one; needs --out',
+    describe: 'Per cent of the runs that repeat an earlier run up to a rare step or goal, and go on with other faults; needs --out',
     coerce: once('guided'),
   },
   profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm when left out`, coerce: once('profile') },
@@ -180,7 +180,7 @@ async function stormOn(
       done,
       // With --fail-fast, a failure on another machine ends the storm here too.
       ...(shared === undefined ? {} : { source: { take: (mayBegin) => shared.take(() => mayBegin() && !(failFast && tally.failed > 0)) } }),
-      ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, gathered, batchSize(failFast)) }),
+      ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
       ...(budgetMs === undefined ? {} : { budgetMs }),
       async onResults(results, visits) {
         if (plan.guided !== undefined) await saveGuidedFailures(args.out ?? '', results, project);

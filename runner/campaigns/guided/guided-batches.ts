@@ -1,35 +1,42 @@
 /**
- * The batches of a storm that learns from its coverage. It runs in generations. In each, a share of the runs change a case that has shown
- * something which no other run has. A generation begins when the one before is complete, so the cases do not depend on the workers.
+ * The batches of a storm that learns from its runs. It runs in generations. In each, a share of the runs branch from a moment at which an
+ * earlier run showed something rare. A generation begins when the one before is complete, so the cases do not depend on the workers.
  */
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Micros } from '../../../src/core/ports.js';
 import type { Case } from '../../../src/core/run.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { find } from '../../cases/catalogue.js';
 import { type Batch, type BatchSource, CountedBatches } from '../storm/batches.js';
-import type { Gathered } from '../storm/gathered.js';
 import { caseAt, type Plan, runAt, runsOf } from '../storm/plan.js';
-import { mutateCase } from './mutate-case.js';
-import type { Catalogue } from '../../../src/core/catalogue.js';
+import { branchOf } from './branch.js';
+import { Corpus } from './corpus.js';
+import type { Signal } from './signal.js';
 
-/** Workers wait for each other at the end of a generation, so later ones are longer: a tenth of the runs so far. */
+/** Workers wait for each other at the end of a generation, so later ones are longer: a twentieth of the runs so far. */
 const GENERATION_MIN = 32;
-const GENERATION_ONE_IN = 10;
+/** Its signals are in memory until it ends. */
+const GENERATION_MAX = 1_024;
+const GENERATION_ONE_IN = 20;
 
 export class GuidedBatches implements BatchSource {
   readonly #plan: Plan;
   readonly #catalogue: Catalogue;
-  readonly #gathered: Gathered;
+  /** By scenario. */
+  readonly #corpora = new Map<string, Corpus>();
   #batches: CountedBatches;
   /** Of the batches of this generation. */
-  #ends: Promise<void>[] = [];
-  #parents: readonly (readonly number[])[] = [];
+  readonly #ends: Promise<void>[] = [];
+  /** Of this generation, by position. */
+  readonly #signals = new Map<number, Signal>();
+  readonly #branchMicros = new Map<number, Micros>();
   #taken: Promise<unknown> = Promise.resolve();
 
-  constructor(plan: Plan, catalogue: Catalogue, gathered: Gathered, batchSize: number) {
+  /** @param done positions to leave out. Signals are not stored, so a resumed storm learns from its new runs only. */
+  constructor(plan: Plan, catalogue: Catalogue, done: ReadonlySet<number>, batchSize: number) {
     this.#plan = plan;
     this.#catalogue = catalogue;
-    this.#gathered = gathered;
-    this.#batches = new CountedBatches(0, batchSize, gathered.done);
+    this.#batches = new CountedBatches(0, batchSize, done);
   }
 
   take(mayBegin: () => boolean): Promise<Batch | undefined> {
@@ -47,40 +54,43 @@ export class GuidedBatches implements BatchSource {
     }
     const cases = new Map<number, Case>();
     for (const position of batch.positions) {
-      const mutated = this.#mutatedAt(position);
-      if (mutated !== undefined) cases.set(position, mutated);
+      const branch = this.#branchAt(position);
+      if (branch !== undefined) cases.set(position, branch);
     }
     let ended: (() => void) | undefined;
     this.#ends.push(new Promise((resolve) => (ended = resolve)));
-    const end = async (): Promise<void> => ended?.();
+    const end: Batch['end'] = async (signals) => {
+      for (const [position, signal] of signals ?? []) this.#signals.set(position, signal);
+      ended?.();
+    };
     return { positions: batch.positions, cases, end, giveBack: end };
   }
 
   async #nextGeneration(): Promise<void> {
     await Promise.all(this.#ends.splice(0));
     const { runs, size, done } = this.#batches;
-    const length = Math.max(GENERATION_MIN, Math.floor(runs / GENERATION_ONE_IN));
-    this.#batches = new CountedBatches(Math.min(runs + length, runsOf(this.#plan)), size, done);
-    const { states, goals } = this.#gathered.tally.rareRuns();
-    this.#parents = [states, goals].map((positions) => [...positions].sort((a, b) => a - b));
-    // What a second run has shown never becomes rare again.
-    const { cases } = this.#gathered;
-    for (const position of cases.keys()) if (!states.has(position) && !goals.has(position)) cases.delete(position);
+    const length = Math.min(GENERATION_MAX, Math.max(GENERATION_MIN, Math.floor(runs / GENERATION_ONE_IN)));
+    this.#batches = new CountedBatches(Math.min(runs + length, runsOf(this.#plan)), size, done, runs);
+    for (const [position, signal] of [...this.#signals].sort(([a], [b]) => a - b)) {
+      const corpus = this.#corpora.get(signal.case.scenario) ?? new Corpus();
+      this.#corpora.set(signal.case.scenario, corpus);
+      corpus.add(signal, this.#branchMicros.get(position));
+    }
+    this.#signals.clear();
+    this.#branchMicros.clear();
   }
 
-  #mutatedAt(position: number): Case | undefined {
+  /** Must be called in the order of the positions, because a pick makes the next ones of its feature less likely. */
+  #branchAt(position: number): Case | undefined {
     const plan = this.#plan;
-    const catalogue = this.#catalogue;
+    const { scenarios, faults } = this.#catalogue;
     const { scenario: id, seed } = runAt(plan, position);
     const random = randomOf(seed).fork(`guided ${id}`);
-    if (!random.chance(plan.guided ?? 0, 100)) return undefined;
-    const kinds = this.#parents
-      .map((all) => all.filter((at) => (position - at) % plan.scenarios.length === 0))
-      .filter((own) => own.length > 0);
-    if (kinds.length === 0) return undefined;
-    const at = random.pick(random.pick(kinds));
-    const parent = this.#gathered.cases.get(at) ?? caseAt(plan, at, catalogue);
-    const scenario = find('scenario', catalogue.scenarios, id);
-    return mutateCase(parent, random, { scenario, faults: catalogue.faults, donor: caseAt(plan, position, catalogue) });
+    const prefix = random.chance(plan.guided ?? 0, 100) ? this.#corpora.get(id)?.pick(random) : undefined;
+    if (prefix === undefined) return undefined;
+    const donors = [plan, { ...plan, from: random.int(2 ** 32) }].map((one) => caseAt(one, position, this.#catalogue));
+    const branch = branchOf(prefix, random, { scenario: find('scenario', scenarios, id), faults, donors });
+    if (branch !== undefined) this.#branchMicros.set(position, prefix.atMicros);
+    return branch;
   }
 }

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -22,6 +22,9 @@ test('a guided storm does not depend on its workers, and its failures replay fro
   const [file] = readdirSync(join(folder, 'one', 'guided'));
   expect(reportOf(`replay one/guided/${file}`).outcome).toBe('reproduced');
   expect(kelpie(`${storm} --out one --resume`)).toMatchObject({ status: 2, stderr: expect.stringContaining('has guided 80') });
+  const results = join(folder, 'two', 'results.jsonl');
+  writeFileSync(results, readFileSync(results, 'utf8').replace(/[^\n]*\n$/, ''));
+  expect(reportOf(`${storm} --guided 80 --workers 1 --out two --resume`)).toMatchObject({ seeds: 72, notRun: 0 });
 });
 
 test.each([

@@ -1,13 +1,14 @@
 /** Where a storm gets its batches from: its own count, or a queue that it shares with other machines. */
 import type { Case } from '../../../src/core/run.js';
+import type { Signal } from '../guided/signal.js';
 
 export interface Batch {
   /** Positions in the plan. */
   readonly positions: readonly number[];
   /** Cases that replace the drawn ones, by position. */
   readonly cases?: ReadonlyMap<number, Case> | undefined;
-  /** Called when all runs are done and `onResults` has their results. */
-  end(): Promise<void>;
+  /** Called when all runs are done and `onResults` has their results. Only a guided storm has signals, by position. */
+  end(signals?: ReadonlyMap<number, Signal>): Promise<void>;
   /** Called when the batch was not finished, so that another machine can take it. Never rejects. */
   giveBack(): Promise<void>;
 }
@@ -28,14 +29,17 @@ export const batchSize = (failFast: boolean): number => (failFast ? 1 : BATCH);
 
 /** The batches of a storm that runs on one machine, in order. */
 export class CountedBatches implements BatchSource {
-  #next = 0;
+  #next: number;
 
-  /** @param done positions to leave out. */
+  /** @param done positions to leave out, besides those before `first`. */
   constructor(
     readonly runs: number,
     readonly size: number,
     readonly done: ReadonlySet<number>,
-  ) {}
+    first = 0,
+  ) {
+    this.#next = first;
+  }
 
   async take(mayBegin: () => boolean): Promise<Batch | undefined> {
     const positions: number[] = [];

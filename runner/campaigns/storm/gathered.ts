@@ -1,6 +1,5 @@
 /** Collects the results of a storm from this machine, from others, and from its folder. Each run counts once, however often it arrives. */
 import type { StormReport } from '../../../reports/storm-report.js';
-import type { Case } from '../../../src/core/run.js';
 import type { Visits } from '../../spec-checking/conformance/visits.js';
 import type { SeedResult } from './seed-result.js';
 import type { Store } from './store.js';
@@ -10,8 +9,6 @@ export class Gathered {
   readonly tally: Tally;
   /** Positions in the plan that have results. */
   readonly done: ReadonlySet<number>;
-  /** The cases of guided runs, by position. */
-  readonly cases = new Map<number, Case>();
   readonly #done = new Set<number>();
   /** The machine that ran each position, in a shared storm. */
   readonly #machineOf = new Map<number, string>();
@@ -40,7 +37,6 @@ export class Gathered {
     const newResults = results.filter(({ position }) => !this.#done.has(position));
     for (const result of newResults) {
       this.#done.add(result.position);
-      if (result.case !== undefined) this.cases.set(result.position, result.case);
       this.tally.add(result);
     }
     if (machine !== undefined) {

@@ -5,6 +5,7 @@
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
 import { runCase } from '../../runs/run-case.js';
 import { DeterminismCheck } from '../determinism/determinism-check.js';
+import type { Signal } from '../guided/signal.js';
 import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
 import { type Batch, batchSize, type BatchSource, CountedBatches } from './batches.js';
 import { caseAt, type Plan, runAt, runsOf } from './plan.js';
@@ -16,6 +17,7 @@ import type { StormOptions, Stopped } from './storm-options.js';
 interface Ran {
   readonly results: readonly SeedResult[];
   readonly visits: readonly PackedVisits[];
+  readonly signals?: ReadonlyMap<number, Signal>;
 }
 
 const WORKER = new URL('storm-worker.js', import.meta.url);
@@ -104,7 +106,7 @@ class PlanRunner {
     const ranAlone: SeedResult[] = [];
     while (left.length > 0) {
       const outcome = await this.#attempt(left, cases);
-      if (outcome.kind === 'answered') return { results: [...ranAlone, ...outcome.answer.results], visits: outcome.answer.visits };
+      if (outcome.kind === 'answered') return { ...outcome.answer, results: [...ranAlone, ...outcome.answer.results] };
       const culprit = left[outcome.nth] as number; // `nth` counts the runs of this batch
       const { run } = await runCase(cases?.get(culprit) ?? caseAt(this.#plan, culprit, this.#options.catalogue), {
         hangTimeoutMs: this.#pool.hangTimeoutMs,
@@ -127,7 +129,7 @@ class PlanRunner {
       await batch.giveBack();
       throw error;
     }
-    await batch.end();
+    await batch.end(ran.signals);
   }
 
   #withCase(result: SeedResult, { cases }: Batch): SeedResult {

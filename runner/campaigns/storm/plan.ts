@@ -21,7 +21,7 @@ export interface Plan {
   readonly modules?: readonly string[] | undefined;
   /** Each scenario says itself which faults its seeds draw. */
   readonly ownFaults?: boolean | undefined;
-  /** Per cent of the runs that change an earlier case instead of drawing one. */
+  /** Per cent of the runs that branch from an earlier run instead of drawing a case. */
   readonly guided?: number | undefined;
 }
 

@@ -1,6 +1,7 @@
 /** Thread of a storm: runs batches, and returns a short result for each run. */
 import { keepStandIns } from '../../../src/sim/guard.js';
 import type { Batch } from './batches.js';
+import { type Signal, SignalWatch } from '../guided/signal.js';
 import { MeansWatch } from './means.js';
 import { find } from '../../cases/catalogue.js';
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
@@ -23,7 +24,12 @@ export interface BatchOrder {
 }
 
 export type BatchAnswer =
-  | { readonly kind: 'done'; readonly results: readonly SeedResult[]; readonly visits: readonly PackedVisits[] }
+  | {
+      readonly kind: 'done';
+      readonly results: readonly SeedResult[];
+      readonly visits: readonly PackedVisits[];
+      readonly signals: ReadonlyMap<number, Signal>;
+    }
   /** The catalogue does not have all parts of the plan. */
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -39,6 +45,7 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   keepStandIns();
   const results: SeedResult[] = [];
   const visits = new VisitCounts();
+  const signals = new Map<number, Signal>();
   const stepWatch = new StepWatch();
   const onProgress = progressReporter(batchProgress.progress);
   for (const [nth, position] of order.positions.entries()) {
@@ -47,15 +54,18 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     const scenario = find('scenario', catalogue.scenarios, run.scenario);
     const means = new MeansWatch(scenario);
     const onStep = stepWatch.observerOf(run, scenario);
+    const observers = { ...(onStep === undefined ? {} : { onStep }), listeners: [means.listener] };
+    const guide = order.plan.guided === undefined ? undefined : new SignalWatch(scenario, run);
     const simulated = await simulateCase(run, catalogue, {
-      ...(onStep === undefined ? {} : { onStep }),
+      ...(guide?.beside(observers) ?? observers),
       onProgress,
       keepAlive,
       batched: !failed,
-      listeners: [means.listener],
     });
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
     failed = simulated.run.verdict !== 'pass';
+    const signal = guide?.signalOf(simulated.run);
+    if (signal !== undefined) signals.set(position, signal);
     visits.addRun(position, simulated.conformance.coverage());
     const { sometimes } = simulated.run;
     const missed = scenario.isOpenEnded === true ? { missed: Object.keys(sometimes).filter((name) => sometimes[name] === 0) } : {};
@@ -67,5 +77,5 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
       tried: means.tried(simulated.run),
     });
   }
-  return { kind: 'done', results, visits: visits.packed() };
+  return { kind: 'done', results, visits: visits.packed(), signals };
 }

@@ -103,11 +103,6 @@ export class Tally {
     return this.#visits.add(visits);
   }
 
-  /** Positions of the runs that reached a state of a spec, a coverage goal, or a goal under a fault, which no other run has. */
-  rareRuns(): { readonly states: ReadonlySet<number>; readonly goals: ReadonlySet<number> } {
-    return { states: this.#visits.states().runs, goals: this.#faultsWithGoals.species().runs };
-  }
-
   /** The smallest failure of each group, in the order of the report. */
   examples(): readonly SeedResult[] {
     return this.#ordered().map(({ smallest }) => smallest);
