@@ -14,6 +14,7 @@ import { linearizability } from './linearizability.js';
 import { fewActors, manyActors } from './many-actors.js';
 import { memory } from './memory.js';
 import { httpRequests, processStarts } from './node-programs.js';
+import { postgresCosts } from './postgres.js';
 import { kernelAsync, kernelSync, peersTime, pingPong, seams } from './kernel.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
@@ -31,6 +32,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'full-run': fullRun,
   http: httpRequests,
   'process-start': processStarts,
+  postgres: postgresCosts,
   conformance,
   linearizability,
   start,

@@ -98,6 +98,9 @@ describe('sessions', () => {
       const cwd = mkdtempSync(join(tmpdir(), 'kelpie-dst-docs-'));
       // Examples may name files of the repository.
       symlinkSync(join(root, 'runner'), join(cwd, 'runner'));
+      // The example of PostgreSQL needs its client.
+      mkdirSync(join(cwd, 'node_modules'));
+      symlinkSync(join(root, 'node_modules', 'pg'), join(cwd, 'node_modules', 'pg'));
       for (const [name, text] of filesIn(page)) writeFileSync(join(cwd, name), text);
       mkdirSync(join(cwd, 'bin'));
       writeFileSync(join(cwd, 'bin', 'npx'), NPX, { mode: 0o755 });

@@ -33,7 +33,8 @@ const SHOWN_BY: Readonly<Record<string, Capability>> = { send: 'network', disk: 
 export const LATENCY_MICROS: Micros = 500;
 const CHAOS_MICROS: Micros = 3_600_000_000;
 
-const caseOf = ({ id, convergenceMicros }: Scenario): Case => ({
+/** A case without faults, in which every message takes the same time. */
+export const plainCase = ({ id, convergenceMicros }: Scenario): Case => ({
   version: 1,
   seed: 0,
   scenario: id,
@@ -80,7 +81,7 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
     if (shown !== undefined) offers.add(shown);
   };
   const meter = new PaceMeter(LATENCY_MICROS);
-  await simulate(caseOf(simulation), { scenario: simulation, faults: [], recorder, onStep: (step) => meter.see(step), ...watching });
+  await simulate(plainCase(simulation), { scenario: simulation, faults: [], recorder, onStep: (step) => meter.see(step), ...watching });
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
   return {

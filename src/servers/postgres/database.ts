@@ -12,13 +12,16 @@ import { ServerEvents } from './events.js';
 
 export class Database {
   readonly #cluster: Cluster;
+  readonly #shiftMicros: number;
   /** For `query()`, by the name that it was given. */
   readonly #sessions = new Map<string | undefined, DirectSession>();
   /** True while a process serves it, and after that process was killed. */
   #isInUse = false;
   #transactions = 0;
 
-  constructor(cluster: Cluster) {
+  /** @param shiftMicros is added to the clock of the host. */
+  constructor(cluster: Cluster, shiftMicros = 0) {
+    this.#shiftMicros = shiftMicros;
     this.#cluster = cluster;
   }
 
@@ -27,7 +30,11 @@ export class Database {
     const { ambient, platform } = process;
     const cluster = this.#cluster;
     const random = ambient.random.fork('postgres');
-    cluster.world = { random, nowMicros: () => ambient.wallMicros(), after: (micros, callback) => ambient.after(micros, callback) };
+    cluster.world = {
+      random,
+      nowMicros: () => ambient.wallMicros() + this.#shiftMicros,
+      after: (micros, callback) => ambient.after(micros, callback),
+    };
     this.recover();
     this.#isInUse = true;
     const shared: Shared = {

@@ -11,8 +11,10 @@ import { currentProcess } from '../../node/process/current-process.js';
 import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
 import { type Build, INSTALL, installedDirectory, knownBuild } from './binary/builds.js';
 import { Database } from './database.js';
+import { migrationSetup, type Place } from './setup/migration.js';
 import { PreparedCluster } from './setup/prepared-clusters.js';
-import { checkSchema, type Schema, scriptsOf } from './setup/schema.js';
+import { checkSchema, isProgram, type Schema, scriptsOf } from './setup/schema.js';
+import { scriptSetup } from './setup/scripts.js';
 import { type PostgresInstance, startInstance } from './single-session/instance.js';
 import { SingleSessionServer } from './single-session/session.js';
 
@@ -21,7 +23,7 @@ const PORT = 5_432;
 export interface PostgresOptions {
   /** 5432 when left out. */
   readonly port?: number;
-  /** What the database contains before the first client connects: SQL, or SQL files. It runs once, and all seeds start from the result. */
+  /** What the database contains before the first client connects: SQL, SQL files, or a program. It runs once, and all seeds start from the result. */
   readonly schema?: Schema;
 }
 
@@ -45,29 +47,33 @@ export interface QueryOptions {
 const OPTIONS: OptionNames<PostgresOptions> = { port: true, schema: true };
 const QUERY_OPTIONS: OptionNames<QueryOptions> = { database: true };
 
+type Server = Database | SingleSessionServer;
+
 let installed: { readonly build: Build | undefined } | undefined;
 /** To start a server takes long, so the thread keeps those of its previous run. */
 const freeClusters: PreparedCluster[] = [];
 const freeInstances: PostgresInstance[] = [];
 
 /** A server in the state after the schema, for the rest of this run. */
-async function openServer({ ambient, names: run }: RunningProcess, schema: Schema | undefined, directory: string) {
+async function openServer({ ambient, names: run }: RunningProcess, schema: Schema | undefined, place: Place): Promise<Server> {
   if (ambient.inRealTime === undefined) throw new Error('this simulation cannot wait for real work');
   // The servers of the previous run are free then.
   beginRun(run);
   // Waiting is a step of the run. So a run that finds a free server waits too, and has the trace of the run that started it.
-  const create = await ambient.inRealTime(async (): Promise<() => Database | SingleSessionServer> => {
+  const create = await ambient.inRealTime(async (): Promise<() => Server> => {
     installed ??= { build: process.env['KELPIE_DST_SINGLE_SESSION'] === '1' ? undefined : knownBuild(installedDirectory()) };
-    const scripts = scriptsOf(schema, directory);
     if (installed.build === undefined) {
+      if (isProgram(schema)) throw new UsageError(`a program as the schema of postgres() needs another version of PGlite: ${INSTALL}`);
+      const scripts = scriptsOf(schema, place.directory);
       const instance = freeInstances.pop() ?? (await startInstance());
       afterRun(run, () => freeInstances.push(instance));
       instance.putBack();
       return () => new SingleSessionServer(instance, scripts);
     }
+    const setup = isProgram(schema) ? await migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory));
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(installed.build));
     afterRun(run, () => freeClusters.push(prepared));
-    await prepared.reset(scripts);
+    await prepared.reset(setup);
     return () => new Database(prepared.cluster);
   });
   return create();
@@ -75,7 +81,7 @@ async function openServer({ ambient, names: run }: RunningProcess, schema: Schem
 
 interface Host {
   run?: object;
-  server?: Database | SingleSessionServer;
+  server?: Server;
   onReady?: () => void;
 }
 
@@ -95,7 +101,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
     const host = hosts.get(running.node) ?? {};
     hosts.set(running.node, host);
     if (host.server === undefined || host.run !== running.names) {
-      host.server = await openServer(running, schema, directory);
+      host.server = await openServer(running, schema, { directory, host: running.node, port });
       host.run = running.names;
     }
     const listener = net.createServer();

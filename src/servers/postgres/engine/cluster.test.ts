@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { installedDirectory, knownBuild } from '../binary/builds.js';
 import { DirectSession } from '../direct-session.js';
 import { PreparedCluster } from '../setup/prepared-clusters.js';
+import { scriptSetup } from '../setup/scripts.js';
 import { InstantWorld } from './instant-world.js';
 
 const WORK = [
@@ -16,7 +17,7 @@ test('no write to memory escapes the barrier, as a comparison of all pages shows
   const build = knownBuild(installedDirectory());
   if (build === undefined) throw new Error('the installed PGlite is not a known build');
   const prepared = await PreparedCluster.start(build);
-  await prepared.reset([]);
+  await prepared.reset(scriptSetup([]));
   const { cluster } = prepared;
   const world = new InstantWorld();
   cluster.world = world;

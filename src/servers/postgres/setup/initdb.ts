@@ -1,11 +1,11 @@
 /** The data directory of a new server, from PGlite's `initdb`. That needs several hundred MB, so it runs in a thread that ends afterwards. */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Worker } from 'node:worker_threads';
 import type { Build } from '../binary/builds.js';
 import type { FileTree } from '../engine/files.js';
 import { SETUP_MICROS } from '../engine/instant-world.js';
 import { DATA_DIRECTORY } from '../engine/machine.js';
+import { resultOfThread } from './thread.js';
 
 /** The thread has a fixed clock and fixed random bytes, because both end up in the files. */
 const THREAD = `
@@ -36,15 +36,7 @@ import(entry).then(async ({ PGlite }) => {
   parentPort.postMessage(tree);
 });`;
 
-export async function initdb({ directory }: Build): Promise<FileTree> {
+export function initdb({ directory }: Build): Promise<FileTree> {
   const workerData = { entry: pathToFileURL(join(directory, 'index.js')).href, nowMs: SETUP_MICROS / 1_000, directory: DATA_DIRECTORY };
-  const thread = new Worker(THREAD, { eval: true, workerData, execArgv: [] });
-  try {
-    return await new Promise<FileTree>((resolve, reject) => {
-      thread.once('message', resolve).once('error', reject);
-      thread.once('exit', (code) => reject(new Error(`initdb of PGlite ended with code ${code} and without a result`)));
-    });
-  } finally {
-    await thread.terminate();
-  }
+  return resultOfThread(THREAD, workerData);
 }

@@ -1,5 +1,5 @@
 /** The option `schema` of `postgres()`. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { checkOptions, type OptionNames } from '../../../core/options.js';
 import { UsageError } from '../../../core/usage-error.js';
@@ -10,7 +10,21 @@ export interface SchemaFiles {
   readonly files: string | readonly string[];
 }
 
-export type Schema = string | SchemaFiles;
+export interface SchemaProgram {
+  /**
+   * The entry module of the application's migrations, relative to the file that calls `postgres()`. It runs as a simulated host, with
+   * `DATABASE_URL`, `PGHOST`, `PGPORT`, `PGUSER` and `PGDATABASE` set, and must exit with 0.
+   */
+  readonly program: string;
+  readonly args?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** Files or directories that it reads. They are copied to the same places in its project. */
+  readonly files?: string | readonly string[];
+}
+
+export type Schema = string | SchemaFiles | SchemaProgram;
+
+export const isProgram = (schema: Schema | undefined): schema is SchemaProgram => typeof schema === 'object' && 'program' in schema;
 
 /** SQL that runs in one session. */
 export interface Script {
@@ -19,7 +33,7 @@ export interface Script {
   readonly sql: string;
 }
 
-const FILE_OPTIONS: OptionNames<SchemaFiles> = { files: true };
+const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
 /** Migration tools keep the way back beside the way forward. */
 const UNDOES = /(?:^|[/\\._-])down\.sql$/;
 /** Commands for psql that pg_dump writes around its output. */
@@ -27,17 +41,25 @@ const PSQL_GUARDS = /^\\(?:un)?restrict \w+$/gm;
 
 export function checkSchema(schema: unknown): void {
   if (schema === undefined || typeof schema === 'string') return;
-  checkOptions("the option 'schema' of postgres()", schema, FILE_OPTIONS);
-  if (![(schema as Partial<SchemaFiles>).files].flat().every((path) => typeof path === 'string')) {
-    throw new UsageError("the option 'schema' of postgres() must be SQL, or { files: './migrations' }");
-  }
+  checkOptions("the option 'schema' of postgres()", schema, OPTIONS);
+  const { program, files, args, env } = schema as Partial<SchemaProgram>;
+  const paths = program === undefined ? [files].flat() : [program, files ?? []].flat();
+  if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined)) return;
+  throw new UsageError(
+    "the option 'schema' of postgres() must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }",
+  );
+}
+
+/** Throws UsageError if there is nothing at the path. */
+export function existingPath(given: string, directory: string): string {
+  const path = resolve(directory, given);
+  if (!existsSync(path)) throw new UsageError(`the schema '${given}' of postgres() does not exist: there is no ${path}`);
+  return path;
 }
 
 function filesAt(given: string, directory: string): readonly string[] {
-  const path = resolve(directory, given);
-  const stats = statSync(path, { throwIfNoEntry: false });
-  if (stats === undefined) throw new UsageError(`the schema '${given}' of postgres() does not exist: there is no ${path}`);
-  if (!stats.isDirectory()) return [path];
+  const path = existingPath(given, directory);
+  if (!statSync(path).isDirectory()) return [path];
   const names = readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.sql') && !UNDOES.test(name));
   if (names.length === 0) throw new UsageError(`the schema '${given}' of postgres() is a directory without .sql files: ${path}`);
   // So that V2 comes before V10.
@@ -46,7 +68,7 @@ function filesAt(given: string, directory: string): readonly string[] {
 }
 
 /** Reads real files. @param directory that of the file that called `postgres()`. */
-export function scriptsOf(schema: Schema | undefined, directory: string): readonly Script[] {
+export function scriptsOf(schema: string | SchemaFiles | undefined, directory: string): readonly Script[] {
   if (schema === undefined) return [];
   if (typeof schema === 'string') return [{ name: 'the schema', sql: schema }];
   return [schema.files]
