@@ -148,8 +148,8 @@ const OWN: Readonly<Record<string, Implementation>> = {
     const content = system.effect('mmap', () => files.contentOfOpen(file));
     if (content === undefined) return -ERRNO.EBADF;
     const at = context.allocatePages(length);
-    // A 64-bit argument is a BigInt.
-    memory.write(at, content.subarray(Number(offset as number | bigint)).subarray(0, length));
+    // The offset has 64 bits, and arrives as a BigInt.
+    memory.write(at, content.subarray(Number(BigInt(offset))).subarray(0, length));
     memory.setWord(isAllocated, 1);
     memory.setWord(address, at);
     return 0;
