@@ -37,6 +37,9 @@ export class Database {
     };
     this.recover();
     this.#isInUse = true;
+    // Their timers belonged to the previous process.
+    for (const { session } of this.#sessions.values()) session.close();
+    this.#sessions.clear();
     const shared: Shared = {
       cluster,
       process,

@@ -87,6 +87,19 @@ describe('query()', () => {
     expect(seen).toEqual([[row], [{ count: 2 }]]);
   });
 
+  test('leaves the sessions of a paused host alone', async () => {
+    const seen = await resultOf(async (sim) => {
+      const db = await database(sim);
+      const app = sim.host('app', async () => answer(await connect(), 'delete from t; select pg_sleep(10) is null'));
+      await sim.sleep(5_000);
+      db.pause();
+      const during = db.query('select count(*) from t');
+      db.resume();
+      return [during, await app.finished];
+    });
+    expect(seen).toEqual([[{ count: 2 }], 'false']);
+  });
+
   test.each([
     ['begin', 'pass'],
     ['select 1', 'violation'],

@@ -80,7 +80,8 @@ async function openServer({ ambient, names: run }: RunningProcess, schema: Schem
 }
 
 interface Host {
-  run?: object;
+  /** Its latest incarnation. */
+  process?: RunningProcess;
   server?: Server;
   onReady?: () => void;
 }
@@ -100,10 +101,10 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
     const running = currentProcess('postgres()');
     const host = hosts.get(running.node) ?? {};
     hosts.set(running.node, host);
-    if (host.server === undefined || host.run !== running.names) {
+    if (host.server === undefined || host.process?.names !== running.names) {
       host.server = await openServer(running, schema, { directory, host: running.node, port });
-      host.run = running.names;
     }
+    host.process = running;
     const listener = net.createServer();
     host.server.serve(running, listener);
     listener.listen(port);
@@ -124,7 +125,8 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
         const { server } = host;
         if (server === undefined) throw new NotReadyError(`PostgreSQL on '${handle.name}' has not started yet; await its 'ready' first`);
         if (server instanceof SingleSessionServer) throw new UsageError(`query() needs another version of PGlite: ${INSTALL}`);
-        if (!handle.isUp) server.recover();
+        // A paused host is not up either, but its sessions go on.
+        if (!handle.isUp && host.process?.tcp.isListening() !== true) server.recover();
         return server.query(sql, values, queryOptions.database) as Row[];
       },
     };
