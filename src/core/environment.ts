@@ -47,6 +47,8 @@ export interface RunningProcess {
   exit(code: number): boolean;
   /** What a fault does to a request that this process is about to handle. Undefined if it is handled normally. */
   judgeRequest(from: NodeId, operation: string): ServiceVerdict | undefined;
+  /** From now on an error of this process fails the run, whatever its restart policy. For servers whose errors mean that they cannot simulate. */
+  failRunOnError(): void;
   /** What a fault does to an operation of the PostgreSQL server in this process. */
   judgeSql(operation: SqlOperation): SqlVerdict | undefined;
   /** Whether a fault fails this lookup of the name of another host. */

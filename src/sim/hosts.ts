@@ -111,7 +111,7 @@ export class HostControl implements Hosts {
   /** Called when a program threw. Returns false if that fails the run. */
   failed(process: Process, machine: Machine): boolean {
     const policy = this.#policies.get(process.node) ?? 'never';
-    if (policy === 'never') return false;
+    if (policy === 'never' || process.failsRun) return false;
     machine.end(process, 'crash');
     this.#startLater(machine);
     return true;

@@ -292,6 +292,9 @@ export class Machine {
       expiresAfter: (micros) => kernel.steps?.expiresAfter(micros),
       exit: (code) => exited(process, code),
       judgeRequest: (from, operation) => this.#judgeRequest(process, from, operation),
+      failRunOnError: () => {
+        process.failsRun = true;
+      },
       judgeSql: (operation) => (kernel.judge.active('sql') ? kernel.judge.ask({ seam: 'sql', node: this.node, operation }) : undefined),
       lookupFails: (to) =>
         kernel.judge.active('connection') &&

@@ -19,6 +19,8 @@ export class Process implements Incarnation {
   steps = 0;
   /** It was asked to stop (SIGTERM). */
   stopping = false;
+  /** See `RunningProcess.failRunOnError`. */
+  failsRun = false;
   stopHandler: (() => Promise<void>) | undefined;
   /** Time and randomness for code that does not use its platform. Created on first use. */
   ambient: Ambient | undefined;

@@ -64,7 +64,7 @@ describe('the schema', () => {
     ['select 1;\nselect * from missing', 'the schema of postgres() fails in line 2: relation'],
     ['begin', 'leaves a transaction open'],
     [{ files: './missing' }, "the schema './missing' of postgres() does not exist"],
-  ])('%j is an error', async (schema, message) => {
+  ])('%j is an error, even with a supervisor', async (schema, message) => {
     expect(await problemOf(async (sim) => void (await database(sim, { schema })))).toContain(message);
   });
 

@@ -99,6 +99,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
 
   const program = async (): Promise<void> => {
     const running = currentProcess('postgres()');
+    running.failRunOnError();
     const host = hosts.get(running.node) ?? {};
     hosts.set(running.node, host);
     if (host.server === undefined || host.process?.names !== running.names) {

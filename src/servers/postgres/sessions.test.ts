@@ -124,6 +124,15 @@ test('PL/pgSQL, extensions and statements that need a checkpoint work in every r
   expect(seen).toBe('ba7816bf,true,0.4,1');
 });
 
+test('a trigger that calls itself ends with an error', async () => {
+  const seen = await withTwo(async (a) => {
+    await a.query("create function again() returns trigger language plpgsql as $$ begin insert into log values (''); return new; end $$");
+    await a.query('create trigger again before insert on log for each row execute function again()');
+    return [await answer(a, "insert into log values ('')"), await answer(a, 'select 1')];
+  });
+  expect(seen).toEqual(['54001', '1']);
+});
+
 test('COPY takes data in many parts', async () => {
   const seen = await withTwo(async (a) => {
     const { stream } = (a as unknown as { readonly connection: { readonly stream: net.Socket } }).connection;

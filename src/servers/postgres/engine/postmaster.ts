@@ -15,6 +15,8 @@ const SETTINGS = {
   shared_buffers: '16MB',
   shared_memory_type: 'sysv',
   dynamic_shared_memory_type: 'sysv',
+  // With more, a trigger that calls itself overflows the stack of JavaScript before PostgreSQL notices.
+  max_stack_depth: '400kB',
   exit_on_error: 'off',
   log_min_messages: 'fatal',
   // There are no background processes.
