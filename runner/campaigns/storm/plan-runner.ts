@@ -133,7 +133,7 @@ class PlanRunner {
   }
 
   #withCase(result: SeedResult, { cases }: Batch): SeedResult {
-    const own = cases?.get(result.position);
+    const own = result.case ?? cases?.get(result.position);
     return own === undefined ? result : { ...result, seed: runAt(this.#plan, result.position).seed, case: own };
   }
 

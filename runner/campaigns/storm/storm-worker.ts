@@ -73,6 +73,8 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
     results.push({
       ...resultOf(simulated.run, position),
       ...missed,
+      // With the faults that it placed at steps, so that they shrink one by one.
+      ...(order.cases?.has(position) === true ? { case: simulated.run.case } : {}),
       ...(steps === undefined ? {} : { steps }),
       tried: means.tried(simulated.run),
     });
