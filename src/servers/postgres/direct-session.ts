@@ -3,7 +3,7 @@ import type { Cluster } from './engine/cluster.js';
 import type { Session } from './engine/world.js';
 import { copyFail, errorIn, Fields, type Message, MessageReader, query, queryWithValues, type ServerError, startup } from './messages.js';
 
-export const SUPERUSER = 'postgres';
+const SUPERUSER = 'postgres';
 
 export type Row = Record<string, unknown>;
 

@@ -38,8 +38,10 @@ const SETTINGS = {
   wal_recycle: 'off',
 };
 
-/** PGlite's main loop exits with these when its input ends, and in place of the `longjmp` after an error. */
-export const [EXIT_ALIVE, EXIT_AFTER_ERROR] = [99, 100];
+/** PGlite's main loop exits with this when its input ends. */
+const EXIT_ALIVE = 99;
+/** And with this in place of the `longjmp` after an error. */
+export const EXIT_AFTER_ERROR = 100;
 /** `ClientSocket`: a descriptor, the address 127.0.0.1, and its length. */
 const CLIENT_SOCKET = { bytes: 144, words: { 0: 1, 4: 2, 8: 0x01_00_00_7f, 132: 16 } };
 
