@@ -1,4 +1,5 @@
 /** `storm`: runs many seeds on worker threads and groups their failures. */
+import { BUILT_IN_URL } from '../cases/built-in.js';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { InferredOptionTypes } from 'yargs';
@@ -335,7 +336,7 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
     shard: args.shard === undefined ? { index: 1, of: 1 } : shardOf(args.shard),
     ...(guided === 0 ? {} : { guided }),
     ...((await mayBeGuided(args)) ? defaultGuidance(scenarios, seeds) : {}),
-    ...(workers.catalogueUrl === undefined
+    ...(workers.catalogueUrl === BUILT_IN_URL
       ? {}
       : { modules: scenarios.map(({ id }) => flagOf(id)), ownFaults: args.profile === undefined }),
   };
