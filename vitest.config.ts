@@ -15,7 +15,7 @@ const PURE_TESTS = [
 ];
 /** Sweeps over a whole catalogue, and tests with whole storms or clusters of processes. They take most of the time, so `npm test` leaves them out. */
 const SWEEPS = [
-  'runner/testing/sim-test.command.test.ts',
+  'runner/testing/{check,sim-test}.command.test.ts',
   'docs/readme.command.test.ts',
   'examples/{orders,tickets}/*.test.ts',
   'faults/fault-effects.test.ts',

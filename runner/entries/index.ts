@@ -44,6 +44,8 @@ export type {
   SimulationProgram,
 } from '../../src/simulation/sim.js';
 export { RequestError } from '../../src/simulation/sim.js';
+export { check } from './check.js';
+export type { CheckOptions } from '../testing/check.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';

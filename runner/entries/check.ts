@@ -1,0 +1,25 @@
+/** `check`: a simulation in a test of any runner. */
+import { join } from 'node:path';
+import type { Scenario } from '../../src/core/scenario.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { fileOfCaller } from '../../src/node/loader/entry-file.js';
+import { keepStandIns } from '../../src/sim/guard.js';
+import type { CheckOptions } from '../testing/check.js';
+import { commandOf, runnerWords } from '../testing/runner-command.js';
+
+/**
+ * Runs many seeds of a simulation, as `simTest` does, and rejects with the report of the first that fails. KELPIE_SEED runs one seed,
+ * KELPIE_SEEDS another number of them. Options replace those of the simulation. Rejects with UsageError for a wrong option.
+ */
+export async function check(simulation: Scenario, options: CheckOptions = {}): Promise<void> {
+  const file = fileOfCaller(check) ?? simulation?.declaredIn ?? join(process.cwd(), 'test');
+  if (typeof simulation?.client !== 'function') {
+    throw new UsageError('check takes a simulation: check(simulation(name, async (sim) => { ... }), options)');
+  }
+  const words = runnerWords();
+  // Loaded only here: a module of simulations needs none of it.
+  if (words.includes('jest')) return (await import('../testing/check-apart.js')).checkApart(simulation, { options, file, words });
+  keepStandIns();
+  const { checkOf } = await import('../testing/check.js');
+  await checkOf('check', simulation, options, true)({ file, again: (seed) => commandOf(words, file, seed) });
+}

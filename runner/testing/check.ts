@@ -1,0 +1,69 @@
+/** Runs the seeds of a simulation as the body of a test, and throws if one fails. No test runner is known here. */
+import { dirname } from 'node:path';
+import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import type { Run, Seed } from '../../src/core/run.js';
+import type { Scenario } from '../../src/core/scenario.js';
+import { SIMULATION_OPTIONS, withSettings } from '../../src/simulation/settings.js';
+import type { SimulationOptions } from '../../src/simulation/sim.js';
+import { CaveatCounts } from '../runs/caveat-counts.js';
+import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
+import { caveatMessage, failureMessage } from './failure-message.js';
+import { withFreshModules } from './fresh-modules.js';
+
+export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults'> {}
+
+export const CHECK_OPTIONS: OptionNames<CheckOptions> = { seeds: true, keep: true, ...SIMULATION_OPTIONS };
+
+/** The test that runs a check. */
+export interface CheckingTest {
+  readonly file: string;
+  /** The command that runs it again: with one seed, or with all seeds and kept cases. */
+  again(seed: Seed | undefined): string;
+}
+
+/** The failure of a simulation. Its message says everything, so a stack of the tool would only hide it. */
+class SimulationFailure extends Error {
+  override readonly name = 'SimulationFailure';
+}
+
+/**
+ * Throws UsageError for a wrong option, and for a wrong value of KELPIE_SEED or KELPIE_SEEDS. Returns the function that runs the seeds.
+ * @param caller names the user's call in errors.
+ * @param isExported whether `replay` may find the simulation in the module that declares it.
+ */
+export function checkOf(
+  caller: string,
+  given: Scenario,
+  options: CheckOptions,
+  isExported: boolean,
+): (test: CheckingTest) => Promise<void> {
+  const name = given.summary;
+  checkOptions(`${caller} '${name}'`, options, CHECK_OPTIONS);
+  const { seeds: _seeds, keep: _keep, ...settings } = options;
+  const scenario = withSettings(`${caller} '${name}'`, given, settings);
+  seedsOf(options, process.env);
+  // A case has its faults and its network, but `replay` would take these settings from the module.
+  const isReplayable = isExported && [settings.timeoutMs, settings.crashesMax, settings.invariants].every((one) => one === undefined);
+  const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
+
+  return async (test) => {
+    const { file } = test;
+    const caveats = new CaveatCounts();
+    const context = { directory: dirname(file), onRun: (run: Run) => caveats.add(run.caveats) };
+    const failure = await checkSeeds(await withFreshModules(scenario, file), options, process.env, context);
+    if (failure === undefined) {
+      for (const caveat of caveats.all()) console.warn(caveatMessage(name, caveat));
+      return;
+    }
+    const again = test.again(failure.file === undefined ? failure.seed : undefined);
+    const lines = [failureMessage(name, failure, again)];
+    if (failure.file === undefined && failure.run.verdict !== 'nondeterminism') {
+      const { offerCase } = await import('./kept-cases.js');
+      lines.push(...(await offerCase(failure, { file, module: source === file ? undefined : source, again })));
+    }
+    const error = new SimulationFailure(lines.join('\n'));
+    const line = failure.trace.findLast((event) => event.source !== undefined)?.source;
+    error.stack = `${error.name}: ${error.message}${line === undefined ? '' : `\n    at ${line}`}`;
+    throw error;
+  };
+}

@@ -1,0 +1,30 @@
+/** The command that runs a test again. */
+import { relative } from 'node:path';
+import { pathWord, shellCommand } from '../../reports/shell-command.js';
+import type { Seed } from '../../src/core/run.js';
+
+/** Vitest joins the names of suites and tests with a space when it filters, and with ` > ` when it prints. */
+const SEPARATOR = ' (> )?';
+
+const literal = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+/** The words that start the test runner of this process. */
+export function runnerWords(): readonly string[] {
+  const { env, argv } = process;
+  if (env['JEST_WORKER_ID'] !== undefined) return ['NODE_OPTIONS=--experimental-vm-modules', 'npx', 'jest'];
+  if (env['VITEST'] !== undefined) return ['npx', 'vitest', 'run'];
+  if (env['NODE_TEST_CONTEXT'] !== undefined) return ['node', '--test'];
+  return /mocha/.test(argv[1] ?? '') ? ['npx', 'mocha'] : ['node'];
+}
+
+/** @param seed undefined runs all seeds and kept cases. */
+export function commandOf(words: readonly string[], file: string, seed: Seed | undefined, flags: readonly string[] = []): string {
+  const path = pathWord(relative(process.cwd(), file).replaceAll('\\', '/'));
+  return shellCommand([...(seed === undefined ? [] : [`KELPIE_SEED=${seed}`]), ...words, path, ...flags]);
+}
+
+/** @param names of the enclosing suites, outermost first, and of the test. */
+export function vitestCommand(file: string, names: readonly string[], seed: Seed | undefined): string {
+  // `-t` is a regular expression. If it matches nothing, Vitest skips every test and exits with 0.
+  return commandOf(['npx', 'vitest', 'run'], file, seed, ['-t', `^${names.map(literal).join(SEPARATOR)}$`]);
+}
