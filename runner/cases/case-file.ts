@@ -93,6 +93,7 @@ const CASE_FILE = z.strictObject({
   module: z.string().optional(),
   moduleInProject: z.string().optional(),
   log: z.array(z.string()).optional(),
+  files: z.record(z.string(), z.string()).optional(),
 });
 
 /** Keeps the file small. A run that differs only after these lines is found by its trace hash. */

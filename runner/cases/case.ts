@@ -5,7 +5,7 @@
 import type { Fault } from '../../src/core/fault.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { Micros } from '../../src/core/ports.js';
-import type { Case, Profile } from '../../src/core/run.js';
+import type { Case, Profile, Run } from '../../src/core/run.js';
 import type { Expected } from '../runs/case-verdict.js';
 
 /** The strategies that a seed may draw, and that a caller may ask for. */
@@ -60,4 +60,6 @@ export interface CaseFile {
   readonly moduleInProject?: string;
   /** Events of the run, see `logOf`; absent where they were not recorded. */
   readonly log?: readonly string[];
+  /** Digests of the project's files that the programs read; absent where they were not recorded. */
+  readonly files?: Run['files'];
 }

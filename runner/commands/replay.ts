@@ -56,7 +56,7 @@ export const replayCommand: Command<ReplayArguments> = {
 
 async function replay({ what, scenario, bug, html, json, color, verbose, when }: ReplayArguments, signal: AbortSignal): Promise<number> {
   const page = html === undefined ? undefined : await FailureFile.probe(html);
-  const { run, expected, log, project, ...commands } = await beforeOf(what, { scenario, bug, json }, signal);
+  const { run, expected, log, files, project, ...commands } = await beforeOf(what, { scenario, bug, json }, signal);
   const { workers } = project;
   await exploreFirst(signal, project.catalogue);
   const ran = await runCase(run, { ...workers, signal });
@@ -65,7 +65,10 @@ async function replay({ what, scenario, bug, html, json, color, verbose, when }:
   const judged = judgeReplay(expected, first.run);
   const again = (): Promise<CaseOutcome> => runCase(run, { ...workers, signal, record: true });
   const outcome = await withTrace(first, again);
-  const replayed: Replayed = { ...judged, ...(judged.outcome === 'reproduced' ? {} : await differenceFrom(log, outcome, again)) };
+  const replayed: Replayed = {
+    ...judged,
+    ...(judged.outcome === 'reproduced' ? {} : await differenceFrom({ log, files }, outcome, again)),
+  };
   const style = { colour: wantsColour(color, process.stdout, process.env), verbose };
   const explanation =
     outcome.run.verdict === 'pass'
@@ -87,14 +90,17 @@ async function replay({ what, scenario, bug, html, json, color, verbose, when }:
 
 /** A run that passes has not been recorded yet. */
 async function differenceFrom(
-  log: readonly string[] | undefined,
+  { log, files = {} }: Pick<Before, 'log' | 'files'>,
   outcome: CaseOutcome,
   again: () => Promise<CaseOutcome>,
-): Promise<Pick<Replayed, 'differs'>> {
+): Promise<Pick<Replayed, 'differs' | 'changedFiles'>> {
   if (log === undefined || !outcome.completed) return {};
-  const { trace } = outcome.trace.length > 0 ? outcome : await again();
+  const { trace, run } = outcome.trace.length > 0 ? outcome : await again();
   const differs = firstDifference(log, logOf(trace).slice(0, log.length));
-  return differs === undefined ? {} : { differs };
+  const changedFiles = Object.entries(run.files ?? {}).flatMap(([path, digest]) =>
+    Object.hasOwn(files, path) && files[path] !== digest ? [path] : [],
+  );
+  return { ...(differs === undefined ? {} : { differs }), ...(changedFiles.length === 0 ? {} : { changedFiles }) };
 }
 
 interface Before {
@@ -104,6 +110,7 @@ interface Before {
   readonly reproduce: string;
   readonly shrink?: string;
   readonly log?: readonly string[] | undefined;
+  readonly files?: Readonly<Record<string, string>> | undefined;
 }
 
 async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 'bug' | 'json'>, signal: AbortSignal): Promise<Before> {
@@ -124,7 +131,7 @@ async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 
   }
   refuseSeedFlags(what, flags);
   const { file, project } = await readSavedCase(what, flags.scenario);
-  const { case: run, expected, log } = file;
+  const { case: run, expected, log, files } = file;
   const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
   const isSmall = what.endsWith('.min.json');
   return {
@@ -133,15 +140,17 @@ async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 
     expected,
     reproduce: toolCommand('replay', ...same),
     log,
+    files,
     ...(isSmall ? {} : { shrink: toolCommand('shrink', ...same) }),
   };
 }
 
-function documentOf({ outcome, explanation, differs }: Replayed, ran: RunReportInput): string {
+function documentOf({ outcome, explanation, differs, changedFiles }: Replayed, ran: RunReportInput): string {
   const document = {
     outcome,
     explanation,
     ...(differs === undefined ? {} : { differs }),
+    ...(changedFiles === undefined ? {} : { changedFiles }),
     ...judgedRun(ran),
     ...(ran.explanation === undefined ? {} : { explained: ran.explanation }),
     reproduce: ran.reproduce,
@@ -149,9 +158,10 @@ function documentOf({ outcome, explanation, differs }: Replayed, ran: RunReportI
   return jsonDocument(document);
 }
 
-function textOf({ outcome, explanation, differs }: Replayed, ran: RunReportInput, style: TerminalOptions): string {
+function textOf({ outcome, explanation, differs, changedFiles }: Replayed, ran: RunReportInput, style: TerminalOptions): string {
   const reporter = terminalReporter(style);
-  return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${explanation}\n${differs === undefined ? '' : differenceText(differs)}`;
+  const changed = changedFiles === undefined ? '' : `Changed since the case was saved: ${printable(changedFiles.join(', '))}\n`;
+  return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${explanation}\n${changed}${differs === undefined ? '' : differenceText(differs)}`;
 }
 
 const differenceText = ({ line, before, now }: FirstDifference): string =>

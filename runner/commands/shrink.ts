@@ -103,6 +103,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
         reproduce,
         ...moduleFor(path, project, shrunk.case.scenario),
         log: logOf(outcome.trace),
+        files: outcome.run.files,
       }),
     );
     const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };

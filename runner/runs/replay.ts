@@ -15,6 +15,8 @@ export interface Replayed {
   readonly explanation: string;
   /** The first difference from the saved log. Absent if there is none, or no log. */
   readonly differs?: FirstDifference;
+  /** Files of the project that the programs read, and that have changed since the case was saved. Absent if there are none. */
+  readonly changedFiles?: readonly string[];
 }
 
 export interface FirstDifference {

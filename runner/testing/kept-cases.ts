@@ -84,7 +84,7 @@ export async function offerCase({ run, trace }: Simulated, { file, module, again
       expected: expectedOf(verdictOf(run)),
       reproduce: replay ?? again,
       ...moduleFor(path, { moduleOf: () => module }, run.scenario),
-      ...(trace.length === 0 ? {} : { log: logOf(trace) }),
+      ...(trace.length === 0 ? {} : { log: logOf(trace), files: run.files }),
     });
   } catch (error) {
     return [`The case could not be saved: ${messageOf(error)}`];

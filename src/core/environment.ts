@@ -18,6 +18,14 @@ export interface Names {
   find(nameOrAddress: string): NodeId | undefined;
 }
 
+/** What a process has changed in objects that all processes share. It is in place only while the process runs. */
+export interface Presence {
+  enter(): void;
+  leave(): void;
+  /** Called once for each distinct function, when the run has ended. */
+  readonly endRun: () => void;
+}
+
 /** One incarnation of a process, as its environment sees it. */
 export interface RunningProcess {
   readonly node: NodeId;
@@ -28,6 +36,8 @@ export interface RunningProcess {
   readonly names: Names;
   /** Says that something may still happen, such as an open socket. Returns the function that takes it back. */
   hold(): () => void;
+  /** Gives the running process a presence, which counts as entered. */
+  present<T extends Presence>(make: () => T): T;
   /** Called when nothing more can happen in the process, as Node ends then. */
   onIdle(callback: () => void): void;
   /** Whether nothing is held now. */
@@ -36,6 +46,8 @@ export interface RunningProcess {
   onUncaught(handler: UncaughtHandler): void;
   /** Adds a caveat to the result of the run, once for each id. It is no event, so the trace hash stays the same. */
   caveat(caveat: Caveat): void;
+  /** Notes a file of the project that the program has read. The digest is computed only for a recorded run. */
+  reads(path: string, digest: () => string): void;
   /**
    * Declares a step of a server, such as `step('statement', 'commit')` or `step('command', 'SET')`. Call it before the work. Returns false
    * if a fault has killed the process here: then leave the work undone. A pause holds back the response, and begins after this event.
@@ -66,6 +78,15 @@ export interface ProgramOptions {
   readonly args?: readonly string[];
   /** Files that are on the disk of the host before its first program runs, by their paths. Relative ones are in the working directory. */
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
+  /**
+   * Modules that this host loads instead of others: `{ stripe: './fake-stripe.ts', './src/mail.ts': './fake-mail.ts' }`. Paths are relative to
+   * the file that starts the host. A replacement that imports the original gets the original.
+   */
+  readonly modules?: Readonly<Record<string, string>>;
+  /** Packages whose native addon may be loaded, besides bcrypt and argon2. It must only compute: the simulation does not see what it does. */
+  readonly addons?: readonly string[];
+  /** Ports of `localhost` that lead to other hosts: `{ 5432: 'db' }`, or with another port there, `{ 5433: 'db:5432' }`. */
+  readonly ports?: Readonly<Record<number, string>>;
 }
 
 export interface Environment {

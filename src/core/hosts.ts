@@ -26,6 +26,11 @@ export interface HostHandle<T> {
   readonly isUp: boolean;
   /** What its programs have printed, one entry for each call of `console`. */
   readonly logs: readonly string[];
+  /**
+   * Resolves when the program listens on this TCP port, or on any when it is left out. Waits through restarts. Rejects if the program has ended
+   * and does not start again.
+   */
+  listening(port?: number): Promise<void>;
   /** Asks the program to stop (SIGTERM). Resolves when the process has ended. */
   stop(): Promise<void>;
   /** Kills the process immediately. It loses its memory, and may lose data on the disk that was not synced. */

@@ -231,6 +231,8 @@ export interface Run {
   readonly spec: Readonly<Record<string, SpecReport>>;
   /** Sorted by id; absent if there are none. */
   readonly caveats?: readonly Caveat[];
+  /** A digest of each file of the project that programs have read, by its path in the project. Present if recorded, and if there are any. */
+  readonly files?: Readonly<Record<string, string>>;
   /** The decision at each step where several events were ready. Present if recorded. */
   readonly decisions?: readonly number[];
 }

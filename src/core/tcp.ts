@@ -47,7 +47,7 @@ export interface TcpListener {
 /** TCP of one process. */
 export interface TcpStack {
   /** Whether the process accepts connections. */
-  isListening(): boolean;
+  isListening(port?: TcpPort): boolean;
   /** Accepts connections to a port; 0 selects a free one. `isLocal`: only those of the same machine. Throws PortError `in-use`. */
   listen(port: TcpPort, accept: (connection: TcpConnection) => TcpHandler, isLocal?: boolean): TcpListener;
   connect(to: TcpAddress, handler: TcpHandler): TcpConnection;

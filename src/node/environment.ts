@@ -3,17 +3,19 @@ import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
 import { Attached } from '../core/attached.js';
-import type { Environment, RunningProcess } from '../core/environment.js';
+import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { NOT_PROVIDED } from '../sim/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
-import { through } from '../sim/guard/gate.js';
+import { REFUSAL, through } from '../sim/guard/gate.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
+import { NEW_KEYS } from './crypto/new-keys.js';
 import { entryFile } from './loader/entry-file.js';
 import { filesOf } from './fs/files.js';
 import { Agents, HTTP_REQUEST, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
 import { FIGURES } from './process/machine-figures.js';
 import { lookup, lookupPromise, resolve, resolvePromise } from './net/names.js';
 import { runProgram } from './program.js';
+import { refusalOf } from './refusals.js';
 import { connect, listen, secureConnect, setSocketTimeout } from './net/sockets.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
@@ -27,6 +29,8 @@ class NodeProcess {
   readonly process: RunningProcess;
   readonly agents = new Agents();
   readonly log: RequestLog;
+  /** Undefined if it runs a function of the simulation, and no entry module. */
+  program: ProgramOptions | undefined;
   #web: OwnWeb | undefined;
   #sockets: WebFetch | undefined;
   #files: typeof fs | undefined;
@@ -113,7 +117,7 @@ const fetched: Provided = async ({ web, log }, { args }) => {
 
 const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(Object.entries(FIGURES).map(([api, figure]): [string, Provided] => [api, ({ process }) => figure(process)])),
-  'net.Socket.connect': ({ process }, { receiver, args }) => connect(process, receiver as net.Socket, args),
+  'net.Socket.connect': ({ process, program }, { receiver, args }) => connect(process, receiver as net.Socket, args, program?.ports),
   'net.Socket.setTimeout': (_own, { receiver, args }) => setSocketTimeout(receiver as net.Socket, args),
   'net.Server.listen': (own, { receiver, args }) =>
     listen(own.process, receiver as net.Server, args, () => serves(own, receiver as net.Server)),
@@ -132,6 +136,9 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
     ],
     original,
   ),
+  ...Object.fromEntries(Object.entries(NEW_KEYS).map(([api, make]): [string, Provided] => [api, (_own, call) => make(call)])),
+  // Packages sleep in this way. Nothing can wake the only thread, and computing takes no simulated time.
+  'Atomics.wait': ({ program }, { args }) => (program !== undefined && Number.isFinite(args[3]) ? 'timed-out' : NOT_PROVIDED),
   'tls.connect': (_own, { args }) => secureConnect(args),
   'http.request': request(({ http: agent }) => agent),
   'http.get': request(({ http: agent }) => agent),
@@ -153,6 +160,7 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
     return original(own, call);
   },
   [DISPATCHER]: (own, { receiver, args }) => own.dispatcher(args[0] as symbol, receiver as object),
+  [REFUSAL]: ({ process, program }, { args }) => (program === undefined ? NOT_PROVIDED : refusalOf(process, String(args[0]))),
   [CURRENT_PROCESS]: ({ process }) => process,
   fetch: fetched,
   Request: ({ web }) => web.Request,
@@ -186,8 +194,12 @@ function ownOf(process: RunningProcess): NodeProcess {
 
 export const nodeEnvironment: Environment = {
   program(path, options, called) {
-    const file = entryFile(path, called);
-    return (process) => runProgram(file, options, process, ownOf(process).agents);
+    const file = entryFile(path, options, called);
+    return (process) => {
+      const own = ownOf(process);
+      own.program = options;
+      return runProgram(file, options, process, own.agents);
+    };
   },
   attach(process) {
     const own = ownOf(process);

@@ -25,6 +25,8 @@ const RESTART_MICROS_MIN: Micros = 50_000;
 const RESTART_MICROS_MAX: Micros = 3_000_000;
 /** Between the first instructions of two hosts that are started together. */
 const BOOT_GAP_MICROS: Micros = 10;
+/** The last lines of a program's output say why it has ended. */
+const LOG_LINES_SHOWN = 5;
 const NAME = /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/i;
 
 export class HostControl implements Hosts {
@@ -33,6 +35,9 @@ export class HostControl implements Hosts {
   readonly #started = new Set<NodeId>();
   readonly #outside = new Set<NodeId>();
   readonly #down = new Map<NodeId, (() => void)[]>();
+  /** Calls of `listening` that wait. Each returns whether it has ended. */
+  readonly #waiting = new Map<NodeId, (() => boolean)[]>();
+  readonly #ended = new Set<NodeId>();
   /** Hosts that the scenario has stopped or crashed, or that have ended. Healing does not restart them. */
   readonly #leftDown = new Set<NodeId>();
   /** When the program of the host that was started last begins. */
@@ -130,10 +135,44 @@ export class HostControl implements Hosts {
   ended(process: Process, machine: Machine, how: 'exit' | 'kill' | 'crash'): void {
     if (how === 'exit' && !process.stopping) {
       if (this.#policies.get(process.node) === 'always') this.#startLater(machine);
-      else if (this.#started.has(process.node)) this.#leftDown.add(process.node);
+      else if (this.#started.has(process.node)) {
+        this.#leftDown.add(process.node);
+        this.#ended.add(process.node);
+        this.changed(process.node);
+      }
     }
     for (const resolve of this.#down.get(process.node) ?? []) resolve();
     this.#down.delete(process.node);
+  }
+
+  /** Called when a host has begun to listen, or has ended. */
+  changed(node: NodeId): void {
+    const waiting = this.#waiting.get(node);
+    if (waiting !== undefined)
+      this.#waiting.set(
+        node,
+        waiting.filter((hasEnded) => !hasEnded()),
+      );
+  }
+
+  #listening(machine: Machine, port: number | undefined): Promise<void> {
+    const { kernel } = this.#options;
+    const { node } = machine;
+    if (port !== undefined && !Number.isInteger(port)) {
+      throw new UsageError(`listening of host '${node}' takes the number of a port, not ${JSON.stringify(port)}`);
+    }
+    const caller = kernel.current;
+    return new Promise((resolve, reject) => {
+      const look = (): boolean => {
+        const listens = machine.process?.running?.tcp.isListening(port) === true;
+        if (!listens && !this.#ended.has(node)) return false;
+        const output = machine.logs.slice(-LOG_LINES_SHOWN).map((line) => `\n  ${line}`);
+        const message = `host '${node}' has ended, and does not listen${port === undefined ? '' : ` on port ${port}`}${output.join('')}`;
+        kernel.after(0, caller, 'listening', () => (listens ? resolve() : reject(new Error(message))));
+        return true;
+      };
+      if (!look()) this.#waiting.set(node, [...(this.#waiting.get(node) ?? []), look]);
+    });
   }
 
   #startLater(machine: Machine): void {
@@ -148,6 +187,7 @@ export class HostControl implements Hosts {
       name: machine.node,
       finished,
       logs: machine.logs,
+      listening: (port) => this.#listening(machine, port),
       stop: () => {
         const caller = kernel.current;
         if (machine.process === undefined) return Promise.resolve();
@@ -165,6 +205,7 @@ export class HostControl implements Hosts {
       },
       restart: () => {
         this.#leftDown.delete(machine.node);
+        this.#ended.delete(machine.node);
         machine.restart();
       },
       pause: () => {

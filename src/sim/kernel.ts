@@ -2,6 +2,7 @@
  * The kernel decides time and order. It takes one event and runs its callback and everything that the callback made runnable. Only then it
  * takes the next. So a plain variable always names the running process, and a run depends only on its case.
  */
+import { Presences } from './presences.js';
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
 import { inPlaceDrain, macrotask, macrotaskPair } from './drain.js';
@@ -34,6 +35,7 @@ export class Kernel implements Host {
   current: Process | undefined;
   /** The decisions so far, one for each step at which several events were ready. */
   readonly decisions: number[] = [];
+  readonly presences = new Presences();
   judge: Judge = NO_FAULTS;
   steps: Steps | undefined;
   /**
@@ -266,8 +268,10 @@ export class Kernel implements Host {
           this.#options.beforeTurn?.();
           // Draining in place works only outside of microtasks, so every turn starts in a macrotask.
           const drain = this.#options.drain === 'fallback' ? undefined : inPlaceDrain();
-          if (drain === undefined) this.#turnByMacrotasks(resolve, reject);
-          else if (this.#turnInPlace(drain) || this.#ending !== undefined) resolve(this.#end());
+          if (drain === undefined) return this.#turnByMacrotasks(resolve, reject);
+          const isOver = this.#turnInPlace(drain);
+          this.presences.switchTo(undefined);
+          if (isOver || this.#ending !== undefined) resolve(this.#end());
           else if (this.#realWork.length > 0) this.#doRealWork().then(() => inMacrotask(turn), reject);
           else inMacrotask(turn);
         } catch (error) {
@@ -305,6 +309,7 @@ export class Kernel implements Host {
     const next = (): void => macrotaskPair(step, settle);
     const settle = attempt(() => {
       this.#settle();
+      this.presences.switchTo(undefined);
       if (this.#realWork.length > 0) this.#doRealWork().then(next, reject);
       else next();
     });
@@ -397,6 +402,7 @@ export class Kernel implements Host {
   }
 
   #guarded(process: Process, callback: () => void): void {
+    this.presences.switchTo(process.presence);
     try {
       callback();
     } catch (error) {

@@ -52,6 +52,7 @@ export interface MachineOptions {
   serviceKind(): 'outside' | 'unmarked' | undefined;
   count(name: string, amount: number): void;
   readonly caveat: RunningProcess['caveat'];
+  readonly reads: RunningProcess['reads'];
   crashed(process: Process, error: unknown): void;
   /** A program has ended itself. Returns false if it starts again. */
   exited(process: Process, code: number): boolean;
@@ -277,6 +278,7 @@ export class Machine {
       tcp: tcp.attach(process),
       names,
       hold: () => this.#hold(process),
+      present: (make) => kernel.presences.add(process, make),
       isIdle: () => kernel.isIdle(process),
       onIdle: (callback) => {
         process.idle = callback;
@@ -285,6 +287,7 @@ export class Machine {
         process.uncaught = handler;
       },
       caveat: this.#options.caveat,
+      reads: this.#options.reads,
       step: (verb, text) => {
         kernel.steps?.before(process, 'statement', verb, text);
         return process.alive;

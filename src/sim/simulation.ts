@@ -85,6 +85,7 @@ export class Simulation<Parts> {
   readonly #endsAt: GoalPredicate | undefined;
   readonly #statedGoals = new Map<string, number>();
   readonly #caveats = new Map<string, Caveat>();
+  readonly #files = new Map<string, string>();
   readonly #output = new OutputHash();
   readonly #counts = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
@@ -141,7 +142,10 @@ export class Simulation<Parts> {
       host: this.#kernel,
       link: this.#network,
       hasPower: (node) => this.#machines.get(node)?.hasPower === true,
-      onListen: (node) => this.#plan.wakeUps?.learn(node, 'serves'),
+      onListen: (node) => {
+        this.#plan.wakeUps?.learn(node, 'serves');
+        this.#hosts.changed(node);
+      },
     });
     this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) => this.#startOf(fault));
     this.#kernel.judge = this.#plan;
@@ -198,6 +202,7 @@ export class Simulation<Parts> {
       try {
         ending = await this.#untilEnd();
       } finally {
+        this.#kernel.presences.endRun();
         this.#guard.uninstall();
       }
     } finally {
@@ -416,6 +421,9 @@ export class Simulation<Parts> {
       buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.oneIn(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      reads: (path, digest) => {
+        if (this.#options.record === true && !this.#files.has(path)) this.#files.set(path, digest());
+      },
       crashed: (process, error) => this.#crash(process, error),
       exited: (process, code) => this.#hosts.exited(process, machine, code),
       ended: (process, how) => this.#hosts.ended(process, machine, how),
@@ -478,6 +486,7 @@ export class Simulation<Parts> {
       faults: this.#plan.reports(),
       sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
       caveats: [...this.#caveats.values()],
+      files: this.#files,
       outputHash: this.#output.digest(),
       choices: this.#buggify.named(),
       recorded: this.#options.record === true,

@@ -59,7 +59,8 @@ export class SimTcp {
 
   attach(owner: Incarnation): TcpStack {
     return {
-      isListening: () => [...(this.#listeners.get(owner.node)?.values() ?? [])].some((listener) => listener.owner === owner),
+      isListening: (port) =>
+        [...(this.#listeners.get(owner.node) ?? [])].some(([at, listener]) => listener.owner === owner && (port ?? at) === at),
       listen: (port, accept, isLocal = typeof port === 'string') => this.#listen(owner, port, accept, isLocal),
       connect: (to, handler) => {
         const end = new End(this, owner, { node: owner.node, port: this.#freePort(owner.node) }, to, handler);

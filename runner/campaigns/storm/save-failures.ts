@@ -160,7 +160,7 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
   const warning = same
     ? ''
     : `This run differs from the one in the storm, which had verdict ${expected.verdict} and trace hash ${expected.traceHash || 'none'}. The program probably reads time, randomness or order from outside the simulation; '--check-determinism' shows where.\n\n`;
-  if (same && outcome.completed) await writeCaseFile(path, { ...saved, log: logOf(outcome.trace) });
+  if (same && outcome.completed) await writeCaseFile(path, { ...saved, log: logOf(outcome.trace), files: outcome.run.files });
   await writeFailurePage(
     `${stem}.html`,
     { outcome, reproduce, explanation },

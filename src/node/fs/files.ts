@@ -2,8 +2,15 @@
 import type fs from 'node:fs';
 import { resolve } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
-import { WORKING_DIRECTORY } from '../loader/entry-file.js';
+import type { Session } from '../../sim/disk/session.js';
+import type { LowerDirectory } from '../../sim/disk/tree.js';
+import { WORKING_DIRECTORY } from '../loader/places.js';
 import { simulatedFs } from './simulated-fs.js';
+
+/** Puts a read-only layer under a directory of the host's disk, unless it has one. */
+export function mount({ platform }: RunningProcess, path: string, lower: LowerDirectory): void {
+  (platform.disk as Session).device.tree.mount(path.slice(1), lower);
+}
 
 /** @param files on the disk before the first program of the host runs, by paths that start in the working directory. */
 export function filesOf(

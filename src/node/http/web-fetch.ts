@@ -5,7 +5,7 @@
 import { createRequire } from 'node:module';
 import { compileFunction } from 'node:vm';
 import { loading } from '../../sim/guard/gate.js';
-import { ownGlobal } from '../process/own-global.js';
+import { separateGlobal } from './separate-global.js';
 import { afterRun, beginRun } from '../previous-run.js';
 
 /** What Node's own copy of undici exports. */
@@ -146,7 +146,7 @@ class Copy implements OwnWeb {
 
   constructor({ evaluate, canReset }: Source) {
     const module = { exports: {} };
-    const own = ownGlobal({ WeakRef: StrongRef, FinalizationRegistry: NoFinalization });
+    const own = separateGlobal({ WeakRef: StrongRef, FinalizationRegistry: NoFinalization });
     evaluate(module.exports, require, module, own, own, StrongRef, NoFinalization, webAssembly, timeline, this.#resets);
     this.#global = own;
     this.exports = module.exports as WebFetch;

@@ -1,4 +1,4 @@
-/** Bundles a program with its packages into the body of a function, which can run again and again and begins with new module state each time. */
+/** Bundles the module of a simulation with its packages into the body of a function, which can run again and again and begins with new module state each time. */
 import { dirname } from 'node:path';
 import type { BuildFailure, BuildOptions, BuildResult, Message } from 'esbuild';
 import { UsageError } from '../../core/usage-error.js';
@@ -33,13 +33,12 @@ export function compileError(path: string, error: unknown, errors = (error as Pa
 /** One try to build a program. The next one differs in what the last one could not do. */
 export class Bundling {
   readonly #path: string;
-  readonly #external: string[];
+  readonly #external = ['*.node'];
   #format: 'cjs' | 'esm' = 'cjs';
   #tries = 0;
 
-  constructor(path: string, external: readonly string[] = []) {
+  constructor(path: string) {
     this.#path = path;
-    this.#external = ['*.node', ...external];
   }
 
   get options(): BuildOptions & { readonly write: false } {

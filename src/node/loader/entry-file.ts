@@ -1,42 +1,21 @@
-/** Finds and bundles an entry module, and compiles it to a function that each process evaluates anew. */
-import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join, relative, resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { loading } from '../../sim/guard/gate.js';
-import { type Bundle, Bundling, MODULE_URL } from './bundling.js';
-import { type CompiledBundle, compileBundle } from './compiled-bundle.js';
-import { projectFolder } from './project-folder.js';
+/** Finds an entry module and its project, when a simulation names it. */
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, isAbsolute, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { ProgramOptions } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
+import { loading } from '../../sim/guard/gate.js';
+import { Project } from './project.js';
+import { projectFolder } from './project-folder.js';
 
-/** What the code of an entry module finds as its own, instead of what belongs to the thread. */
-export interface ModuleScope {
-  readonly exports: object;
-  readonly require: unknown;
-  readonly module: object;
-  readonly __filename: string;
-  readonly __dirname: string;
-  readonly process: unknown;
-  readonly console: unknown;
-  readonly global: unknown;
-  readonly globalThis: unknown;
-}
-
+/** Paths are those that the program sees. */
 export interface EntryFile {
-  /** As the program sees it: the same on every machine, whatever folder the project is in. */
+  readonly project: Project;
   readonly path: string;
-  /** Runs the module. Resolves when its top-level code has run. */
-  evaluate(scope: ModuleScope): Promise<void>;
+  /** The option `modules`: the file for a specifier, or for another file. */
+  readonly replaced: ReadonlyMap<string, string>;
 }
 
-const SCOPE = ['exports', 'require', 'module', '__filename', '__dirname', 'process', 'console', 'global', 'globalThis'] as const;
-/** Where the project of a program is on its machine. */
-export const WORKING_DIRECTORY = '/app';
-
-/** Packages that `require` serves itself. */
-const STAND_INS: readonly string[] = ['foundationdb'];
-
-const require = createRequire(import.meta.url);
 const FRAME = /(?:\(|at (?:async )?)((?:file:\/\/|[a-z]:\\|\/)(?:[^()]|\([^()]*\))*?):\d+:\d+\)?$/i;
 
 /** The file of the code that called this function. */
@@ -56,41 +35,36 @@ function folderOfCaller(called: (...args: never) => unknown): string | undefined
 /** A module that is written in TypeScript may be named as it is imported, with `.js`. */
 const withSource = (path: string): readonly string[] => [path, path.replace(/\.([cm]?)js$/, '.$1ts')];
 
-function locate(name: string, called: (...args: never) => unknown): string {
+function locate(name: string, called: (...args: never) => unknown, what: string): string {
   const given = name.startsWith('file:') ? fileURLToPath(name) : name;
   const folders = [...new Set([folderOfCaller(called) ?? process.cwd(), process.cwd()])];
   const found = folders.flatMap((folder) => withSource(resolve(folder, given))).find((path) => existsSync(path));
-  if (found === undefined) throw new UsageError(`there is no entry module '${name}' in ${folders.join(' or ')}`);
-  return found;
+  if (found === undefined) throw new UsageError(`there is no ${what} '${name}' in ${folders.join(' or ')}`);
+  return realpathSync(found);
 }
 
-function bundle(path: string): Bundle {
-  // Loaded only here: simulations without entry modules need no compiler.
-  const { buildSync } = require('esbuild') as typeof import('esbuild');
-  const bundling = new Bundling(path, STAND_INS);
-  for (;;) {
-    try {
-      return bundling.result(buildSync(bundling.options));
-    } catch (error) {
-      bundling.retry(error);
-    }
-  }
-}
+/** By their real paths. */
+const projects = new Map<string, Project>();
 
-/** Compiled once for the thread. */
-const compiled = new Map<string, CompiledBundle>();
-
-/** @param called the function whose caller the path is relative to. */
-export function entryFile(name: string, called: (...args: never) => unknown): EntryFile {
+/** Throws UsageError for a file that does not exist or compile. @param called the function whose caller the paths are relative to */
+export function entryFile(name: string, { modules = {} }: ProgramOptions, called: (...args: never) => unknown): EntryFile {
   return loading(() => {
-    const path = locate(name, called);
-    const code = compiled.get(path) ?? compileBundle(path, bundle(path), [...SCOPE, MODULE_URL]);
-    compiled.set(path, code);
-    const own = join(WORKING_DIRECTORY, relative(projectFolder(dirname(path)), path));
-    const url = pathToFileURL(own).href;
-    return {
-      path: own,
-      evaluate: async (scope) => code(...SCOPE.map((key) => scope[key]), url),
-    };
+    const real = locate(name, called, 'entry module');
+    // The program of an installed package belongs to the project that has installed it.
+    const root = projectFolder(dirname(real).replace(/[\\/]node_modules[\\/].*/, ''));
+    const project = projects.get(root) ?? new Project(root);
+    projects.set(root, project);
+    const path = project.places.seen(real);
+    try {
+      project.module(path, project.source(path));
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+      throw new UsageError(`'${real}' does not compile: ${error.message}`);
+    }
+    const file = (given: string): string => project.places.seen(locate(given, called, "file for the option 'modules'"));
+    const replaced = Object.entries(modules).map(
+      ([from, to]) => [from.startsWith('.') || isAbsolute(from) ? file(from) : from.replace(/^node:/, ''), file(to)] as const,
+    );
+    return { project, path, replaced: new Map(replaced) };
   });
 }

@@ -8,11 +8,21 @@ import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { actingAs, loading, NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
 import { type Bundle, MODULE_URL } from './bundling.js';
-import { type CompiledBundle, compileBundle } from './compiled-bundle.js';
+import { compileMapped } from './mapped-function.js';
 
 const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname', MODULE_URL] as const;
 /** Only what returns at once: time stands still for the others. */
 const FILE_FUNCTION = /^fs\.\w+Sync$/;
+
+/** Each call evaluates all modules of the bundle again. */
+type CompiledBundle = (...scope: readonly unknown[]) => Promise<void> | void;
+
+function compileBundle(path: string, { code, isAsync }: Bundle): CompiledBundle {
+  const map = code.lastIndexOf('//# sourceMappingURL=');
+  const [body, comment] = map === -1 ? [code, ''] : [code.slice(0, map), code.slice(map)];
+  const text = `${isAsync ? 'async ' : ''}function (${PARAMETERS.join(', ')}) {${body}\n}`;
+  return compileMapped(`${path}.bundle.js`, text, comment) as CompiledBundle;
+}
 
 export class OwnModules {
   readonly #path: string;
@@ -30,7 +40,7 @@ export class OwnModules {
   /** What the entry module exports. */
   async exports(): Promise<Readonly<Record<string, unknown>>> {
     const path = this.#path;
-    this.#compiled ??= loading(() => compileBundle(path, this.#bundle, PARAMETERS));
+    this.#compiled ??= loading(() => compileBundle(path, this.#bundle));
     const compiled = this.#compiled;
     const nodes = unguarded(() => createRequire(path));
     const require = Object.assign((name: string): unknown => this.#shared.get(name) ?? nodes(name), nodes);

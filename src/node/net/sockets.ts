@@ -1,7 +1,7 @@
 /** `connect`, `listen` and `setTimeout` of Node's sockets and servers, on the simulated network. */
 import net from 'node:net';
 import tls from 'node:tls';
-import type { RunningProcess } from '../../core/environment.js';
+import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { NOT_PROVIDED } from '../../sim/guard.js';
 import type { NodeId } from '../../core/ports.js';
 import { SocketHandle, type SocketAddress, type SocketInside } from './socket-handle.js';
@@ -71,8 +71,17 @@ export function lookupFailure(process: RunningProcess, host: string, call: strin
   return systemError(call === 'getaddrinfo' ? 'EAI_AGAIN' : 'ETIMEOUT', call, host, { hostname: host });
 }
 
-export function connect(process: RunningProcess, socket: net.Socket, args: readonly unknown[]): net.Socket {
-  const [options, callback] = normalized<ConnectOptions>(args);
+/** The options of a connection to `localhost`, after the option `ports` of its host. */
+function forwarded(options: ConnectOptions, ports: ProgramOptions['ports']): ConnectOptions {
+  const to = LOOPBACK.test(options.host ?? 'localhost') ? ports?.[Number(options.port)] : undefined;
+  if (to === undefined) return options;
+  const [host = '', port = options.port ?? ''] = to.split(':');
+  return { ...options, host, port };
+}
+
+export function connect(process: RunningProcess, socket: net.Socket, args: readonly unknown[], ports: ProgramOptions['ports']): net.Socket {
+  const [given, callback] = normalized<ConnectOptions>(args);
+  const options = forwarded(given, ports);
   const own = inside(socket);
   const path = options.path ?? undefined;
   const port = path ?? portOf(options.port ?? '');

@@ -1,34 +1,42 @@
-/** A global object for each process, so that what a program keeps there dies with it. It shares everything that Node has there. */
+/**
+ * The `globalThis` of one process. Bare names are looked up in the thread's global object, so what the program assigns goes there, as a patch of
+ * this process. Symbols have no bare name and stay here: under them, packages keep what all of their copies share.
+ */
+import type { Patches } from './patches.js';
 
-/** Getters of Node's global object accept no other receiver. */
-const forwarded = Object.fromEntries(
-  Object.entries(Object.getOwnPropertyDescriptors(globalThis))
-    .filter(([, { get }]) => get !== undefined)
-    .map(([key]): [string, PropertyDescriptor] => [
-      key,
-      {
-        get: () => Reflect.get(globalThis, key) as unknown,
-        set(this: object, value: unknown) {
-          Object.defineProperty(this, key, { value, writable: true, enumerable: true, configurable: true });
-        },
-        enumerable: true,
-        configurable: true,
-      },
-    ]),
-);
-
-const shared = Object.create(globalThis, forwarded) as object;
-
-/** Packages keep what all of their copies share under registered symbols, such as the connections of undici. */
-const isShared = (key: symbol): boolean => Symbol.keyFor(key) !== undefined;
-
-export function ownGlobal(properties: Readonly<Record<string, unknown>>): object {
-  const own = Object.create(shared) as object;
-  for (const key of Object.getOwnPropertySymbols(globalThis).filter(isShared)) {
-    Object.defineProperty(own, key, { value: undefined, writable: true, configurable: true });
-  }
-  for (const [key, value] of Object.entries({ ...properties, global: own, globalThis: own })) {
-    Object.defineProperty(own, key, { value, writable: true, enumerable: true, configurable: true });
-  }
-  return own;
+/** @param properties which the modules of the process also get as variables */
+export function ownGlobal(properties: Readonly<Record<string, unknown>>, patches: Patches): object {
+  const own: Record<PropertyKey, unknown> = { ...properties };
+  const isOwn = (key: string | symbol): boolean =>
+    Object.hasOwn(own, key) || (typeof key === 'symbol' && (Symbol.keyFor(key) !== undefined || !(key in globalThis)));
+  const holder = (key: string | symbol): object => (isOwn(key) ? own : globalThis);
+  const describe = (key: string | symbol): PropertyDescriptor | undefined => {
+    const descriptor = Reflect.getOwnPropertyDescriptor(holder(key), key);
+    // A proxy may report a fixed property only if its target has it.
+    return descriptor === undefined || isOwn(key) ? descriptor : { ...descriptor, configurable: true };
+  };
+  const define = (key: string | symbol, given: PropertyDescriptor): boolean => {
+    const isShared = typeof key === 'string' && !Object.hasOwn(properties, key) && key !== 'global' && key !== 'globalThis';
+    if (isShared) patches.setGlobal(key, { ...given, configurable: true });
+    return isShared && given.configurable !== false ? true : Reflect.defineProperty(own, key, given);
+  };
+  const global: object = new Proxy(own, {
+    // Getters of Node's global object accept no other receiver.
+    get: (_own, key) => Reflect.get(holder(key), key) as unknown,
+    set: (_own, key, value: unknown) =>
+      isOwn(key)
+        ? Reflect.set(own, key, value)
+        : define(key, { value, writable: true, enumerable: describe(key)?.enumerable ?? true, configurable: true }),
+    has: (_own, key) => key in holder(key),
+    ownKeys: () => [...new Set([...Object.getOwnPropertyNames(globalThis), ...Reflect.ownKeys(own)])],
+    getOwnPropertyDescriptor: (_own, key) => describe(key),
+    defineProperty: (_own, key, given) => define(key, given),
+    deleteProperty: (_own, key) => {
+      if (isOwn(key)) return Reflect.deleteProperty(own, key);
+      if (typeof key === 'string') patches.setGlobal(key, undefined);
+      return true;
+    },
+  });
+  Object.assign(own, { global, globalThis: global });
+  return global;
 }

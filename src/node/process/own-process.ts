@@ -4,7 +4,7 @@ import { EventEmitter } from 'node:events';
 import { Readable, Writable } from 'node:stream';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
-import { WORKING_DIRECTORY } from '../loader/entry-file.js';
+import { WORKING_DIRECTORY } from '../loader/places.js';
 
 /** Thrown by `process.exit`, which never returns. The process is gone by then, so nothing else that it does has an effect. */
 class ProcessExited extends Error {

@@ -75,7 +75,7 @@ export function lookUp(root: Directory, path: string, follow: Follow): Place {
     if (name.length > NAME_BYTES_MAX / 3 && utf8.encode(name).length > NAME_BYTES_MAX) {
       throw new PathError('ENAMETOOLONG', `a name on the way to ${path} has more than ${NAME_BYTES_MAX} bytes`);
     }
-    const inode = directory.entries.get(name);
+    const inode = directory.find(name);
     const target = inode?.attributes?.target;
     if (target !== undefined && (!last || follows(follow, slash))) {
       if (++links > LINKS_MAX) throw new PathError('ELOOP', `more than ${LINKS_MAX} symbolic links on the way to ${path}`);

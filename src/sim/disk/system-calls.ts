@@ -233,7 +233,7 @@ export class SystemCalls {
         if (place.name === '.') throw failure('EINVAL', `${path} ends with a dot`);
         const inode = existing(place);
         if (inode.kind === 'file') throw failure('ENOTDIR', `${path} is a file`);
-        if (place.name === '..' || inode.entries.size > 0) throw failure('ENOTEMPTY', `${path} is not empty`);
+        if (place.name === '..' || inode.all().size > 0) throw failure('ENOTEMPTY', `${path} is not empty`);
         this.#session.device.tree.unlink(place, inode);
         this.#touch(place.directory);
       },
@@ -338,7 +338,7 @@ export class SystemCalls {
         const inode = existing(this.#lookUp(path, 'always'));
         if (inode.kind === 'file') throw failure('ENOTDIR', `${path} is a file`);
         // Without a comparison function, sort orders by code unit.
-        return [...inode.entries.keys()].sort().map((name) => ({ name, kind: kindOf(inode.entries.get(name)) }));
+        return [...inode.all().keys()].sort().map((name) => ({ name, kind: kindOf(inode.entries.get(name)) }));
       },
     };
   }
@@ -455,7 +455,7 @@ function checkReplacement(inode: Inode, target: Place, from: string, to: string)
   const replaced = target.inode;
   if (inode.kind === 'file') {
     if (replaced?.kind === 'directory') {
-      const inside = replaced.entries.size > 0 && from.startsWith(`${to}/`);
+      const inside = replaced.all().size > 0 && from.startsWith(`${to}/`);
       throw inside ? failure('ENOTEMPTY', `${to} contains ${from}`) : failure('EISDIR', `${to} is a directory and ${from} a file`);
     }
     return;
@@ -464,7 +464,7 @@ function checkReplacement(inode: Inode, target: Place, from: string, to: string)
     if (above === inode) throw failure('EINVAL', `${to} is inside ${from}`);
   }
   if (replaced?.kind === 'file') throw failure('ENOTDIR', `${to} is a file and ${from} a directory`);
-  if (replaced !== undefined && replaced.entries.size > 0) throw failure('ENOTEMPTY', `${to} is not empty`);
+  if (replaced !== undefined && replaced.all().size > 0) throw failure('ENOTEMPTY', `${to} is not empty`);
 }
 
 /** An absolute path as the Disk port names it, for faults and the trace. */

@@ -15,6 +15,22 @@ const JOURNAL_LENGTH_MAX = 10_000;
 
 export type Inode = SimulatedFile | Directory;
 
+/** A read-only directory outside of the simulation. Its entries are copied to the disk when a program first looks for them. */
+export interface LowerDirectory {
+  names(): Iterable<string>;
+  entry(name: string): LowerEntry | undefined;
+}
+
+/** A directory, or the content of a file. */
+export type LowerEntry = LowerDirectory | Uint8Array;
+
+interface Layer {
+  readonly lower: LowerDirectory;
+  /** Names that were looked for. The disk alone knows what has become of them. */
+  readonly copied: Set<string>;
+  copy(entry: LowerEntry): Inode;
+}
+
 export class Directory {
   readonly kind = 'directory';
   readonly entries = new Map<string, Inode>();
@@ -24,6 +40,31 @@ export class Directory {
   /** The operation that gave the directory its name. */
   named: NameOperation | undefined;
   attributes: Attributes | undefined;
+  layer: Layer | undefined;
+
+  /** The entry of this name, also from the layer below. */
+  find(name: string): Inode | undefined {
+    const { layer } = this;
+    if (layer !== undefined && !layer.copied.has(name)) {
+      layer.copied.add(name);
+      const entry = this.entries.has(name) ? undefined : layer.lower.entry(name);
+      if (entry !== undefined) this.#adopt(name, layer.copy(entry));
+    }
+    return this.entries.get(name);
+  }
+
+  /** All entries, also those of the layer below. */
+  all(): ReadonlyMap<string, Inode> {
+    for (const name of this.layer?.lower.names() ?? []) this.find(name);
+    return this.entries;
+  }
+
+  /** As if it had always been there: the journal does not change. */
+  #adopt(name: string, inode: Inode): void {
+    this.entries.set(name, inode);
+    this.platter.set(name, inode);
+    if (inode.kind === 'directory') inode.parent = this;
+  }
 }
 
 /** A name in a directory, which may have no target. */
@@ -64,6 +105,8 @@ export class Tree {
   #journal: NameOperation[] = [];
   /** Files that the platter may not have completely, also those without a name. */
   readonly #dirty = new Set<SimulatedFile>();
+  /** Copies from a layer below that no program has changed. They are the program, not its data, so faults do not damage them. */
+  readonly #shipped = new Set<SimulatedFile>();
   #sequence = 0;
   #inodes = 0;
   #bytesUsed = 0;
@@ -159,12 +202,14 @@ export class Tree {
    * Creates a directory, or a file with this content, as if it had been there before the first program ran: what is created is durable at
    * once. What exists already stays as it is.
    */
-  install(path: string, content?: Uint8Array): void {
+  install(path: string, content?: Uint8Array): Directory {
     const names = namesOf(path);
     let directory = this.root;
     names.forEach((name, index) => {
       const isFile = content !== undefined && index === names.length - 1;
-      let next = directory.entries.get(name);
+      // The file takes the place of one in the layer below.
+      if (isFile) directory.layer?.copied.add(name);
+      let next = directory.find(name);
       if (next === undefined) {
         next = isFile ? new SimulatedFile() : new Directory();
         this.#change([{ directory, name, inode: next }]);
@@ -174,6 +219,24 @@ export class Tree {
       if (next.kind === 'directory') directory = next;
       else if (!isFile) throw failure('ENOTDIR', `${name} in ${path} is a file`);
     });
+    return directory;
+  }
+
+  /** Puts a read-only layer under a directory, unless it has one. */
+  mount(path: string, lower: LowerDirectory): void {
+    this.install(path).layer ??= this.#layerOf(lower);
+  }
+
+  #layerOf(lower: LowerDirectory): Layer {
+    const copy = (entry: LowerEntry): Inode => {
+      if (!(entry instanceof Uint8Array)) return Object.assign(new Directory(), { layer: this.#layerOf(entry) });
+      const file = new SimulatedFile();
+      file.links = 1;
+      this.#fill(file, entry);
+      this.#shipped.add(file);
+      return file;
+    };
+    return { lower, copied: new Set(), copy };
   }
 
   #fill(file: SimulatedFile, content: Uint8Array): void {
@@ -229,6 +292,7 @@ export class Tree {
   alter(file: SimulatedFile, change: () => void): void {
     const before = file.bytesUsed;
     change();
+    if (file.pending.length > 0) this.#shipped.delete(file);
     if (file.links > 0 || file.opens > 0) this.#bytesUsed += file.bytesUsed - before;
     if (file.pending.length > 0) this.#dirty.add(file);
     else this.#dirty.delete(file);
@@ -268,8 +332,8 @@ export class Tree {
       for (const [name, inode] of directory.platter) {
         if (seen.has(inode)) continue;
         seen.add(inode);
-        if (inode.kind === 'file') files.push([prefix + name, inode]);
-        else visit(inode, `${prefix}${name}/`);
+        if (inode.kind === 'directory') visit(inode, `${prefix}${name}/`);
+        else if (!this.#shipped.has(inode)) files.push([prefix + name, inode]);
       }
     };
     visit(this.root, '');

@@ -8,6 +8,9 @@ import type { Ambient, Callable, Call } from '../../core/ambient.js';
 
 export const NOT_PROVIDED: unique symbol = Symbol('not provided');
 
+/** Under this name an environment may provide the error for a refused function. The program may catch it, and the run then continues. */
+export const REFUSAL = 'kelpie-dst.refusal';
+
 /** A use of the real world that was refused. */
 export interface AmbientUse {
   readonly node: string;
@@ -244,7 +247,10 @@ function decide(
   }
   if (rule.kind === 'provided') return through(original, receiver, args, target);
   if (calledBy(NODES_OWN, stand)) return unguarded(() => through(original, receiver, args, target));
-  throw refuse(ambient, installed.mode, rule, stand);
+  const catchable = ambient.provide?.(REFUSAL, { ambient, original, receiver, args: [rule.api], newTarget: undefined });
+  if (!(catchable instanceof Error)) throw refuse(ambient, installed.mode, rule, stand);
+  Error.captureStackTrace(catchable, stand);
+  throw catchable;
 }
 
 /**

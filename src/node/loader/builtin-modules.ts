@@ -1,9 +1,14 @@
-/** What `require` returns in a program that runs as a process of its own: Node's modules, with the parts that each process has for itself. */
-import { createRequire, isBuiltin } from 'node:module';
-import type { Database } from '../../core/ports.js';
+/** Node's modules for one process, with the parts that each process has for itself. */
+import type fs from 'node:fs';
+import { createRequire } from 'node:module';
+import type { RunningProcess } from '../../core/environment.js';
+import { type Sqlite, sqliteOf } from '../sqlite.js';
+import { threadStream } from '../thread-stream.js';
 import { foundationdb } from '../foundationdb.js';
 import type { Agents } from '../http/http.js';
 import { pathsFrom, urlsFrom } from './own-paths.js';
+import { loading } from '../../sim/guard/gate.js';
+import type { Patches } from '../process/patches.js';
 import type { OwnProcess } from '../process/own-process.js';
 
 const nodesRequire = createRequire(import.meta.url);
@@ -29,50 +34,48 @@ const agentOf = (agents: Agents, key: 'http' | 'https'): PropertyDescriptorMap =
   },
 });
 
-export interface OwnModules {
+export interface OwnParts {
   readonly process: OwnProcess;
   /** The module `fs`. */
-  readonly files: object;
+  readonly files: typeof fs;
   readonly agents: Agents;
-  readonly database: Database;
-  readonly path: string;
+  readonly running: RunningProcess;
+  readonly patches: Patches;
+  /** Imports a module in the process. */
+  readonly load: (path: string) => Promise<object>;
 }
 
-type Require = ((name: string) => unknown) & { resolve(name: string): string; readonly cache: object; main?: object };
+/** Packages that the simulation serves itself. */
+export const STAND_INS: readonly string[] = ['foundationdb', 'thread-stream'];
 
-export function requireOf({ process, files, agents, database, path }: OwnModules): Require {
+/** Returns the function that finds a module by its name. */
+export function builtinModules({ process, files, agents, running, patches, load }: OwnParts): (name: string) => unknown {
   const loaded = new Map<string, unknown>();
   const paths = pathsFrom(process.cwd());
-  const made: Readonly<Record<string, () => unknown>> = {
+  const made: Readonly<Record<string, (nodes: unknown) => unknown>> = {
     process: () => process,
     console: () => process.console,
     http: () => copyWith('http', agentOf(agents, 'http')),
     https: () => copyWith('https', agentOf(agents, 'https')),
-    module: () => copyWith('module', values({ createRequire: () => require })),
     worker_threads: () => copyWith('worker_threads', values({ isMainThread: true, parentPort: null, workerData: null, threadId: 0 })),
     cluster: () => copyWith('cluster', values({ isPrimary: true, isMaster: true, isWorker: false })),
+    diagnostics_channel: () => patches.channels.module(),
     fs: () => files,
-    'fs/promises': () => Reflect.get(files, 'promises') as unknown,
+    'fs/promises': () => files.promises,
     path: () => paths,
     'path/posix': () => paths,
     url: () => urlsFrom(process.cwd()),
-    foundationdb: () => foundationdb(database),
+    foundationdb: () => foundationdb(running.platform.database),
+    sqlite: (nodes) => sqliteOf(nodes as Sqlite, running, files),
+    'thread-stream': () => threadStream(load),
   };
-  const load = (name: string): unknown => {
+  return (name) => {
     const bare = name.replace(/^node:/, '');
-    if (Object.hasOwn(made, bare)) return made[bare]?.();
-    if (isBuiltin(name)) return nodesRequire(name);
-    const why = name.endsWith('.node')
-      ? 'native addons cannot be simulated'
-      : 'entry modules are bundled, so name it in an import or require';
-    throw Object.assign(new Error(`Cannot find module '${name}' from ${path}; ${why}`), { code: 'MODULE_NOT_FOUND' });
+    if (loaded.has(bare)) return loaded.get(bare);
+    // A copy shares the classes of the original.
+    const nodes = STAND_INS.includes(bare) ? undefined : loading(() => nodesRequire(name) as unknown);
+    patches.watch(nodes);
+    loaded.set(bare, Object.hasOwn(made, bare) ? made[bare]?.(nodes) : nodes);
+    return loaded.get(bare);
   };
-  const require: Require = Object.assign(
-    (name: string): unknown => {
-      if (!loaded.has(name)) loaded.set(name, load(name));
-      return loaded.get(name);
-    },
-    { resolve: (name: string) => name, cache: {} },
-  );
-  return require;
 }

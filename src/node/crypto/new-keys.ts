@@ -1,0 +1,107 @@
+/** The functions of `node:crypto` and Web Crypto that make keys, and signatures of ECDSA in Web Crypto. Each returns `NOT_PROVIDED` for other kinds. */
+import { createHash, createPublicKey, createSecretKey, KeyObject, type webcrypto } from 'node:crypto';
+import { createRequire } from 'node:module';
+import type { Call } from '../../core/ambient.js';
+import { later } from '../../sim/guard/chance.js';
+import { loading, NOT_PROVIDED } from '../../sim/guard/gate.js';
+import { type KeyShape, privateKey } from './key-material.js';
+
+interface PairOptions extends KeyShape {
+  readonly publicKeyEncoding?: never;
+  readonly privateKeyEncoding?: { readonly cipher?: string };
+}
+
+interface WebAlgorithm extends KeyShape {
+  readonly name: string;
+  readonly length?: number;
+  readonly hash?: string | { readonly name: string };
+}
+
+const require = createRequire(import.meta.url);
+/** The types of `generateKeyPair` for the algorithms of Web Crypto. */
+const WEB_TYPES: readonly (readonly [names: RegExp, type: string])[] = [
+  [/^ECD(?:SA|H)$/i, 'ec'],
+  [/^RSA/i, 'rsa'],
+];
+const PUBLIC_USAGES: ReadonlySet<string> = new Set(['verify', 'encrypt', 'wrapKey']);
+/** Node warns when a key that is not extractable is read. */
+const madeFrom = new WeakMap<webcrypto.CryptoKey, KeyObject>();
+
+function pair({ ambient, args: [type, given] }: Call): { readonly publicKey: unknown; readonly privateKey: unknown } | undefined {
+  const options = (typeof given === 'object' && given !== null ? given : {}) as PairOptions;
+  // An encrypted key has a salt that OpenSSL draws.
+  const key =
+    options.privateKeyEncoding?.cipher === undefined ? loading(() => privateKey(ambient.random, String(type), options)) : undefined;
+  if (key === undefined) return undefined;
+  const encoded = (one: KeyObject, encoding: unknown): unknown => (encoding === undefined ? one : one.export(encoding as never));
+  return { publicKey: encoded(createPublicKey(key), options.publicKeyEncoding), privateKey: encoded(key, options.privateKeyEncoding) };
+}
+
+function secret({ ambient, args: [type, options] }: Call): KeyObject | undefined {
+  const { length = 0 } = (options ?? {}) as { readonly length?: number };
+  const isValid = type === 'aes' ? [128, 192, 256].includes(length) : type === 'hmac' && Number.isInteger(length) && length >= 8;
+  return isValid ? createSecretKey(ambient.random.bytes(Math.floor(length / 8))) : undefined;
+}
+
+/** Calls the callback of a call with these results. */
+function calledBack({ ambient, args }: Call, results: readonly unknown[] | undefined): unknown {
+  if (results === undefined || typeof args.at(-1) !== 'function') return NOT_PROVIDED;
+  return later(ambient, args.at(-1), null, ...results);
+}
+
+const algorithmOf = (given: unknown): WebAlgorithm => (typeof given === 'string' ? { name: given } : (given as WebAlgorithm));
+const hashOf = ({ hash }: WebAlgorithm): string => (typeof hash === 'string' ? hash : (hash?.name ?? ''));
+
+function webKey({ ambient, receiver, args }: Call): unknown {
+  const subtle = receiver as webcrypto.SubtleCrypto;
+  const [given, isExtractable, usages] = args as [unknown, boolean, readonly webcrypto.KeyUsage[]];
+  const algorithm = algorithmOf(given);
+  if (/^(?:AES-|HMAC$)/i.test(algorithm.name)) {
+    // The usual key of HMAC is one block of its hash.
+    const bits = algorithm.length ?? (/384|512/.test(hashOf(algorithm)) ? 1_024 : 512);
+    return subtle.importKey('raw', Buffer.from(ambient.random.bytes(bits / 8)), algorithm, isExtractable, [...usages]);
+  }
+  const type = WEB_TYPES.find(([names]) => names.test(algorithm.name))?.[1] ?? algorithm.name.toLowerCase();
+  const key = loading(() => privateKey(ambient.random, type, algorithm));
+  if (key === undefined) return NOT_PROVIDED;
+  const usagesOf = (isPublic: boolean): webcrypto.KeyUsage[] => usages.filter((usage) => PUBLIC_USAGES.has(usage) === isPublic);
+  return Promise.all([
+    subtle.importKey('spki', createPublicKey(key).export({ type: 'spki', format: 'der' }), algorithm, true, usagesOf(true)),
+    subtle.importKey('pkcs8', key.export({ type: 'pkcs8', format: 'der' }), algorithm, isExtractable, usagesOf(false)),
+  ]).then(([publicKey, own]) => {
+    madeFrom.set(own, key);
+    return { publicKey, privateKey: own };
+  });
+}
+
+/** OpenSSL draws a nonce for each signature. RFC 6979 derives it from the key and the message. */
+function webSignature({ args }: Call): unknown {
+  const [given, key, data] = args as [unknown, webcrypto.CryptoKey, ArrayBuffer | NodeJS.ArrayBufferView];
+  const algorithm = algorithmOf(given);
+  if (!/^ECDSA$/i.test(algorithm.name) || key.algorithm?.name !== 'ECDSA' || !key.usages.includes('sign')) return NOT_PROVIDED;
+  const { p256, p384, p521 } = loading(() => require('@noble/curves/nist.js') as typeof import('@noble/curves/nist.js'));
+  const { crv, d = '' } = (madeFrom.get(key) ?? KeyObject.from(key)).export({ format: 'jwk' });
+  const digest = createHash(hashOf(algorithm).replace('-', ''))
+    .update(ArrayBuffer.isView(data) ? data : Buffer.from(data))
+    .digest();
+  const curve = crv === 'P-256' ? p256 : crv === 'P-384' ? p384 : p521;
+  // Its first use draws real randomness, against timing attacks. The signature does not depend on that.
+  const signature = loading(() => curve.sign(digest, Buffer.from(d, 'base64url'), { prehash: false }));
+  return Promise.resolve(Uint8Array.from(signature).buffer);
+}
+
+/** By the names under which the guard refuses them. */
+export const NEW_KEYS: Readonly<Record<string, (call: Call) => unknown>> = {
+  'crypto.generateKeyPairSync': (call) => pair(call) ?? NOT_PROVIDED,
+  'crypto.generateKeyPair': (call) => {
+    const made = pair(call);
+    return calledBack(call, made === undefined ? undefined : [made.publicKey, made.privateKey]);
+  },
+  'crypto.generateKeySync': (call) => secret(call) ?? NOT_PROVIDED,
+  'crypto.generateKey': (call) => {
+    const made = secret(call);
+    return calledBack(call, made === undefined ? undefined : [made]);
+  },
+  'crypto.subtle.generateKey': webKey,
+  'crypto.subtle.sign': webSignature,
+};

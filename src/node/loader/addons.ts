@@ -1,0 +1,40 @@
+/**
+ * Native addons that only compute. Native code passes the guard by, so only packages that are known or named are loaded. The thread loads each
+ * once, and simulated time stands still while one works in Node's thread pool.
+ */
+import { createRequire } from 'node:module';
+import type { Ambient, Callable } from '../../core/ambient.js';
+import { loading, unguarded } from '../../sim/guard/gate.js';
+
+/** They take their salt from `node:crypto`, and so from the seed. */
+export const PURE_ADDONS: readonly string[] = ['argon2', 'bcrypt'];
+
+const require = createRequire(import.meta.url);
+
+function inSimulatedTime(native: Callable, inRealTime: NonNullable<Ambient['inRealTime']>): Callable {
+  return function (...args) {
+    const callback = args.at(-1);
+    if (typeof callback === 'function') {
+      // Started at once, so that wrong arguments throw here.
+      let done: (results: unknown[]) => void;
+      const results = new Promise<unknown[]>((resolve) => (done = resolve));
+      const returned = unguarded(() => native.call(this, ...args.slice(0, -1), (...all: unknown[]) => done(all)));
+      void inRealTime(() => results).then((all) => Reflect.apply(callback, undefined, all) as unknown);
+      return returned;
+    }
+    const result = loading(() => native.apply(this, args));
+    return result instanceof Promise ? inRealTime(() => result) : result;
+  };
+}
+
+export function loadAddon(real: string, { inRealTime }: Ambient): unknown {
+  const exports = loading(() => require(real) as unknown);
+  if (typeof exports !== 'object' || exports === null || inRealTime === undefined) return exports;
+  return Object.fromEntries(
+    Object.getOwnPropertyNames(exports).map((name) => {
+      const value: unknown = Reflect.get(exports, name);
+      const isFunction = typeof value === 'function' && !/^[A-Z]/.test(name);
+      return [name, isFunction ? inSimulatedTime(value as Callable, inRealTime) : value];
+    }),
+  );
+}

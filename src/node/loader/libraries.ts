@@ -1,0 +1,27 @@
+/** The libraries of the loader. Each is loaded on first use: a simulation without entry modules needs none, and a warm cache few. */
+import { createRequire } from 'node:module';
+
+interface Libraries {
+  'cjs-module-lexer': typeof import('cjs-module-lexer');
+  esbuild: typeof import('esbuild');
+  'get-tsconfig': typeof import('get-tsconfig');
+  'magic-string': typeof import('magic-string').default;
+  'oxc-parser': typeof import('oxc-parser');
+  'oxc-resolver': typeof import('oxc-resolver');
+  'oxc-transform': typeof import('oxc-transform');
+}
+
+const require = createRequire(import.meta.url);
+
+const LOADERS: { readonly [Name in keyof Libraries]: () => unknown } = {
+  'cjs-module-lexer': () => require('cjs-module-lexer'),
+  esbuild: () => require('esbuild'),
+  'get-tsconfig': () => require('get-tsconfig'),
+  'magic-string': () => require('magic-string'),
+  'oxc-parser': () => require('oxc-parser'),
+  'oxc-resolver': () => require('oxc-resolver'),
+  'oxc-transform': () => require('oxc-transform'),
+};
+
+/** Reads the real disk, so call it while `loading`. */
+export const library = <Name extends keyof Libraries>(name: Name): Libraries[Name] => LOADERS[name]() as Libraries[Name];

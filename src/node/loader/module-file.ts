@@ -1,0 +1,81 @@
+/** One file of a program, compiled to a function. It has no state of any process, so a thread compiles it once. */
+import { basename } from 'node:path';
+import { compileFunction } from 'node:vm';
+import { library } from './libraries.js';
+import { compileMapped } from './mapped-function.js';
+import { commonJsText, esModuleText, hasModuleSyntax, type Links, mayImport, type ModuleText } from './module-text.js';
+import { isPackaged, isTyped } from './resolution.js';
+import type { TransformCache } from './transform-cache.js';
+import { type CompilerOptions, compilesToCommonJs, inlineMap, toJavaScript } from './typescript.js';
+
+type ModuleFunction = (...scope: readonly unknown[]) => (...parameters: readonly unknown[]) => unknown;
+
+export interface ModuleFile {
+  /** As the program sees it. */
+  readonly path: string;
+  readonly source: string;
+  /** Takes the scope of a process, and returns the function of the module. */
+  readonly instantiate: ModuleFunction;
+  /** Undefined for CommonJS. */
+  readonly links: Links | undefined;
+  /** JavaScript of a CommonJS file, in which the names of its exports are found. */
+  readonly commonJs: string | undefined;
+}
+
+export interface Surroundings {
+  readonly real: string;
+  /** The `type` of the nearest package.json. */
+  readonly packageType: unknown;
+  compilerOptions(): CompilerOptions;
+  readonly cache: TransformCache;
+}
+
+interface Transformed extends ModuleText {
+  readonly map?: string;
+  /** The JavaScript, if it differs from the source. */
+  readonly code?: string;
+}
+
+function transform(source: string, { real, packageType, compilerOptions, cache }: Surroundings): Transformed {
+  const letter = /\.([cm])[jt]s$/.exec(real)?.[1];
+  const type = letter === undefined ? packageType : letter === 'm' ? 'module' : 'commonjs';
+  const needsCompiler = isTyped(real) || real.endsWith('.jsx');
+  const isOwn = !isPackaged(real);
+  const mayBeModule = type === 'module' || (type !== 'commonjs' && /\b(?:import|export|await)\b/.test(source));
+  if (!needsCompiler && !isOwn && !mayBeModule && !mayImport(source)) return commonJsText(real, source);
+  const options = needsCompiler ? compilerOptions() : {};
+  return cache.get([basename(real), String(type), String(isOwn), JSON.stringify(options), source], (): Transformed => {
+    if (needsCompiler) {
+      const isCommonJs = type === 'commonjs' || (type !== 'module' && compilesToCommonJs(options));
+      const { code, map } = toJavaScript(real, source, options, isCommonJs);
+      const isModule = type === 'module' || hasModuleSyntax(real, code);
+      return isModule ? { ...esModuleText(real, code), map } : { ...commonJsText(real, code), map, code };
+    }
+    const isModule = type === 'module' || (mayBeModule && hasModuleSyntax(real, source));
+    const text = isModule ? esModuleText(real, source) : commonJsText(real, source);
+    if (!isOwn) return text;
+    return { ...text, map: new (library('magic-string'))(source).generateMap({ source: basename(real), hires: 'boundary' }).toString() };
+  });
+}
+
+/**
+ * A file with a source map gets a name of its own. Coverage tools would otherwise take the offsets in our text for those in theirs, and report
+ * wrong lines.
+ */
+function compile(real: string, { text, map }: Transformed): ModuleFunction {
+  try {
+    if (map !== undefined) return compileMapped(`${real}.loaded.js`, text, inlineMap(map)) as ModuleFunction;
+    return (compileFunction(`return ${text}`, [], { filename: real }) as () => ModuleFunction)();
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    // V8 names the line in the stack only.
+    throw new SyntaxError(`${real}:${/:(\d+)\n/.exec(error.stack ?? '')?.[1] ?? 1}: ${error.message}`);
+  }
+}
+
+/** Throws SyntaxError with file and line. Reads the real disk, so call it while `loading`. */
+export function moduleFile(path: string, source: string, surroundings: Surroundings): ModuleFile {
+  const transformed = transform(source, surroundings);
+  const { links, code = source } = transformed;
+  return { path, source, instantiate: compile(surroundings.real, transformed), links, commonJs: links === undefined ? code : undefined };
+}

@@ -1,0 +1,133 @@
+/** What a thread knows of a project: where specifiers lead, and its files as functions. It has no state of any process. */
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { loading } from '../../sim/guard/gate.js';
+import { library } from './libraries.js';
+import { type ModuleFile, moduleFile } from './module-file.js';
+import { Places } from './places.js';
+import { ProjectFiles } from './project-files.js';
+import { type Manner, Resolution } from './resolution.js';
+import { TransformCache } from './transform-cache.js';
+import type { CompilerOptions } from './typescript.js';
+
+interface Manifest {
+  readonly folder: string;
+  readonly name?: unknown;
+  readonly type?: unknown;
+}
+
+/** A package, by the real path of its folder. */
+export interface Package {
+  readonly folder: string;
+  readonly name: string;
+}
+
+/** The value for a key. It is computed once, with access to the real disk. */
+function once<K, V>(known: Map<K, V>, key: K, compute: () => V): V {
+  const value = known.get(key);
+  if (value !== undefined || known.has(key)) return value as V;
+  const computed = loading(compute);
+  known.set(key, computed);
+  return computed;
+}
+
+/** All paths are those that programs see, unless they are called real. */
+export class Project {
+  readonly places: Places;
+  readonly files: ProjectFiles;
+  readonly #resolution = new Resolution();
+  readonly #cache: TransformCache;
+  readonly #found = {
+    require: new Map<string, Map<string, string | undefined>>(),
+    import: new Map<string, Map<string, string | undefined>>(),
+  };
+  readonly #sources = new Map<string, string>();
+  readonly #modules = new Map<string, Map<string, ModuleFile>>();
+  readonly #names = new Map<ModuleFile, Set<string>>();
+  readonly #manifests = new Map<string, Manifest | undefined>();
+  readonly #packages = new Map<string, Package | undefined>();
+  readonly #compilerOptions = new Map<string, CompilerOptions>();
+
+  constructor(root: string) {
+    this.places = new Places(root);
+    this.files = new ProjectFiles(root);
+    this.#cache = new TransformCache(root);
+  }
+
+  /** The file that a specifier names. Undefined if the project and its packages have none. */
+  resolve(specifier: string, from: string, manner: Manner): string | undefined {
+    const byFile = this.#found[manner];
+    const known = byFile.get(from) ?? new Map<string, string | undefined>();
+    if (known.size === 0) byFile.set(from, known);
+    return once(known, specifier, () => {
+      const wanted = posix.isAbsolute(specifier) ? this.places.real(specifier) : specifier;
+      // Packages take the path of their caller from a stack trace, where it is real.
+      const found = wanted === undefined ? undefined : this.#resolution.find(wanted, this.#real(from), manner);
+      return found === undefined ? undefined : this.places.seen(found);
+    });
+  }
+
+  source(path: string): string {
+    return once(this.#sources, path, () => readFileSync(this.#real(path), 'utf8').replace(/^\uFEFF/, ''));
+  }
+
+  /** Throws SyntaxError. @param source differs from the file's where a hook of the program has changed it, or the host's disk has the file */
+  module(path: string, source: string): ModuleFile {
+    const versions = this.#modules.get(path) ?? new Map<string, ModuleFile>();
+    if (versions.size === 0) this.#modules.set(path, versions);
+    return once(versions, source, () => {
+      const real = this.#real(path);
+      const folder = dirname(real);
+      const compilerOptions = (): CompilerOptions =>
+        once(this.#compilerOptions, folder, () => library('get-tsconfig').getTsconfig(folder)?.config.compilerOptions ?? {});
+      return moduleFile(path, source, { real, packageType: this.#manifest(folder)?.type, compilerOptions, cache: this.#cache });
+    });
+  }
+
+  /** The names that Node lets an ES module import from a CommonJS file. */
+  exportNames(file: ModuleFile): ReadonlySet<string> {
+    const known = this.#names.get(file);
+    if (known !== undefined) return known;
+    const names = new Set(['default']);
+    this.#names.set(file, names);
+    const { exports, reexports } = loading(() => library('cjs-module-lexer').parse(file.commonJs ?? ''));
+    for (const name of exports) names.add(name);
+    for (const specifier of reexports) {
+      const path = this.resolve(specifier, file.path, 'require');
+      if (path === undefined || /\.(?:json|node)$/.test(path)) continue;
+      for (const name of this.exportNames(this.module(path, this.source(path)))) names.add(name);
+    }
+    return names;
+  }
+
+  /** The package that a file belongs to. A package.json without a name only gives the type of a folder. */
+  packageOf(path: string): Package | undefined {
+    return once(this.#packages, path, () => {
+      let manifest = this.#manifest(dirname(this.#real(path)));
+      while (manifest !== undefined && typeof manifest.name !== 'string') manifest = this.#above(manifest.folder);
+      return manifest === undefined ? undefined : { folder: manifest.folder, name: String(manifest.name) };
+    });
+  }
+
+  #real(path: string): string {
+    return this.places.real(path) ?? path;
+  }
+
+  #above(folder: string): Manifest | undefined {
+    return dirname(folder) === folder ? undefined : this.#manifest(dirname(folder));
+  }
+
+  /** The nearest package.json. */
+  #manifest(folder: string): Manifest | undefined {
+    return once(this.#manifests, folder, () => {
+      const file = join(folder, 'package.json');
+      if (!existsSync(file)) return this.#above(folder);
+      try {
+        const { name, type } = JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, '')) as Omit<Manifest, 'folder'>;
+        return { folder, name, type };
+      } catch (error) {
+        throw new SyntaxError(`${file}: ${(error as Error).message}`);
+      }
+    });
+  }
+}

@@ -1,0 +1,47 @@
+/** Finds the real file that a specifier names, by Node's rules. The project's own files may also import as TypeScript and bundlers allow. */
+import type { NapiResolveOptions, ResolverFactory } from 'oxc-resolver';
+import { library } from './libraries.js';
+
+export type Manner = 'require' | 'import';
+
+const NODES_EXTENSIONS = ['.js', '.json', '.node'];
+const OWN_FILES: NapiResolveOptions = {
+  extensions: ['.js', '.ts', '.tsx', '.jsx', '.json', '.node'],
+  extensionAlias: { '.js': ['.js', '.ts', '.tsx'], '.mjs': ['.mjs', '.mts'], '.cjs': ['.cjs', '.cts'] },
+};
+
+export const isPackaged = (path: string): boolean => /[\\/]node_modules[\\/]/.test(path);
+export const isTyped = (path: string): boolean => /\.(?:[cm]?ts|tsx)$/.test(path);
+
+export class Resolution {
+  #base: ResolverFactory | undefined;
+  readonly #resolvers = new Map<string, ResolverFactory>();
+
+  /** Undefined if there is no such file. @param from the real path of the importing file */
+  find(specifier: string, from: string, manner: Manner): string | undefined {
+    const isOwn = !isPackaged(from);
+    const by = (tried: Manner, hasPaths: boolean): string | undefined =>
+      this.#resolver(tried, isOwn, hasPaths).resolveFileSync(from, specifier).path;
+    // A tsconfig.json that cannot be read must not hide the packages.
+    const found = (isOwn && isTyped(from) ? by(manner, true) : undefined) ?? by(manner, false);
+    // TypeScript that is compiled to CommonJS may import a package that only has ES modules.
+    return found ?? (isTyped(from) && manner === 'require' ? by('import', false) : undefined);
+  }
+
+  #resolver(manner: Manner, isOwn: boolean, hasPaths: boolean): ResolverFactory {
+    const key = `${manner} ${isOwn} ${hasPaths}`;
+    const known = this.#resolvers.get(key);
+    if (known !== undefined) return known;
+    this.#base ??= new (library('oxc-resolver').ResolverFactory)();
+    const resolver = this.#base.cloneWithOptions({
+      conditionNames: ['node', 'node-addons', 'module-sync', manner],
+      mainFields: ['main'],
+      extensions: NODES_EXTENSIONS,
+      nodePath: false,
+      ...(isOwn ? OWN_FILES : {}),
+      ...(hasPaths ? { tsconfig: 'auto' } : {}),
+    });
+    this.#resolvers.set(key, resolver);
+    return resolver;
+  }
+}

@@ -1,0 +1,73 @@
+/** Turns TypeScript and JSX into JavaScript, as the project's tsconfig.json says. esbuild does that, except for the metadata of decorators. */
+import { basename, extname } from 'node:path';
+import type { BuildFailure, Loader, TransformOptions } from 'esbuild';
+import type { TsConfigJson } from 'get-tsconfig';
+import { library } from './libraries.js';
+
+export type CompilerOptions = TsConfigJson.CompilerOptions;
+
+export interface JavaScript {
+  readonly code: string;
+  /** A source map in JSON. */
+  readonly map: string;
+}
+
+const DECORATOR = /(?:^|[\s(,])@[\w$(]/;
+const TOP_LEVEL_AWAIT = /^Top-level await is currently not supported/;
+const COMMONJS_SETTINGS = /^(?:commonjs|node\d+|nodenext)$/i;
+/** Since this edition, class fields are defined instead of assigned. */
+const DEFINES_FIELDS = /^es(?:202[2-9]|20[3-9]\d|next)$/i;
+
+export const inlineMap = (map: string): string =>
+  `//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
+
+/** Whether the compiler writes CommonJS for a file of a package that has no `"type": "module"`. */
+export const compilesToCommonJs = ({ module }: CompilerOptions): boolean => COMMONJS_SETTINGS.test(module ?? '');
+
+function withMetadata(path: string, source: string, options: CompilerOptions): string | undefined {
+  const assignsFields = !(options.useDefineForClassFields ?? DEFINES_FIELDS.test(options.target ?? 'esnext'));
+  const { code, map, errors } = library('oxc-transform').transformSync(basename(path), source, {
+    sourcemap: true,
+    jsx: 'preserve',
+    helpers: { mode: 'External' as never },
+    assumptions: { setPublicClassFields: assignsFields },
+    typescript: { onlyRemoveTypeImports: options.verbatimModuleSyntax === true, removeClassFieldsWithoutInitializer: assignsFields },
+    decorator: { legacy: true, emitDecoratorMetadata: true, strictNullChecks: options.strictNullChecks ?? options.strict ?? false },
+  });
+  // esbuild then reports the error, with its line.
+  return errors.length > 0 ? undefined : `${code}\n${inlineMap(JSON.stringify(map))}`;
+}
+
+/**
+ * Throws SyntaxError with file and line.
+ * @param isCommonJs whether imports become `require`. A file with top-level await or `import.meta` stays an ES module.
+ */
+export function toJavaScript(path: string, source: string, options: CompilerOptions, isCommonJs: boolean): JavaScript {
+  const hasMetadata = options.experimentalDecorators === true && options.emitDecoratorMetadata === true && DECORATOR.test(source);
+  const decorated = hasMetadata ? withMetadata(path, source, options) : undefined;
+  const hasMarkup = path.endsWith('x');
+  const loader = decorated === undefined ? extname(path).replace(/^\.[cm]?/, '') : hasMarkup ? 'jsx' : 'js';
+  const settings: TransformOptions = {
+    loader: loader as Loader,
+    sourcefile: basename(path),
+    sourcemap: 'external',
+    sourcesContent: false,
+    platform: 'node',
+    // The oldest version that is supported, so that a program is the same on all.
+    target: 'node20',
+    // Frameworks take names of tables and routes from classes.
+    keepNames: true,
+    logLevel: 'silent',
+    tsconfigRaw: JSON.stringify({ compilerOptions: options }),
+    ...(isCommonJs && !/\bimport\.meta\b/.test(source) ? { format: 'cjs' } : {}),
+  };
+  try {
+    const { code, map } = library('esbuild').transformSync(decorated ?? source, settings);
+    return { code, map };
+  } catch (error) {
+    const [first] = (error as Partial<BuildFailure>).errors ?? [];
+    if (first === undefined) throw error;
+    if (isCommonJs && TOP_LEVEL_AWAIT.test(first.text)) return toJavaScript(path, source, options, false);
+    throw new SyntaxError(`${path}:${first.location?.line ?? 1}:${(first.location?.column ?? 0) + 1}: ${first.text}`);
+  }
+}

@@ -1,0 +1,147 @@
+/** What programs use besides modules and sockets, and the options of their hosts. */
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { checkSeeds } from '../../runner/testing/check-seeds.js';
+import type { Run } from '../core/run.js';
+import { resultOf } from './fixtures/result-of.js';
+import { printed, projectWith } from './loader/fixtures/projects.js';
+import { simulation } from './simulation.js';
+
+const entryOf = (text: string, name = 'main.mjs') => join(projectWith({ [name]: text }), name);
+const PACKAGES = { node_modules: { link: join(import.meta.dirname, '..', '..', 'node_modules') } };
+
+async function runsOf(entry: string, seeds = 1) {
+  const [runs, logs]: [Run[], (readonly string[])[]] = [[], []];
+  const scenario = simulation('tried', async (sim) => {
+    const host = sim.host('one', entry);
+    await host.finished;
+    logs.push(host.logs);
+  });
+  await checkSeeds(scenario, { seeds }, {}, { onRun: (run) => void runs.push(run) });
+  return { runs, logs: logs.slice(-seeds) };
+}
+
+describe('a refusal', () => {
+  const probe = "require('child_process').execSync('true')";
+
+  test('can be caught, and leaves a caveat', async () => {
+    const { runs, logs } = await runsOf(entryOf(`try { ${probe} } catch ({ code }) { console.log(code) }`, 'main.cjs'));
+    expect(logs).toEqual([['ERR_FEATURE_UNAVAILABLE_ON_PLATFORM']]);
+    expect(runs).toMatchObject([{ verdict: 'pass', caveats: [{ id: 'refused/child_process.execSync' }] }]);
+  });
+
+  test.each([
+    [probe, /child_process\.execSync, which cannot be simulated; start each process as a host/],
+    ["require('./native.node')", /native addon of .*option 'addons'/],
+  ])('that nothing catches fails the run: %s', async (text, reason) => {
+    const { runs } = await runsOf(join(projectWith({ 'main.cjs': text, 'native.node': '' }), 'main.cjs'));
+    expect(runs).toMatchObject([{ verdict: 'crash', reason: expect.stringMatching(reason) as string }]);
+  });
+});
+
+test('an addon that is named is loaded', async () => {
+  const main = "try { console.log(typeof require('msgpackr-extract').extractStrings) } catch { console.log('refused') }";
+  expect(await printed({ 'main.cjs': main, ...PACKAGES })).toEqual(['refused']);
+  const addons = ['@msgpackr-extract/msgpackr-extract'];
+  expect(await printed({ 'main.cjs': main, ...PACKAGES }, { addons })).toEqual(['function']);
+});
+
+describe('listening and ports', () => {
+  const server = (port: number) =>
+    `import http from 'node:http'; setTimeout(() => http.createServer((_, out) => out.end('${port}')).listen(${port}), ${port});`;
+
+  test('a client waits for a slow server, and reaches it as localhost', async () => {
+    const servers = entryOf(server(1_000) + server(3_000).replace(/^import.*?;/, ''));
+    const client = entryOf("for (const at of ['localhost:1000', '127.0.0.1:80']) console.log(await (await fetch('http://' + at)).text());");
+    const seen = await resultOf(async (sim) => {
+      const host = sim.host('server', servers);
+      const seconds = () => Math.round(sim.now() / 1_000);
+      const times = [await host.listening().then(seconds), await host.listening(3_000).then(seconds), await host.listening().then(seconds)];
+      const asking = sim.host('client', client, { ports: { 1000: 'server', 80: 'server:3000' } });
+      await asking.finished;
+      return [times, asking.logs];
+    });
+    expect(seen).toEqual([
+      [1, 3, 3],
+      ['1000', '3000'],
+    ]);
+  });
+
+  test('a program that ends instead is named, with its output', async () => {
+    const entry = entryOf("console.error('DATABASE_URL is not set'); process.exit(1);");
+    const message = await resultOf((sim) =>
+      sim
+        .host('app', entry)
+        .listening(80)
+        .catch((error: Error) => error.message),
+    );
+    expect(message).toBe("host 'app' has ended, and does not listen on port 80\n  DATABASE_URL is not set");
+  });
+
+  test.each([{ ports: { db: '5432' } }, { ports: { 80: 'http://db' } }, { addons: 'sharp' }, { modules: { stripe: 5 } }])(
+    '%j is refused',
+    async (options) => {
+      const failure = await checkSeeds(
+        simulation('tried', (sim) => void sim.host('one', './main.js', options as never)),
+        { seeds: 1 },
+        {},
+      );
+      expect(failure?.run.reason).toContain(`${Object.keys(options).join()} must look like`);
+    },
+  );
+});
+
+test('new keys work, and follow the seed', async () => {
+  const entry = entryOf(`import crypto from 'node:crypto'; import { promisify } from 'node:util';
+    const data = Buffer.from('data'), seen = crypto.createHash('sha1'), { subtle } = globalThis.crypto, valid = [];
+    for (const [type, options] of [['rsa', { modulusLength: 1024 }], ['ec', { namedCurve: 'P-521' }], ['ec', { namedCurve: 'secp256k1' }], ['ed25519'], ['ed448']]) {
+      const { publicKey, privateKey } = await promisify(crypto.generateKeyPair)(type, options), hash = options ? 'sha256' : null;
+      valid.push(crypto.verify(hash, data, publicKey, crypto.sign(hash, data, privateKey)));
+      seen.update(publicKey.export({ type: 'spki', format: 'der' }));
+    }
+    for (const algorithm of [{ name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-384' }, { name: 'HMAC', hash: 'SHA-256' },
+      { name: 'RSASSA-PKCS1-v1_5', modulusLength: 1024, publicExponent: new Uint8Array([1, 0, 1]), hash: 'SHA-256' }]) {
+      const key = await subtle.generateKey(algorithm, false, ['sign', 'verify']), signature = await subtle.sign(algorithm, key.privateKey ?? key, data);
+      valid.push(await subtle.verify(algorithm, key.publicKey ?? key, signature, data));
+      seen.update(Buffer.from(signature));
+    }
+    console.log(valid.every(Boolean), seen.update(crypto.generateKeySync('aes', { length: 128 }).export()).digest('hex'));`);
+  const [first, again] = [await runsOf(entry, 2), await runsOf(entry, 2)];
+  expect(first.runs.map(({ reason }) => reason)).toEqual([undefined, undefined]);
+  expect(first.logs.flat()).toEqual([expect.stringMatching(/^true /), expect.stringMatching(/^true /)]);
+  expect(first.logs[0]).not.toEqual(first.logs[1]);
+  expect(again.logs).toEqual(first.logs);
+});
+
+test('the transports of pino run', async () => {
+  const lines = await printed({
+    'main.cjs':
+      "require('pino')({ base: null, timestamp: false, transport: { targets: [{ target: 'pino/file' }, { target: './loud.mjs' }] } }).info('hello')",
+    'loud.mjs':
+      "import { Writable } from 'node:stream'; export default () => new Writable({ write: (text, _, done) => done(console.log(JSON.parse(text).msg + '!')) })",
+    ...PACKAGES,
+  });
+  expect(lines.toSorted()).toEqual(['hello!', '{"level":30,"msg":"hello"}']);
+});
+
+test.skipIf(Number.parseInt(process.versions.node, 10) < 24)('node:sqlite keeps what was committed over a restart', async () => {
+  const entry = entryOf(`import { DatabaseSync } from 'node:sqlite';
+    const database = new DatabaseSync('notes.db');
+    database.exec("create table if not exists notes (id default (random()), at default current_timestamp)");
+    const { rows, age } = database.prepare("select count(*) as rows, unixepoch() - unixepoch(min(at)) as age from notes").get();
+    console.log(rows, age && Math.round(age / 60), Math.abs(database.prepare("select unixepoch('now') as now").get().now - Date.now() / 1000) < 1);
+    database.exec('insert into notes default values; begin; insert into notes default values');
+    setInterval(() => {}, 1000);`);
+  const lines = await resultOf(
+    async (sim) => {
+      const host = sim.host('one', entry);
+      await sim.sleep(120_000);
+      host.crash();
+      host.restart();
+      await sim.sleep(1_000);
+      return host.logs;
+    },
+    { timeoutMs: 200_000 },
+  );
+  expect(lines).toEqual(['0 null true', '1 2 true']);
+});
