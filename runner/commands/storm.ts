@@ -22,7 +22,6 @@ import type { SharedStorm } from '../campaigns/shared-storm/shared-storm.js';
 import { handIn, Shrinkers, stoppedOf } from '../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../campaigns/storm/batches.js';
 import { Gathered } from '../campaigns/storm/gathered.js';
-import { defaultGuidance } from '../campaigns/guided/default-guidance.js';
 import { GuidedBatches } from '../campaigns/guided/guided-batches.js';
 import { guidedCommandOf, saveGuidedFailures } from '../campaigns/guided/guided-failures.js';
 import { GUIDED_MAX, type Plan, runAt, runCommandOf, runsOf } from '../campaigns/storm/plan.js';
@@ -326,16 +325,14 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
     throw new UsageError(
       '--guided learns from all runs so far, and --queue and --shard divide them; give each machine a --from of its own',
     );
-  const seeds = args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX);
   const plan: Plan = {
     scenarios: [...new Set(scenarios.map(({ id }) => id))],
     profile: args.profile === undefined ? profileOf(scenarios) : oneOf('profile', PROFILES, args.profile),
     bug: args.bug === undefined ? null : find('bug', catalogue.bugs, args.bug).id,
     from: args['from-git'] ? await headCommit() : args.from === undefined ? 0 : parseSeed(args.from),
-    seeds,
+    seeds: args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX),
     shard: args.shard === undefined ? { index: 1, of: 1 } : shardOf(args.shard),
     ...(guided === 0 ? {} : { guided }),
-    ...((await mayBeGuided(args)) ? defaultGuidance(scenarios, seeds) : {}),
     ...(workers.catalogueUrl === BUILT_IN_URL
       ? {}
       : { modules: scenarios.map(({ id }) => flagOf(id)), ownFaults: args.profile === undefined }),
@@ -345,13 +342,6 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
   // Fails now, and not after hours, when the last seed would be too large.
   runAt(plan, runsOf(plan) - 1);
   return plan;
-}
-
-/** Whether the flags leave guidance to its default. A storm that began without it is resumed without it. */
-async function mayBeGuided({ guided, out, queue, shard, resume }: StormArguments): Promise<boolean> {
-  if (guided !== undefined || out === undefined || queue !== undefined || shard !== undefined) return false;
-  // `Store.resume` reports a directory without a storm.
-  return !resume || (await Store.planIn(out).catch(() => undefined))?.guidedAfter !== undefined;
 }
 
 /** The profile that all scenarios have by default; `swarm` when they differ. */

@@ -83,7 +83,6 @@ export class GuidedBatches implements BatchSource {
   /** Must be called in the order of the positions, because a pick makes the next ones of its feature less likely. */
   #branchAt(position: number): Case | undefined {
     const plan = this.#plan;
-    if (position < (plan.guidedAfter ?? 0) * plan.scenarios.length) return undefined;
     const { scenarios, faults } = this.#catalogue;
     const { scenario: id, seed } = runAt(plan, position);
     const random = randomOf(seed).fork(`guided ${id}`);

@@ -23,8 +23,6 @@ export interface Plan {
   readonly ownFaults?: boolean | undefined;
   /** Per cent of the runs that branch from an earlier run instead of drawing a case. */
   readonly guided?: number | undefined;
-  /** So many seeds of each scenario run before the first branch. */
-  readonly guidedAfter?: number | undefined;
 }
 
 export const SEED_SCHEMA = z.union([z.int().min(0), z.string().regex(/^[0-9a-f]{40}$/)]);
@@ -41,7 +39,6 @@ export const PLAN_SCHEMA = z.strictObject({
   modules: z.array(z.string()).optional(),
   ownFaults: z.boolean().optional(),
   guided: z.int().min(1).max(GUIDED_MAX).optional(),
-  guidedAfter: z.int().min(1).optional(),
 });
 
 /** The first setting that differs between two plans, as JSON: `there` in the stored plan, `here` in the other one. */

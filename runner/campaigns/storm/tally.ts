@@ -181,12 +181,9 @@ export class Tally {
   }
 
   /** Whether missing coverage fails a storm of this plan, and why. */
-  coverage(
-    { profile, bug, scenarios, ownFaults, guided = 0, guidedAfter = 0 }: Plan,
-    catalogue: Pick<Catalogue, 'scenarios'>,
-  ): StormReport['coverage'] {
+  coverage({ profile, bug, scenarios, ownFaults, guided = 0 }: Plan, catalogue: Pick<Catalogue, 'scenarios'>): StormReport['coverage'] {
     const runs = Math.min(...scenarios.map((id) => this.#scenarios.get(id)?.seeds ?? 0));
-    const seeds = runs - Math.floor((Math.max(0, runs - guidedAfter) * guided) / 100);
+    const seeds = Math.ceil((runs * (100 - guided)) / 100);
     const names = 'faults that never fire or have no effect, and coverage goals never reached,';
     if (profile !== 'swarm' && ownFaults !== true)
       return {
