@@ -60,9 +60,9 @@ describe('spec coverage', { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toMatch(/^4 runs, 0 failed\. /m);
   });
 
-  test('fails when no run takes a step of the specs', () => {
+  test('says so when no run takes a step of the specs', () => {
     const { code, stderr } = run([...storm, 'lease']);
-    expect(code).toBe(2);
+    expect(code).toBe(0);
     expect(stderr).toContain('no run of wal-recovery took a step of KelpieLease; choose another --scenario');
   });
 

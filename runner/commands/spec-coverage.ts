@@ -16,7 +16,6 @@ import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../spec-checking/model-checkers/state-graph.js';
 import { formatState } from '../spec-checking/model-checkers/tla-value.js';
 import { specsAsked } from './spec-names.js';
-import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { printBuiltInNotice } from './built-in-notice.js';
@@ -112,8 +111,8 @@ async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<n
   if (failed > 0) return EXIT.bug;
   // A scenario need not use every spec.
   if (modules.every(({ statesVisited }) => statesVisited === 0))
-    throw new UsageError(
-      `no run of ${plan.scenarios.join(', ')} took a step of ${modules.map(({ module }) => module).join(', ')}; choose another --scenario, or more --seeds`,
+    process.stderr.write(
+      `no run of ${plan.scenarios.join(', ')} took a step of ${modules.map(({ module }) => module).join(', ')}; choose another --scenario, or more --seeds\n`,
     );
   return EXIT.clean;
 }
