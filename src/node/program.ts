@@ -1,6 +1,7 @@
 /** Runs an entry module as `node file` would: with modules, globals and a `process` of its own, until it ends. */
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
+import { parseEnv } from 'node:util';
 import type { ProgramOptions, RunningProcess } from '../core/environment.js';
 import { filesOf, mount } from './fs/files.js';
 import type { Agents } from './http/http.js';
@@ -52,6 +53,7 @@ export async function runProgram(entry: EntryFile, options: ProgramOptions, runn
     },
   });
   process.getBuiltinModule = (name) => (isBuiltin(name) ? loader.provided(name) : undefined);
+  process.loadEnvFile = (file = '.env') => void Object.assign(process.env, { ...parseEnv(files.readFileSync(file, 'utf8')), ...process.env });
   Object.defineProperty(process, 'mainModule', { get: () => loader.mainModule, configurable: true });
   let isSettled = false;
   process.endWhenIdle(() => isSettled);

@@ -99,6 +99,10 @@ const PROJECTS: Readonly<Record<string, Files>> = {
     '../node_modules/hoisted/package.json': '{ "name": "hoisted" }',
     '../node_modules/hoisted/index.js': "module.exports = require('fs').readdirSync(__dirname).join();",
   },
+  'a file of environment variables': {
+    'main.cjs': "process.setSourceMapsEnabled(true); process.env.A = 'kept'; process.loadEnvFile(__dirname + '/.env'); console.log(process.env.A, process.env.B);",
+    '.env': 'A=1\nB="two words"',
+  },
   'global variables': {
     'main.cjs': `globalThis.fetch = () => 'wrapped'; global.settings = 1; sloppy = 2; Object.defineProperty(globalThis, 'fixed', { value: 3 }); globalThis[Symbol.for('s')] = 4;
       console.log(fetch(), settings, globalThis.sloppy, fixed, global[Symbol.for('s')], Object.hasOwn(globalThis, 'Array'), globalThis.process === process);

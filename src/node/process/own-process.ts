@@ -62,6 +62,7 @@ class Output extends Writable {
 export class OwnProcess extends EventEmitter {
   exitCode: number | string | undefined;
   getBuiltinModule: ((name: string) => unknown) | undefined;
+  loadEnvFile: ((path?: string | URL) => void) | undefined;
   readonly title = 'node';
   readonly pid: number;
   readonly ppid = 1;
@@ -170,6 +171,9 @@ export class OwnProcess extends EventEmitter {
 
   /** `sim.buggify` for a program that cannot import it: `process.buggify?.('name')` is undefined in production. */
   buggify = (point: string): boolean => this.#process.platform.buggify(point);
+
+  /** Stack traces always use the source maps of TypeScript. */
+  setSourceMapsEnabled = (): void => undefined;
 
   uptime = (): number => (this.#process.ambient.monotonicMicros() - this.#startedMicros) / 1e6;
 
