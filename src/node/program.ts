@@ -53,7 +53,8 @@ export async function runProgram(entry: EntryFile, options: ProgramOptions, runn
     },
   });
   process.getBuiltinModule = (name) => (isBuiltin(name) ? loader.provided(name) : undefined);
-  process.loadEnvFile = (file = '.env') => void Object.assign(process.env, { ...parseEnv(files.readFileSync(file, 'utf8')), ...process.env });
+  process.loadEnvFile = (file = '.env') =>
+    void Object.assign(process.env, { ...parseEnv(files.readFileSync(file, 'utf8')), ...process.env });
   Object.defineProperty(process, 'mainModule', { get: () => loader.mainModule, configurable: true });
   let isSettled = false;
   process.endWhenIdle(() => isSettled);

@@ -5,7 +5,7 @@ import type { Host } from './host.js';
 
 const MILLE = 1_000;
 
-export class Link {
+class Link {
   isCut = false;
   latencyMicros: Micros | undefined;
   #lossPerMille = 0;

@@ -2,7 +2,7 @@
 import { checkPrimeSync, createECDH, createPrivateKey, type KeyObject } from 'node:crypto';
 import type { Random } from '../../core/ports.js';
 
-export interface Curve {
+interface Curve {
   /** In JWK and Web Crypto. */
   readonly name: string;
   readonly openssl: string;
@@ -26,7 +26,7 @@ const PLAIN_KEYS: Readonly<Record<string, readonly [header: string, bytes: numbe
 
 const RSA_BITS_MIN = 512;
 
-export const curveOf = (name: unknown): Curve | undefined => CURVES.find((curve) => curve.name === name || curve.openssl === name);
+const curveOf = (name: unknown): Curve | undefined => CURVES.find((curve) => curve.name === name || curve.openssl === name);
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
 const numberOf = (bytes: Uint8Array): bigint => BigInt(`0x${Buffer.from(bytes).toString('hex')}`);

@@ -100,7 +100,8 @@ const PROJECTS: Readonly<Record<string, Files>> = {
     '../node_modules/hoisted/index.js': "module.exports = require('fs').readdirSync(__dirname).join();",
   },
   'a file of environment variables': {
-    'main.cjs': "process.setSourceMapsEnabled(true); process.env.A = 'kept'; process.loadEnvFile(__dirname + '/.env'); console.log(process.env.A, process.env.B);",
+    'main.cjs':
+      "process.setSourceMapsEnabled(true); process.env.A = 'kept'; process.loadEnvFile(__dirname + '/.env'); console.log(process.env.A, process.env.B);",
     '.env': 'A=1\nB="two words"',
   },
   'global variables': {

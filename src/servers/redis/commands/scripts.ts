@@ -65,7 +65,7 @@ const messageOf = (value: LuaValue): string => {
   return typeof error === 'string' ? error : 'ERR unknown error';
 };
 
-export class Scripts {
+class Scripts {
   readonly #lua = new Lua();
   /** Each script has the same random numbers, as on a real server. */
   readonly #resetRandom = this.#lua.compile('math.randomseed(0)', 'prelude');
