@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
-import { stackOf } from '../../src/simulation/event-stacks.js';
+import { requestOf, stackOf } from '../../src/simulation/event-stacks.js';
 import { toEach, type TraceEvent, type TraceListener } from '../../src/core/trace.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
@@ -39,19 +39,25 @@ function lineIn(stack: string, withBuiltIn: boolean): string | undefined {
   return undefined;
 }
 
-/** A recorder that adds the emitting line to each event of a program. */
-function recordSources(event: TraceEvent): void {
-  if (event.node === '' || event.body.type === 'send' || event.body.type === 'deliver') return;
+/** Adds the emitting line to an event of a program. @param writes the stacks of the writes to connections so far, by the index of their event */
+function recordSource(event: TraceEvent, writes: Map<number, Error>): void {
+  const { type } = event.body;
+  if (event.node === '' || type === 'deliver' || (type === 'send' && !('port' in event.body))) return;
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = FRAMES_MAX;
-  const { stack = '' } = new Error('where');
+  const here = new Error('where');
   Error.stackTraceLimit = limit;
-  const thrown = stackOf(event.body);
+  // Formatting a stack costs more than taking it, and few writes are asked for.
+  if (type === 'send') return void writes.set(event.index, here);
+  const { stack = '' } = here;
+  const thrown = stackOf(event.body) ?? writes.get(requestOf(event.body) ?? -1)?.stack;
   // This runs in an event of a simulated process, where the guard would refuse to read the current folder.
   const line = unguarded(() => userLine(thrown ?? stack) ?? lineIn(stack, true));
   if (line !== undefined) event.source = line;
 }
 
 /** Adds to each recorded event the line that emitted it, and what its project and scenario say about it. */
-export const recorderOf = (scenario: Described, { events }: Pick<Catalogue, 'events'> = {}): TraceListener =>
-  toEach([recordSources, describerOf(scenario, events)]);
+export function recorderOf(scenario: Described, { events }: Pick<Catalogue, 'events'> = {}): TraceListener {
+  const writes = new Map<number, Error>();
+  return toEach([(event) => recordSource(event, writes), describerOf(scenario, events)]);
+}

@@ -61,6 +61,8 @@ export interface RunningProcess {
   judgeRequest(from: NodeId, operation: string): ServiceVerdict | undefined;
   /** From now on an error of this process fails the run, whatever its restart policy. For servers whose errors mean that they cannot simulate. */
   failRunOnError(): void;
+  /** While bytes of a connection are handed to the program: the index of the trace event that sent them. */
+  sentBy(): number;
   /** What a fault does to an operation of the PostgreSQL server in this process. */
   judgeSql(operation: SqlOperation): SqlVerdict | undefined;
   /** Whether a fault fails this lookup of the name of another host. */

@@ -295,6 +295,7 @@ export class Machine {
       expiresAfter: (micros) => kernel.steps?.expiresAfter(micros),
       exit: (code) => exited(process, code),
       judgeRequest: (from, operation) => this.#judgeRequest(process, from, operation),
+      sentBy: () => kernel.cause,
       failRunOnError: () => {
         process.failsRun = true;
       },

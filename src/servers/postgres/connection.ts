@@ -73,6 +73,7 @@ export class Connection {
   }
 
   #receive(bytes: Buffer): void {
+    const sent = this.#shared.process.sentBy();
     let last = '';
     for (const message of this.#requests.read(bytes)) {
       if (this.#isClosed) return;
@@ -83,15 +84,15 @@ export class Connection {
       else if (last === 'begin') this.#accept(message);
       else if (last === 'cancel') this.#shared.cluster.connect({ data: () => undefined, end: () => this.#end() }).write(message.message);
       else if (last === 'X' || last === 'invalid') this.#end();
-      else if (!this.#forward(message)) return;
+      else if (!this.#forward(message, sent)) return;
     }
     // The data of COPY is held back until its end, because each part would cost a replay.
     if (last !== 'd') this.#flush();
   }
 
   /** False if a fault has killed the server. */
-  #forward(message: Message): boolean {
-    const statement = this.#statements.fromClient(message);
+  #forward(message: Message, sent: number): boolean {
+    const statement = this.#statements.fromClient(message, sent);
     if (statement !== undefined && !this.#begin(statement)) return false;
     this.#unsent.push(message.message);
     if (message.type === 'Q' || message.type === 'S') this.#flush();

@@ -1,6 +1,7 @@
 /** What a PostgreSQL host writes into the trace. No event of a client shows its statements, so reports need these. */
 import { describeEvent, type EventDescription } from '../../core/event-descriptions.js';
 import type { ProgramEvent, Tracer } from '../../core/ports.js';
+import { keepRequest } from '../../simulation/event-stacks.js';
 import type { Outcome, Statement } from './statements.js';
 
 /** Characters that an event keeps. */
@@ -74,7 +75,7 @@ export class ServerEvents {
     this.#tracer = tracer;
   }
 
-  ended(origin: Origin, { sql, values, tags, firstRows, error }: Outcome): void {
+  ended(origin: Origin, { sql, values, tags, firstRows, error, sent }: Outcome): void {
     const event: StatementEvent = {
       type: 'handle',
       ...origin,
@@ -85,14 +86,15 @@ export class ServerEvents {
       rows: firstRows.map(shown),
       ...(error === undefined ? {} : { sqlstate: error.code }),
     };
-    this.#emit(event, error === undefined ? STATEMENT : FAILED_STATEMENT);
+    this.#emit(event, error === undefined ? STATEMENT : FAILED_STATEMENT, sent);
   }
 
   waits(origin: Origin, statement: Statement | undefined, blockers: readonly Origin[]): void {
-    this.#emit<WaitEvent>({ type: 'postgres.wait', ...origin, body: oneLine(statement?.sql ?? ''), blockers }, WAIT);
+    this.#emit<WaitEvent>({ type: 'postgres.wait', ...origin, body: oneLine(statement?.sql ?? ''), blockers }, WAIT, statement?.sent);
   }
 
-  #emit<Event extends ProgramEvent>(event: Event, description: EventDescription<Event>): void {
+  #emit<Event extends ProgramEvent>(event: Event, description: EventDescription<Event>, sent: number | undefined): void {
+    if (sent !== undefined) keepRequest(event, sent);
     describeEvent(event, description);
     this.#tracer.emit(event);
   }

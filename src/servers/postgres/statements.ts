@@ -7,6 +7,8 @@ const ROWS_MAX = 3;
 export interface Statement {
   readonly sql: string;
   readonly values: readonly (Buffer | null)[];
+  /** The index of the event in which the client sent it. */
+  readonly sent?: number | undefined;
 }
 
 export interface Outcome extends Statement {
@@ -40,7 +42,7 @@ export class Statements {
   }
 
   /** Returns the statement that the message starts, if any. */
-  fromClient(message: Message): Statement | undefined {
+  fromClient(message: Message, sent?: number): Statement | undefined {
     const { type } = message;
     const fields = new Fields(message);
     let statement: Statement;
@@ -59,7 +61,7 @@ export class Statements {
     else if (type === 'S') statement = this.#last;
     else return undefined;
     this.#last = statement;
-    this.#pending.push({ type, sql: statement.sql, values: statement.values });
+    this.#pending.push({ type, sql: statement.sql, values: statement.values, sent });
     return type === 'Q' || type === 'E' ? statement : undefined;
   }
 
@@ -80,8 +82,8 @@ export class Statements {
     return first.type === 'E' ? this.#end(first) : undefined;
   }
 
-  #end({ sql, values }: Statement): Outcome {
-    const outcome = { sql, values, tags: this.#tags, firstRows: this.#firstRows };
+  #end({ sql, values, sent }: Statement): Outcome {
+    const outcome = { sql, values, sent, tags: this.#tags, firstRows: this.#firstRows };
     [this.#tags, this.#firstRows] = [[], []];
     return outcome;
   }
