@@ -101,7 +101,7 @@ const PROJECTS: Readonly<Record<string, Files>> = {
   },
   'a file of environment variables': {
     'main.cjs':
-      "process.setSourceMapsEnabled(true); process.env.A = 'kept'; process.loadEnvFile(__dirname + '/.env'); console.log(process.env.A, process.env.B);",
+      "process.setSourceMapsEnabled(true); process.env.A = 'kept'; process.loadEnvFile(__dirname + '/.env'); console.log(process.env.A, process.env.B, typeof process.umask());",
     '.env': 'A=1\nB="two words"',
   },
   'global variables': {

@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events';
 import { Readable, Writable } from 'node:stream';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
+import { UMASK } from '../fs/contents.js';
 import { WORKING_DIRECTORY } from '../loader/places.js';
 
 /** Thrown by `process.exit`, which never returns. The process is gone by then, so nothing else that it does has an effect. */
@@ -27,7 +28,6 @@ const SHARED = [
   'memoryUsage',
   'platform',
   'release',
-  'umask',
   'version',
   'versions',
 ] as const;
@@ -171,6 +171,9 @@ export class OwnProcess extends EventEmitter {
 
   /** `sim.buggify` for a program that cannot import it: `process.buggify?.('name')` is undefined in production. */
   buggify = (point: string): boolean => this.#process.platform.buggify(point);
+
+  /** The mask is fixed. The simulated disk lets every process read and write every file. */
+  umask = (): number => UMASK;
 
   /** Stack traces always use the source maps of TypeScript. */
   setSourceMapsEnabled = (): void => undefined;
