@@ -12,7 +12,6 @@ import { checkNodeConfig } from '../../src/real/node-config.js';
 import { partsOf } from '../cases/project-parts.js';
 import { prepareHere } from '../testing/run-here.js';
 import * as library from './index.js';
-import { wal } from './invariants.js';
 import * as actorSimulation from './kelpie-simulation.js';
 import * as kelpie from './kelpie.js';
 import * as real from './real.js';
@@ -128,7 +127,17 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
       return seen;
     },
     base: { ...CRASHES, lossPercent: 20 },
-    changes: { ...SETTINGS, timeoutMs: 1, invariants: [wal] },
+    changes: { ...SETTINGS, timeoutMs: 1, invariants: [violated] },
+  },
+  check: {
+    async observe(options) {
+      const seen: string[] = [];
+      const scenario = simulation('options', pings((line) => seen.push(line)));
+      await library.check(scenario, options);
+      return seen;
+    },
+    base: { ...CRASHES, seeds: SEEDS },
+    changes: { ...SETTINGS, seeds: SEEDS + 1, keep: [77] },
   },
   'sim.host': {
     observe: (options) =>
@@ -361,6 +370,13 @@ file('program.cjs', "console.log(process.env.MODE, process.argv[2], require('nod
 
 /** Options that need real ports, commands or several runs to show their effect, with the test that uses each. */
 const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'sim.host': {
+    modules: 'src/node/loader/loader.test.ts',
+    ports: 'src/node/program-features.test.ts',
+    addons: 'src/node/program-features.test.ts',
+  },
+  // It shares them with simTest, whose cases are below.
+  check: { timeoutMs: 'runner/entries/options.test.ts', invariants: 'runner/entries/options.test.ts' },
   simulate: { drain: 'src/sim/simulate.test.ts', prints: 'runner/testing/sim-test.command.test.ts' },
   connect: {
     nodes: 'src/kelpie/hosting/hosting.test.ts',

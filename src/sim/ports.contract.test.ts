@@ -59,6 +59,7 @@ class World {
         count: (name, amount) => this.counters.set(name, (this.counters.get(name) ?? 0) + amount),
         crashed: (_, error) => this.#fail(error),
         exited: () => true,
+        serviceKind: () => undefined,
       });
       machine.boot('start');
     }

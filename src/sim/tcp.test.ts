@@ -227,7 +227,7 @@ describe('a peer', () => {
     const world = worldOf();
     const server = world.boot('server');
     const { ear, connection } = await connectedTo(server, world);
-    world.network.cut('client', 'server');
+    world.network.links.change('client', 'server', { isCut: true });
     connection.send(bytes('lost'), none);
     connection.send(bytes('also lost'), none);
     await world.kernel.run();
