@@ -8,7 +8,7 @@ import { commandOf } from './runner-command.js';
 
 keepStandIns();
 const [{ scenario, options, file, words }] = (await once(process, 'message')) as [CheckOrder];
-// Also when the test runner has given up.
+// The test runner may give up first.
 process.once('disconnect', () => process.exit());
 let answer: CheckAnswer = {};
 try {
