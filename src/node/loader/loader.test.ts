@@ -99,6 +99,10 @@ const PROJECTS: Readonly<Record<string, Files>> = {
     '../node_modules/hoisted/package.json': '{ "name": "hoisted" }',
     '../node_modules/hoisted/index.js': "module.exports = require('fs').readdirSync(__dirname).join();",
   },
+  'names of Node that are imported and never used, and lines without semicolons': {
+    'main.mjs':
+      "import { chdir, getuid } from 'node:process'; import { runMain } from 'node:module'; export const one = () => {}\n[1].forEach((n) => console.log(n))",
+  },
   'a file of environment variables': {
     'main.cjs':
       "process.setSourceMapsEnabled(true); process.env.A = 'kept'; process.loadEnvFile(__dirname + '/.env'); console.log(process.env.A, process.env.B, typeof process.umask());",

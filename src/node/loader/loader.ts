@@ -158,7 +158,7 @@ export class Loader {
 
   #open(id: string): Linkable {
     const path = withoutQuery(id);
-    if (!path.startsWith('/')) return exportsOf(() => this.provided(id));
+    if (!path.startsWith('/')) return exportsOf(() => this.provided(id), id);
     if (/\.(?:json|node)$/.test(path)) return exportsOf(() => this.#commonJs.load(path, false));
     const file = this.#file(path);
     if (file.links === undefined) {
@@ -196,11 +196,11 @@ export class Loader {
   }
 }
 
-/** A module whose names are known only from its value. */
-function exportsOf(load: () => unknown): OtherModule {
+/** A module whose names are known only from its value. @param builtin has further names, which may be imported although they are not simulated */
+function exportsOf(load: () => unknown, builtin = ''): OtherModule {
   let names: ReadonlySet<string> | undefined;
   return {
-    names: () => (names ??= new Set(['default', ...Object.keys(load() ?? {})])),
+    names: () => (names ??= new Set(['default', ...Object.keys(load() ?? {}), ...Object.keys(process.getBuiltinModule(builtin) ?? {})])),
     load: () => {
       const exports = load() as Readonly<Record<string, unknown>>;
       return (name) => (name === 'default' ? exports : exports[name]);

@@ -221,6 +221,8 @@ class Rewriting {
     const isExport = statement.type === 'ExportNamedDeclaration' || statement.type === 'ExportDefaultDeclaration';
     const node = (isExport ? statement.declaration : statement) ?? statement;
     this.#visit(node, true);
+    // What was appended must not continue on the next line.
+    if (node.type === 'VariableDeclaration') this.#text.appendLeft(node.end, ';');
     const own = (node.type === 'FunctionDeclaration' || node.type === 'ClassDeclaration' ? node.id?.name : undefined) ?? DEFAULT;
     const index = own !== DEFAULT || statement.type === 'ExportDefaultDeclaration' ? this.#getters.get(own) : undefined;
     if (index === undefined) return;
