@@ -306,9 +306,9 @@ describe('list', () => {
       readonly needs: readonly string[];
     };
     const faults = JSON.parse(kelpie('list', 'faults', '--json').stdout) as readonly Row[];
-    // The counts come from Kelpie's scenarios, which are no simulations and have no TCP.
+    // The counts come from Kelpie's scenarios, which are no simulations and have neither TCP nor PostgreSQL.
     const ofKelpie = faults.filter(
-      ({ id, needs }) => id !== 'crash/rare-steps' && !needs.includes('simulation') && !needs.includes('connections'),
+      ({ id, needs }) => id !== 'crash/rare-steps' && !needs.some((need) => ['simulation', 'connections', 'postgres'].includes(need)),
     );
     for (const { id, fired, hadEffect, scripted } of ofKelpie)
       expect({ id, shown: fired > 0 && hadEffect > 0 && hadEffect <= fired }).toEqual({ id, shown: !scripted });
