@@ -48,7 +48,7 @@ try {
     .split('\n')
     .slice(-1);
   const packed = join(folder, archive);
-  const wanted = ['vitest', 'typescript', '@types/node'].map((name) => `${name}@${devDependencies[name] ?? 'latest'}`);
+  const wanted = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg'].map((name) => `${name}@${devDependencies[name] ?? 'latest'}`);
 
   const project = install('project', packed, ...wanted);
   process.env['XDG_CACHE_HOME'] = join(folder, 'cache');
@@ -76,7 +76,10 @@ try {
   for (const [number, text] of modules.entries()) {
     writeFileSync(join(project, /^\/\/ ([\w.-]+\.ts)\n/.exec(text)?.[1] ?? `page-${number}.ts`), text);
   }
-  writeFileSync(join(project, 'bank.sim.ts'), modules.find((text) => text.includes("simulation('no deposit is lost'")) ?? '');
+  writeFileSync(
+    join(project, 'bank.sim.ts'),
+    modulesOf('docs/your-system.md').find((text) => text.includes("simulation('no deposit is lost'")) ?? '',
+  );
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(TSCONFIG));
   run(project, 'npx', 'tsc', '-p', '.');
   console.log(`${modules.length} examples compile in a strict project`);
