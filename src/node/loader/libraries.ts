@@ -1,5 +1,6 @@
 /** The libraries of the loader. Each is loaded on first use: a simulation without entry modules needs none, and a warm cache few. */
 import { createRequire } from 'node:module';
+import { UsageError } from '../../core/usage-error.js';
 
 interface Libraries {
   'cjs-module-lexer': typeof import('cjs-module-lexer');
@@ -23,5 +24,14 @@ const LOADERS: { readonly [Name in keyof Libraries]: () => unknown } = {
   'oxc-transform': () => require('oxc-transform'),
 };
 
-/** Reads the real disk, so call it while `loading`. */
-export const library = <Name extends keyof Libraries>(name: Name): Libraries[Name] => LOADERS[name]() as Libraries[Name];
+/** Reads the real disk, so call it while `loading`. Throws UsageError if the library's binary is not installed. */
+export function library<Name extends keyof Libraries>(name: Name): Libraries[Name] {
+  try {
+    return LOADERS[name]() as Libraries[Name];
+  } catch (error) {
+    if (!(error instanceof Error && error.message.includes('native binding'))) throw error;
+    throw new UsageError(
+      `programs are loaded with ${name}, whose binary for this platform is missing; install again without --omit=optional`,
+    );
+  }
+}
