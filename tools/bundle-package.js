@@ -27,6 +27,7 @@ const SHIPPED = ['faults', 'invariants', 'reports', 'runner', 'scenarios', 'spec
 const BENCH_ENTRIES = [
   'bench/main.ts',
   'bench/node-process.ts',
+  'bench/postgres-process.ts',
   'bench/search/main.ts',
   'bench/porcupine/compare.ts',
   'bench/porcupine/measure.ts',
