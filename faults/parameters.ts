@@ -83,12 +83,12 @@ export function parameters<F extends Readonly<Record<string, Field<TraceValue>>>
 /** True with this probability. */
 export const happens = ({ numerator, denominator }: Rate, random: Random): boolean => random.chance(numerator, denominator);
 
-/** Whether a fault hits this event: its server is one of `nodes`, and the draw with probability `rate` succeeds. */
+/** Whether a fault hits this event: its server is one of `nodes` or it comes from a client, and the draw with probability `rate` succeeds. */
 export const hits = (
-  event: { readonly node: NodeId },
+  event: { readonly node: NodeId; readonly isFromClient?: boolean },
   params: { readonly nodes: readonly NodeId[]; readonly rate: Rate },
   random: Random,
-): boolean => params.nodes.includes(event.node) && happens(params.rate, random);
+): boolean => (params.nodes.includes(event.node) || event.isFromClient === true) && happens(params.rate, random);
 
 /** An integer for which every order of magnitude is equally likely: 1 ms is as likely as 1 s. */
 function drawMagnitude(random: Random, min: number, max: number): number {

@@ -9,7 +9,7 @@ export const slowStart = judging('service', {
   core: false,
   ...parameters({ nodes: callers(), micros: amount(10_000, 30_000_000) }, LONG_EPISODE),
   judge(event, params, _random, elapsedMicros) {
-    if (!params.nodes.includes(event.node)) return undefined;
+    if (!(params.nodes.includes(event.node) || event.isFromClient === true)) return undefined;
     const cold = params.durationMicros - elapsedMicros;
     const micros = Math.floor((params.micros * cold) / params.durationMicros);
     return micros > 0 ? { kind: 'delay', micros } : undefined;

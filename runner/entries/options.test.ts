@@ -132,7 +132,10 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
   check: {
     async observe(options) {
       const seen: string[] = [];
-      const scenario = simulation('options', pings((line) => seen.push(line)));
+      const scenario = simulation(
+        'options',
+        pings((line) => seen.push(line)),
+      );
       await library.check(scenario, options);
       return seen;
     },

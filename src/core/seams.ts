@@ -114,6 +114,8 @@ export interface ServiceEvent {
   readonly operation: string;
   /** The service is a host that is not marked as `outside`. Only faults that the user has named act on it. */
   readonly isUnmarked?: boolean;
+  /** The caller is a client of a simulation. Faults name only servers, so each of them applies to it. */
+  readonly isFromClient?: boolean;
 }
 
 /** A host looks up the name of another one, or writes to a connection with it. */

@@ -50,6 +50,7 @@ export interface MachineOptions {
   readonly output: OutputHash;
   /** See `HostControl.serviceKind`. */
   serviceKind(): 'outside' | 'unmarked' | undefined;
+  isClient(node: NodeId): boolean;
   count(name: string, amount: number): void;
   readonly caveat: RunningProcess['caveat'];
   readonly reads: RunningProcess['reads'];
@@ -311,7 +312,14 @@ export class Machine {
     const { kernel } = this.#options;
     const kind = kernel.judge.active('service') && from !== this.node ? this.#options.serviceKind() : undefined;
     if (kind === undefined) return undefined;
-    const verdict = kernel.judge.ask({ seam: 'service', node: from, service: this.node, operation, isUnmarked: kind === 'unmarked' });
+    const verdict = kernel.judge.ask({
+      seam: 'service',
+      node: from,
+      service: this.node,
+      operation,
+      isUnmarked: kind === 'unmarked',
+      isFromClient: this.#options.isClient(from),
+    });
     if (verdict !== undefined) kernel.emit(process, { type: 'service', service: this.node, operation, outcome: outcomeOf(verdict) });
     return verdict;
   }

@@ -60,6 +60,7 @@ class World {
         crashed: (_, error) => this.#fail(error),
         exited: () => true,
         serviceKind: () => undefined,
+        isClient: () => false,
       });
       machine.boot('start');
     }

@@ -417,6 +417,7 @@ export class Simulation<Parts> {
           : 'printed',
       output: this.#output,
       serviceKind: () => this.#hosts.serviceKind(node),
+      isClient: (other) => this.#budget.clients?.includes(other) === true,
       // Like faults, buggify points are active only in the chaos phase.
       buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.oneIn(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),

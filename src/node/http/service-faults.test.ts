@@ -152,3 +152,16 @@ describe('a process', () => {
     ['schedule/event-loop-stall', ['is late']],
   ])('under %s', async (id, expected) => expect(await notedUnder([id], ticking)).toEqual(expected));
 });
+
+test('a client that calls a service gets its faults, as a server does', async () => {
+  const noted = await notedUnder(['service/error-5xx'], async (sim, note) => {
+    await sim.host('api', () => void http.createServer((_request, response) => response.end()).listen(80)).listening();
+    await sim.host('client', async (host) => {
+      for (let nth = 0; nth < 50; nth++) {
+        note(String((await fetch('http://api', { method: 'HEAD' })).status)[0] ?? '');
+        await host.sleep(100);
+      }
+    }).finished;
+  });
+  expect(noted).toEqual(['2', '5']);
+});
