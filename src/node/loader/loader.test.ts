@@ -1,5 +1,5 @@
 /** Programs print the same as hosts and in real Node. The first file of each project is its entry. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -167,6 +167,13 @@ test('a host may get other modules, and a replacement gets the original', async 
 test('modules on the disk of the host are loaded', async () => {
   const main = `require('fs').writeFileSync('/tmp/made.js', 'module.exports = 3'); console.log(require('./a.json'), require('./b'), require('/tmp/made'));`;
   expect(await printed({ 'main.js': main, 'a.json': '0' }, { files: { 'a.json': '1', 'b.json': '2' } })).toEqual(['1 2 3']);
+});
+
+test('a module may be a named pipe', async () => {
+  const root = projectWith({ 'main.cjs': "console.log(require('./piped.cjs'))" });
+  execFileSync('mkfifo', ['piped.cjs'], { cwd: root });
+  const writer = spawn('sh', ['-c', 'echo module.exports = 1 > piped.cjs'], { cwd: root });
+  expect(await printedBy(join(root, 'main.cjs')).finally(() => writer.kill())).toEqual(['1']);
 });
 
 test('transformed files are cached by their content', async () => {

@@ -1,4 +1,6 @@
 /** Finds the real file that a specifier names, by Node's rules. The project's own files may also import as TypeScript and bundlers allow. */
+import { existsSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import type { NapiResolveOptions, ResolverFactory } from 'oxc-resolver';
 import { library } from './libraries.js';
 
@@ -13,6 +15,12 @@ const OWN_FILES: NapiResolveOptions = {
 export const isPackaged = (path: string): boolean => /[\\/]node_modules[\\/]/.test(path);
 export const isTyped = (path: string): boolean => /\.(?:[cm]?ts|tsx)$/.test(path);
 
+/** Node reads a module from a named pipe too. The resolver finds only regular files. */
+function pipeAt(specifier: string, from: string): string | undefined {
+  const path = resolve(dirname(from), specifier);
+  return specifier.startsWith('.') && existsSync(path) && statSync(path).isFIFO() ? path : undefined;
+}
+
 export class Resolution {
   #base: ResolverFactory | undefined;
   readonly #resolvers = new Map<string, ResolverFactory>();
@@ -23,7 +31,7 @@ export class Resolution {
     const by = (tried: Manner, hasPaths: boolean): string | undefined =>
       this.#resolver(tried, isOwn, hasPaths).resolveFileSync(from, specifier).path;
     // A tsconfig.json that cannot be read must not hide the packages.
-    const found = (isOwn && isTyped(from) ? by(manner, true) : undefined) ?? by(manner, false);
+    const found = (isOwn && isTyped(from) ? by(manner, true) : undefined) ?? by(manner, false) ?? pipeAt(specifier, from);
     // TypeScript that is compiled to CommonJS may import a package that only has ES modules.
     return found ?? (isTyped(from) && manner === 'require' ? by('import', false) : undefined);
   }
