@@ -1,6 +1,7 @@
 /** What programs use besides modules and sockets, and the options of their hosts. */
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { draw, simulate } from '../../runner/entries/library.js';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
 import type { Run } from '../core/run.js';
 import { resultOf } from './fixtures/result-of.js';
@@ -111,6 +112,13 @@ test('new keys work, and follow the seed', async () => {
   expect(first.logs.flat()).toEqual([expect.stringMatching(/^true /), expect.stringMatching(/^true /)]);
   expect(first.logs[0]).not.toEqual(first.logs[1]);
   expect(again.logs).toEqual(first.logs);
+});
+
+test('a program that prints a stack has the same trace with both ways to drain microtasks', async () => {
+  const entry = entryOf("setTimeout(() => Promise.resolve().then(() => console.error(new Error('logged').stack)), 1);");
+  const scenario = simulation('tried', async (sim) => void (await sim.host('one', entry).finished));
+  const hashWith = async (drain: 'auto' | 'fallback') => (await simulate(draw(1, scenario), { scenario, drain })).run.traceHash;
+  expect(await hashWith('auto')).toBe(await hashWith('fallback'));
 });
 
 test('the transports of pino run', async () => {

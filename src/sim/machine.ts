@@ -18,7 +18,7 @@ import type { Seams, ServiceVerdict } from '../core/seams.js';
 import type { SimServices } from './services.js';
 import type { SimTcp } from './tcp.js';
 import { UsageError } from '../core/usage-error.js';
-import type { OutputHash } from '../core/printed-output.js';
+import { comparableOutput, type OutputHash } from '../core/printed-output.js';
 import type { ProcessTimer } from '../core/ambient.js';
 import { outcomeOf } from './service-verdicts.js';
 
@@ -193,7 +193,8 @@ export class Machine {
         output.add(this.node, text);
         if (logs === 'printed') return true;
         this.logs.push(text);
-        kernel.trace(process, { type: 'log' }, text);
+        // The number of frames in a stack depends on how the simulator was called, so a line that is only a frame is no event.
+        if (text === '' || comparableOutput(text) !== '') kernel.trace(process, { type: 'log' }, text);
         return logs === 'kept and printed';
       },
     };
