@@ -23,7 +23,7 @@ async function runOf(program: SimulationProgram, script: readonly FaultDraw[] = 
   return { ...observed, labelsOf };
 }
 
-/** Two orders. `seen` gets what the bank has charged and what the customer was told. */
+/** Two orders. `seen` gets what the bank has charged and the responses that the customer got. */
 const shop =
   (seen: string[] = []): SimulationProgram =>
   async (sim) => {

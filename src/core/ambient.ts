@@ -15,7 +15,7 @@ export interface Ambient {
   after(micros: number, callback: () => void): ProcessTimer;
   /**
    * One object for each incarnation of a process. The guard stores the state of a process (timer numbers, time origin, performance marks)
-   * by this object, so a restarted process starts anew.
+   * by this object, so a restarted process starts without it.
    */
   readonly random: Random;
   /** Does real work while simulated time stands still. */
@@ -35,12 +35,12 @@ export interface ProcessTimer extends Timer {
 
 export type Callable = (this: unknown, ...args: unknown[]) => unknown;
 
-/** One call of a stand-in by a simulated process. */
+/** One call of a replaced function by a simulated process. */
 export interface Call {
   readonly ambient: Ambient;
   readonly original: Callable;
   readonly receiver: unknown;
   readonly args: readonly unknown[];
-  /** Set if called with `new`. It is the original if `new` was applied to the stand-in itself. */
+  /** Set if called with `new`. It is the original if `new` was applied to the replacement itself. */
   readonly newTarget: Callable | undefined;
 }

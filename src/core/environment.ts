@@ -93,7 +93,7 @@ export interface ProgramOptions {
 
 export interface Environment {
   /**
-   * The program of an entry module. Each process that it is called for runs it anew, and resolves to its exit code. Throws UsageError for a module
+   * The program of an entry module. Each process that it is called for runs it from the start, and resolves to its exit code. Throws UsageError for a module
    * that does not exist or compile. Paths are relative to the file that called `called`.
    */
   program(path: string, options: ProgramOptions, called: (...args: never) => unknown): (process: RunningProcess) => Promise<number>;

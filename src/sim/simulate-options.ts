@@ -20,7 +20,7 @@ export interface RunConformance {
 }
 
 /**
- * Keeps a run as it is up to a moment, and draws everything later anew: all chance, and when the faults begin that have not begun yet. Many
+ * Keeps a run as it is up to a moment, and generates everything later again: all chance, and when the faults begin that have not begun yet. Many
  * such continuations show how likely a failure was at that moment.
  */
 export interface Redraw {
