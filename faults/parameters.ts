@@ -83,12 +83,17 @@ export function parameters<F extends Readonly<Record<string, Field<TraceValue>>>
 /** True with this probability. */
 export const happens = ({ numerator, denominator }: Rate, random: Random): boolean => random.chance(numerator, denominator);
 
-/** Whether a fault hits this event: its server is one of `nodes` or it comes from a client, and the draw with probability `rate` succeeds. */
-export const hits = (
-  event: { readonly node: NodeId; readonly isFromClient?: boolean },
-  params: { readonly nodes: readonly NodeId[]; readonly rate: Rate },
-  random: Random,
-): boolean => (params.nodes.includes(event.node) || event.isFromClient === true) && happens(params.rate, random);
+interface OfNode {
+  readonly node: NodeId;
+  readonly isFromClient?: boolean;
+}
+
+/** Whether a fault on these servers applies to this event: it is one of theirs, or it comes from a client. */
+export const concerns = (event: OfNode, nodes: readonly NodeId[]): boolean => nodes.includes(event.node) || event.isFromClient === true;
+
+/** Whether a fault hits this event: it concerns `nodes`, and the draw with probability `rate` succeeds. */
+export const hits = (event: OfNode, params: { readonly nodes: readonly NodeId[]; readonly rate: Rate }, random: Random): boolean =>
+  concerns(event, params.nodes) && happens(params.rate, random);
 
 /** An integer for which every order of magnitude is equally likely: 1 ms is as likely as 1 s. */
 function drawMagnitude(random: Random, min: number, max: number): number {

@@ -1,6 +1,6 @@
 /** The service has just started: its answers are slow at first and reach normal speed when the episode ends. */
 import { judging } from '../../src/core/fault.js';
-import { amount, callers, LONG_EPISODE, parameters } from '../parameters.js';
+import { amount, callers, concerns, LONG_EPISODE, parameters } from '../parameters.js';
 
 export const slowStart = judging('service', {
   id: 'service/slow-start',
@@ -9,7 +9,7 @@ export const slowStart = judging('service', {
   core: false,
   ...parameters({ nodes: callers(), micros: amount(10_000, 30_000_000) }, LONG_EPISODE),
   judge(event, params, _random, elapsedMicros) {
-    if (!(params.nodes.includes(event.node) || event.isFromClient === true)) return undefined;
+    if (!concerns(event, params.nodes)) return undefined;
     const cold = params.durationMicros - elapsedMicros;
     const micros = Math.floor((params.micros * cold) / params.durationMicros);
     return micros > 0 ? { kind: 'delay', micros } : undefined;

@@ -1,10 +1,10 @@
 /** Finds an entry module and its project, when a simulation names it. */
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { ProgramOptions } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
 import { loading } from '../../sim/guard/gate.js';
+import { pathOf } from './commonjs.js';
 import { Project } from './project.js';
 import { projectFolder } from './project-folder.js';
 
@@ -24,7 +24,7 @@ export function fileOfCaller(called: (...args: never) => unknown): string | unde
   Error.captureStackTrace(holder, called);
   const [, address] = FRAME.exec(holder.stack?.split('\n')[1]?.trim() ?? '') ?? [];
   if (address === undefined) return undefined;
-  return address.startsWith('file:') ? fileURLToPath(address) : address;
+  return pathOf(address);
 }
 
 function folderOfCaller(called: (...args: never) => unknown): string | undefined {
@@ -36,7 +36,7 @@ function folderOfCaller(called: (...args: never) => unknown): string | undefined
 const withSource = (path: string): readonly string[] => [path, path.replace(/\.([cm]?)js$/, '.$1ts')];
 
 function locate(name: string, called: (...args: never) => unknown, what: string): string {
-  const given = name.startsWith('file:') ? fileURLToPath(name) : name;
+  const given = pathOf(name);
   const folders = [...new Set([folderOfCaller(called) ?? process.cwd(), process.cwd()])];
   const found = folders.flatMap((folder) => withSource(resolve(folder, given))).find((path) => existsSync(path));
   if (found === undefined) throw new UsageError(`there is no ${what} '${name}' in ${folders.join(' or ')}`);
