@@ -48,6 +48,7 @@ export { check } from './check.js';
 export type { CheckOptions } from '../testing/check.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
+export type { RedisMethods, RedisValue } from '../../src/servers/redis/handle.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';
 export { simulation } from '../../src/node/simulation.js';
 export type { Simulation } from '../../src/simulation/simulation.js';

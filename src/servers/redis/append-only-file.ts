@@ -1,10 +1,12 @@
 /** The file from which a restarted server has its keys again: every command that changed one, with what else its effect depends on. */
-import fs from 'node:fs';
+import type nodeFs from 'node:fs';
+import type { RunningProcess } from '../../core/environment.js';
+import { filesOf } from '../../node/fs/files.js';
 import { CommandReader } from './command-reader.js';
 import { encode, ReplyError } from './reply.js';
 
 const PATH = 'appendonly.aof';
-const SYNC_MS = 1_000;
+const SYNC_MICROS = 1_000_000;
 
 /** When written commands are synced to the disk: before they are answered, within a second, or never. */
 export const APPEND_ONLY = ['always', 'everysec', 'no'] as const;
@@ -25,15 +27,19 @@ const encoded = ({ at, database, random, commands }: AppendedCommands): string =
 
 export class AppendOnlyFile {
   readonly #appendOnly: AppendOnly;
+  readonly #process: RunningProcess;
+  readonly #fs: typeof nodeFs;
   readonly #file: number;
   #willSync = false;
 
-  constructor(appendOnly: AppendOnly) {
+  constructor(process: RunningProcess, appendOnly: AppendOnly) {
+    this.#process = process;
+    this.#fs = filesOf(process, () => undefined);
     this.#appendOnly = appendOnly;
-    this.#file = fs.openSync(PATH, 'a+');
-    const folder = fs.openSync('.', 'r');
-    fs.fsyncSync(folder);
-    fs.closeSync(folder);
+    this.#file = this.#fs.openSync(PATH, 'a+');
+    const directory = this.#fs.openSync('.', 'r');
+    this.#fs.fsyncSync(directory);
+    this.#fs.closeSync(directory);
   }
 
   /** Returns what is in the file, and cuts off an end that a crash has damaged. */
@@ -42,7 +48,7 @@ export class AppendOnlyFile {
     let head: readonly number[] | undefined;
     let commands: (readonly string[])[] = [];
     try {
-      for (const words of new CommandReader().read(fs.readFileSync(PATH))) {
+      for (const words of new CommandReader().read(this.#fs.readFileSync(PATH))) {
         if (head === undefined) head = words.map(Number);
         else commands.push(words);
         const [at = Number.NaN, database = 0, random = 0, count = 0] = head;
@@ -54,18 +60,18 @@ export class AppendOnlyFile {
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
     }
-    fs.ftruncateSync(this.#file, found.map(encoded).join('').length);
+    this.#fs.ftruncateSync(this.#file, found.map(encoded).join('').length);
     return found;
   }
 
   append(commands: AppendedCommands): void {
-    fs.writeSync(this.#file, Buffer.from(encoded(commands), 'latin1'));
-    if (this.#appendOnly === 'always') fs.fsyncSync(this.#file);
+    this.#fs.writeSync(this.#file, Buffer.from(encoded(commands), 'latin1'));
+    if (this.#appendOnly === 'always') this.#fs.fsyncSync(this.#file);
     if (this.#appendOnly !== 'everysec' || this.#willSync) return;
     this.#willSync = true;
-    setTimeout(() => {
+    this.#process.ambient.after(SYNC_MICROS, () => {
       this.#willSync = false;
-      fs.fsyncSync(this.#file);
-    }, SYNC_MS);
+      this.#fs.fsyncSync(this.#file);
+    });
   }
 }

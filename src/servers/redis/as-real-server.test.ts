@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasRedis, type RedisServer, startRedis } from '../../fixtures/redis-server.js';
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
+import type { RunningProcess } from '../../core/environment.js';
 
 /** `REDIS_RUNS` and `REDIS_SEED` try more sequences, and others. */
 const RUNS = Number(process.env.REDIS_RUNS ?? 200);
@@ -349,12 +350,26 @@ function exchanging(send: (bytes: Buffer) => void): { readonly exchange: Exchang
   };
 }
 
+/** Real time, since the real server runs beside it. */
+const REAL_PROCESS = {
+  step: () => true,
+  expiresAfter: () => undefined,
+  ambient: {
+    wallMicros: () => Date.now() * 1_000,
+    after: (micros: number, callback: () => void) => {
+      const timer = setTimeout(callback, micros / 1_000);
+      return { cancel: () => clearTimeout(timer) };
+    },
+  },
+} as unknown as RunningProcess;
+
 function simulated(): Exchange {
   const session: Session = new Session(
-    new RedisState(6379),
+    new RedisState(REAL_PROCESS, 6379),
     (bytes) => receive(bytes),
     () => undefined,
   );
+  session.open();
   const { exchange, receive } = exchanging((bytes) => session.receive(bytes));
   return exchange;
 }

@@ -1,5 +1,6 @@
 /** What the connections of a server share. */
 import type { RunningProcess } from '../../core/environment.js';
+import type { Timer } from '../../core/ports.js';
 import type { AppendOnlyFile } from './append-only-file.js';
 import { Keyspace } from './keyspace.js';
 import type { Connection } from './connection.js';
@@ -32,19 +33,19 @@ export class RedisState {
     ['timeout', '0'],
   ]);
   /** In milliseconds since 1970. */
-  readonly now = (): number => this.#replayedAt ?? Date.now();
+  readonly now = (): number => this.#replayedAt ?? Math.floor(this.process.ambient.wallMicros() / 1_000);
   /** At least 0 and below 1. */
   readonly random = (): number => {
     this.#random = (Math.imul(this.#random, MULTIPLIER) + INCREMENT) >>> 0;
     return this.#random / 2 ** 32;
   };
-  readonly startedAt = Date.now();
+  readonly startedAt: number;
   readonly port: number;
   /** Made by the first script. */
   scripts: { withSource(words: readonly string[]): readonly string[] } | undefined;
   commands = 0;
-  /** Learns of commands and TTLs, for faults at steps. */
-  process: Pick<RunningProcess, 'step' | 'expiresAfter'> | undefined;
+  /** The source of time, because the handle runs commands while another process is current. */
+  readonly process: RunningProcess;
   #sessions = 0;
   readonly #changed = new Map<Keyspace, Set<string>>();
 
@@ -53,14 +54,17 @@ export class RedisState {
   #changes = 0;
   readonly #file: AppendOnlyFile | undefined;
 
-  constructor(port: number, file?: AppendOnlyFile) {
+  constructor(process: RunningProcess, port: number, file?: AppendOnlyFile) {
+    this.process = process;
+    this.startedAt = this.now();
     this.port = port;
     this.#file = file;
     if (file !== undefined) this.config.set('appendonly', 'yes');
     this.databases = Array.from({ length: DATABASES }, () => {
       const changed = new Set<string>();
       const db: Keyspace = new Keyspace(this.now, (key, expiresAt) => {
-        if (expiresAt !== undefined) this.process?.expiresAfter(Math.max(0, expiresAt - this.now()) * 1_000);
+        if (expiresAt !== undefined && this.#replayedAt === undefined)
+          this.process.expiresAfter(Math.max(0, expiresAt - this.now()) * 1_000);
         this.#changes++;
         changed.add(key);
         for (const session of this.sessions) session.watched.noteChange(db, key);
@@ -68,6 +72,10 @@ export class RedisState {
       this.#changed.set(db, changed);
       return db;
     });
+  }
+
+  after(millis: number, callback: () => void): Timer {
+    return this.process.ambient.after(millis * 1_000, callback);
   }
 
   nextSessionId(): number {

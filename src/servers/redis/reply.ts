@@ -34,7 +34,7 @@ export const formatDouble = (value: number): string => {
 };
 
 /** Narrows readonly lists too, unlike `Array.isArray`. */
-const isList = (reply: object): reply is readonly Reply[] => Array.isArray(reply);
+export const isList = (reply: object): reply is readonly Reply[] => Array.isArray(reply);
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 

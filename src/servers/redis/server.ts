@@ -8,6 +8,9 @@ import { Session } from './session.js';
 import { checkOptions, type OptionNames } from '../../core/options.js';
 import type { EventDescription } from '../../core/event-descriptions.js';
 import type { Handled } from '../../simulation/simulation-events.js';
+import type { HostHandle } from '../../core/hosts.js';
+import type { ServerProgram } from '../../simulation/sim.js';
+import { type RedisMethods, redisMethods } from './handle.js';
 
 const PORT = 6379;
 /** Characters of a command that the log shows. */
@@ -29,29 +32,26 @@ const OPTIONS: OptionNames<RedisOptions> = { port: true, appendOnly: true };
 
 /** Puts the keys of the file back. */
 function restore(state: RedisState): void {
-  const session = new Session(
-    state,
-    () => undefined,
-    () => undefined,
-  );
+  const session = Session.direct(state);
   state.replay((database, commands) => {
     session.database = database;
     for (const words of commands) session.runNow(words);
   });
-  session.close();
 }
 
 /** A program for `sim.host` that answers as a Redis server does: `sim.host('redis', redis())`. Throws UsageError for an unknown option. */
-export function redis(options: RedisOptions = {}): () => void {
+export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
   checkOptions('redis()', options, OPTIONS);
   const { port = PORT, appendOnly } = options;
   if (appendOnly !== undefined && !APPEND_ONLY.includes(appendOnly)) {
     throw new UsageError(`redis() has no appendOnly '${appendOnly}'; use one of '${APPEND_ONLY.join("', '")}'`);
   }
-  return () => {
-    const state = new RedisState(port, appendOnly === undefined ? undefined : new AppendOnlyFile(appendOnly));
+  const states = new Map<string, RedisState>();
+  const program = async (): Promise<void> => {
+    const process = currentProcess('redis()');
+    const state = new RedisState(process, port, appendOnly === undefined ? undefined : new AppendOnlyFile(process, appendOnly));
     restore(state);
-    state.process = currentProcess('redis()');
+    states.set(process.node, state);
     const server = net.createServer((socket) => {
       const session = new Session(
         state,
@@ -59,6 +59,7 @@ export function redis(options: RedisOptions = {}): () => void {
         () => void socket.end(),
         (words) => void server.emit('service-command', socket, words.join(' ').slice(0, LOGGED_MAX), COMMAND),
       );
+      session.open();
       socket.setNoDelay(true);
       socket.on('data', (bytes) => session.receive(bytes));
       // A connection that broke is closed, and its client connects again.
@@ -67,4 +68,9 @@ export function redis(options: RedisOptions = {}): () => void {
     });
     server.listen(port);
   };
+  const methodsOf = ({ name }: HostHandle<unknown>): RedisMethods => {
+    states.delete(name);
+    return redisMethods(name, () => (states.get(name)?.process.tcp.isListening() === true ? states.get(name) : undefined));
+  };
+  return Object.assign(program, { methodsOf });
 }

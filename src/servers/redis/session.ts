@@ -51,7 +51,8 @@ function planned(words: readonly string[]): Planned {
 }
 
 export class Session implements Connection {
-  readonly id: number;
+  /** 0 for a session that is no client. */
+  id = 0;
   readonly state: RedisState;
   readonly watched = new WatchedKeys();
   readonly channels = new Set<string>();
@@ -78,12 +79,29 @@ export class Session implements Connection {
     close: () => void,
     log: (words: readonly string[]) => void = () => undefined,
   ) {
-    this.id = state.nextSessionId();
     this.state = state;
     this.#send = send;
     this.#close = close;
     this.#log = log;
-    state.sessions.add(this);
+  }
+
+  /** A session for commands that come from no connection. */
+  static direct(state: RedisState): Session {
+    const nothing = (): void => undefined;
+    return new Session(state, nothing, nothing);
+  }
+
+  /** Makes it a client of the server. */
+  open(): void {
+    this.id = this.state.nextSessionId();
+    this.state.sessions.add(this);
+  }
+
+  /** Runs a command of the handle. Throws ReplyError if there is no such command. */
+  runDirectly(words: readonly string[]): Reply {
+    const reply = this.state.recording(this.database, [words], () => this.runNow(words));
+    this.state.serveWaiting();
+    return reply;
   }
 
   get db(): Keyspace {
@@ -143,7 +161,7 @@ export class Session implements Connection {
   #runAll(): void {
     while (this.#stopWaiting === undefined && !this.#isClosed) {
       const words = this.#commands.shift();
-      if (words === undefined || this.state.process?.step('command', words[0]?.toUpperCase() ?? '') === false) return;
+      if (words === undefined || !this.state.process.step('command', words[0]?.toUpperCase() ?? '')) return;
       this.state.commands++;
       this.#log(words);
       const reply = this.#run(words);
@@ -208,7 +226,7 @@ export class Session implements Connection {
       this.#stopWaiting?.();
       this.push(reply);
       // Commands that arrived meanwhile run in a turn of their own, after those of others that were ready.
-      setImmediate(() => {
+      this.state.process.ambient.after(0, () => {
         this.#runAll();
         this.#flush();
       });
@@ -228,10 +246,10 @@ export class Session implements Connection {
         return reply !== undefined;
       },
     };
-    const timer = timeoutMs === 0 ? undefined : setTimeout(() => answer(NO_ARRAY), timeoutMs);
+    const timer = timeoutMs === 0 ? undefined : this.state.after(timeoutMs, () => answer(NO_ARRAY));
     this.state.waiting.add(waiting);
     this.#stopWaiting = () => {
-      clearTimeout(timer);
+      timer?.cancel();
       this.state.waiting.delete(waiting);
       this.#stopWaiting = undefined;
     };
