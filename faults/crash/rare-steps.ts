@@ -1,6 +1,6 @@
 /**
  * Kills, pauses or isolates servers directly before steps (`src/core/steps.ts`), and prefers steps that are rare in the run: the chance of a
- * step falls with how often its label has occurred. So heartbeats fade, while recovery and elections count as new. The case of the run gets
+ * step falls with how often its label has occurred at its line of the user's code. So heartbeats fade, while recovery and elections count as new. The case of the run gets
  * the faults that hit instead of this one.
  */
 import type { Fault, StepChooser } from '../../src/core/fault.js';
@@ -160,11 +160,34 @@ function outageMicros(random: Random, timeouts: readonly Micros[], longestMicros
   return isBlind ? random.between(blindMicros >> 1, blindMicros) : Math.floor((random.pick(own) * random.between(110, 200)) / 100);
 }
 
+/** An operation that came from one line this often in a row is looked up only at every `SITE_CHECKED_ONE_IN`th step. */
+const SITE_REPEATS = 4;
+const SITE_CHECKED_ONE_IN = 32;
+const SITE_LOOKUPS_MAX = 500;
+
+/** Finds the sites of steps with few stack traces: one costs as much as ten steps. */
+class Sites {
+  readonly #latest = new Map<string, { site: string; repeats: number }>();
+  #lookups = 0;
+
+  of({ operation: { kind, verb, object }, site }: Step): string {
+    if (site === undefined || (kind !== 'send' && kind !== 'disk')) return '';
+    const key = `${verb} ${object}`;
+    const latest = this.#latest.get(key) ?? { site: '', repeats: 0 };
+    const isSettled = latest.repeats++ >= SITE_REPEATS && latest.repeats % SITE_CHECKED_ONE_IN !== 0;
+    if (isSettled || ++this.#lookups > SITE_LOOKUPS_MAX) return latest.site;
+    const now = site();
+    this.#latest.set(key, now === latest.site ? latest : { site: now, repeats: 1 });
+    return now;
+  }
+}
+
 class Chooser {
   readonly #params: RareStepsParams;
   readonly #actions: readonly StepAction[];
   readonly #random: Random;
   readonly #context: StepContext;
+  readonly #sites = new Sites();
   readonly #counts = new Map<string, number>();
   /** Of steps between the start of a process and its first message or timer. */
   readonly #startCounts = new Map<string, number>();
@@ -200,12 +223,14 @@ class Chooser {
   }
 
   /** Counts the step. Faults make a run longer and repeat its recovery, so a count weighs less after each of them. */
-  #rarity({ host, step, operation, incarnation }: Step): number {
+  #rarity(step: Step): number {
+    const { host, operation, incarnation } = step;
+    const name = step.step + this.#sites.of(step);
     if (operation.kind !== 'disk') this.#started.set(host, incarnation);
     const isStarting = this.#started.get(host) !== incarnation;
     const counts = isStarting ? this.#startCounts : this.#counts;
-    const count = (counts.get(step) ?? 0) + 1;
-    counts.set(step, count);
+    const count = (counts.get(name) ?? 0) + 1;
+    counts.set(name, count);
     if (isStarting) return incarnation === 1 ? FIRST_START_RARITY * count : count;
     return Math.ceil((2 * count) / (this.#hits + 2));
   }

@@ -5,7 +5,7 @@ import { Conformance } from '../spec-checking/conformance/conformance.js';
 import type { LateTracker, Tracker } from '../spec-checking/conformance/tracker.js';
 import { trackersOf } from '../spec-checking/conformance/trackers.js';
 import type { Progress } from './progress.js';
-import { recorderOf } from './source-lines.js';
+import { recordingOf } from './recording.js';
 import { withSourceFiles } from './source-frames.js';
 import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
@@ -82,7 +82,7 @@ export async function simulateCase(
       scenario: judged ? scenario : { ...scenario, invariants: [] },
       faults: catalogue.faults,
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
-      ...(watching.record === true ? { recorder: recorderOf(scenario, catalogue) } : {}),
+      ...(watching.record === true ? recordingOf(scenario, catalogue) : {}),
       ...watching,
       conformance: withEmptyRunCheck(
         conformance,

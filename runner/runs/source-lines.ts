@@ -2,20 +2,17 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
-import type { Catalogue } from '../../src/core/catalogue.js';
-import { requestOf, stackOf } from '../../src/simulation/event-stacks.js';
-import { toEach, type TraceEvent, type TraceListener } from '../../src/core/trace.js';
+import { stackOf } from '../../src/simulation/event-stacks.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { EXAMPLES } from '../../src/node/call-sites.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
-import { type Described, describerOf } from './describer.js';
 import { BUILT_IN_SOURCES } from '../cases/built-in.js';
 
 const OWN = packageRoot();
 /** Enough to include frames below those of the tool itself. */
 const FRAMES_MAX = 40;
 const FRAME = /^at (?:async )?(?:(.*?) \()?((?:file:\/\/|[a-z]:\\|\/)(?:[^()]|\([^()]*\))*?):(\d+):\d+\)?$/i;
-/** What a user reads and changes of this package. */
-const EXAMPLES = /^[\\/](?:dist[\\/])?(?:examples|docs)[\\/]/;
 /** A function that only emits says nothing; its caller does. */
 const EMITS = /(?:^|[.#])emit$/;
 
@@ -39,25 +36,19 @@ function lineIn(stack: string, withBuiltIn: boolean): string | undefined {
   return undefined;
 }
 
-/** Adds the emitting line to an event of a program. @param writes the stacks of the writes to connections so far, by the index of their event */
-function recordSource(event: TraceEvent, writes: Map<number, Error>): void {
-  const { type } = event.body;
-  if (event.node === '' || type === 'deliver' || (type === 'send' && !('port' in event.body))) return;
+export function stackHere(frames = FRAMES_MAX): string {
   const limit = Error.stackTraceLimit;
-  Error.stackTraceLimit = FRAMES_MAX;
+  Error.stackTraceLimit = frames;
   const here = new Error('where');
   Error.stackTraceLimit = limit;
-  // Formatting a stack costs more than taking it, and few writes are asked for.
-  if (type === 'send') return void writes.set(event.index, here);
-  const { stack = '' } = here;
-  const thrown = stackOf(event.body) ?? writes.get(requestOf(event.body) ?? -1)?.stack;
-  // This runs in an event of a simulated process, where the guard would refuse to read the current folder.
-  const line = unguarded(() => userLine(thrown ?? stack) ?? lineIn(stack, true));
-  if (line !== undefined) event.source = line;
+  return here.stack ?? '';
 }
 
-/** Adds to each recorded event the line that emitted it, and what its project and scenario say about it. */
-export function recorderOf(scenario: Described, { events }: Pick<Catalogue, 'events'> = {}): TraceListener {
-  const writes = new Map<number, Error>();
-  return toEach([(event) => recordSource(event, writes), describerOf(scenario, events)]);
+/** The line on the stack that emits an event now: of the user's code, or else of the built-in project. */
+export function emittingLine({ body }: TraceEvent): string | undefined {
+  // This runs in an event of a simulated process, where the guard would refuse to read the current directory.
+  return unguarded(() => {
+    const stack = stackHere();
+    return userLine(stackOf(body) ?? stack) ?? lineIn(stack, true);
+  });
 }

@@ -5,7 +5,7 @@ import type { Case } from '../../src/core/run.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { simulate } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { recorderOf } from '../runs/source-lines.js';
+import { recordingOf } from '../runs/recording.js';
 import { HANG_TIMEOUT_MS } from '../runs/stall.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
@@ -66,6 +66,6 @@ async function conformanceOf(mappings: readonly Mapping[]): Promise<RunConforman
 async function simulateHere(run: Case, { scenario, faults, record = false, prints = false }: HereOptions): Promise<Simulated> {
   const { mappings, events } = await ownPartsOf(scenario);
   const conformance = mappings.length === 0 ? {} : { conformance: await conformanceOf(mappings) };
-  const recording = record ? { record, recorder: recorderOf(scenario, { events }) } : {};
+  const recording = record ? { record, ...recordingOf(scenario, { events }) } : {};
   return watched((watching) => simulate(run, { scenario, faults, prints, ...watching, ...conformance, ...recording }));
 }

@@ -99,4 +99,6 @@ export interface Environment {
   program(path: string, options: ProgramOptions, called: (...args: never) => unknown): (process: RunningProcess) => Promise<number>;
   /** Called at the first such use of each process. */
   attach(process: RunningProcess): Provide;
+  /** See `Step.site`. */
+  readonly callSite?: () => string;
 }

@@ -7,6 +7,7 @@
  *
  * A label says what the host did last and what it is about to do, such as `receive response 200 from bank > open a.paid`. It has no line
  * numbers, times or ids. So it is equal on every machine and in every command, and survives edits that leave these two operations alone.
+ * Searches tell steps with the same label apart by their `site` in the user's code.
  */
 import type { Micros, NodeId } from './ports.js';
 
@@ -41,6 +42,13 @@ export interface Step extends StepAddress {
   readonly previous: StepOperation | undefined;
   readonly incarnation: number;
   readonly atMicros: Micros;
+  /**
+   * Identifies the call in the user's code that is on the stack; empty if there is none. Compare sites only within a thread, and never store
+   * them. Call it while the step is announced. It takes a stack trace.
+   */
+  readonly site?: () => string;
+  /** The `file:line` of the user's code, also behind a pool or a timer. Of a statement, the line that sent it. Only in recorded runs. */
+  readonly source?: string | undefined;
 }
 
 /** The steps that the servers take in a run without faults. */

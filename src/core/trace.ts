@@ -138,6 +138,8 @@ export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> extends Fo
   readonly body: Body;
   /** File and line of the program's code that emitted the event, if the run was recorded with sources. Not part of the hash. */
   source?: string;
+  /** Index of the `handle` event of the request that the program was working on, if the run was recorded with sources. Not part of the hash. */
+  within?: number;
   /** More about the event, such as the keys that a database commit writes. Not part of the hash. */
   readonly details?: Readonly<Record<string, TraceValue>>;
   /** The event in plain words, by the scenario's own `sentences`. Not part of the hash. */

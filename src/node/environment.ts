@@ -7,6 +7,7 @@ import type { Environment, ProgramOptions, RunningProcess } from '../core/enviro
 import { NOT_PROVIDED } from '../sim/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
 import { REFUSAL, through } from '../sim/guard/gate.js';
+import { callSite } from './call-sites.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
 import { NEW_KEYS } from './crypto/new-keys.js';
 import { entryFile } from './loader/entry-file.js';
@@ -201,6 +202,7 @@ export const nodeEnvironment: Environment = {
       return runProgram(file, options, process, own.agents);
     };
   },
+  callSite,
   attach(process) {
     const own = ownOf(process);
     return (api, call) => {

@@ -35,6 +35,18 @@ function cancelEvent(this: QueuedEvent): void {
   this.successor?.cancel();
 }
 
+/** Removes cancelled events and those of dead processes. */
+export function dropSettled(ready: QueuedEvent[]): void {
+  let kept = 0;
+  for (let index = 0; index < ready.length; index++) {
+    const event = ready[index] as QueuedEvent; // index < length
+    if (event.callback === undefined || event.owner?.alive === false) continue;
+    if (kept < index) ready[kept] = event;
+    kept++;
+  }
+  if (kept < ready.length) ready.length = kept;
+}
+
 export class EventQueue {
   #wheel = new EventWheel();
   #heap = new EventHeap();

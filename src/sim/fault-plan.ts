@@ -10,6 +10,7 @@ import type { Dormancy, FaultDraw, FaultReport } from '../core/run.js';
 import { describeStep, type Step } from '../core/steps.js';
 import type { Incarnation } from './host.js';
 import type { Kernel } from './kernel.js';
+import { keepSource } from './event-sources.js';
 import { Steps } from './steps.js';
 import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, ServiceEvent, World } from '../core/seams.js';
 import { WakeUps, withHost } from './wake-ups.js';
@@ -108,15 +109,17 @@ export class FaultPlan implements Judge {
   }
 
   /** Undefined if neither the observer nor a fault needs steps. */
-  watchSteps(observer: ((step: Step) => void) | undefined): Steps | undefined {
+  watchSteps(observer: ((step: Step) => void) | undefined, site?: () => string): Steps | undefined {
     const isNeeded = this.#instances.some(({ draw, fault }) => draw.before !== undefined || fault.chooseSteps !== undefined);
     if (!isNeeded && observer === undefined) return undefined;
+    const { calls } = this.#kernel;
     return new Steps(
       () => this.#kernel.now(),
       (step, owner) => {
         observer?.(step);
         return this.#world !== undefined && !this.#ended && this.#beforeStep(step, owner, this.#world);
       },
+      { site, source: calls && ((kind) => calls.sourceOfStep(kind, this.#kernel.cause)) },
     );
   }
 
@@ -317,8 +320,9 @@ export class FaultPlan implements Judge {
     const { nodes } = instance.params;
     const targeted = instance.params === draw.params || nodes === undefined ? {} : { nodes };
     const place = at === undefined ? targeted : { step: describeStep(at.step) };
-    // As an event of the process, it gets the line of the program that is running.
-    this.#kernel.emit(at?.owner, { type: 'fault', fault: fault.id, label: draw.label, action: 'begins', ...place });
+    const event = { type: 'fault', fault: fault.id, label: draw.label, action: 'begins', ...place } as const;
+    if (at?.step.source !== undefined) keepSource(event, at.step.source);
+    this.#kernel.emit(at?.owner, event);
     if (this.#disabled.has(draw.label) || this.#disabled.has(fault.id)) return;
     if (fault.seam !== undefined) {
       const instances = [...(this.#active.get(fault.seam) ?? []), instance];

@@ -1,4 +1,5 @@
 /** The part of the kernel that simulated devices use (disk, database, services, network). Tests can implement it without a kernel. */
+import type { CallTracker } from '../core/calls.js';
 import type { Micros, NodeId, Random, TraceValue } from '../core/ports.js';
 import type { WorldEvent } from '../core/trace.js';
 import type { Judge } from '../core/seams.js';
@@ -40,6 +41,8 @@ export interface Host {
   readonly judge: Judge;
   /** Undefined while nothing watches steps. */
   readonly steps?: StepGate | undefined;
+  /** Only in recorded runs. */
+  readonly calls?: CallTracker | undefined;
   /** Index of the trace event that the next event of this step follows from. A host without a trace has none. */
   cause?: number;
   /** Kills the process immediately. Nothing that it still does in this step has an effect, and it never runs again. */

@@ -2,11 +2,12 @@
  * The kernel decides time and order. It takes one event and runs its callback and everything that the callback made runnable. Only then it
  * takes the next. So a plain variable always names the running process, and a run depends only on its case.
  */
+import type { CallTracker } from '../core/calls.js';
 import { Presences } from './presences.js';
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
 import { inPlaceDrain, macrotask, macrotaskPair } from './drain.js';
-import { EventQueue, queuedEvent } from './event-queue.js';
+import { dropSettled, EventQueue, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { Ending, KernelOptions } from './kernel-options.js';
@@ -38,6 +39,7 @@ export class Kernel implements Host {
   readonly presences = new Presences();
   judge: Judge = NO_FAULTS;
   steps: Steps | undefined;
+  calls: CallTracker | undefined;
   /**
    * Index of the trace event that the next event of this step follows from; -1 for none. Code that continues something older, such as an
    * arriving message, sets it first.
@@ -359,6 +361,7 @@ export class Kernel implements Host {
       const callback = event.callback;
       if (callback === undefined) continue;
       const process = event.owner;
+      this.calls?.runs(event);
       if (process !== undefined) {
         if (event.askedMicros > 0 && !process.paused) this.steps?.timerFires(process, event);
         if (!process.alive) continue;
@@ -445,7 +448,7 @@ export class Kernel implements Host {
       }
       // Resumed and zero-delay events join those of the same time that are still in the queue.
       while (queue.beginsAt(this.#now)) ready.push(queue.pop() as QueuedEvent); // it is not empty
-      if (ready.length > 1) this.#dropSettled(ready);
+      if (ready.length > 1) dropSettled(ready);
       if (ready.length > 0) return ready.length === 1 ? ready.pop() : this.#takeChosen(ready);
     }
   }
@@ -474,21 +477,10 @@ export class Kernel implements Host {
     return this.#chooser.choose(ready, this.#events);
   }
 
-  /** Removes cancelled events and those of dead processes. */
-  #dropSettled(ready: QueuedEvent[]): void {
-    let kept = 0;
-    for (let index = 0; index < ready.length; index++) {
-      const event = ready[index] as QueuedEvent; // index < length
-      if (event.callback === undefined || event.owner?.alive === false) continue;
-      if (kept < index) ready[kept] = event;
-      kept++;
-    }
-    if (kept < ready.length) ready.length = kept;
-  }
-
   #schedule(at: Micros, owner: Process | undefined, what: string, callback: () => void, line?: object): QueuedEvent | undefined {
     if (owner !== undefined && !owner.alive) return undefined;
     const event = queuedEvent(at, ++this.#sequence, owner, what, this.cause, callback, this);
+    if (this.calls !== undefined && owner !== undefined && owner === this.current) this.calls.scheduled(event);
     if (this.#explorer !== undefined) this.#explorer.scheduled(event, this.#now, line);
     if (at <= this.#now) this.#ready.push(event);
     else this.#queue.push(event);

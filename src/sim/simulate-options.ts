@@ -1,4 +1,5 @@
 /** What a run takes besides its case, and what it returns. */
+import type { CallTracker } from '../core/calls.js';
 import type { RunnableFault } from '../core/fault.js';
 import type { RunnableScenario } from '../core/scenario.js';
 import type { Micros } from '../core/ports.js';
@@ -62,6 +63,12 @@ export interface SimulateOptions<Parts = unknown> extends Omit<Watching, 'wasTer
   readonly prints?: boolean;
   /** Receives the whole simulated world at the start. Keeping a reference preserves V8's compiled code for the next run. */
   readonly keepAlive?: (world: object) => void;
+}
+
+/** Only the runner passes this. */
+export interface Tracking {
+  /** Follows the user's code across asynchronous calls, for the `source` of steps and events. */
+  readonly calls?: CallTracker;
 }
 
 export interface Simulated {

@@ -26,7 +26,7 @@ import { SimServices } from './services.js';
 import { SimTcp } from './tcp.js';
 import { resume, simulatedWorld } from './world.js';
 import { OutputHash } from '../core/printed-output.js';
-import type { Simulated, SimulateOptions } from './simulate-options.js';
+import type { Simulated, SimulateOptions, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
 import { BuggifyPoints } from './buggify-points.js';
 
@@ -60,7 +60,7 @@ type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
 export class Simulation<Parts> {
   readonly #case: Case;
   readonly #scenario: RunnableScenario<Parts>;
-  readonly #options: SimulateOptions<Parts>;
+  readonly #options: SimulateOptions<Parts> & Tracking;
   readonly #random: Random;
   readonly #kernel: Kernel;
   readonly #network: Network;
@@ -95,7 +95,7 @@ export class Simulation<Parts> {
   #verdict: { verdict: Verdict; reason: string } | undefined;
   #pending: readonly string[] = [];
 
-  constructor(run: Case, options: SimulateOptions<Parts> & Watching) {
+  constructor(run: Case, options: SimulateOptions<Parts> & Watching & Tracking) {
     const { scenario } = options;
     if (run.scenario !== scenario.id) throw new RangeError(`the case is for scenario '${run.scenario}', not '${scenario.id}'`);
     checkInput(run, scenario, options.faults);
@@ -149,7 +149,8 @@ export class Simulation<Parts> {
     });
     this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) => this.#startOf(fault));
     this.#kernel.judge = this.#plan;
-    this.#kernel.steps = this.#plan.watchSteps(options.onStep);
+    this.#kernel.calls = options.calls;
+    this.#kernel.steps = this.#plan.watchSteps(options.onStep, scenario.environment?.callSite);
     this.#budget = scenario.budget(run.workload, run.chaosMicros);
     checkBudget(run, scenario, this.#budget.nodes);
     this.#withinBudget = run.profile !== 'beyond-budget';
@@ -198,6 +199,7 @@ export class Simulation<Parts> {
     let ending: Ending;
     this.#rejections.install();
     try {
+      this.#options.calls?.begin();
       this.#guard.install();
       try {
         ending = await this.#untilEnd();
@@ -206,6 +208,7 @@ export class Simulation<Parts> {
         this.#guard.uninstall();
       }
     } finally {
+      this.#options.calls?.end();
       this.#rejections.uninstall();
     }
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();

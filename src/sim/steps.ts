@@ -31,15 +31,25 @@ interface HostSteps {
   last: Known | undefined;
 }
 
+/** Where in the user's code a step is. See `Step`. */
+export interface StepPlaces {
+  readonly site: (() => string) | undefined;
+  readonly source: ((kind: StepKind) => string | undefined) | undefined;
+}
+
+const noSite = (): string => '';
+
 export class Steps implements StepGate {
   readonly #now: () => Micros;
   readonly #listener: (step: Step, owner: Incarnation) => boolean;
+  readonly #places: StepPlaces | undefined;
   readonly #hosts = new Map<NodeId, HostSteps>();
   readonly #timerNames = new Map<Micros, string>();
   /** By the number of binary digits of the milliseconds. */
   readonly #timeouts: Micros[] = [];
 
-  constructor(now: () => Micros, listener: (step: Step, owner: Incarnation) => boolean) {
+  constructor(now: () => Micros, listener: (step: Step, owner: Incarnation) => boolean, places?: StepPlaces) {
+    this.#places = places;
     this.#now = now;
     this.#listener = listener;
   }
@@ -89,6 +99,9 @@ export class Steps implements StepGate {
         previous: previous?.operation,
         incarnation,
         atMicros: this.#now(),
+        // The world announces the other kinds, while no code of the program runs.
+        site: (kind === 'send' || kind === 'disk' ? this.#places?.site : undefined) ?? noSite,
+        source: this.#places?.source?.(kind),
       },
       owner,
     );

@@ -253,6 +253,8 @@ class End implements TcpConnection {
   }
 
   send(bytes: Uint8Array, accepted: () => void): void {
+    const client = this.#isServer ? this.remote : this.local;
+    this.#tcp.host.calls?.writes(`${client.node}:${client.port}`, this.#isServer, bytes);
     this.#tcp.host.steps?.message(this.owner, 'send', this.remote.node, bytes);
     if (!this.owner.alive) return;
     if (this.#isBrokenByFault()) return accepted();

@@ -31,7 +31,7 @@ export interface Trial extends Pick<Sweep, 'servers' | 'downMax'> {
   readonly listsSteps: boolean;
 }
 
-/** A label on a server, with its occurrences in the chaos phase at which a further fault is within the budget. */
+/** A label at one line of a server's code, with its occurrences in the chaos phase at which a further fault is within the budget. */
 export interface SeenStep extends Omit<StepAddress, 'occurrence'> {
   /** After a fault, only the first one. */
   readonly occurrences: readonly number[];

@@ -9,7 +9,7 @@ import type { Observed, SeenStep, Trial, Unsynced } from './crash-points.js';
 
 class TrialWatch {
   readonly #trial: Trial;
-  /** By host and label. */
+  /** By host, label and site. */
   readonly #steps = new Map<string, SeenStep & { readonly occurrences: number[] }>();
   readonly #otherHosts = new Set<NodeId>();
   /** The hosts of the faults that have begun and not healed, by label. */
@@ -49,7 +49,7 @@ class TrialWatch {
     }
   }
 
-  step({ host, step, occurrence, incarnation, operation }: Step): void {
+  step({ host, step, occurrence, incarnation, operation, site }: Step): void {
     const { run, servers, listsSteps } = this.#trial;
     this.#isStriking = false;
     if (!servers.includes(host)) return void this.#otherHosts.add(host);
@@ -57,7 +57,7 @@ class TrialWatch {
     if (operation.kind === 'send') this.#sent.set(host, incarnation);
     if (!this.#isChaos) return void this.#stepsOutsideChaos++;
     if (!listsSteps || this.#fault !== 'applied' || !this.#mayFall(host)) return;
-    const key = `${host}\n${step}`;
+    const key = `${host}\n${step}\n${site?.() ?? ''}`;
     const seen = this.#steps.get(key);
     if (seen === undefined) this.#steps.set(key, { host, step, occurrences: [occurrence], isStartup });
     else if (run.faults.length === 0) seen.occurrences.push(occurrence);

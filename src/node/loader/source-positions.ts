@@ -8,24 +8,44 @@ import { dirname, resolve } from 'node:path';
 type Format = (error: Error, sites: NodeJS.CallSite[]) => unknown;
 
 const maps = new Map<string, SourceMap>();
+/** Maps in base64 that nothing has needed yet, by bundle. */
+const unread = new Map<string, string>();
+let isFormatting = false;
 const INLINE_MAP = /^\/\/# sourceMappingURL=data:application\/json;base64,(\S+)/;
 
 /** Keeps the source map of a bundle: the comment at its end. */
 export function keepPositions(bundle: string, comment: string): void {
   const { prepareStackTrace } = Error;
   const [, encoded] = INLINE_MAP.exec(comment) ?? [];
-  if (prepareStackTrace === undefined || encoded === undefined) return;
-  maps.set(bundle, new SourceMap(JSON.parse(Buffer.from(encoded, 'base64').toString()) as SourceMapPayload));
-  if (maps.size > 1) return;
+  if (encoded === undefined) return;
+  unread.set(bundle, encoded);
+  if (prepareStackTrace === undefined || isFormatting) return;
+  isFormatting = true;
   const format: Format = prepareStackTrace;
   Error.prepareStackTrace = (error, sites) => format(error, sites.map(original));
 }
 
-function original(site: NodeJS.CallSite): NodeJS.CallSite {
+export const hasPositions = (bundle: string): boolean => maps.has(bundle) || unread.has(bundle);
+
+function mapOf(bundle: string): SourceMap | undefined {
+  const encoded = unread.get(bundle);
+  if (encoded !== undefined) maps.set(bundle, new SourceMap(JSON.parse(Buffer.from(encoded, 'base64').toString()) as SourceMapPayload));
+  unread.delete(bundle);
+  return maps.get(bundle);
+}
+
+/** Where a frame is in the code as it was written, from 0. Undefined for a frame that is in no bundle. Reads the current directory. */
+export function originalOf(site: NodeJS.CallSite): { file: string; originalLine: number; originalColumn: number } | undefined {
   const bundle = site.getFileName() ?? '';
-  const entry = maps.get(bundle)?.findEntry((site.getLineNumber() ?? 1) - 1, (site.getColumnNumber() ?? 1) - 1);
-  if (entry === undefined || !('originalSource' in entry)) return site;
-  const file = resolve(dirname(bundle), entry.originalSource);
+  const entry = mapOf(bundle)?.findEntry((site.getLineNumber() ?? 1) - 1, (site.getColumnNumber() ?? 1) - 1);
+  if (entry === undefined || !('originalSource' in entry) || entry.originalSource === undefined) return undefined;
+  return { ...entry, file: resolve(dirname(bundle), entry.originalSource) };
+}
+
+function original(site: NodeJS.CallSite): NodeJS.CallSite {
+  const entry = originalOf(site);
+  if (entry === undefined) return site;
+  const { file } = entry;
   const position: Readonly<Record<PropertyKey, () => unknown>> = {
     getFileName: () => file,
     getScriptNameOrSourceURL: () => file,

@@ -125,7 +125,7 @@ const hook = asyncHooks?.createHook({ init: created, trackPromises: false });
  * A hook makes Node track every promise, which doubles the time of a run. Versions that lack `trackPromises` start that through
  * `v8.promiseHooks`, so it is left out there, unless the program under test already needs it for its own `AsyncLocalStorage`.
  */
-function enableWithoutPromises(enabled: Hook): void {
+export function enableWithoutPromises(enabled: Hook): void {
   const promiseHooks = asObject(memberOf(builtin('v8'), 'promiseHooks')) ?? {};
   const createHook = memberOf(promiseHooks, 'createHook');
   const areTracked = Object.getOwnPropertySymbols(Promise.resolve()).length > 0;

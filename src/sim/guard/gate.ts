@@ -190,7 +190,11 @@ const NODES_OWN = /^node:internal\/(?:modules\/|source_map\/|deps\/(?!undici)|pr
 const LOADER = /^node:internal\/modules\//;
 
 /** The files of the innermost frames below a function that is running. This costs a stack trace, so it is called only where it matters. */
-export function callersOf(called: (...args: never) => unknown, frames: number): readonly string[] {
+export const callersOf = (called: (...args: never) => unknown, frames: number): readonly string[] =>
+  framesBelow(called, frames).map((site) => site.getFileName() ?? '');
+
+/** The frames themselves, without source maps. Empty outside of a run. */
+export function framesBelow(called: (...args: never) => unknown, frames: number): readonly NodeJS.CallSite[] {
   const now = guarding;
   if (Error.captureStackTrace === undefined || now === undefined) return [];
   const prepare = Reflect.getOwnPropertyDescriptor(Error, 'prepareStackTrace');
@@ -209,7 +213,7 @@ export function callersOf(called: (...args: never) => unknown, frames: number): 
     Error.captureStackTrace(seen, called);
     // V8 formats the stack when it is first read, so read it before the hook is restored.
     const sites = seen.stack;
-    return Array.isArray(sites) ? sites.map((site: NodeJS.CallSite) => site.getFileName() ?? '') : [];
+    return Array.isArray(sites) ? (sites as NodeJS.CallSite[]) : [];
   } finally {
     restore();
   }

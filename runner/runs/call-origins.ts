@@ -1,0 +1,214 @@
+/**
+ * Follows the user's code across asynchronous calls in a recorded run. Whatever a process does has an origin: the line of the user's code that
+ * began it, and the request that it was handling then. Promises, ticks, timers and disk operations pass their origin on.
+ *
+ * Pools and command queues call back from somebody else's response, which loses the origin. Their callers hold a promise that the package has
+ * made, and packages serve them in order. So a write without an origin of its own belongs to the oldest such promise that has written nothing yet.
+ */
+import { createHook, executionAsyncResource } from 'node:async_hooks';
+import { promiseHooks } from 'node:v8';
+import type { CallTracker } from '../../src/core/calls.js';
+import type { NodeId } from '../../src/core/ports.js';
+import type { StepKind } from '../../src/core/steps.js';
+import { type Author, authorOf, FRAMES_DEEP, PLATFORM, positionOf, USER } from '../../src/node/call-sites.js';
+import { enableWithoutPromises } from '../../src/sim/guard/escapes.js';
+import { framesBelow, running, unguarded } from '../../src/sim/guard/gate.js';
+import { headOf, topicOfBytes } from '../../src/sim/step-labels.js';
+import { stackHere, userLine } from './source-lines.js';
+
+/** A call into a package makes its first promise within a few frames. The later ones inherit the origin. */
+const FRAMES_SHALLOW = 8;
+/** Bounds the cost to about two seconds. Later promises only inherit. */
+const SHALLOW_STACKS_MAX = 200_000;
+/** What Redis clients send on their own when they connect. */
+const HANDSHAKE = /^(?:info|client|hello|auth|select)$/i;
+
+/** PostgreSQL clients write a statement as several messages. One that is prepared already begins with Bind, and all end with Sync. */
+const [BIND, SYNC, SYNC_BYTES] = [/^B\0/, /^S\0{3}/, 5];
+
+export interface Origin {
+  readonly node: NodeId;
+  readonly line: string | undefined;
+  /** Index of the `handle` event. */
+  readonly request: number | undefined;
+}
+
+/** The latest write to a connection. */
+export interface Write {
+  readonly connection: string;
+  readonly isServer: boolean;
+  readonly bytes: Uint8Array;
+  readonly origin: Origin | undefined;
+}
+
+interface Context {
+  readonly origin?: Origin | undefined;
+  /** In the handlers of a socket: who opened it. What arrives later is mostly for others. */
+  readonly opener?: Origin | undefined;
+  /** The parser of an HTTP server, while it calls back. */
+  readonly parser?: object;
+}
+
+interface Promised {
+  readonly origin: Origin;
+  readonly author: Author;
+  /** The code that made it. One call may make promises in several places, but only one in each. */
+  readonly position: string;
+}
+
+const NONE: Context = {};
+
+export class CallOrigins implements CallTracker {
+  lastWrite: Write | undefined;
+  /** By the index of its `send` event, and of the events that its arrival has caused at once. */
+  readonly sent = new Map<number, Write>();
+  readonly #contexts = new WeakMap<object, Context>();
+  readonly #outer: Context[] = [];
+  /** Pending promises that packages have made and have written nothing for, oldest first. */
+  readonly #promised = new Map<object, Promised>();
+  readonly #lines = new Map<string, string | undefined>();
+  /** Who opened each connection. */
+  readonly #openers = new Map<string, Origin | undefined>();
+  #context = NONE;
+  #shallowStacks = 0;
+  #stop: (() => void) | undefined;
+
+  get isParsingHttp(): boolean {
+    return this.#context.parser !== undefined;
+  }
+
+  begin(): void {
+    const leave = (): void => void (this.#context = this.#outer.pop() ?? NONE);
+    const created = (resource: object, kind: string): void => {
+      const isLooking = running() !== undefined && this.#shallowStacks++ < SHALLOW_STACKS_MAX;
+      this.#created(resource, kind, isLooking ? framesBelow(created, FRAMES_SHALLOW) : []);
+    };
+    // Async hooks would give promises visible properties, and so change what a program prints.
+    const stopPromises = promiseHooks.createHook({
+      init: (promise, parent) => created(promise, parent === undefined ? 'new promise' : 'reaction'),
+      before: (promise) => this.#enter(promise),
+      after: leave,
+      settled: (promise) => void this.#promised.delete(promise),
+    }) as () => void;
+    const callbacks = {
+      init: (_id: number, kind: string, _trigger: number, resource: object) => (kind === 'PROMISE' ? undefined : created(resource, kind)),
+      before: () => this.#enter(executionAsyncResource()),
+      after: leave,
+      trackPromises: false,
+    };
+    const hook = createHook(callbacks);
+    enableWithoutPromises(hook);
+    this.#stop = () => {
+      hook.disable();
+      stopPromises();
+    };
+  }
+
+  end(): void {
+    this.#stop?.();
+  }
+
+  scheduled(event: object): void {
+    this.#contexts.set(event, { origin: this.here() });
+  }
+
+  runs(event: object): void {
+    this.#context = this.#contexts.get(event) ?? NONE;
+    this.lastWrite = undefined;
+  }
+
+  /** What the process does from here on belongs to this request. */
+  handles(node: NodeId, request: number): void {
+    const { parser } = this.#context;
+    this.#context = { origin: { node, line: undefined, request }, ...(parser && { parser }) };
+    // The body may arrive later.
+    if (parser !== undefined) this.#contexts.set(parser, this.#context);
+  }
+
+  writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
+    const topic = isServer ? '' : topicOfBytes(bytes);
+    const last = this.lastWrite;
+    if (topic === '' && last?.connection === connection && !SYNC.test(headOf(last.bytes.subarray(-SYNC_BYTES)))) {
+      this.lastWrite = { ...last, bytes };
+      return;
+    }
+    const frames = framesBelow(CallOrigins.prototype.writes, FRAMES_DEEP);
+    const own = this.#originOf(frames);
+    const isFirst = !this.#openers.has(connection);
+    if (isFirst) this.#openers.set(connection, this.#context.opener ?? own);
+    const opener = this.#openers.get(connection);
+    const isHandshake = headOf(bytes, 1) === '*' && HANDSHAKE.test(topic);
+    // The promise of connecting waits for no write of its own.
+    if (isHandshake) for (const [promise, { origin }] of this.#promised) if (origin === opener) this.#promised.delete(promise);
+    const isCall = topic === '' ? !isServer && BIND.test(headOf(bytes)) : !isHandshake;
+    const origin = (isCall ? this.#takeFromQueue(own, frames) : undefined) ?? own ?? (isFirst ? opener : undefined);
+    this.lastWrite = { connection, isServer, bytes, origin };
+  }
+
+  sourceOfStep(kind: StepKind, cause: number): string | undefined {
+    if (kind === 'receive') return undefined;
+    if (kind === 'statement') return this.sent.get(cause)?.origin?.line;
+    if (kind === 'timer') return this.#context.origin?.line;
+    return (kind === 'send' && this.lastWrite !== undefined ? this.lastWrite.origin : this.here())?.line;
+  }
+
+  /** The origin of what the running process does now. */
+  here(): Origin | undefined {
+    return this.#originOf(framesBelow(CallOrigins.prototype.here, FRAMES_DEEP));
+  }
+
+  #enter(resource: object): void {
+    this.#outer.push(this.#context);
+    this.#context = this.#contexts.get(resource) ?? NONE;
+  }
+
+  #created(resource: object, kind: string, frames: readonly NodeJS.CallSite[]): void {
+    if (kind === 'HTTPINCOMINGMESSAGE') return void this.#contexts.set(resource, { parser: resource });
+    const origin = this.#originOf(frames);
+    if (origin === undefined) return;
+    this.#contexts.set(resource, kind === 'SimulatedSocket' ? { opener: origin } : { origin });
+    const maker = kind === 'new promise' ? frames.find((frame) => authorOf(frame) !== PLATFORM) : undefined;
+    if (maker !== undefined && authorOf(maker) !== USER)
+      this.#promised.set(resource, { origin, author: authorOf(maker), position: positionOf(maker) });
+  }
+
+  /** The innermost line of the user on the stack stays the origin for the rest of the callback. */
+  #originOf(frames: readonly NodeJS.CallSite[]): Origin | undefined {
+    const node = running()?.node;
+    if (node === undefined) return undefined;
+    const inherited = this.#context.origin?.node === node ? this.#context.origin : undefined;
+    const frame = frames.find((one) => authorOf(one) === USER);
+    const line = frame === undefined ? undefined : this.#lineOf(frame);
+    if (line === undefined || line === inherited?.line) return inherited;
+    const origin: Origin = { node, line, request: inherited?.request };
+    this.#context = { ...this.#context, origin };
+    return origin;
+  }
+
+  /** Only a formatted stack has the positions of every kind of source map. */
+  #lineOf(frame: NodeJS.CallSite): string | undefined {
+    const position = positionOf(frame);
+    if (!this.#lines.has(position))
+      this.#lines.set(
+        position,
+        unguarded(() => userLine(stackHere(2 * FRAMES_DEEP))),
+      );
+    return this.#lines.get(position);
+  }
+
+  /** The call that a write serves: the one that is running, the one that opened the connection, or else the oldest. */
+  #takeFromQueue(own: Origin | undefined, frames: readonly NodeJS.CallSite[]): Origin | undefined {
+    const authors = new Set(frames.map(authorOf));
+    const node = running()?.node;
+    const queued = [...this.#promised.values()].filter(({ origin, author }) => origin.node === node && authors.has(author));
+    const origins = queued.map(({ origin }) => origin);
+    const taken = [own, this.#context.opener].find((origin) => origin !== undefined && origins.includes(origin)) ?? origins[0];
+    const positions = new Set<string>();
+    for (const [promise, { origin, position }] of this.#promised) {
+      if (origin !== taken || positions.has(position)) continue;
+      positions.add(position);
+      this.#promised.delete(promise);
+    }
+    return taken;
+  }
+}

@@ -1,0 +1,20 @@
+/** Contract of the observer that tells a recorded run which line of the user's code is behind each thing that a program does. */
+import type { StepKind } from './steps.js';
+
+/** It only observes, so a run has the same trace hash with and without it. */
+export interface CallTracker {
+  /** Called before the guard is installed. */
+  begin(): void;
+  end(): void;
+  /** The running process schedules its own continuation, such as a timer or the completion of a disk operation. */
+  scheduled(event: object): void;
+  /** The kernel is about to run this event. */
+  runs(event: object): void;
+  /** The running process writes to a TCP connection. Both ends give it the same name. */
+  writes(connection: string, isServer: boolean, bytes: Uint8Array): void;
+  /**
+   * The `file:line` of the step that is about to happen.
+   * @param cause the index of the trace event that led to it.
+   */
+  sourceOfStep(kind: StepKind, cause: number): string | undefined;
+}

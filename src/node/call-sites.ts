@@ -1,0 +1,66 @@
+/** Says whose code a stack frame is. The result must not depend on the directory, the test runner or bundling, because faults follow from it. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { framesBelow, loading } from '../sim/guard/gate.js';
+import { hasPositions, originalOf } from './loader/source-positions.js';
+
+/** From a socket through a driver and an ORM to the user's call. */
+export const FRAMES_DEEP = 64;
+
+/** The user's code, Node and this package, or else the name of another package. */
+export type Author = string;
+export const USER: Author = '(user)';
+export const PLATFORM: Author = '(platform)';
+
+/** What a user reads and changes of this package. */
+export const EXAMPLES = /^[\\/](?:dist[\\/])?(?:examples|docs|bench)[\\/]/;
+const PACKAGE = /^.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
+/** Where the commands put a user's compiled modules. */
+const COMPILED = /[\\/]node_modules[\\/]\.cache[\\/]kelpie-dst[\\/]/;
+/** A file of the loader. Any other file with a source map of ours is a bundle, which may contain packages. */
+const SINGLE_MODULE = /\.loaded\.js$/;
+
+let ownRoot: string | undefined;
+
+function findRoot(): string {
+  let directory = dirname(fileURLToPath(import.meta.url));
+  while (!existsSync(join(directory, 'package.json')) && dirname(directory) !== directory) directory = dirname(directory);
+  return directory;
+}
+
+function authorOfFile(address: string): Author {
+  const path = address.startsWith('file:') ? fileURLToPath(address) : address;
+  if (!/^(?:[a-z]:)?[\\/]/i.test(path)) return PLATFORM;
+  if (COMPILED.test(path)) return USER;
+  ownRoot ??= findRoot();
+  const own = path.startsWith(ownRoot) && /^[\\/]/.test(path.slice(ownRoot.length)) ? path.slice(ownRoot.length) : undefined;
+  return PACKAGE.exec(own ?? path)?.[1] ?? (own === undefined || EXAMPLES.test(own) ? USER : PLATFORM);
+}
+
+/** By file, and for bundles by position. The code of a thread bounds it. */
+const authors = new Map<string, Author>();
+
+export const positionOf = (frame: NodeJS.CallSite): string => `${frame.getFileName()}:${frame.getLineNumber()}:${frame.getColumnNumber()}`;
+
+export function authorOf(frame: NodeJS.CallSite): Author {
+  const file = frame.getFileName() ?? '';
+  const known = authors.get(file) ?? authors.get(positionOf(frame));
+  if (known !== undefined) return known;
+  return loading(() => {
+    const original = SINGLE_MODULE.test(file) ? undefined : originalOf(frame);
+    const isBundle = original !== undefined || isMappedBundle(file);
+    // Code that the bundler has added has no original.
+    const author = isBundle && original === undefined ? PLATFORM : authorOfFile(original?.file ?? file);
+    authors.set(isBundle ? positionOf(frame) : file, author);
+    return author;
+  });
+}
+
+const isMappedBundle = (file: string): boolean => !SINGLE_MODULE.test(file) && hasPositions(file);
+
+/** See `Step.site`. Frames of functions that only await are left out: which of them V8 finds depends on the version of Node. */
+export function callSite(): string {
+  const frame = framesBelow(callSite, FRAMES_DEEP).find((one) => !one.isAsync() && authorOf(one) === USER);
+  return frame === undefined ? '' : positionOf(frame);
+}
