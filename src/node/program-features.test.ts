@@ -47,6 +47,15 @@ test('an addon that is named is loaded', async () => {
   expect(await printed({ 'main.cjs': main, ...PACKAGES }, { addons })).toEqual(['function']);
 });
 
+test("a misspelled name in 'modules' is a caveat", async () => {
+  const entry = join(projectWith({ 'main.mjs': "import 'stripe'", 'fake.mjs': '' }), 'main.mjs');
+  const modules = Object.fromEntries(['stripe', 'strpe', 'fs'].map((name) => [name, join(entry, '../fake.mjs')]));
+  const runs: Run[] = [];
+  const scenario = simulation('tried', async (sim) => void (await sim.host('one', entry, { modules }).finished));
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: (run) => void runs.push(run) });
+  expect(runs).toMatchObject([{ verdict: 'pass', caveats: [{ id: 'modules/strpe' }] }]);
+});
+
 describe('listening and ports', () => {
   const server = (port: number) =>
     `import http from 'node:http'; setTimeout(() => http.createServer((_, out) => out.end('${port}')).listen(${port}), ${port});`;
@@ -132,9 +141,31 @@ test('the transports of pino run', async () => {
   expect(lines.toSorted()).toEqual(['hello!', '{"level":30,"msg":"hello"}']);
 });
 
-test.skipIf(Number.parseInt(process.versions.node, 10) < 24)('node:sqlite keeps what was committed over a restart', async () => {
-  const entry = entryOf(`import { DatabaseSync } from 'node:sqlite';
-    const database = new DatabaseSync('notes.db');
+const entryWithPackages = (text: string) => join(projectWith({ 'main.mjs': text, ...PACKAGES }), 'main.mjs');
+const isOldNode = Number.parseInt(process.versions.node, 10) < 24;
+
+test.skipIf(isOldNode)('each process has the error class of its own better-sqlite3, which opens no real file', async () => {
+  const entry = entryWithPackages(`import Database from 'better-sqlite3';
+    const database = new Database(':memory:');
+    await new Promise((resolve) => setTimeout(resolve, 100));
+    const tries = [() => database.exec('nonsense'), () => new Database('none.db', { fileMustExist: true }), () => database.exec("attach '/tmp/x' as x")];
+    for (const one of tries) try { one(); } catch (error) { console.log(error.code, error instanceof Database.SqliteError); }`);
+  const lines = await resultOf(async (sim) => {
+    const hosts = ['a', 'b'].map((name) => sim.host(name, entry));
+    await Promise.all(hosts.map(({ finished }) => finished));
+    return hosts.map(({ logs }) => logs);
+  });
+  const expected = ['SQLITE_ERROR true', 'SQLITE_CANTOPEN true', 'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM false'];
+  expect(lines).toEqual([expected, expected]);
+});
+
+test.skipIf(isOldNode).each([
+  ['node:sqlite', '{ DatabaseSync as Database }'],
+  ['better-sqlite3', 'Database'],
+])('%s keeps what was committed over a restart', async (name, imported) => {
+  const entry = entryWithPackages(`import ${imported} from '${name}';
+    const database = new Database('notes.db');
+    database.exec('pragma journal_mode = wal');
     database.exec("create table if not exists notes (id default (random()), at default current_timestamp)");
     const { rows, age } = database.prepare("select count(*) as rows, unixepoch() - unixepoch(min(at)) as age from notes").get();
     console.log(rows, age && Math.round(age / 60), Math.abs(database.prepare("select unixepoch('now') as now").get().now - Date.now() / 1000) < 1);

@@ -1,4 +1,5 @@
 /** Runs an entry module as `node file` would: with modules, globals and a `process` of its own, until it ends. */
+import type fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
@@ -15,12 +16,14 @@ import { ownGlobal } from './process/own-global.js';
 import { OwnProcess } from './process/own-process.js';
 import { Patches } from './process/patches.js';
 import { refusalOf } from './refusals.js';
+import { betterSqlite } from './sqlite/better-sqlite3.js';
 
-function addonOf({ project }: EntryFile, path: string, allowed: readonly string[], running: RunningProcess): unknown {
+function addonOf({ project }: EntryFile, path: string, allowed: readonly string[], running: RunningProcess, files: typeof fs): unknown {
   const name = project.packageOf(path)?.name ?? path;
   // Many addons come in one package for each platform, such as `name-linux-x64`.
   const owner = name.replace(/-(?:linux|darwin|win32)\w*-.*$/, '');
   const real = project.places.real(path);
+  if (real !== undefined && owner === 'better-sqlite3') return betterSqlite(real, running, files);
   if (real === undefined || ![...PURE_ADDONS, ...allowed].includes(owner)) throw refusalOf(running, `the native addon of ${owner}`);
   return loadAddon(real, running.ambient);
 }
@@ -41,7 +44,7 @@ export async function runProgram(entry: EntryFile, options: ProgramOptions, runn
     replaced,
     provides: (name) => STAND_INS.includes(name),
     provided: builtinModules({ process, files, agents, running, patches, load: (file) => loader.import(file) }),
-    addon: (addon) => addonOf(entry, addon, options.addons ?? [], running),
+    addon: (addon) => addonOf(entry, addon, options.addons ?? [], running, files),
     usesPackage: ({ folder }) => {
       // The root of a workspace is no package of the project.
       if (!isWithin(project.places.root, folder)) mount(running, project.places.seen(folder), project.files.package(folder));
@@ -64,5 +67,11 @@ export async function runProgram(entry: EntryFile, options: ProgramOptions, runn
     if (!process.takes(error, 'uncaughtException')) throw error;
   }
   isSettled = true;
+  for (const name of loader.unknownReplacements()) {
+    running.caveat({
+      id: `modules/${name}`,
+      text: `The option 'modules' replaces '${name}', which is not installed and which the program did not import at its start. Check the spelling.`,
+    });
+  }
   return process.finished;
 }

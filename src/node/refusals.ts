@@ -13,7 +13,7 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [/^http2\./, "use HTTP/1.1, or replace the client with the option 'modules'"],
   [/^dgram\./, "UDP is not simulated; replace the module that uses it with the option 'modules'"],
   [/^dns/, 'only addresses of hosts can be looked up; name the host in the configuration'],
-  [/^node:sqlite\./, 'use the package node-sqlite3-wasm, whose files are on the simulated disk'],
+  [/^SQLite/, 'use the package node-sqlite3-wasm, whose files are on the simulated disk'],
   [/^the native addon/, "if it only computes, name its package in the option 'addons'; otherwise replace it with the option 'modules'"],
   [/^module\.register|^import of/, 'import files and packages directly; TypeScript needs no hook here'],
   [/^(?:crypto|ECDH|DiffieHellman)/, "no seed can repeat it; make the key before the run, and pass it in the option 'files' or 'env'"],

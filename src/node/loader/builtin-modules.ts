@@ -2,7 +2,7 @@
 import type fs from 'node:fs';
 import { createRequire } from 'node:module';
 import type { RunningProcess } from '../../core/environment.js';
-import { type Sqlite, sqliteOf } from '../sqlite.js';
+import { type Sqlite, sqliteOf } from '../sqlite/node-sqlite.js';
 import { threadStream } from '../thread-stream.js';
 import { foundationdb } from '../foundationdb.js';
 import type { Agents } from '../http/http.js';

@@ -48,6 +48,8 @@ export class Loader {
   readonly #esModules: EsModules;
   /** Modules that only the disk of the host has. */
   readonly #onDisk: Set<string>;
+  /** Specifiers of the option `modules` that the program has imported. */
+  readonly #replacedSoFar = new Set<string>();
   #entry = '';
 
   constructor(project: Project, own: LoadingProcess) {
@@ -83,6 +85,16 @@ export class Loader {
     return this.#esModules.import(path, this.#entry);
   }
 
+  /** Specifiers of the option `modules` that nothing has imported so far, and that name no module. */
+  unknownReplacements(): readonly string[] {
+    const isKnown = (name: string): boolean =>
+      name.startsWith('/') ||
+      isBuiltin(name) ||
+      this.#replacedSoFar.has(name) ||
+      this.#project.resolve(name, this.#entry, 'import') !== undefined;
+    return [...this.#own.replaced.keys()].filter((name) => !isKnown(name));
+  }
+
   provided(name: string): unknown {
     return name === 'module' || name === 'node:module' ? this.#commonJs.Module : this.#own.provided(name);
   }
@@ -103,7 +115,10 @@ export class Loader {
     // A replacement may wrap the original.
     const instead = (id: string): string | undefined => (replaced.get(id) === from ? undefined : replaced.get(id));
     const replacement = replaced.size === 0 ? undefined : instead(specifier.replace(/^node:/, ''));
-    if (replacement !== undefined) return replacement;
+    if (replacement !== undefined) {
+      this.#replacedSoFar.add(specifier);
+      return replacement;
+    }
     if (isBuiltin(specifier) || this.#own.provides(specifier)) return specifier;
     const found = this.#project.resolve(specifier, from, manner);
     if (found === undefined) return isPath(specifier) ? this.#findOnDisk(posix.resolve(posix.dirname(from), specifier)) : undefined;

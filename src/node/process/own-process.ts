@@ -6,6 +6,7 @@ import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { UMASK } from '../fs/contents.js';
 import { WORKING_DIRECTORY } from '../loader/places.js';
+import { ownReport } from './report.js';
 
 /** Thrown by `process.exit`, which never returns. The process is gone by then, so nothing else that it does has an effect. */
 class ProcessExited extends Error {
@@ -66,6 +67,7 @@ export class OwnProcess extends EventEmitter {
   readonly title = 'node';
   readonly pid: number;
   readonly ppid = 1;
+  readonly report = ownReport();
   readonly argv: readonly string[];
   readonly argv0 = 'node';
   readonly execPath = NODE_PATH;

@@ -1,0 +1,82 @@
+/**
+ * The files of SQLite databases. The real SQLite has no hook for files, so each database lies in a temporary file that ends with the run. What
+ * was committed survives a restart, and faults of the simulated disk do not act on it.
+ */
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, posix } from 'node:path';
+import type { RunningProcess } from '../../core/environment.js';
+import { loading } from '../../sim/guard/gate.js';
+import { atEndOfRun } from '../process/patches.js';
+
+export interface Closable {
+  close(): void;
+}
+
+export interface DatabaseFile {
+  /** The path for SQLite. */
+  readonly real: string;
+  /** Closes the connection when its process has died, which rolls back its transaction. */
+  opened(connection: Closable): void;
+}
+
+interface Stored {
+  readonly real: string;
+  connections: { readonly process: RunningProcess; readonly connection: Closable }[];
+}
+
+/** The files of this run, by host and path. */
+const stored = new Map<string, Stored>();
+let directory: string | undefined;
+let filesMade = 0;
+
+function close(connection: Closable): void {
+  try {
+    connection.close();
+  } catch {
+    // The program has closed it.
+  }
+}
+
+function removeAll(): void {
+  for (const { connections } of stored.values()) for (const { connection } of connections) close(connection);
+  stored.clear();
+  if (directory !== undefined) loading(() => fs.rmSync(directory as string, { recursive: true, force: true }));
+  directory = undefined;
+}
+
+function createDurably(files: typeof fs, path: string): void {
+  for (const [name, flags] of [
+    [path, 'w'],
+    [posix.dirname(path), 'r'],
+  ] as const) {
+    const descriptor = files.openSync(name, flags);
+    files.fsyncSync(descriptor);
+    files.closeSync(descriptor);
+  }
+}
+
+/** A database begins with the content that the disk of the host has at its path. Where there is no file, the program then finds an empty one. */
+export function databaseFile(process: RunningProcess, files: typeof fs, path: string): DatabaseFile {
+  const key = `${process.node} ${path}`;
+  const exists = files.existsSync(path);
+  if (!exists) createDurably(files, path);
+  const known = stored.get(key);
+  // Without its file, the program has removed the database.
+  const ended = known?.connections.filter((one) => !exists || one.process !== process) ?? [];
+  for (const { connection } of ended) close(connection);
+  const file = known !== undefined && exists ? known : { real: temporaryFile(files.readFileSync(path)), connections: [] };
+  file.connections = file.connections.filter((one) => !ended.includes(one));
+  stored.set(key, file);
+  atEndOfRun(removeAll);
+  return { real: file.real, opened: (connection) => void file.connections.push({ process, connection }) };
+}
+
+function temporaryFile(content: Uint8Array): string {
+  return loading(() => {
+    directory ??= fs.mkdtempSync(join(tmpdir(), 'kelpie-dst-sqlite-'));
+    const real = join(directory, `${++filesMade}.db`);
+    fs.writeFileSync(real, content);
+    return real;
+  });
+}
