@@ -3,6 +3,7 @@
  * so new ones may be added, but none may change.
  */
 import type { Caveat, Profile, Seed, Verdict } from '../src/core/run.js';
+import type { CodeCoverage } from './code-coverage.js';
 
 /** Failures with the same signature. */
 export interface FailureGroup {
@@ -79,6 +80,8 @@ export interface Untried {
 }
 
 export interface StormReport {
+  /** With --coverage only. */
+  readonly codeCoverage?: CodeCoverage;
   readonly scenarios: readonly { readonly id: string; readonly seeds: number; readonly failed: number }[];
   readonly profile: Profile;
   readonly bug: string | null;

@@ -1,6 +1,7 @@
 /** `storm`: runs many seeds on worker threads and groups their failures. */
 import { BUILT_IN_URL } from '../cases/built-in.js';
 import { execFile } from 'node:child_process';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { InferredOptionTypes } from 'yargs';
 import { z } from 'zod';
@@ -43,10 +44,12 @@ import type { Command } from './command.js';
 import { openWithNotice } from './built-in-notice.js';
 import { replayCommandOf } from '../cases/case-module.js';
 import type { Stopped } from '../campaigns/storm/storm-options.js';
+import { codeCoverageText } from '../../reports/code-coverage.js';
 
 const SEEDS_DEFAULT = 1_000;
 const SEEDS_MAX = 100_000_000;
 const QUEUE_NAME_DEFAULT = 'storm';
+const COVERAGE_DIRECTORY = 'coverage/kelpie-dst';
 const SHOW_EVERY_MS = 1_000;
 const FAULT_EFFECTS = z.array(FAULT_EFFECT_SCHEMA).readonly();
 /** The determinism check repeats 5 % of the runs, or all of them with its flag. */
@@ -95,6 +98,11 @@ const STORM_FLAGS = {
     type: 'string',
     describe: 'Per cent of the runs that repeat an earlier run up to a rare step or goal, and go on with other faults; needs --out',
     coerce: once('guided'),
+  },
+  coverage: {
+    type: 'boolean',
+    default: false,
+    describe: `Write the code coverage of the runs to lcov.info in --out or ${COVERAGE_DIRECTORY}, and list the catch blocks that no seed reached`,
   },
   profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm when left out`, coerce: once('profile') },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
@@ -169,6 +177,7 @@ async function stormOn(
   const begunMs = performance.now();
   const ends = shared === undefined ? signal : AbortSignal.any([signal, shared.lost]);
   const pool = new WatchedPool({ workers, signal: ends });
+  const coverage = args.coverage ? new (await import('../coverage/storm-coverage.js')).StormCoverage() : undefined;
   const running = (): Promise<Stopped | undefined> =>
     runStorm(plan, {
       ...threads,
@@ -183,6 +192,7 @@ async function stormOn(
       ...(shared === undefined ? {} : { source: { take: (mayBegin) => shared.take(() => mayBegin() && !(failFast && tally.failed > 0)) } }),
       ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
       ...(budgetMs === undefined ? {} : { budgetMs }),
+      ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
       async onResults(results, visits) {
         if (plan.guided !== undefined) await saveGuidedFailures(args.out ?? '', results, project);
         // Before they go to the Redis, so that losing it loses no results.
@@ -224,8 +234,10 @@ async function stormOn(
     ...(shared === undefined ? {} : { machines: gathered.machines() }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  if (args.json) printJson(stormJson.report(report));
+  const codeCoverage = await coverage?.write(join(args.out ?? COVERAGE_DIRECTORY, 'lcov.info'));
+  if (args.json) printJson(stormJson.report(codeCoverage === undefined ? report : { ...report, codeCoverage }));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(args.color, process.stdout, process.env) })).report(report));
+  if (!args.json && codeCoverage !== undefined) printText(codeCoverageText(codeCoverage));
   if (!args.json && process.env['GITHUB_ACTIONS'] === 'true') process.stdout.write(printableStorm(github).report(report));
   if (store !== undefined) {
     await writeReports(store.folder, report);
@@ -318,6 +330,10 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
     throw new UsageError('--queue deals the seeds out, and --shard names those of one machine; leave one of the two out');
   if (args.queue === undefined && args['queue-name'] !== undefined)
     throw new UsageError('--queue-name names a storm that is shared; name the Redis that shares it by --queue');
+  if (args.coverage && (args.resume || args.queue !== undefined))
+    throw new UsageError('--coverage counts only the runs of one command; leave out --resume and --queue');
+  if (args.coverage && workers.catalogueUrl === BUILT_IN_URL)
+    throw new UsageError('--coverage measures the code of your project; name a file with --scenario');
   const guided = args.guided === undefined ? 0 : wholeNumber('guided', args.guided, 0, GUIDED_MAX);
   if (guided > 0 && args.out === undefined)
     throw new UsageError('--guided runs cases that no seed repeats; name a folder for those that fail with --out');

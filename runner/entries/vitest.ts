@@ -8,6 +8,7 @@ import { keepStandIns } from '../../src/sim/guard.js';
 import type { SimulationProgram } from '../../src/simulation/sim.js';
 import { CHECK_OPTIONS, type CheckOptions, checkOf } from '../testing/check.js';
 import { vitestCommand } from '../testing/runner-command.js';
+import { withProgramsKnown } from '../testing/vitest-programs.js';
 
 // Packages that a test file imports after this one cannot take a real timer out of the simulation.
 keepStandIns();
@@ -48,7 +49,7 @@ export function simTest(first: Scenario | string, second: SimTestOptions | Simul
   const run = checkOf('simTest', given, others, typeof first !== 'string');
   test(name, { timeout }, ({ task }) => {
     const file = task.file.filepath;
-    return run({ file, again: (seed) => vitestCommand(file, namesOf(task), seed) });
+    return withProgramsKnown(file, () => run({ file, again: (seed) => vitestCommand(file, namesOf(task), seed) }));
   });
 }
 

@@ -1,40 +1,17 @@
 /** `simTest` in a user's project, whose printed commands are pasted into a real shell. */
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { bin } from '../fixtures/built.js';
+import { UserProject } from '../fixtures/user-project.js';
 
-const ROOT = join(import.meta.dirname, '..', '..');
 const TESTS = "ann's old tests";
 /** The setup runs Vitest, which takes longer than the default for hooks on a busy machine. */
 const SETUP_TIMEOUT_MS = 600_000;
-let project: string;
+const project = new UserProject();
+afterAll(() => project.remove());
 
-const write = (name: string, text: string): void => writeFileSync(join(project, TESTS, name), text);
-
-beforeAll(() => {
-  project = mkdtempSync(join(tmpdir(), 'kelpie-dst-sim-test-'));
-  const modules = join(project, 'node_modules');
-  mkdirSync(join(modules, '.bin'), { recursive: true });
-  mkdirSync(join(project, TESTS));
-  symlinkSync(ROOT, join(modules, 'kelpie-dst'));
-  for (const name of ['vitest', 'pg']) symlinkSync(join(ROOT, 'node_modules', name), join(modules, name));
-  symlinkSync(join(ROOT, 'node_modules', 'vitest', 'vitest.mjs'), join(modules, '.bin', 'vitest'));
-  writeFileSync(join(modules, '.bin', 'kelpie-dst'), `#!/bin/sh\nexec node '${bin}' "$@"\n`, { mode: 0o755 });
-  writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
-  // As in an installed package, which Vitest does not transform.
-  writeFileSync(join(project, 'vitest.config.js'), 'export default { test: { server: { deps: { external: [/\\/dist\\//] } } } };');
-});
-afterAll(() => rmSync(project, { recursive: true }));
-
-function shell(command: string): { readonly code: number | null; readonly output: string } {
-  const outer = Object.entries(process.env).filter(([name]) => !/^(VITEST|KELPIE_SEED|FORCE_COLOR|GITHUB_ACTIONS)/.test(name));
-  const env = { ...Object.fromEntries(outer), NO_COLOR: '1' };
-  const { status, stdout, stderr } = spawnSync('sh', ['-c', command], { cwd: project, env, encoding: 'utf8' });
-  return { code: status, output: stdout + stderr };
-}
+const write = (name: string, text: string): void => project.write({ [join(TESTS, name)]: text });
+const shell = (command: string) => project.shell(command);
 const after = (label: string, output: string): string => new RegExp(`^${label}: (.*)$`, 'm').exec(output)?.[1] ?? expect.fail(output);
 
 test('the command of a failure runs that test alone', () => {
@@ -92,8 +69,8 @@ export default simulation('starts once', { faults: ['crash/kill'] }, async (sim)
 
   test('opens in replay', () => {
     const { code, output } = shell(after('Replay it', first));
-    const [saved = ''] = readdirSync(join(project, TESTS)).filter((name) => name.endsWith('.case.json'));
-    expect(readFileSync(join(project, TESTS, saved), 'utf8')).toContain('bank.sim.ts');
+    const [saved = ''] = readdirSync(join(project.directory, TESTS)).filter((name) => name.endsWith('.case.json'));
+    expect(project.read(join(TESTS, saved))).toContain('bank.sim.ts');
     expect(output).toContain('the server started twice');
     expect(output).not.toMatch(/differ/);
     expect(code).toBe(1);

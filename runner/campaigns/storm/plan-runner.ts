@@ -151,10 +151,12 @@ class PlanRunner {
       positions,
       cases,
       catalogueUrl: this.#catalogueUrl.href,
+      countsCode: this.#options.onCodeCounts !== undefined,
     });
     if (attempt.kind === 'died') return attempt;
     const { answer } = attempt;
     if (answer.kind === 'refused') throw new Error(answer.reason);
+    if (answer.codeCounts !== undefined) this.#options.onCodeCounts?.(answer.codeCounts);
     return { kind: 'answered', answer };
   }
 }

@@ -4,6 +4,7 @@ import type { Visits } from '../../spec-checking/conformance/visits.js';
 import type { BatchSource } from './batches.js';
 import type { SeedResult } from './seed-result.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Counts } from '../../coverage/counts.js';
 
 export interface StormOptions extends WatchedPoolOptions {
   readonly catalogue: Catalogue;
@@ -19,6 +20,8 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly failFast?: boolean;
   /** Positions of the plan that are done already. */
   readonly done?: ReadonlySet<number>;
+  /** Takes how often the user's code ran in a batch. Nothing is counted when absent. */
+  readonly onCodeCounts?: (counts: Counts) => void;
   /** Where the batches come from; every position that is not done, in order, when absent. */
   readonly source?: BatchSource;
   /**

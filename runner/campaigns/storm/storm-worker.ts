@@ -12,6 +12,7 @@ import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
 import { resultOf, type SeedResult } from './seed-result.js';
 import { StepWatch } from './step-coverage.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Counts } from '../../coverage/counts.js';
 
 export interface BatchOrder {
   readonly plan: Plan;
@@ -21,6 +22,8 @@ export interface BatchOrder {
   readonly batchProgress: BatchProgressBuffers;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: string;
+  /** Whether the response says how often the user's code ran. */
+  readonly countsCode?: boolean;
 }
 
 export type BatchAnswer =
@@ -29,6 +32,7 @@ export type BatchAnswer =
       readonly results: readonly SeedResult[];
       readonly visits: readonly PackedVisits[];
       readonly signals: ReadonlyMap<number, Signal>;
+      readonly codeCounts: Counts | undefined;
     }
   /** The catalogue does not have all parts of the plan. */
   | { readonly kind: 'refused'; readonly reason: string };
@@ -39,6 +43,8 @@ let failed = false;
 /** Rejects when an assertion of the simulator fails; `batchProgress` then shows in which run. */
 export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> {
   const batchProgress = startOrder(order.batchProgress);
+  const coverage = order.countsCode === true ? await import('../../coverage/counts.js') : undefined;
+  await coverage?.startCounting();
   const catalogue: Catalogue | string = await loadCatalogue(order.catalogueUrl);
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   // Saves replacing some hundred globals for each run.
@@ -79,5 +85,5 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
       tried: means.tried(simulated.run),
     });
   }
-  return { kind: 'done', results, visits: visits.packed(), signals };
+  return { kind: 'done', results, visits: visits.packed(), signals, codeCounts: await coverage?.takeCounts() };
 }

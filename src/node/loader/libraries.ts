@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { UsageError } from '../../core/usage-error.js';
 
 interface Libraries {
+  '@jridgewell/remapping': typeof import('@jridgewell/remapping').default;
   'cjs-module-lexer': typeof import('cjs-module-lexer');
   esbuild: typeof import('esbuild');
   'get-tsconfig': typeof import('get-tsconfig');
@@ -15,6 +16,7 @@ interface Libraries {
 const require = createRequire(import.meta.url);
 
 const LOADERS: { readonly [Name in keyof Libraries]: () => unknown } = {
+  '@jridgewell/remapping': () => require('@jridgewell/remapping'),
   'cjs-module-lexer': () => require('cjs-module-lexer'),
   esbuild: () => require('esbuild'),
   'get-tsconfig': () => require('get-tsconfig'),

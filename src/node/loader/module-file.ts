@@ -24,16 +24,27 @@ export interface ModuleFile {
 
 export interface Surroundings {
   readonly real: string;
+  /** Whether the source is that of the real file, and not what a hook of the program has made of it. */
+  readonly isOriginal: boolean;
   /** The `type` of the nearest package.json. */
   readonly packageType: unknown;
   compilerOptions(): CompilerOptions;
   readonly cache: TransformCache;
 }
 
-interface Transformed extends ModuleText {
+interface Transformed extends Omit<ModuleText, 'map'> {
+  /** From `text` to the source. Files of packages have none, unless they are TypeScript. */
   readonly map?: string;
   /** The JavaScript, if it differs from the source. */
   readonly code?: string;
+}
+
+const unmapped = ({ map: _map, ...text }: ModuleText): Transformed => text;
+
+/** @param compiled the map of the compiler, if the module was not written in JavaScript */
+function mapped(text: ModuleText, compiled?: string): Transformed {
+  const map = compiled === undefined ? text.map() : library('@jridgewell/remapping')([text.map(), compiled], () => null, true).toString();
+  return { ...text, map };
 }
 
 function transform(source: string, { real, packageType, compilerOptions, cache }: Surroundings): Transformed {
@@ -42,29 +53,28 @@ function transform(source: string, { real, packageType, compilerOptions, cache }
   const needsCompiler = isTyped(real) || real.endsWith('.jsx');
   const isOwn = !isPackaged(real);
   const mayBeModule = type === 'module' || (type !== 'commonjs' && /\b(?:import|export|await)\b/.test(source));
-  if (!needsCompiler && !isOwn && !mayBeModule && !mayImport(source)) return commonJsText(real, source);
+  if (!needsCompiler && !isOwn && !mayBeModule && !mayImport(source)) return unmapped(commonJsText(real, source));
   const options = needsCompiler ? compilerOptions() : {};
   return cache.get([basename(real), String(type), String(isOwn), JSON.stringify(options), source], (): Transformed => {
     if (needsCompiler) {
       const isCommonJs = type === 'commonjs' || (type !== 'module' && compilesToCommonJs(options));
       const { code, map } = toJavaScript(real, source, options, isCommonJs);
       const isModule = type === 'module' || hasModuleSyntax(real, code);
-      return isModule ? { ...esModuleText(real, code), map } : { ...commonJsText(real, code), map, code };
+      return isModule ? mapped(esModuleText(real, code), map) : { ...mapped(commonJsText(real, code), map), code };
     }
     const isModule = type === 'module' || (mayBeModule && hasModuleSyntax(real, source));
     const text = isModule ? esModuleText(real, source) : commonJsText(real, source);
-    if (!isOwn) return text;
-    return { ...text, map: new (library('magic-string'))(source).generateMap({ source: basename(real), hires: 'boundary' }).toString() };
+    return isOwn ? mapped(text) : unmapped(text);
   });
 }
 
 /**
  * A file with a source map gets a name of its own. Coverage tools would otherwise take the offsets in our text for those in theirs, and report
- * wrong lines.
+ * wrong lines. `runner/coverage/` translates them.
  */
-function compile(real: string, { text, map }: Transformed): ModuleFunction {
+function compile({ real, isOriginal }: Surroundings, { text, map }: Transformed): ModuleFunction {
   try {
-    if (map !== undefined) return compileMapped(`${real}.loaded.js`, text, inlineMap(map)) as ModuleFunction;
+    if (map !== undefined) return compileMapped(`${real}.loaded.js`, text, inlineMap(map), isOriginal) as ModuleFunction;
     return (compileFunction(`return ${text}`, [], { filename: real }) as () => ModuleFunction)();
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
@@ -77,5 +87,5 @@ function compile(real: string, { text, map }: Transformed): ModuleFunction {
 export function moduleFile(path: string, source: string, surroundings: Surroundings): ModuleFile {
   const transformed = transform(source, surroundings);
   const { links, code = source } = transformed;
-  return { path, source, instantiate: compile(surroundings.real, transformed), links, commonJs: links === undefined ? code : undefined };
+  return { path, source, instantiate: compile(surroundings, transformed), links, commonJs: links === undefined ? code : undefined };
 }

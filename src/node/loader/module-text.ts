@@ -5,9 +5,11 @@
  * plain variables, which the exporting module sets whenever it assigns to what it exports. So no use of a name is rewritten, and no scope is
  * analysed: publishing a variable that has not changed is harmless.
  */
+import { basename } from 'node:path';
 import type MagicString from 'magic-string';
 import type { ExportDefaultDeclaration, ExportNamedDeclaration, ModuleExportName, Node, ParseResult, Program } from 'oxc-parser';
 import { library } from './libraries.js';
+import { BEFORE_TEXT } from './mapped-function.js';
 
 /** A name that another module exports: the index of that module in `requests`, and the name, or `*` for its namespace. */
 export type Foreign = readonly [request: number, name: string];
@@ -31,6 +33,8 @@ export interface ModuleText {
   readonly text: string;
   /** Undefined for CommonJS. */
   readonly links?: Links;
+  /** A source map in JSON from `text` to the code. Computed when called. */
+  map(): string;
 }
 
 const IMPORT = '$kelpieImport';
@@ -70,10 +74,17 @@ const withoutHashbang = (code: string): string => code.replace(/^#!/, '//');
 /** Whether `commonJsText` has to parse the code. */
 export const mayImport = (code: string): boolean => /\bimport\s*\(/.test(code);
 
+const mapOf = (path: string, start: string, body: MagicString): string =>
+  body
+    .prepend(`${BEFORE_TEXT}${start}`)
+    .generateMap({ source: basename(path), hires: 'boundary' })
+    .toString();
+
 export function commonJsText(path: string, source: string): ModuleText {
   const code = withoutHashbang(source);
-  const body = mayImport(code) ? withOwnImport(code, parse(path, code, 'commonjs')).toString() : code;
-  return { text: `function(${SCOPE}){return function(${COMMONJS}){${body}\n}}` };
+  const body = mayImport(code) ? withOwnImport(code, parse(path, code, 'commonjs')) : undefined;
+  const start = `function(${SCOPE}){return function(${COMMONJS}){`;
+  return { text: `${start}${body?.toString() ?? code}\n}}`, map: () => mapOf(path, start, body ?? new (library('magic-string'))(code)) };
 }
 
 /** Throws SyntaxError with file and line. */
@@ -82,7 +93,7 @@ export function esModuleText(path: string, source: string): ModuleText {
   const parsed = parse(path, code, 'module');
   const text = withOwnImport(code, parsed);
   for (const { start, end } of parsed.module.importMetas) text.update(start, end, `${RECORD}.meta`);
-  return new Rewriting(code, text, parsed.program).result();
+  return new Rewriting(code, text, parsed.program).result(path);
 }
 
 const nameOf = (name: ModuleExportName): string => (name.type === 'Identifier' ? name.name : name.value);
@@ -130,7 +141,7 @@ class Rewriting {
     this.#program = program;
   }
 
-  result(): ModuleText {
+  result(path: string): ModuleText {
     for (const statement of this.#program.body) this.#declare(statement);
     const exports = [...this.#exports].map(([name, source]) => [name, this.#sourceOf(source)] as const);
     for (const statement of this.#program.body) this.#publishAfter(statement);
@@ -148,7 +159,7 @@ class Rewriting {
       hoisted: this.#hoisted,
       isAsync: this.#isAsync,
     };
-    return { text: `${start}${this.#text.toString()}\n;${end}}}`, links };
+    return { text: `${start}${this.#text.toString()}\n;${end}}}`, links, map: () => mapOf(path, start, this.#text) };
   }
 
   #sourceOf(source: string | Foreign): number | Foreign {

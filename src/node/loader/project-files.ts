@@ -11,6 +11,16 @@ const CHANGING = /^(?:\.git|\.kelpie-dst|kelpie-dst-failures)$/;
 const holdsPackages = (folder: string): boolean =>
   basename(folder) === 'node_modules' || (basename(folder).startsWith('@') && basename(dirname(folder)) === 'node_modules');
 
+const filesRead = new Set<string>();
+
+/** The real paths of the files that the programs of this thread have loaded or read. */
+export const projectFilesRead = (): ReadonlySet<string> => filesRead;
+
+export function readProjectFile(real: string): Buffer {
+  filesRead.add(real);
+  return readFileSync(real);
+}
+
 class Folder implements LowerDirectory {
   readonly #path: string;
   /** Links may lead anywhere in here. */
@@ -49,7 +59,7 @@ class Folder implements LowerDirectory {
     if (isPackage) return new Folder(path, isWithin(real, this.#bound) ? this.#bound : real);
     if (!isWithin(real, this.#bound) || isWithin(realpathSync(this.#path), real)) return undefined;
     if (status.isDirectory()) return new Folder(path, this.#bound);
-    return status.isFile() ? readFileSync(real) : undefined;
+    return status.isFile() ? readProjectFile(real) : undefined;
   }
 
   /** A broken link and a file without permission do not exist. */

@@ -5,7 +5,7 @@ import { loading } from '../../sim/guard/gate.js';
 import { library } from './libraries.js';
 import { type ModuleFile, moduleFile } from './module-file.js';
 import { Places } from './places.js';
-import { ProjectFiles } from './project-files.js';
+import { ProjectFiles, readProjectFile } from './project-files.js';
 import { type Manner, Resolution } from './resolution.js';
 import { TransformCache } from './transform-cache.js';
 import type { CompilerOptions } from './typescript.js';
@@ -68,7 +68,11 @@ export class Project {
   }
 
   source(path: string): string {
-    return once(this.#sources, path, () => readFileSync(this.#real(path), 'utf8').replace(/^\uFEFF/, ''));
+    return once(this.#sources, path, () =>
+      readProjectFile(this.#real(path))
+        .toString()
+        .replace(/^\uFEFF/, ''),
+    );
   }
 
   /** Throws SyntaxError. @param source differs from the file's where a hook of the program has changed it, or the host's disk has the file */
@@ -80,7 +84,8 @@ export class Project {
       const folder = dirname(real);
       const compilerOptions = (): CompilerOptions =>
         once(this.#compilerOptions, folder, () => library('get-tsconfig').getTsconfig(folder)?.config.compilerOptions ?? {});
-      return moduleFile(path, source, { real, packageType: this.#manifest(folder)?.type, compilerOptions, cache: this.#cache });
+      const isOriginal = source === this.#sources.get(path);
+      return moduleFile(path, source, { real, isOriginal, packageType: this.#manifest(folder)?.type, compilerOptions, cache: this.#cache });
     });
   }
 
