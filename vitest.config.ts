@@ -16,8 +16,9 @@ const PURE_TESTS = [
 /** Sweeps over a whole catalogue, and tests with whole storms or clusters of processes. They take most of the time, so `npm test` leaves them out. */
 const SWEEPS = [
   'runner/testing/{check,sim-test}.command.test.ts',
+  'runner/coverage/coverage.command.test.ts',
   'docs/readme.command.test.ts',
-  'examples/{orders,tickets}/*.test.ts',
+  'examples/{bookings,meter,orders,tickets}/*.test.ts',
   'faults/fault-effects.test.ts',
   'runner/campaigns/{crash-points,explore,guided,shared-storm,shrink,storm}/*.command.test.ts',
   'runner/cases/{buggify,config.command}.test.ts',

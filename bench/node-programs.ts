@@ -8,13 +8,15 @@ import { draw } from '../runner/cases/draw.js';
 import { prepareHere, runHere } from '../runner/testing/run-here.js';
 import { simulation } from '../src/node/simulation.js';
 import type { Sim, SimulationProgram } from '../src/simulation/sim.js';
-import { type BenchRow, median, perSecond, sideBySide } from './bench.js';
+import { type BenchRow, perSecond, processorMs, sideBySide } from './bench.js';
+import { bundleProgram, programModules } from '../runner/cases/program-bundle.js';
+import type { HostHandle } from '../src/core/hosts.js';
 
 const ROUNDS = 5;
 /** Enough for V8 to compile what each run loads anew. */
 const REQUESTS = 10_000;
 const FETCHES = 2_000;
-const RESTARTS = 100;
+const STARTS = 15;
 const FIXTURES = join(import.meta.dirname, '..', '..', 'src', 'node', 'fixtures');
 /** More than a process takes to start. */
 const STARTED_MS = 100;
@@ -83,28 +85,43 @@ export async function httpRequests(): Promise<readonly BenchRow[]> {
   ];
 }
 
-const restarting =
-  (program: string) =>
+/** A run in which a server starts and handles one request. */
+const oneRequest =
+  (start: (sim: Sim) => HostHandle<unknown>) =>
   async (sim: Sim): Promise<void> => {
-    const host = sim.host('server', join(FIXTURES, program));
-    for (let nth = 0; nth < RESTARTS; nth++) {
-      await sim.sleep(STARTED_MS);
-      host.crash();
-      host.restart();
-    }
+    await start(sim).listening();
+    await sim.host('client', () => byHttp('http://server:8080')).finished;
   };
 
+/** The peer is the same program as one bundle, which is how the modules of a host function are loaded. */
 export async function processStarts(): Promise<readonly BenchRow[]> {
   const rows: BenchRow[] = [];
-  for (const [program, against, limitMicros] of [
-    ['counter-server.ts', 'limit for a small http server', 1_000],
-    ['packages/express.js', 'limit for an express server', 15_000],
-  ] as const) {
-    const speed = await speedOf(RESTARTS, restarting(program));
-    await speed();
-    const micros: number[] = [];
-    for (let round = 0; round < ROUNDS; round++) micros.push(1e6 / (await speed()));
-    rows.push({ bench: 'process-start', ours: median(micros), unit: 'us', against, theirs: limitMicros, goal: 1, lessIsBetter: true });
+  for (const program of ['plain', 'express']) {
+    const path = join(import.meta.dirname, '..', '..', 'bench', 'servers', `${program}.js`);
+    const bundle = await programModules(path, (await bundleProgram(path)) as string);
+    const loaded = await speedOf(
+      1,
+      oneRequest((sim) => sim.host('server', path)),
+    );
+    const bundled = await speedOf(
+      1,
+      oneRequest((sim) => sim.host('server', () => bundle.exports())),
+    );
+    const micros = (run: () => Promise<number>) => async (): Promise<number> => {
+      const ms = await processorMs(async () => {
+        for (let nth = 0; nth < STARTS; nth++) await run();
+      });
+      return (ms * 1_000) / STARTS;
+    };
+    const beside = await sideBySide(ROUNDS, micros(loaded), micros(bundled));
+    rows.push({
+      bench: 'process-start',
+      unit: 'us',
+      against: `a bundle of the ${program} server`,
+      goal: 1.3,
+      lessIsBetter: true,
+      ...beside,
+    });
   }
   return rows;
 }

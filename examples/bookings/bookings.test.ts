@@ -1,0 +1,10 @@
+import { simTest } from 'kelpie-dst/vitest';
+import { expect, test } from 'vitest';
+import { stormWithBug } from '../storm-with-bug.js';
+import bookings from './bookings.sim.js';
+
+simTest(bookings, { seeds: 8 });
+
+test('200 seeds find the bug', () => {
+  expect(stormWithBug('bookings')).toContain('3 confirmations');
+});
