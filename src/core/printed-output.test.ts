@@ -8,7 +8,7 @@ test.each([
   ['    at one (a.js:1:2)', ''],
   [JSON.stringify({ stack: 'Error: no\n    at one (C:\\a.js:1:2)\n    at b.js:3:4', id: 7 }), '{"stack":"Error: no","id":7}'],
   ['arrived at 12:00', 'arrived at 12:00'],
-  ['failed\n\u001b[90m    at runNextTicks (node:internal/process/task_queues:64:3)\u001b[39m', 'failed'],
+  ['failed\n  \u001b[90m    at runNextTicks (node:internal/process/task_queues:64:3)\u001b[39m', 'failed'],
 ])('stack frames do not count: %j', (text, expected) => expect(comparableOutput(text)).toBe(expected));
 
 test('a program that prints something else each time is not deterministic', async () => {
