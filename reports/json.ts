@@ -26,6 +26,7 @@ export const json: RunReporter = {
       violations: run.violations,
       ...(specState === undefined ? {} : { specState }),
       pending: run.pending,
+      ...(run.waiting === undefined ? {} : { waiting: run.waiting }),
       judgements: run.judgements,
       faults: run.faults,
       sometimes: run.sometimes,

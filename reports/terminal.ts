@@ -100,6 +100,7 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     ...(turning === undefined ? [] : many(label, 'when', folded(turning, WRAP_WIDTH))),
     ...(faults === undefined ? [] : [label('faults', faults)]),
     ...many(label, 'also', folded(others.join(', '), WRAP_WIDTH).filter(Boolean)),
+    ...many(label, 'waiting', (run.waiting ?? []).map(printable)),
     ...many(label, 'missing', run.pending.slice(1, PENDING_MAX).map(printable)),
     ...(run.reason ?? '')
       .split('\n')

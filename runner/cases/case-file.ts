@@ -64,6 +64,7 @@ export const CASE_SCHEMA = z.strictObject({
       bytesPerSecond: COUNT,
       connectionsMax: COUNT.optional(),
       lossPerMille: COUNT.max(1_000).optional(),
+      tcpTimeoutMicros: MICROS.optional(),
     })
     .refine(({ latencyMicrosMin, latencyMicrosMax }) => latencyMicrosMin <= latencyMicrosMax, {
       path: ['latencyMicrosMin'],

@@ -379,7 +379,12 @@ const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     addons: 'src/node/program-features.test.ts',
   },
   // It shares them with simTest, whose cases are below.
-  check: { timeoutMs: 'runner/entries/options.test.ts', invariants: 'runner/entries/options.test.ts' },
+  simulation: { tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts' },
+  check: {
+    tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts',
+    timeoutMs: 'runner/entries/options.test.ts',
+    invariants: 'runner/entries/options.test.ts',
+  },
   simulate: { drain: 'src/sim/simulate.test.ts', prints: 'runner/testing/sim-test.command.test.ts' },
   connect: {
     nodes: 'src/kelpie/hosting/hosting.test.ts',
@@ -473,7 +478,7 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
     expect(starts).toBeGreaterThan(0);
     const message = await settled(() => declare('wrong', { seed: 1 }, pings()));
     expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
-    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'timeoutMs'].sort());
+    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'tcpTimeoutMs', 'timeoutMs'].sort());
   });
 });
 

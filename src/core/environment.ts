@@ -26,6 +26,9 @@ export interface Presence {
   readonly endRun: () => void;
 }
 
+/** Gets the function that makes the process current while the real event loop turns for it, and undefined afterwards. */
+export type NativeWatch = (enter: (() => void) | undefined) => void;
+
 /** One incarnation of a process, as its environment sees it. */
 export interface RunningProcess {
   readonly node: NodeId;
@@ -42,6 +45,8 @@ export interface RunningProcess {
   onIdle(callback: () => void): void;
   /** Whether nothing is held now. */
   isIdle(): boolean;
+  /** For native code that continues in the real event loop: that loop turns after each event of the process. `endRun` is called after the run. */
+  turnsRealLoop(watch: NativeWatch, endRun: () => void): void;
   /** Called with an error that nothing caught. Returns whether the program handles it. */
   onUncaught(handler: UncaughtHandler): void;
   /** Adds a caveat to the result of the run, once for each id. It is no event, so the trace hash stays the same. */

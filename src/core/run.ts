@@ -110,6 +110,8 @@ export interface NetworkShape {
   readonly connectionsMax?: number;
   /** Datagrams of 1,000 that get lost on their way; absent or 0 is none. Streams send theirs again. */
   readonly lossPerMille?: number;
+  /** A TCP connection fails when it could send nothing for this long. The limits of Linux when absent. */
+  readonly tcpTimeoutMicros?: Micros;
 }
 
 /** One operation of a workload. `client` performs it not earlier than `atMicros` of the chaos phase. */
@@ -218,6 +220,8 @@ export interface Run {
   readonly violations: readonly Violation[];
   /** What had not converged at the end, in one sentence each. */
   readonly pending: readonly string[];
+  /** Of a run that did not finish in time: the TCP clients that still waited for a response, in one sentence each. */
+  readonly waiting?: readonly string[];
   readonly judgements: Readonly<Record<string, Judgement>>;
   readonly simMicros: Micros;
   readonly events: number;
@@ -238,3 +242,6 @@ export interface Run {
 }
 
 export const EXIT = { clean: 0, bug: 1, usage: 2, undecided: 3, interrupted: 130 } as const;
+
+/** Ends the expectation of a check that waited in vain. */
+export const WITHOUT_FAULTS = 'ms without faults';

@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
-import { resultOf } from './fixtures/result-of.js';
+import { testBothWays } from './fixtures/both-ways.js';
 
 const HOST = '127.0.0.1';
 /** Longer than anything takes on a loopback interface. */
@@ -242,9 +241,4 @@ const PROGRAMS: Readonly<Record<string, () => Promise<unknown>>> = {
   },
 };
 
-test.each(Object.keys(PROGRAMS))('%s', async (name) => {
-  const program = PROGRAMS[name]!;
-  const real = await program();
-  const simulated = await resultOf((sim) => sim.host('one', program).finished);
-  expect(simulated).toEqual(real);
-});
+testBothWays(PROGRAMS);

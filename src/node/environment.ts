@@ -2,6 +2,7 @@
 import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
+import type tls from 'node:tls';
 import { Attached } from '../core/attached.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { NOT_PROVIDED } from '../sim/guard.js';
@@ -14,10 +15,14 @@ import { entryFile } from './loader/entry-file.js';
 import { filesOf } from './fs/files.js';
 import { Agents, HTTP_REQUEST, limitRequests, logged, RequestLog, storeHeader, withAgent } from './http/http.js';
 import { FIGURES } from './process/machine-figures.js';
-import { lookup, lookupPromise, resolve, resolvePromise } from './net/names.js';
+import { peerOf } from './net/addresses.js';
+import { Dns } from './net/names.js';
+import { listen } from './net/servers.js';
+import { secureConnect, simulateTls } from './net/tls.js';
+import { connectHttp2, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
 import { runProgram } from './program.js';
 import { refusalOf } from './refusals.js';
-import { connect, listen, secureConnect, setSocketTimeout } from './net/sockets.js';
+import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSocketTimeout } from './net/sockets.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
 import type { Call } from '../core/ambient.js';
@@ -30,6 +35,8 @@ class NodeProcess {
   readonly process: RunningProcess;
   readonly agents = new Agents();
   readonly log: RequestLog;
+  readonly dns: Dns;
+  readonly connectDefaults: ConnectDefaults = {};
   /** Undefined if it runs a function of the simulation, and no entry module. */
   program: ProgramOptions | undefined;
   #web: OwnWeb | undefined;
@@ -40,6 +47,7 @@ class NodeProcess {
   constructor(process: RunningProcess) {
     this.process = process;
     this.log = new RequestLog(process);
+    this.dns = new Dns(process);
   }
 
   get web(): WebFetch {
@@ -85,12 +93,16 @@ const each = (names: readonly string[], provided: Provided): Readonly<Record<str
 
 /** Logs the requests of an HTTP server, and limits their time. Also logs the commands of the stand-ins for other servers. */
 function serves({ log, process }: NodeProcess, server: net.Server): () => void {
-  const handles = ({ remoteAddress: from = '' }: net.Socket, body: string, description: EventDescription<Handled>): void =>
-    log.handles(process.names.find(from) ?? from, body, description);
-  server.prependListener('request', (message: http.IncomingMessage) =>
-    handles(message.socket, `${message.method ?? ''} ${message.url ?? ''}`, HTTP_REQUEST),
-  );
-  server.prependListener('service-command', handles);
+  const handles = (socket: net.Socket, body: string, description: EventDescription<Handled>): void =>
+    log.handles(peerOf(process, socket), body, description);
+  const requested = ({ socket, method = '', url = '', httpVersionMajor }: http.IncomingMessage): void => {
+    if (httpVersionMajor !== 2) handles(socket, `${method} ${url}`, HTTP_REQUEST);
+  };
+  // A server may listen again after it was closed.
+  if (server.listenerCount('service-command') === 0) {
+    if (!isHttp2Server(server) || server.listenerCount('request') > 0) server.prependListener('request', requested);
+    server.prependListener('service-command', handles);
+  }
   injectServiceFaults(process, server);
   return limitRequests(server);
 }
@@ -118,24 +130,19 @@ const fetched: Provided = async ({ web, log }, { args }) => {
 
 const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(Object.entries(FIGURES).map(([api, figure]): [string, Provided] => [api, ({ process }) => figure(process)])),
-  'net.Socket.connect': ({ process, program }, { receiver, args }) => connect(process, receiver as net.Socket, args, program?.ports),
+  'net.Socket.connect': ({ process, program, connectDefaults }, call) => connect(process, call, program?.ports, connectDefaults),
   'net.Socket.setTimeout': (_own, { receiver, args }) => setSocketTimeout(receiver as net.Socket, args),
-  'net.Server.listen': (own, { receiver, args }) =>
-    listen(own.process, receiver as net.Server, args, () => serves(own, receiver as net.Server)),
-  ...each(
-    [
-      'net.connect',
-      'net.createConnection',
-      'net.createServer',
-      'net.getDefaultAutoSelectFamily',
-      'net.getDefaultAutoSelectFamilyAttemptTimeout',
-      'tls.createServer',
-      'http.createServer',
-      'http._connectionListener',
-      'https.createServer',
-      'dns.getDefaultResultOrder',
-    ],
-    original,
+  'net.Server.listen': (own, call) => listen(own.process, call, () => serves(own, call.receiver as net.Server)),
+  ...each(['net.connect', 'net.createConnection', 'net.createServer', 'http.createServer', 'http._connectionListener'], original),
+  ...each(['tls.createServer', 'https.createServer'], (own, call) => simulateTls(original(own, call) as tls.Server)),
+  ...each(['http2.createServer', 'http2.createSecureServer'], createHttp2Server),
+  'http2.connect': connectHttp2,
+  'http2.performServerHandshake': performServerHandshake,
+  ...Object.fromEntries(
+    (Object.entries(CONNECT_DEFAULTS) as [keyof ConnectDefaults, string][]).flatMap(([option, name]): [string, Provided][] => [
+      [`net.getDefault${name}`, (own, call) => own.connectDefaults[option] ?? original(own, call)],
+      [`net.setDefault${name}`, (own, { args }) => void Object.assign(own.connectDefaults, { [option]: checkedDefault(name, args[0]) })],
+    ]),
   ),
   ...Object.fromEntries(Object.entries(NEW_KEYS).map(([api, make]): [string, Provided] => [api, (_own, call) => make(call)])),
   // Packages sleep in this way. Nothing can wake the only thread, and computing takes no simulated time.
@@ -152,10 +159,6 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   'https.request': request(({ https: agent }) => agent),
   'https.get': request(({ https: agent }) => agent),
   'https.globalAgent': ({ agents }) => agents.https,
-  'dns.lookup': ({ process }, { args }) => lookup(process, args),
-  'dns.resolve4': ({ process }, { args }) => resolve(process, args),
-  'dns/promises.lookup': ({ process }, { args }) => lookupPromise(process, args),
-  'dns/promises.resolve4': ({ process }, { args }) => resolvePromise(process, args),
   'a zlib stream': (own, call) => {
     computeHere(own.process, call.receiver as object);
     return original(own, call);
@@ -184,6 +187,13 @@ function fileFunction(api: string): Provided | undefined {
   };
 }
 
+const DNS_FUNCTION = /^dns(\/promises)?\.(\w+)$/;
+
+function dnsFunction(api: string): Provided | undefined {
+  const [, promises, name] = DNS_FUNCTION.exec(api) ?? [];
+  return name === undefined ? undefined : ({ dns }, call) => dns.call(name, promises !== undefined, call);
+}
+
 /** Entry modules and the functions of the guard share what they keep for a process. */
 const processes = new Attached<RunningProcess, NodeProcess>();
 
@@ -206,7 +216,7 @@ export const nodeEnvironment: Environment = {
   attach(process) {
     const own = ownOf(process);
     return (api, call) => {
-      const provided = Object.hasOwn(PROVIDED, api) ? PROVIDED[api] : fileFunction(api);
+      const provided = Object.hasOwn(PROVIDED, api) ? PROVIDED[api] : (fileFunction(api) ?? dnsFunction(api));
       return provided === undefined ? NOT_PROVIDED : provided(own, call);
     };
   },

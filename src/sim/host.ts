@@ -11,6 +11,8 @@ export interface Incarnation {
   /** Counts from 1. */
   readonly incarnation: number;
   readonly alive: boolean;
+  /** The first host of its machine, whose address and ports it uses. `node` if absent. */
+  readonly machine?: NodeId;
 }
 
 /** Called only if the event is recorded. What it returns is not part of the hash. */
@@ -67,10 +69,21 @@ export interface StreamMessage {
   readonly bytes: number;
   readonly sender: Incarnation | undefined;
   readonly receiver: Incarnation | undefined;
-  /** What faults see as the step in which the receiver gets it. `data` for the bytes of a program's own connection. */
-  readonly what?: string | undefined;
-  /** The bytes of a program's own connection, for the label of the step that receives them. */
-  readonly content?: Uint8Array | undefined;
   arrived(): void;
   broken(): void;
+}
+
+/** Single packets, for a protocol that repairs loss and order itself. */
+export interface PacketLink {
+  carry(packet: Packet): void;
+}
+
+/** At most one of its functions runs, as the world. `dropped` may run before `carry` returns. */
+export interface Packet {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly bytes: number;
+  readonly arrived: () => void;
+  /** @param isByFault false if the scenario has changed the link itself */
+  dropped(isByFault: boolean): void;
 }

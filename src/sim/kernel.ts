@@ -6,13 +6,14 @@ import type { CallTracker } from '../core/calls.js';
 import { Presences } from './presences.js';
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
-import { inPlaceDrain, macrotask, macrotaskPair } from './drain.js';
+import { inPlaceDrain, macrotask } from './drain.js';
 import { dropSettled, EventQueue, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { Ending, KernelOptions } from './kernel-options.js';
 import { Process, type QueuedEvent } from './process.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
+import { runByMacrotasks, turnRealLoop } from './real-turns.js';
 import type { Steps } from './steps.js';
 import { type Judge, NO_FAULTS } from '../core/seams.js';
 
@@ -267,11 +268,13 @@ export class Kernel implements Host {
     return new Promise((resolve, reject) => {
       const turn = (): void => {
         try {
+          if (this.current !== undefined) this.#settle();
           this.#options.beforeTurn?.();
           // Draining in place works only outside of microtasks, so every turn starts in a macrotask.
           const drain = this.#options.drain === 'fallback' ? undefined : inPlaceDrain();
           if (drain === undefined) return this.#turnByMacrotasks(resolve, reject);
           const isOver = this.#turnInPlace(drain);
+          if (!isOver && this.current?.native !== undefined) return turnRealLoop(this, inMacrotask, turn);
           this.presences.switchTo(undefined);
           if (isOver || this.#ending !== undefined) resolve(this.#end());
           else if (this.#realWork.length > 0) this.#doRealWork().then(() => inMacrotask(turn), reject);
@@ -285,37 +288,27 @@ export class Kernel implements Host {
   }
 
   #turnInPlace(drain: () => void): boolean {
-    for (let i = 0; i < EVENTS_PER_TURN; i++) {
+    for (let i = 0; i < EVENTS_PER_TURN && this.#realWork.length === 0; i++) {
       if (!this.#step()) return true;
       drain();
+      if (this.current?.native !== undefined) break;
       this.#settle();
-      if (this.#realWork.length > 0) break;
     }
     return false;
   }
 
   #turnByMacrotasks(resolve: (ending: Ending) => void, reject: (error: unknown) => void): void {
-    let isOver = false;
-    const attempt = (work: () => void) => (): void => {
-      try {
-        if (!isOver) work();
-      } catch (error) {
-        isOver = true;
-        reject(error);
-      }
+    const step = (): boolean => {
+      if (this.#step()) return true;
+      resolve(this.#end());
+      return false;
     };
-    const step = attempt(() => {
-      isOver = !this.#step();
-      if (isOver) resolve(this.#end());
-    });
-    const next = (): void => macrotaskPair(step, settle);
-    const settle = attempt(() => {
+    const settle = (): Promise<void> | undefined => {
       this.#settle();
       this.presences.switchTo(undefined);
-      if (this.#realWork.length > 0) this.#doRealWork().then(next, reject);
-      else next();
-    });
-    next();
+      return this.#realWork.length > 0 ? this.#doRealWork() : undefined;
+    };
+    runByMacrotasks(this, step, settle, reject);
   }
 
   /** An event is over, with all of its microtasks. */

@@ -16,7 +16,7 @@ import type { Process } from './process.js';
 import { SimSandboxes } from './sandboxes.js';
 import type { Seams, ServiceVerdict } from '../core/seams.js';
 import type { SimServices } from './services.js';
-import type { SimTcp } from './tcp.js';
+import type { SimTcp } from './tcp/tcp.js';
 import { UsageError } from '../core/usage-error.js';
 import { comparableOutput, type OutputHash } from '../core/printed-output.js';
 import type { ProcessTimer } from '../core/ambient.js';
@@ -284,6 +284,10 @@ export class Machine {
       isIdle: () => kernel.isIdle(process),
       onIdle: (callback) => {
         process.idle = callback;
+      },
+      turnsRealLoop: (watch, endRun) => {
+        process.native = watch;
+        kernel.presences.atEnd(endRun);
       },
       onUncaught: (handler) => {
         process.uncaught = handler;

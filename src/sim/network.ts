@@ -1,12 +1,12 @@
 /**
- * The network: datagrams between processes, and streams to the database and to services. Each ordered pair of addresses has its own
+ * The network: datagrams between processes, packets of TCP, and streams to the database and to services. Each ordered pair of addresses has its own
  * permanent base latency and its own random stream, so other traffic does not change what a pair observes. Faults judge a message when it
  * is sent and again when it would arrive, so a partition also drops messages on their way. A sender learns nothing.
  */
 import { decodeFrame, encodeFrame } from '../core/frame.js';
 import type { Micros, NodeId, Random, Transport } from '../core/ports.js';
 import type { NetworkShape } from '../core/run.js';
-import type { Incarnation, StreamLink, StreamMessage } from './host.js';
+import type { Incarnation, Packet, PacketLink, StreamLink, StreamMessage } from './host.js';
 import type { Kernel } from './kernel.js';
 import type { Process } from './process.js';
 import type { PacketEvent, PacketVerdict } from '../core/seams.js';
@@ -24,6 +24,8 @@ const STREAM_ATTEMPTS_MAX = 5;
 const CONNECTION_IDLE_MICROS: Micros = 10_000_000;
 /** Length and checksum of every frame count towards bandwidth. */
 const FRAME_OVERHEAD_BYTES = 16;
+
+const DROPPED_BY_LINK: PacketVerdict = { kind: 'drop' };
 
 interface Pair {
   readonly from: NodeId;
@@ -64,7 +66,7 @@ interface Datagram {
 /** Returns the kind of a message, for faults that target kinds. */
 export type TopicOf = (bytes: Uint8Array) => string | undefined;
 
-export class Network implements StreamLink {
+export class Network implements StreamLink, PacketLink {
   readonly #kernel: Kernel;
   readonly #shape: NetworkShape;
   readonly #pairs = new Map<NodeId, Map<NodeId, Pair>>();
@@ -243,15 +245,44 @@ export class Network implements StreamLink {
   }
 
   send(message: StreamMessage): void {
-    const { sender, to, bytes, content } = message;
-    // Connections announce their own writes.
-    if (sender !== undefined && bytes > 0 && content === undefined) this.#kernel.steps?.message(sender, 'send', to);
+    const { sender, to, bytes } = message;
+    if (sender !== undefined && bytes > 0) this.#kernel.steps?.message(sender, 'send', to);
     if (sender?.alive === false) return;
     const pair = this.#pair(message.from, message.to);
     const entry: StreamEntry = { message, number: ++this.#messages, cause: this.#kernel.cause, state: 'travelling' };
     this.#count('streamed');
     pair.stream.push(entry);
     this.#transmit(pair, entry, 0);
+  }
+
+  carry(packet: Packet): void {
+    const { from, to, bytes } = packet;
+    const [pair, number, kernel] = [this.#pair(from, to), ++this.#messages, this.#kernel];
+    const latency = this.#latency(pair, bytes + FRAME_OVERHEAD_BYTES);
+    this.#count('streamed');
+    // No fault of a network reaches a loopback interface.
+    if (from === to) return void kernel.after(latency, undefined, pair.what, packet.arrived, pair.stream);
+    const drop = (verdict: PacketVerdict): void => {
+      this.#count('retransmitted');
+      packet.dropped(verdict !== DROPPED_BY_LINK);
+    };
+    const deliver = (): void => {
+      if (this.links.find(from, to)?.holds(packet.arrived) !== true) packet.arrived();
+    };
+    // Checksums and sequence numbers correct damage and repetition.
+    const arrive = (): void => {
+      const verdict = this.#ask('arrive', pair, 'stream', bytes, number, latency);
+      if (verdict?.kind === 'drop') drop(verdict);
+      else if (verdict?.kind === 'hold') kernel.judge.hold({ release: () => kernel.after(0, undefined, pair.what, deliver) });
+      else if (verdict?.kind === 'delay') kernel.after(verdict.micros, undefined, pair.what, deliver);
+      else deliver();
+    };
+    const travel = (extra: Micros): void => void kernel.after(latency + extra, undefined, pair.what, arrive, pair.stream);
+    const verdict = this.#ask('send', pair, 'stream', bytes, number, latency);
+    if (verdict?.kind === 'drop') drop(verdict);
+    else if (verdict?.kind === 'hold') kernel.judge.hold({ release: () => travel(0) });
+    else if (verdict?.kind === 'throttle') travel(this.#queueing(pair, bytes + FRAME_OVERHEAD_BYTES, verdict.bytesPerSecond));
+    else travel(verdict?.kind === 'delay' ? verdict.micros : 0);
   }
 
   #transmit(pair: Pair, entry: StreamEntry, attempts: number): void {
@@ -298,8 +329,8 @@ export class Network implements StreamLink {
     entry.state = state;
     while (pair.stream[0] !== undefined && pair.stream[0].state !== 'travelling') {
       const head = pair.stream.shift() as StreamEntry; // the loop condition saw it
-      const { receiver, sender, from, bytes, content } = head.message;
-      if (head.state === 'arrived' && receiver !== undefined && bytes > 0) this.#kernel.steps?.message(receiver, 'receive', from, content);
+      const { receiver, sender, from, bytes } = head.message;
+      if (head.state === 'arrived' && receiver !== undefined && bytes > 0) this.#kernel.steps?.message(receiver, 'receive', from);
       if (head.state === 'arrived' && (receiver === undefined || receiver.alive)) {
         pair.handed.push(head);
         const arrive = (): void => {
@@ -307,7 +338,7 @@ export class Network implements StreamLink {
           this.#kernel.cause = cause;
           message.arrived();
         };
-        this.#kernel.after(0, receiver, head.message.what ?? pair.what, arrive, pair);
+        this.#kernel.after(0, receiver, pair.what, arrive, pair);
       } else if (head.state === 'arrived') {
         // The machine answers that no process has this connection any more.
         this.#kernel.after(pair.baseMicros, sender, pair.what, () => head.message.broken());
@@ -347,7 +378,7 @@ export class Network implements StreamLink {
     latencyMicros: Micros,
   ): PacketVerdict | undefined {
     const link = this.links.find(pair.from, pair.to);
-    if (link !== undefined && (link.isCut || (phase === 'send' && link.loses()))) return { kind: 'drop' };
+    if (link !== undefined && (link.isCut || (phase === 'send' && link.loses()))) return DROPPED_BY_LINK;
     const judge = this.#kernel.judge;
     if (!judge.active('packet')) return undefined;
     const bytes = typeof content === 'number' ? content : content.length;

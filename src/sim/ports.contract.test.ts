@@ -11,7 +11,7 @@ import { Machine } from './machine.js';
 import { Network } from './network.js';
 import { randomOf } from './random.js';
 import { SimServices } from './services.js';
-import { SimTcp } from './tcp.js';
+import { SimTcp } from './tcp/tcp.js';
 
 const SHAPE = { latencyMicrosMin: 200, latencyMicrosMax: 2_000, jitterMicros: 100, tailOneIn: 0, tailMicros: 0, bytesPerSecond: 0 };
 const TRANSPORT_METHODS = ['send', 'listen', 'close'] as const;

@@ -15,6 +15,10 @@ export class Presences {
     return presence;
   }
 
+  atEnd(end: () => void): void {
+    this.#endings.add(end);
+  }
+
   switchTo(next: Presence | undefined): void {
     const last = this.#inPlace;
     if (last === next) return;

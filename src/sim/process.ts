@@ -3,7 +3,7 @@
  * The kernel drops events of dead processes. So a killed incarnation never runs again, and its memory is lost.
  */
 import type { NodeId, Micros } from '../core/ports.js';
-import type { Presence, RunningProcess, UncaughtHandler } from '../core/environment.js';
+import type { NativeWatch, Presence, RunningProcess, UncaughtHandler } from '../core/environment.js';
 import type { Ambient } from './guard.js';
 import type { Incarnation } from './host.js';
 import type { NodeClock } from './clock.js';
@@ -26,6 +26,8 @@ export class Process implements Incarnation {
   ambient: Ambient | undefined;
   running: RunningProcess | undefined;
   presence: Presence | undefined;
+  /** See `RunningProcess.turnsRealLoop`. */
+  native: NativeWatch | undefined;
   /** Timers, sockets and other things that may still continue the program. Timers count only if `idle` is set. */
   holds = 0;
   /** Called when nothing is left that could continue the program. */

@@ -1,5 +1,5 @@
 /** Assembles the result of a run. */
-import type { Case, Caveat, FaultReport, Run, Verdict } from '../core/run.js';
+import { type Case, type Caveat, type FaultReport, type Run, type Verdict, WITHOUT_FAULTS } from '../core/run.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Kernel } from './kernel.js';
 import type { RunConformance } from './simulate-options.js';
@@ -10,6 +10,7 @@ export interface ResultInput {
   /** Why the run ended early, if it did. */
   readonly ended: { readonly verdict: Verdict; readonly reason: string } | undefined;
   readonly pending: readonly string[];
+  readonly tcp: { waiting(): readonly string[] };
   readonly invariants: InvariantChecker;
   readonly conformance: RunConformance | undefined;
   readonly kernel: Kernel;
@@ -38,6 +39,8 @@ export function resultOf(input: ResultInput): Run {
   const violations = [...invariants.violations, ...divergences];
   const verdict = invariants.violations.length > 0 ? 'violation' : divergences.length > 0 ? 'spec-divergence' : (ended?.verdict ?? 'pass');
   const reason = violations.length > 0 ? undefined : ended?.reason;
+  const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ expected }) => expected.endsWith(WITHOUT_FAULTS));
+  const waiting = isLate ? input.tcp.waiting() : [];
   return {
     seed: run.seed,
     scenario: run.scenario,
@@ -47,6 +50,7 @@ export function resultOf(input: ResultInput): Run {
     ...(reason === undefined ? {} : { reason }),
     violations,
     pending: input.pending,
+    ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
     simMicros: kernel.now(),
     events: kernel.eventsRun,

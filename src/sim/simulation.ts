@@ -23,12 +23,13 @@ import { RejectionCatcher } from './rejections.js';
 import { resultOf } from './run-result.js';
 import type { Budget } from '../core/seams.js';
 import { SimServices } from './services.js';
-import { SimTcp } from './tcp.js';
+import { SimTcp } from './tcp/tcp.js';
 import { resume, simulatedWorld } from './world.js';
 import { OutputHash } from '../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
 import { BuggifyPoints } from './buggify-points.js';
+import { textOf } from './error-text.js';
 
 /** How often convergence is checked after healing. */
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;
@@ -40,19 +41,6 @@ interface WatchedGoal {
   readonly seen: GoalPredicate;
   readonly eventTypes: readonly string[] | undefined;
   times: number;
-}
-
-const CAUSES_MAX = 5;
-
-/** The error with what caused it: `fetch failed` alone says nothing. */
-function textOf(error: unknown): string {
-  let text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  let cause = error instanceof Error ? error.cause : undefined;
-  for (let depth = 0; cause instanceof Error && depth < CAUSES_MAX; depth++) {
-    text += `, caused by ${cause.name}: ${cause.message}`;
-    cause = cause.cause;
-  }
-  return text;
 }
 
 type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
@@ -141,6 +129,7 @@ export class Simulation<Parts> {
     this.#tcp = new SimTcp({
       host: this.#kernel,
       link: this.#network,
+      timeoutMicros: run.network.tcpTimeoutMicros,
       hasPower: (node) => this.#machines.get(node)?.hasPower === true,
       onListen: (node) => {
         this.#plan.wakeUps?.learn(node, 'serves');
@@ -483,6 +472,7 @@ export class Simulation<Parts> {
       withinBudget: this.#withinBudget,
       ended: this.#verdict,
       pending: this.#pending,
+      tcp: this.#tcp,
       invariants: this.#invariants,
       conformance: this.#options.conformance,
       kernel: this.#kernel,

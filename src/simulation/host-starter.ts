@@ -64,7 +64,7 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
     const run = async (own: Platform, process: RunningProcess): Promise<T> => {
       const { context, handles } = hostContext(own, () => started, process.judgeRequest);
       const value = await program(context);
-      return handles() || process.tcp.isListening() ? await new Promise<never>(() => undefined) : value;
+      return handles() || process.tcp.isServing() ? await new Promise<never>(() => undefined) : value;
     };
     const handle = start(name, run, options);
     return Object.assign(handle, (program as Partial<ServerProgram<object>>).methodsOf?.(handle));

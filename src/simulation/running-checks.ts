@@ -10,6 +10,7 @@ import { keepEvidence } from './checks.js';
 import { RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
+import { WITHOUT_FAULTS } from '../core/run.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
@@ -66,7 +67,7 @@ export class Checks {
       const seen = whenReady(check);
       if (seen !== false && typeof seen !== 'string') return;
       if (quietMicros >= withinMicros) {
-        const message = `${name} within ${withinMicros / 1_000} ms without faults`;
+        const message = `${name} within ${withinMicros / 1_000} ${WITHOUT_FAULTS}`;
         this.#fail(name, message, seen === false ? 'it did not happen' : seen);
         throw new AssertionFailed(message);
       }

@@ -12,6 +12,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   timeoutMs: true,
   latencyMs: true,
   lossPercent: true,
+  tcpTimeoutMs: true,
   crashesMax: true,
   invariants: true,
 };
@@ -50,15 +51,17 @@ export function checkNetwork(owner: string, { latencyMs, lossPercent }: Pick<Sim
 function checkValues(owner: string, options: SimulationOptions): void {
   checkFaults(owner, options.faults);
   check(owner, 'timeoutMs', options.timeoutMs, 'above 0', (ms) => ms > 0);
+  check(owner, 'tcpTimeoutMs', options.tcpTimeoutMs, 'above 0', (ms) => ms > 0);
   checkNetwork(owner, options);
   check(owner, 'crashesMax', options.crashesMax, 'a whole number from 0', (count) => Number.isInteger(count) && count >= 0);
 }
 
-const networkOf = ({ latencyMs, lossPercent }: SimulationOptions): Partial<NetworkShape> => ({
+const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions): Partial<NetworkShape> => ({
   ...(latencyMs === undefined
     ? {}
     : { latencyMicrosMin: micros(latencyMs), latencyMicrosMax: micros(latencyMs), jitterMicros: 0, tailOneIn: 0, bytesPerSecond: 0 }),
   ...(lossPercent === undefined ? {} : { lossPerMille: Math.round(lossPercent * 10) }),
+  ...(tcpTimeoutMs === undefined ? {} : { tcpTimeoutMicros: micros(tcpTimeoutMs) }),
 });
 
 /** A copy of the scenario in which the given options replace its own settings. Throws UsageError for a wrong value. */

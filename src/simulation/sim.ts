@@ -129,6 +129,8 @@ export interface SimulationOptions {
   readonly latencyMs?: number;
   /** Messages of 100 that get lost; none when left out. */
   readonly lossPercent?: number;
+  /** A TCP connection fails with ETIMEDOUT when it could send nothing for this long. As on Linux when left out: 15 minutes, or 127 s to connect. */
+  readonly tcpTimeoutMs?: number;
   /** Hosts that faults may bring down at the same time; 1 when left out. */
   readonly crashesMax?: number;
   /** Invariants that read the events of every run: groups of 'kelpie-dst/invariants', or your own. */

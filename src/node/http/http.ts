@@ -9,6 +9,7 @@ import { unguarded } from '../../sim/guard/gate.js';
 import { Attached } from '../../core/attached.js';
 import { describeEvent, type EventDescription } from '../../core/event-descriptions.js';
 import { type Handled, shownBody } from '../../simulation/simulation-events.js';
+import { symbolOf } from '../net/internals.js';
 
 /** As the agents that Node makes for each process. */
 const AGENT_OPTIONS = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const;
@@ -107,9 +108,6 @@ const namesDate = (headers: unknown): boolean => {
   const names = Array.isArray(headers) ? headers.flat() : Object.keys(headers);
   return names.some((name) => typeof name === 'string' && name.toLowerCase() === 'date');
 };
-
-const symbolOf = (target: object, description: string): symbol | undefined =>
-  Object.getOwnPropertySymbols(target).find((symbol) => symbol.description === description);
 
 /** Node keeps the headers of a message under it. */
 const headersKey = symbolOf(new http.OutgoingMessage(), 'kOutHeaders') ?? '';

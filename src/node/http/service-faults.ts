@@ -8,6 +8,7 @@ import type net from 'node:net';
 import { Writable } from 'node:stream';
 import type { RunningProcess } from '../../core/environment.js';
 import type { ServiceVerdict } from '../../core/seams.js';
+import { peerOf } from '../net/addresses.js';
 
 /** A connection without a response is reset after this time, as by a load balancer. */
 const SILENCE_MICROS = 30_000_000;
@@ -125,8 +126,7 @@ export function injectServiceFaults(process: RunningProcess, server: net.Server)
     const [request, response] = args;
     if (event !== 'request' || !(request instanceof http.IncomingMessage && response instanceof http.ServerResponse))
       return emit(event, ...args);
-    const { remoteAddress = '' } = request.socket;
-    const verdict = process.judgeRequest(process.names.find(remoteAddress) ?? process.node, `${request.method ?? ''} ${request.url ?? ''}`);
+    const verdict = process.judgeRequest(peerOf(process, request.socket), `${request.method ?? ''} ${request.url ?? ''}`);
     if (verdict === undefined) return emit(event, ...args);
     apply(process, verdict, (...given) => void emit(event, ...given), request, response as http.ServerResponse);
     return true;

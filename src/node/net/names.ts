@@ -1,62 +1,199 @@
-/** `dns` for simulated processes: the names and addresses of the hosts of a run. */
+/**
+ * `dns` for simulated processes: the names and addresses of the hosts of a run. Node's own functions check the arguments and make the errors, and
+ * only their calls of the system's resolver are replaced.
+ */
+import { AsyncResource } from 'node:async_hooks';
+import dns from 'node:dns';
+import net from 'node:net';
+import type { Call } from '../../core/ambient.js';
 import type { RunningProcess } from '../../core/environment.js';
-import { findHost, lookupFailure } from './sockets.js';
-import { systemError } from '../system-error.js';
+import { through, unguarded } from '../../sim/guard/gate.js';
+import { canonical, isLoopback, isWildcard, MAPPED } from './addresses.js';
+import { binding, errorNumber } from './internals.js';
 
-interface Found {
-  readonly address: string;
-  readonly family: 4;
+const TTL_SECONDS = 30;
+const LOCALHOST = /^(?:.+\.)?localhost\.?$/i;
+/** The resolver of Docker. */
+const SERVERS: readonly (readonly [address: string, port: number])[] = [['127.0.0.11', 53]];
+const SERVICES: Readonly<Record<number, string>> = {
+  22: 'ssh',
+  25: 'smtp',
+  53: 'domain',
+  80: 'http',
+  443: 'https',
+  5432: 'postgresql',
+  6379: 'redis',
+};
+const RECORDS = ['A', 'Aaaa', 'Any', 'Caa', 'Cname', 'Mx', 'Naptr', 'Ns', 'Ptr', 'Soa', 'Srv', 'Tlsa', 'Txt'] as const;
+
+/** Node's object for one request to the resolver. It takes an error, or 0 and the results. */
+interface Request {
+  oncomplete(...outcome: readonly unknown[]): void;
 }
 
-interface LookupOptions {
-  readonly all?: boolean;
+type Outcome = readonly [error: number | string, ...results: unknown[]];
+type Callback = (error: Error | null, ...results: never[]) => void;
+
+/** Returns 0, with which Node's native functions say that they have started. */
+function respond(process: RunningProcess, request: Request, outcome: () => Outcome): 0 {
+  const context = new AsyncResource('SimulatedLookup');
+  process.ambient.after(0, () => context.runInAsyncScope(() => request.oncomplete(...outcome())));
+  return 0;
 }
 
-type LookupCallback = (error: Error | null, address?: string | readonly Found[], family?: number) => void;
-
-function look(process: RunningProcess, host: string, call: string): Found {
-  const node = findHost(process, host);
-  if (node === undefined) throw systemError('ENOTFOUND', call, host, { hostname: host });
-  const failure = lookupFailure(process, host, call);
-  if (failure !== undefined) throw failure;
-  return { address: node === process.node && host !== node ? '127.0.0.1' : process.names.addressOf(node), family: 4 };
+/** The IPv4 address of a name, or why there is none. A host's own name needs no DNS server, so no fault hits it. */
+function find(process: RunningProcess, name: string): { readonly address: string } | 'unknown' | 'failed' {
+  if (LOCALHOST.test(name)) return { address: '127.0.0.1' };
+  const node = process.names.find(name);
+  if (node === undefined) return 'unknown';
+  return node !== process.node && process.lookupFails(node) ? 'failed' : { address: process.names.addressOf(node) };
 }
 
-/** `dns.lookup(host[, options], callback)`. */
-export function lookup(process: RunningProcess, args: readonly unknown[]): void {
-  const callback = args.at(-1) as LookupCallback;
-  const isAll = (args[1] as LookupOptions | undefined)?.all === true;
-  process.ambient.after(0, () => {
-    let found: Found;
-    try {
-      found = look(process, String(args[0]), 'getaddrinfo');
-    } catch (error) {
-      callback(error as Error);
-      return;
+function addressInfo(process: RunningProcess, name: string, family: number, hints: number): Outcome {
+  const found = find(process, name);
+  if (typeof found === 'string') return [errorNumber(found === 'failed' ? 'EAI_AGAIN' : 'EAI_NONAME')];
+  if (family !== 6) return [0, [found.address]];
+  if (isLoopback(found.address)) return [0, ['::1']];
+  return (hints & dns.V4MAPPED) === 0 ? [errorNumber('EAI_NONAME')] : [0, [MAPPED + found.address]];
+}
+
+const nameAt = (process: RunningProcess, given: string): string | undefined => {
+  const address = canonical(given);
+  return isLoopback(address) || isWildcard(address) ? 'localhost' : process.names.find(address);
+};
+
+/** Runs a function of `dns` while the native function that it calls is replaced. */
+function withNative(name: 'getaddrinfo' | 'getnameinfo', replacement: unknown, { original, receiver, args }: Call): unknown {
+  const cares = binding<Record<string, unknown>>('cares_wrap');
+  const native = cares[name];
+  cares[name] = replacement;
+  try {
+    return through(original, receiver, args, undefined);
+  } finally {
+    cares[name] = native;
+  }
+}
+
+/** Replaces the c-ares channel of a `Resolver`. Hosts have addresses and no other records. */
+class Channel {
+  readonly #process: RunningProcess;
+  readonly #waiting = new Set<Request>();
+  readonly #cancelled = new Set<Request>();
+  #servers = SERVERS;
+
+  constructor(process: RunningProcess) {
+    this.#process = process;
+    for (const record of RECORDS) {
+      Reflect.set(this, `query${record}`, (request: Request, name: string) => this.#ask(request, () => this.#records(record, name)));
     }
-    if (isAll) callback(null, [found]);
-    else callback(null, found.address, found.family);
+  }
+
+  getHostByAddr(request: Request, address: string): number {
+    if (net.isIP(address) === 0) return errorNumber('EINVAL');
+    const name = nameAt(this.#process, address);
+    return this.#ask(request, () => (name === undefined ? ['ENOTFOUND'] : [0, [name]]));
+  }
+
+  getServers(): unknown {
+    return this.#servers.map((server) => [...server]);
+  }
+
+  /** Every server gives the same responses. */
+  setServers(servers: readonly (readonly [family: number, address: string, port: number])[]): number {
+    this.#servers = servers.map(([, address, port]) => [canonical(address), port]);
+    return 0;
+  }
+
+  setLocalAddress(): void {}
+
+  cancel(): void {
+    for (const request of this.#waiting) this.#cancelled.add(request);
+  }
+
+  #ask(request: Request, outcome: () => Outcome): number {
+    this.#waiting.add(request);
+    return respond(this.#process, request, () => {
+      this.#waiting.delete(request);
+      return this.#cancelled.delete(request) ? ['ECANCELLED'] : outcome();
+    });
+  }
+
+  #records(record: (typeof RECORDS)[number], name: string): Outcome {
+    const found = find(this.#process, name);
+    if (typeof found === 'string') return [found === 'failed' ? 'ETIMEOUT' : 'ENOTFOUND'];
+    if (record === 'A') return [0, [found.address], [TTL_SECONDS]];
+    return record === 'Any' ? [0, [{ address: found.address, ttl: TTL_SECONDS, type: 'A' }]] : ['ENODATA'];
+  }
+}
+
+/** Like the functions of `dns.promises`, throws at once for a wrong argument. */
+function promised(start: (callback: Callback) => void, result: (...results: never[]) => unknown): Promise<unknown> {
+  let settle: Callback = () => undefined;
+  const promise = new Promise((resolve, reject) => {
+    settle = (error, ...results) => (error === null ? resolve(result(...results)) : reject(error));
   });
+  start(settle);
+  return promise;
 }
 
-/** `dns.promises.lookup(host[, options])`. */
-export async function lookupPromise(process: RunningProcess, args: readonly unknown[]): Promise<Found | readonly Found[]> {
-  const found = look(process, String(args[0]), 'getaddrinfo');
-  return (args[1] as LookupOptions | undefined)?.all === true ? [found] : found;
-}
+/** The module `dns` of one process. */
+export class Dns {
+  readonly #process: RunningProcess;
+  /** Node's own default resolver belongs to the whole thread. */
+  #channel: Channel | undefined;
+  #order: unknown = 'verbatim';
 
-/** `dns.resolve4(host, callback)`. */
-export function resolve(process: RunningProcess, args: readonly unknown[]): void {
-  const callback = args.at(-1) as (error: Error | null, addresses?: readonly string[]) => void;
-  process.ambient.after(0, () => {
-    try {
-      callback(null, [look(process, String(args[0]), 'queryA').address]);
-    } catch (error) {
-      callback(error as Error);
+  constructor(process: RunningProcess) {
+    this.#process = process;
+  }
+
+  /** Serves a function of `dns` or of `dns.promises`. */
+  call(name: string, isPromised: boolean, call: Call): unknown {
+    const process = this.#process;
+    const { original, receiver, args, newTarget } = call;
+    switch (name) {
+      case 'lookup': {
+        const found = (address: unknown, family: number): unknown => (Array.isArray(address) ? address : { address, family });
+        if (isPromised) return promised((done) => void Reflect.apply(dns.lookup, dns, [args[0], args[1], done]), found);
+        const native = (request: Request, host: string, family: number, hints: number): number =>
+          respond(process, request, () => addressInfo(process, host, family, hints));
+        return withNative('getaddrinfo', native, call);
+      }
+      case 'lookupService': {
+        const found = (hostname: string, service: string): unknown => ({ hostname, service });
+        // The original has its own message for missing arguments.
+        if (isPromised && args.length !== 2) return through(original, receiver, args, undefined);
+        if (isPromised) return promised((done) => void Reflect.apply(dns.lookupService, dns, [...args, done]), found);
+        const native = (request: Request, address: string, port: number): number => {
+          const host = nameAt(process, address);
+          return respond(process, request, () =>
+            host === undefined ? [errorNumber('EAI_NONAME')] : [0, host, SERVICES[port] ?? String(port)],
+          );
+        };
+        return withNative('getnameinfo', native, call);
+      }
+      case 'Resolver':
+        return Object.assign(through(original, receiver, args, newTarget) as object, { _handle: new Channel(process) });
+      case 'getDefaultResultOrder':
+        return this.#order;
+      case 'setDefaultResultOrder':
+        return this.#setOrder(call);
+      default: {
+        const resolver = Object.create((isPromised ? dns.promises : dns).Resolver.prototype) as Record<string, unknown>;
+        this.#channel ??= new Channel(process);
+        resolver['_handle'] = this.#channel;
+        return Reflect.apply(resolver[name] as () => unknown, resolver, args);
+      }
     }
-  });
-}
+  }
 
-export const resolvePromise = async (process: RunningProcess, args: readonly unknown[]): Promise<readonly string[]> => [
-  look(process, String(args[0]), 'queryA').address,
-];
+  /** A name has one address, so the order changes no result. */
+  #setOrder({ original, args }: Call): void {
+    unguarded(() => {
+      const threads = dns.getDefaultResultOrder();
+      original(...args);
+      original(threads);
+    });
+    [this.#order] = args;
+  }
+}

@@ -1,13 +1,47 @@
 /**
- * The handle of a `net.Socket`: what libuv is to Node. Node's own class stays as it is, with its states, events and buffers, and so does all
- * that is built on it: http, its agents, upgrades.
+ * The handle of a `net.Socket`: what libuv is to Node. Node's own class stays as it is, with its options, states, events and buffers, and so does
+ * all that is built on it: http, its agents, upgrades.
  */
 import { AsyncResource } from 'node:async_hooks';
 import net from 'node:net';
-import type { RunningProcess } from '../../core/environment.js';
+import { Attached } from '../../core/attached.js';
+import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
+import type { KeepAlive, TcpAddress, TcpConnection, TcpFailure, TcpHandler, TlsHello, WriteFailure } from '../../core/tcp.js';
 import { afterRun } from '../previous-run.js';
 import { systemError } from '../system-error.js';
-import type { TcpAddress, TcpConnection, TcpFailure, TcpHandler } from '../../core/tcp.js';
+import { canonical, isLoopback, isWildcard, MAPPED, machineAt } from './addresses.js';
+import { errorNumber, inside, keyOf, override, type SocketAddress, socketAddress } from './internals.js';
+
+const SECOND = 1_000_000;
+/** What libuv sets besides the delay. */
+const LIBUV_PROBES = { intervalSeconds: 1, count: 10 } as const;
+/** Linux rejects a delay of 0, and keeps its defaults (tcp(7)). */
+const LINUX_KEEP_ALIVE: KeepAlive = { idleMicros: 7_200 * SECOND, intervalMicros: 75 * SECOND, probes: 9 };
+const CODES = { refused: 'ECONNREFUSED', reset: 'ECONNRESET', timeout: 'ETIMEDOUT', closed: 'EPIPE' } as const;
+/** Node 20 reports no error for a write that `destroy` has cut off. */
+const REPORTS_CANCELLED = Number.parseInt(process.versions.node, 10) > 20;
+
+type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
+type WriteGeneric = (this: net.Socket, isMany: boolean, data: unknown, encoding: BufferEncoding, callback: WriteCallback) => void;
+
+interface ConnectRequest {
+  /** Node removes it when it has given up on an address. */
+  readonly oncomplete?: (status: number, handle: object, request: object, readable: boolean, writable: boolean) => void;
+}
+
+/** Takes what arrives instead of the socket's stream. */
+export interface Consumer {
+  data(bytes: Uint8Array): void;
+  ended(): void;
+}
+
+/** What waits for the peer's part of a TLS handshake. It gets data instead if the peer does not use TLS. */
+export type Greeted = (first: TlsHello | Uint8Array) => void;
+
+const handles = new Attached<object, SocketHandle>();
+
+/** Undefined for a stream that is no simulated socket. */
+export const handleOf = (socket: object): SocketHandle | undefined => handles.get(socket);
 
 /** A parser of Node keeps its socket, and with that the whole program, until it is closed. */
 function closeParser(socket: net.Socket): void {
@@ -19,34 +53,6 @@ function closeParser(socket: net.Socket): void {
   parser.close();
 }
 
-/** Fields of `net.Socket` that Node's types hide. */
-export interface SocketInside {
-  connecting: boolean;
-  timeout: number | undefined;
-  _handle: SocketHandle | null;
-  _peername: object | null;
-  _sockname: object | null;
-  _host: string | null;
-  _server: object | null;
-  server: object | null;
-  _pendingData: unknown;
-  _reset(): void;
-  _undestroy(): void;
-  _unrefTimer(): void;
-  _onTimeout(): void;
-}
-
-/** An address as `socket.address()` returns it. */
-export interface SocketAddress {
-  address?: string;
-  family?: string;
-  port?: number;
-}
-
-type WriteCallback = (error?: Error | null) => void;
-type WriteGeneric = (this: net.Socket, isMany: boolean, data: unknown, encoding: BufferEncoding, callback: WriteCallback) => void;
-
-const inside = (socket: net.Socket): SocketInside => socket as unknown as SocketInside;
 const nodesWrite = (net.Socket.prototype as unknown as { readonly _writeGeneric: WriteGeneric })._writeGeneric;
 
 /** Bytes of their own, because the program may use its buffer again. */
@@ -63,9 +69,10 @@ function written(isMany: boolean, data: unknown, encoding: BufferEncoding): Uint
 /** Replaces the method with which a socket writes to its handle, which takes only handles of Node. */
 const simulatedWrite: WriteGeneric = function (isMany, data, encoding, callback) {
   const own = inside(this);
-  const handle = own._handle;
-  if (own.connecting || handle === null) return nodesWrite.call(this, isMany, data, encoding, callback);
+  const handle = handleOf(this);
+  if (own.connecting || own._handle === null || handle === undefined) return nodesWrite.call(this, isMany, data, encoding, callback);
   own._pendingData = null;
+  own._pendingEncoding = '';
   own._unrefTimer();
   handle.write(written(isMany, data, encoding), callback);
 };
@@ -73,125 +80,261 @@ const simulatedWrite: WriteGeneric = function (isMany, data, encoding, callback)
 /** Node's own method accepts only its own handles. */
 function resetAndDestroy(this: net.Socket): net.Socket {
   const own = inside(this);
-  if (own._handle !== null && own.connecting) this.once('connect', () => own._reset());
-  else if (own._handle !== null) own._reset();
-  else this.destroy(Object.assign(new Error('Socket is closed'), { code: 'ERR_SOCKET_CLOSED' }));
+  if (own._handle === null || handleOf(this)?.isPipe === true) return net.Socket.prototype.resetAndDestroy.call(this);
+  if (own.connecting) this.once('connect', () => own._reset());
+  else own._reset();
   return this;
 }
 
 export class SocketHandle implements TcpHandler {
   /** Set by Node. */
   reading = false;
+  onread: unknown;
   bytesRead = 0;
   bytesWritten = 0;
+  readonly fd = -1;
+  /** Whether it is a Unix socket. */
+  isPipe = false;
+  consumer: Consumer | undefined;
+  greeted: Greeted | undefined;
+  readonly process: RunningProcess;
+  readonly #ports: ProgramOptions['ports'];
   /** What arrives continues the program where it opened the socket, also for `AsyncLocalStorage`. */
   readonly #context = new AsyncResource('SimulatedSocket');
-  readonly #process: RunningProcess;
   #connection: TcpConnection | undefined;
   #socket: net.Socket | undefined;
-  /** Called when the peer has accepted or refused. */
-  #opened: ((failure: TcpFailure | undefined) => void) | undefined;
-  /** The write that the connection has not taken yet. */
+  #bound: Omit<TcpAddress, 'node'> | undefined;
+  /** Whether it shows IPv4 addresses as IPv6. */
+  #isMapped = false;
+  #keepAlive: KeepAlive | undefined;
+  #connecting: ConnectRequest | undefined;
+  /** The write that the send buffer has not taken yet. */
   #writing: WriteCallback | undefined;
-  #hasEnded = false;
-  #isBroken = false;
+  /** What did not fit into the buffer of the option `onread`. */
+  #rest: Uint8Array | undefined;
+  #isReading = false;
+  #isOver = false;
+  #isReferenced = true;
   #release: (() => void) | undefined;
 
-  constructor(process: RunningProcess) {
-    this.#process = process;
-    this.#release = process.hold();
+  constructor(process: RunningProcess, ports?: ProgramOptions['ports']) {
+    this.process = process;
+    this.#ports = ports;
+    Object.defineProperty(this, keyOf('owner'), OWNER);
   }
 
-  /** Binds the handle to its socket. */
+  /** Undefined before `connect`. */
+  get connection(): TcpConnection | undefined {
+    return this.#connection;
+  }
+
+  get socket(): net.Socket | undefined {
+    return this.#socket;
+  }
+
+  /** Called when Node binds the handle to its socket. */
   serve(socket: net.Socket): void {
+    if (socket === this.#socket) return;
     this.#socket = socket;
-    afterRun(this.#process.names, () => closeParser(socket));
-    Object.defineProperty(socket, '_writeGeneric', { value: simulatedWrite, writable: true, configurable: true });
-    Object.defineProperty(socket, 'resetAndDestroy', { value: resetAndDestroy, writable: true, configurable: true });
+    handles.set(socket, this);
+    afterRun(this.process.names, () => closeParser(socket));
+    override(socket, '_writeGeneric', simulatedWrite);
+    override(socket, 'resetAndDestroy', resetAndDestroy);
   }
 
-  accept(connection: TcpConnection): void {
+  accept(connection: TcpConnection, isMapped: boolean): void {
     this.#connection = connection;
+    this.#isMapped = isMapped;
+    this.isPipe = typeof connection.local.port === 'string';
   }
 
-  connect(to: TcpAddress, opened: (failure: TcpFailure | undefined) => void): void {
-    this.#opened = opened;
-    this.#connection = this.#process.tcp.connect(to, this);
+  write(bytes: Uint8Array, callback: WriteCallback): void {
+    const connection = this.#connection;
+    if (connection === undefined) return callback(systemError('EPIPE', 'write'));
+    this.bytesWritten += bytes.length;
+    this.#writing = callback;
+    connection.send(bytes, (failure) => this.#context.runInAsyncScope(this.#wrote, this, failure));
+    // Node's timer does not count a large write as idle while this number falls.
+    if (this.#writing === callback && this.#socket !== undefined)
+      inside(this.#socket)[keyOf('lastWriteQueueSize')] = connection.waitingBytes;
+    this.#updateHold();
   }
+
+  #wrote(failure: WriteFailure | undefined): void {
+    const callback = this.#writing;
+    this.#writing = undefined;
+    this.#updateHold();
+    if (this.#socket !== undefined && inside(this.#socket)[keyOf('lastWriteQueueSize')] !== 0) {
+      inside(this.#socket)[keyOf('lastWriteQueueSize')] = 0;
+      inside(this.#socket)._unrefTimer();
+    }
+    callback?.(failure === undefined ? null : systemError(CODES[failure], 'write'));
+  }
+
+  /** As in libuv, a process waits for requests, and for referenced handles that read. */
+  #updateHold(): void {
+    const isActive = this.#isReferenced && this.#isReading && !this.#isOver;
+    if (isActive || this.#connecting !== undefined || this.#writing !== undefined) this.#release ??= this.process.hold();
+    else {
+      this.#release?.();
+      this.#release = undefined;
+    }
+  }
+
+  // Called by the connection.
 
   connected(): void {
-    const opened = this.#opened;
-    this.#opened = undefined;
-    if (opened !== undefined) this.#context.runInAsyncScope(opened, undefined, undefined);
+    this.#connection?.keepAlive(this.#keepAlive);
+    this.#opened(0);
+  }
+
+  hello(hello: TlsHello): void {
+    this.#context.runInAsyncScope(this.#greet, this, hello);
   }
 
   data(bytes: Uint8Array): void {
-    this.#context.runInAsyncScope(() => this.#push(bytes));
+    this.#context.runInAsyncScope(this.#push, this, bytes);
+  }
+
+  ended(): void {
+    this.#isOver = true;
+    this.#updateHold();
+    this.#context.runInAsyncScope(() => {
+      if (this.consumer !== undefined) return this.consumer.ended();
+      this.#socket?.push(null);
+      this.#socket?.read(0);
+    });
+  }
+
+  failed(why: TcpFailure): void {
+    if (this.#connecting !== undefined) return this.#opened(errorNumber(this.isPipe && why === 'refused' ? 'ENOENT' : CODES[why]));
+    this.#context.runInAsyncScope(() => this.#socket?.destroy(systemError(CODES[why], 'read')));
+  }
+
+  #opened(status: number): void {
+    const request = this.#connecting;
+    this.#connecting = undefined;
+    this.#updateHold();
+    this.#context.runInAsyncScope(() => request?.oncomplete?.(status, this, request, status === 0, status === 0));
+  }
+
+  #greet(first: TlsHello | Uint8Array): void {
+    const { greeted } = this;
+    this.greeted = undefined;
+    greeted?.(first);
   }
 
   #push(bytes: Uint8Array): void {
+    this.#greet(bytes);
     const socket = this.#socket;
     if (socket === undefined || socket.destroyed) return;
+    const own = inside(socket);
+    own._unrefTimer();
+    const buffer = own[keyOf('buffer')];
+    if (this.consumer === undefined && buffer instanceof Uint8Array) return this.#fill(socket, buffer, bytes);
     this.bytesRead += bytes.length;
-    inside(socket)._unrefTimer();
+    if (this.consumer !== undefined) return this.consumer.data(bytes);
     if (socket.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))) return;
     this.reading = false;
     this.readStop();
   }
 
-  ended(): void {
-    const socket = this.#socket;
-    if (socket === undefined || socket.destroyed) return;
-    this.#hasEnded = true;
-    this.#context.runInAsyncScope(() => {
-      socket.push(null);
-      socket.read(0);
-    });
-  }
-
-  failed(why: TcpFailure): void {
-    const opened = this.#opened;
-    this.#opened = undefined;
-    this.#context.runInAsyncScope(() => {
-      // After the end nobody reads, so only a write notices.
-      if (this.#hasEnded) this.#break();
-      else if (opened === undefined) this.#socket?.destroy(systemError(why === 'timeout' ? 'ETIMEDOUT' : 'ECONNRESET', 'read'));
-      else opened(why);
-    });
-  }
-
-  write(bytes: Uint8Array, callback: WriteCallback): void {
-    this.#writing = callback;
-    if (this.#isBroken) return this.#break();
-    this.bytesWritten += bytes.length;
-    this.#connection?.send(bytes, () => {
-      this.#writing = undefined;
-      callback();
-    });
-  }
-
-  #break(): void {
-    const writing = this.#writing;
-    this.#isBroken = true;
-    this.#writing = undefined;
-    if (writing !== undefined) this.#process.ambient.after(0, () => writing(systemError('EPIPE', 'write')));
+  /** Reads into the buffer of the option `onread`. */
+  #fill(socket: net.Socket, buffer: Uint8Array, bytes: Uint8Array): void {
+    const own = inside(socket);
+    const part = bytes.subarray(0, buffer.length);
+    buffer.set(part);
+    this.bytesRead += part.length;
+    this.#rest = part.length < bytes.length ? bytes.subarray(part.length) : undefined;
+    const wantsMore = Reflect.apply(own[keyOf('bufferCallback')] as () => unknown, socket, [part.length, buffer]) !== false;
+    const next = (own[keyOf('bufferMaker')] as (() => unknown) | null)?.();
+    if (next instanceof Uint8Array) own[keyOf('buffer')] = next;
+    if (!wantsMore) this.reading = false;
+    if (!this.reading) this.readStop();
+    else if (this.#rest !== undefined) this.readStart();
   }
 
   // The rest is called by Node. Numbers are error codes, and 0 is none.
 
+  get writeQueueSize(): number {
+    return this.#connection?.waitingBytes ?? 0;
+  }
+
+  bind(given: string, port = 0): number {
+    const address = canonical(given);
+    if (machineAt(this.process, address) !== this.process.node) return errorNumber('EADDRNOTAVAIL');
+    try {
+      this.#bound = { address, port: this.process.tcp.bind(port, address) };
+      return 0;
+    } catch {
+      return errorNumber('EADDRINUSE');
+    }
+  }
+
+  bind6(address: string, port?: number): number {
+    return this.bind(address, port);
+  }
+
+  /** Without a port, the address is a path. */
+  connect(request: ConnectRequest, given: string, port?: number): number {
+    const { tcp, node } = this.process;
+    const to = port === undefined ? { node, port: given, address: '' } : this.#route(canonical(given), port);
+    this.isPipe = port === undefined;
+    this.#connecting = request;
+    this.#updateHold();
+    if (to === undefined) this.process.ambient.after(0, () => this.#opened(errorNumber('EHOSTUNREACH')));
+    else {
+      const own =
+        to.address === '::1' || to.node === node ? to.address.replace(/^127\..*/, '127.0.0.1') : this.process.names.addressOf(node);
+      const { address = own, port: from = tcp.bind(0, own) } = this.#bound ?? {};
+      this.#connection = tcp.connect({ address: isWildcard(address) ? own : address, port: from }, to, this);
+    }
+    return 0;
+  }
+
+  connect6(request: ConnectRequest, address: string, port: number): number {
+    this.#isMapped = true;
+    return this.connect(request, address, port);
+  }
+
+  /** Where a connection leads, after the option `ports` of the host. */
+  #route(given: string, port: number): TcpAddress | undefined {
+    const { names } = this.process;
+    const address = given === '::' ? '::1' : given === '0.0.0.0' ? '127.0.0.1' : given;
+    const [host, otherPort = port] = (isLoopback(address) ? this.#ports?.[port] : undefined)?.split(':') ?? [];
+    const node = host === undefined ? machineAt(this.process, address) : names.find(host);
+    if (node === undefined) return undefined;
+    return { node, port: Number(otherPort), address: host === undefined ? address : names.addressOf(node) };
+  }
+
   readStart(): number {
-    this.#connection?.resume();
+    this.#isReading = true;
+    this.#updateHold();
+    if (this.#rest === undefined) this.#connection?.resume();
+    else {
+      this.#connection?.pause();
+      this.process.ambient.after(0, () => {
+        const rest = this.#rest;
+        if (!this.#isReading || rest === undefined) return;
+        this.data(rest);
+        if (this.#isReading && this.#rest === undefined) this.#connection?.resume();
+      });
+    }
     return 0;
   }
 
   readStop(): number {
+    this.#isReading = false;
+    this.#updateHold();
     this.#connection?.pause();
     return 0;
   }
 
+  useUserBuffer(): void {}
+
   shutdown(request: { readonly callback: () => void }): number {
     this.#connection?.end();
-    this.#process.ambient.after(0, () => request.callback());
+    this.process.ambient.after(0, () => this.#context.runInAsyncScope(() => request.callback()));
     return 0;
   }
 
@@ -207,49 +350,70 @@ export class SocketHandle implements TcpHandler {
   }
 
   #closed(closed: (() => void) | undefined): void {
-    this.#opened = undefined;
-    if (closed !== undefined) this.#process.ambient.after(0, closed);
-    this.unref();
+    const writing = this.#writing;
+    [this.#connecting, this.#writing, this.#rest, this.#isOver] = [undefined, undefined, undefined, true];
+    this.#updateHold();
+    if (closed === undefined && writing === undefined) return;
+    const finish = (): void => {
+      writing?.(REPORTS_CANCELLED ? systemError('ECANCELED', 'write') : null);
+      closed?.();
+    };
+    this.process.ambient.after(0, () => this.#context.runInAsyncScope(finish));
   }
 
   ref(): void {
-    this.#release ??= this.#process.hold();
+    this.#isReferenced = true;
+    this.#updateHold();
   }
 
   unref(): void {
-    this.#release?.();
-    this.#release = undefined;
+    this.#isReferenced = false;
+    this.#updateHold();
+  }
+
+  hasRef(): boolean {
+    return this.#isReferenced;
   }
 
   getAsyncId(): number {
     return this.#context.asyncId();
   }
 
-  hasRef(): boolean {
-    return this.#release !== undefined;
-  }
-
+  /** The seed decides which writes travel together, with or without Nagle's algorithm. */
   setNoDelay(): number {
     return 0;
   }
 
-  setKeepAlive(): number {
+  /** Times are in seconds. */
+  setKeepAlive(isOn: boolean, delay = 0, interval: number = LIBUV_PROBES.intervalSeconds, probes: number = LIBUV_PROBES.count): number {
+    const given = { idleMicros: delay * SECOND, intervalMicros: Math.max(1, interval) * SECOND, probes };
+    this.#keepAlive = !isOn ? undefined : delay > 0 ? given : LINUX_KEEP_ALIVE;
+    if (this.#connecting === undefined) this.#connection?.keepAlive(this.#keepAlive);
     return 0;
   }
 
   getsockname(out: SocketAddress): number {
-    return this.#address(this.#connection?.local, out);
+    return this.#address(this.#connection?.local ?? this.#bound, out);
   }
 
   getpeername(out: SocketAddress): number {
     return this.#address(this.#connection?.remote, out);
   }
 
-  #address(of: TcpAddress | undefined, out: SocketAddress): number {
-    // A socket in the file system has no address.
-    if (of !== undefined && typeof of.port === 'number') {
-      Object.assign(out, { address: this.#process.names.addressOf(of.node), family: 'IPv4', port: of.port } satisfies SocketAddress);
-    }
+  #address(of: Omit<TcpAddress, 'node'> | undefined, out: SocketAddress): number {
+    // A Unix socket has no address.
+    if (of === undefined || this.isPipe) return 0;
+    Object.assign(out, socketAddress(this.#isMapped && !of.address.includes(':') ? MAPPED + of.address : of.address, Number(of.port)));
     return 0;
   }
 }
+
+/** Node assigns the socket to this property of its handle. */
+const OWNER: PropertyDescriptor & ThisType<SocketHandle> = {
+  get() {
+    return this.socket;
+  },
+  set(socket: net.Socket) {
+    this.serve(socket);
+  },
+};

@@ -10,6 +10,8 @@ import type { Session } from './engine/world.js';
 import type { Origin, ServerEvents } from './events.js';
 import { errorOf, fatal, type Message, MessageReader, startup, startupOf, statusAfter } from './messages.js';
 import { type Statement, Statements } from './statements.js';
+import { peerOf } from '../../node/net/addresses.js';
+import { handleOf } from '../../node/net/socket-handle.js';
 
 const TOO_MANY_CLIENTS = fatal('53300', 'sorry, too many clients already');
 /** One in so many statements takes one of these times, if there are other connections. Those that write are the ones that race. */
@@ -48,11 +50,10 @@ export class Connection {
   #blockers = '';
 
   constructor(shared: Shared, socket: net.Socket) {
-    const { remoteAddress = '' } = socket;
     this.#shared = shared;
     this.#socket = socket;
-    this.#from = shared.process.names.find(remoteAddress) ?? remoteAddress;
-    socket.setNoDelay(true);
+    this.#from = peerOf(shared.process, socket);
+    handleOf(socket)?.connection?.keepWritesApart();
     socket.on('data', (bytes) => this.#receive(bytes));
     // A connection that broke is closed, and its client connects again.
     socket.on('error', () => undefined);

@@ -11,6 +11,7 @@ import type { Handled } from '../../simulation/simulation-events.js';
 import type { HostHandle } from '../../core/hosts.js';
 import type { ServerProgram } from '../../simulation/sim.js';
 import { type RedisMethods, redisMethods } from './handle.js';
+import { handleOf } from '../../node/net/socket-handle.js';
 
 const PORT = 6379;
 /** Characters of a command that the log shows. */
@@ -60,7 +61,7 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
         (words) => void server.emit('service-command', socket, words.join(' ').slice(0, LOGGED_MAX), COMMAND),
       );
       session.open();
-      socket.setNoDelay(true);
+      handleOf(socket)?.connection?.keepWritesApart();
       socket.on('data', (bytes) => session.receive(bytes));
       // A connection that broke is closed, and its client connects again.
       socket.on('error', () => undefined);

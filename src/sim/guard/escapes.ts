@@ -6,6 +6,7 @@
  */
 import { type AmbientUse, asObject, builtin, callersOf, memberOf, running, unguarded } from './gate.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
+import { adoptTimeout, type RealTimeout } from './real-timeouts.js';
 
 interface Hook {
   enable(): void;
@@ -33,6 +34,9 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'HTTPINCOMINGMESSAGE',
   'HTTPCLIENTREQUEST',
   'JSSTREAM',
+  'HTTP2STREAM',
+  'HTTP2PING',
+  'HTTP2SETTINGS',
   'TLSWRAP',
   'WRITEWRAP',
   'SHUTDOWNWRAP',
@@ -55,8 +59,10 @@ const IN_WORDS: readonly (readonly [kinds: RegExp, words: string])[] = [
   [CRYPTO_JOB, 'thread pool'],
 ];
 /** The hook, Node's emitter of hooks, the constructor and `setImmediate` lie above the caller. */
-const CALLER_FRAMES = 8;
+const CALLER_FRAMES = 10;
 const TIMER_FRAME = /^node:(?:internal\/(?:async_hooks|timers)|timers)$/;
+/** These set timers on behalf of simulated sockets. */
+const SOCKET_FRAME = /^node:(?:net|internal\/(?:stream_base_commons|http2\/core))$/;
 const STACK_FRAMES = 30;
 
 const asyncHooks = builtin('async_hooks') as AsyncHooks | undefined;
@@ -64,6 +70,11 @@ const timers = builtin('timers');
 const [clearTimer, clearImmediateTimer] = ['clearTimeout', 'clearImmediate'].map((name) => memberOf(timers, name) as Callable);
 
 let refused: ((use: AmbientUse) => void) | undefined;
+
+const excused = new WeakSet<object>();
+
+/** For a real resource that the simulation has made harmless, before the next microtask. */
+export const excuse = (resource: object): void => void excused.add(resource);
 
 function stackHere(): string {
   const limit = Error.stackTraceLimit;
@@ -94,6 +105,7 @@ function adopt(ambient: Ambient, immediate: RealTimer): void {
 
 /** Called when the code that made a resource has finished setting it up. */
 function judge(ambient: Ambient, kind: string, resource: object, stack: string): void {
+  if (excused.has(resource)) return;
   if (kind === 'Timeout' || kind === 'Immediate') {
     if ((resource as RealTimer)._destroyed) return;
     // Its callback would run outside of the simulation, without the guard.
@@ -109,8 +121,13 @@ function created(_id: number, kind: string, _trigger: number, resource: object):
   if (HARMLESS.has(kind)) return;
   const ambient = running();
   if (ambient === undefined || (asyncHooks !== undefined && resource instanceof asyncHooks.AsyncResource)) return;
-  const caller = kind === 'Immediate' ? callersOf(created, CALLER_FRAMES).find((file) => !TIMER_FRAME.test(file)) : undefined;
-  if (caller?.startsWith('node:internal/') === true) {
+  const caller =
+    kind === 'Immediate' || kind === 'Timeout' ? callersOf(created, CALLER_FRAMES).find((file) => !TIMER_FRAME.test(file)) : undefined;
+  if (kind === 'Timeout' && SOCKET_FRAME.test(caller ?? '')) {
+    void Promise.resolve().then(() => adoptTimeout(ambient, resource as RealTimeout));
+    return;
+  }
+  if (kind === 'Immediate' && caller?.startsWith('node:internal/') === true) {
     void Promise.resolve().then(() => adopt(ambient, resource as RealTimer));
     return;
   }

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { NodeId } from '../core/ports.js';
-import { NodeClock } from './clock.js';
-import { Kernel } from './kernel.js';
-import { Network } from './network.js';
-import type { Process } from './process.js';
-import { randomOf } from './random.js';
+import type { NodeId } from '../../core/ports.js';
+import { NodeClock } from '../clock.js';
+import { Kernel } from '../kernel.js';
+import { Network } from '../network.js';
+import type { Process } from '../process.js';
+import { randomOf } from '../random.js';
 import { SimTcp } from './tcp.js';
-import type { TcpConnection, TcpHandler, TcpStack } from '../core/tcp.js';
+import type { TcpConnection, TcpHandler, TcpStack } from '../../core/tcp.js';
 
 interface Host {
   readonly process: Process;
@@ -49,6 +49,8 @@ function worldOf(seed = 1) {
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (parts: readonly Uint8Array[]): string => parts.map((part) => new TextDecoder().decode(part)).join('');
+const FROM = { port: 50_000, address: '10.0.0.1' };
+const at = (port: number, address = '10.0.0.2') => ({ node: 'server', port, address });
 const none = (): void => undefined;
 
 /** Records what one end learns. */
@@ -103,7 +105,7 @@ describe('a connection', () => {
           };
         });
         const ear = new Ear();
-        const connection = boot('client').stack.connect({ node: 'server', port: 80 }, ear);
+        const connection = boot('client').stack.connect(FROM, at(80), ear);
         connection.resume();
         for (const write of writes) connection.send(bytes(write), none);
         connection.end();
@@ -118,7 +120,7 @@ describe('a connection', () => {
   it('stops taking writes when the peer does not read, and goes on when it does', async () => {
     const { kernel, boot } = worldOf();
     const { ears, connections } = listen(boot('server'));
-    const connection = boot('client').stack.connect({ node: 'server', port: 80 }, new Ear());
+    const connection = boot('client').stack.connect(FROM, at(80), new Ear());
     kernel.after(10_000, undefined, 'pause', () => connections[0]?.pause());
     let accepted = 0;
     kernel.after(20_000, undefined, 'write', () => {
@@ -131,7 +133,7 @@ describe('a connection', () => {
     });
     await kernel.run();
     expect(stalledAt).toBeGreaterThan(0);
-    expect(stalledAt).toBeLessThan(10);
+    expect(stalledAt).toBeLessThan(70);
     expect(accepted).toBe(100);
     expect(ears[0]?.parts.reduce((sum, part) => sum + part.length, 0)).toBe(6_553_600);
   });
@@ -139,12 +141,12 @@ describe('a connection', () => {
   it('is refused where nobody listens, or only for the machine itself', async () => {
     const { kernel, boot } = worldOf();
     const server = boot('server');
-    server.stack.listen(81, () => new Ear(), true);
+    server.stack.listen(81, () => new Ear(), { address: '127.0.0.1' });
     const [closed, local, own] = [new Ear(), new Ear(), new Ear()];
     const client = boot('client');
-    client.stack.connect({ node: 'server', port: 80 }, closed);
-    client.stack.connect({ node: 'server', port: 81 }, local);
-    server.stack.connect({ node: 'server', port: 81 }, own);
+    client.stack.connect(FROM, at(80), closed);
+    client.stack.connect(FROM, at(81), local);
+    server.stack.connect(FROM, at(81, '127.0.0.1'), own);
     await kernel.run();
     expect([closed, local, own].map((ear) => ear.events)).toEqual([['refused'], ['refused'], ['connected']]);
   });
@@ -152,7 +154,7 @@ describe('a connection', () => {
   it('has a port of its own, and a port has one listener', () => {
     const { boot } = worldOf();
     const { stack } = boot('server');
-    expect(stack.connect({ node: 'server', port: 80 }, new Ear()).local).toEqual({ node: 'server', port: 49_152 });
+    expect(stack.bind(0, '0.0.0.0')).toBe(49_152);
     const listener = stack.listen(0, () => new Ear());
     expect(listener.port).toBe(49_153);
     expect(() => stack.listen(49_153, () => new Ear())).toThrow(expect.objectContaining({ code: 'in-use' }));
@@ -165,22 +167,25 @@ describe('a peer', () => {
   const connectedTo = async (node: Host, world: ReturnType<typeof worldOf>) => {
     listen(node);
     const ear = new Ear();
-    const connection = world.boot('client').stack.connect({ node: 'server', port: 80 }, ear);
+    const connection = world.boot('client').stack.connect(FROM, at(80), ear);
     connection.resume();
     await world.kernel.run();
     return { ear, connection };
   };
 
-  it('sees the end when the process dies, and a reset when it writes after that', async () => {
+  it('sees the end when the process dies, and a broken pipe at its second write after that', async () => {
     const world = worldOf();
     const server = world.boot('server');
     const { ear, connection } = await connectedTo(server, world);
     world.kernel.kill(server.process, 'killed');
     await world.kernel.run();
     expect(ear.events).toEqual(['connected', "ended after ''"]);
-    connection.send(bytes('late'), none);
-    await world.kernel.run();
-    expect(ear.events.at(-1)).toBe('reset');
+    const failures: unknown[] = [];
+    for (const word of ['late', 'later']) {
+      connection.send(bytes(word), (failure) => failures.push(failure));
+      await world.kernel.run();
+    }
+    expect(failures).toEqual([undefined, 'closed']);
   });
 
   it('learns nothing of a power loss until it writes', async () => {
@@ -194,7 +199,7 @@ describe('a peer', () => {
     connection.send(bytes('late'), none);
     await world.kernel.run();
     expect(ear.events.at(-1)).toBe('timeout');
-    expect(world.kernel.now() - before).toBeGreaterThan(5_000_000);
+    expect(world.kernel.now() - before).toBeCloseTo(924_600_000, -4);
   });
 
   it('sees a reset when the machine is back and does not know the connection', async () => {
@@ -216,7 +221,7 @@ describe('a peer', () => {
       return new Ear();
     });
     const ear = new Ear();
-    const connection = world.boot('client').stack.connect({ node: 'server', port: 80 }, ear);
+    const connection = world.boot('client').stack.connect(FROM, at(80), ear);
     connection.resume();
     connection.send(bytes('unread'), none);
     await world.kernel.run();
@@ -239,7 +244,7 @@ it('one seed gives one trace hash, and other bytes another', async () => {
   const hashOf = async (seed: number, word: string): Promise<string> => {
     const { kernel, boot } = worldOf(seed);
     listen(boot('server'));
-    boot('client').stack.connect({ node: 'server', port: 80 }, new Ear()).send(bytes(word), none);
+    boot('client').stack.connect(FROM, at(80), new Ear()).send(bytes(word), none);
     await kernel.run();
     return kernel.traceHash();
   };

@@ -1,0 +1,129 @@
+/** `listen` of Node's servers. Node's own method runs, on a simulated handle. */
+import { AsyncResource } from 'node:async_hooks';
+import net from 'node:net';
+import tls from 'node:tls';
+import { getSystemErrorMap } from 'node:util';
+import type { Call } from '../../core/ambient.js';
+import type { RunningProcess } from '../../core/environment.js';
+import type { TcpConnection, TcpListener, TcpPort } from '../../core/tcp.js';
+import { NOT_PROVIDED } from '../../sim/guard.js';
+import { through } from '../../sim/guard/gate.js';
+import { canonical, machineAt } from './addresses.js';
+import { errorNumber, normalized, override, type SocketAddress, socketAddress } from './internals.js';
+import { SocketHandle } from './socket-handle.js';
+import { simulateTls } from './tls.js';
+
+/** Flags of `uv_tcp_bind`. */
+const [IPV6_ONLY, REUSE_PORT] = [1, 2];
+
+/** Node calls it when the name of the host is resolved. For a path, `port` is -1. */
+type SetUpHandle = (
+  this: net.Server,
+  address: string | null,
+  port: number,
+  family: number,
+  backlog: number,
+  fd?: number,
+  flags?: number,
+) => void;
+
+const nodesSetUp = (net.Server.prototype as unknown as { readonly _listen2: SetUpHandle })._listen2;
+
+/** The handle of a `net.Server`. */
+class ServerHandle {
+  /** Set by Node. */
+  onconnection: ((error: number, client: SocketHandle) => void) | undefined;
+  /** Called when it closes. */
+  closed: (() => void) | undefined;
+  /** Node asks a handle for its address only if it has this method. */
+  readonly getsockname: ((out: SocketAddress) => number) | undefined;
+  readonly #process: RunningProcess;
+  readonly #listener: TcpListener;
+  readonly #context = new AsyncResource('SimulatedServer');
+  #release: (() => void) | undefined;
+
+  /** Throws PortError `in-use`. */
+  constructor(process: RunningProcess, port: TcpPort, address: string, flags: number, isSecure: boolean) {
+    const options = { address, isSecure, isV6Only: (flags & IPV6_ONLY) !== 0, isShared: (flags & REUSE_PORT) !== 0 };
+    const listener = process.tcp.listen(port, (connection) => this.#accept(connection, address === '::'), options);
+    this.#process = process;
+    this.#listener = listener;
+    const getsockname = (out: SocketAddress): number => {
+      Object.assign(out, socketAddress(address, Number(listener.port)));
+      return 0;
+    };
+    this.getsockname = typeof port === 'string' ? undefined : getsockname;
+    this.ref();
+  }
+
+  #accept(connection: TcpConnection, isMapped: boolean): SocketHandle {
+    return this.#context.runInAsyncScope(() => {
+      const handle = new SocketHandle(this.#process);
+      handle.accept(connection, isMapped);
+      this.onconnection?.(0, handle);
+      return handle;
+    });
+  }
+
+  listen(): number {
+    return 0;
+  }
+
+  /** Permissions of a Unix socket. All simulated processes have the same user. */
+  fchmod(): number {
+    return 0;
+  }
+
+  getAsyncId(): number {
+    return this.#context.asyncId();
+  }
+
+  close(): void {
+    this.#listener.close();
+    this.closed?.();
+    this.unref();
+  }
+
+  ref(): void {
+    this.#release ??= this.#process.hold();
+  }
+
+  unref(): void {
+    this.#release?.();
+    this.#release = undefined;
+  }
+}
+
+function listenError(code: 'EADDRINUSE' | 'EADDRNOTAVAIL', address: string, port: number): Error {
+  const errno = errorNumber(code);
+  const message = `listen ${code}: ${getSystemErrorMap().get(errno)?.[1] ?? ''} ${address}${port > 0 ? `:${port}` : ''}`;
+  return Object.assign(new Error(message), { code, errno, syscall: 'listen', address }, port === 0 ? {} : { port });
+}
+
+/** @param listening called when the server is about to say that it listens. What it returns is called when it no longer does. */
+export function listen(process: RunningProcess, call: Call, listening: () => () => void): unknown {
+  const server = call.receiver as net.Server;
+  const [{ fd, handle, _handle }] = normalized<{ readonly fd?: unknown; readonly handle?: unknown; readonly _handle?: unknown }>(call.args);
+  // Descriptors and handles of the real machine.
+  if ((typeof fd === 'number' && fd >= 0) || handle !== undefined || _handle !== undefined) return NOT_PROVIDED;
+  if (server instanceof tls.Server) simulateTls(server);
+  const setUp: SetUpHandle = (given, port, family, backlog, _fd, flags = 0) => {
+    const isPath = port === -1;
+    const address = given ?? '::';
+    const fail = (code: 'EADDRINUSE' | 'EADDRNOTAVAIL'): void =>
+      globalThis.process.nextTick(() => server.emit('error', listenError(code, address, port)));
+    if (!isPath && machineAt(process, canonical(address)) !== process.node) return fail('EADDRNOTAVAIL');
+    let made: ServerHandle;
+    try {
+      made = new ServerHandle(process, isPath ? address : port, isPath ? '' : canonical(address), flags, server instanceof tls.Server);
+    } catch {
+      return fail('EADDRINUSE');
+    }
+    Reflect.set(server, '_handle', made);
+    made.closed = listening();
+    nodesSetUp.call(server, address, port, given === null ? 6 : family, backlog);
+  };
+  override(server, '_listen2', setUp);
+  process.tcp.expectListener();
+  return through(call.original, server, call.args, undefined);
+}
