@@ -55,6 +55,7 @@ const WORLD_WEIGHTS: Readonly<Record<string, number>> = {
   service: 12,
   sandbox: 42,
   log: 42,
+  child: 42,
 } satisfies Record<WorldEvent['type'], number>;
 /** An event without a description is rare enough to say much. */
 const WEIGHT_OF_OTHERS = 55;

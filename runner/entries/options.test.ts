@@ -377,6 +377,8 @@ const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     modules: 'src/node/loader/loader.test.ts',
     ports: 'src/node/program-features.test.ts',
     addons: 'src/node/program-features.test.ts',
+    machine: 'src/node/shared-machine.test.ts',
+    stdin: 'src/node/process/own-process.test.ts',
   },
   // It shares them with simTest, whose cases are below.
   simulation: { tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts' },

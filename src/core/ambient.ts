@@ -7,12 +7,40 @@ import type { Random, Timer } from './ports.js';
  */
 export type GuardMode = 'strict' | 'adopt' | 'off';
 
+/**
+ * What a callback waits for. `timers`, `check` (immediates) and `close` are phases of Node's event loop; the last two take no time. `pool`: work
+ * of the thread pool, whose time is estimated. `pipe`: a message from another thread or process of the machine. The seed varies the last two.
+ */
+export type WaitKind = 'timers' | 'check' | 'close' | 'pool' | 'pipe';
+
+export interface ProcessSettings {
+  /** An IANA name. UTC if undefined. */
+  timeZone: string | undefined;
+  /** The monotonic time from which `performance.now()` counts. */
+  originMicros: number;
+  /** `process.emitWarning`. */
+  warn: ((message: string, type: string, code?: string) => void) | undefined;
+}
+
 /** The running process, as the simulation provides it. */
 export interface Ambient {
   readonly node: string;
   wallMicros(): number;
   monotonicMicros(): number;
-  after(micros: number, callback: () => void): ProcessTimer;
+  /** Calls back as this process, even if another one calls this. Without a kind, the callback counts as I/O. */
+  after(micros: number, callback: () => void, kind?: WaitKind): ProcessTimer;
+  /** The name of its machine, if that is not `node`. */
+  readonly machine?: string;
+  /** The program reads a clock. A loop that does so again and again takes time. */
+  readonly readsClock?: () => void;
+  /** The process is busy for this time: its clocks advance at once, and nothing of it runs until the world has caught up. */
+  readonly computes?: (micros: number) => void;
+  /** See `RunningProcess.hold`. */
+  readonly hold?: (resource: string) => () => void;
+  /** See `RunningProcess.onEnded`. */
+  readonly onEnded?: (callback: () => void) => void;
+  /** What the program that runs in the process has set. */
+  readonly settings?: ProcessSettings;
   /**
    * One object for each incarnation of a process. The guard stores the state of a process (timer numbers, time origin, performance marks)
    * by this object, so a restarted process starts without it.

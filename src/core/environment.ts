@@ -10,6 +10,9 @@ import type { ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
 
 export type UncaughtHandler = (error: unknown, origin: 'uncaughtException' | 'unhandledRejection') => boolean;
 
+/** The workers of a cluster are processes that may listen on the same port. They get its connections in turn. */
+export type ChildKind = 'process' | 'cluster worker' | 'thread';
+
 /** The DNS of a run. */
 export interface Names {
   /** The IPv4 address of a machine. */
@@ -31,20 +34,36 @@ export type NativeWatch = (enter: (() => void) | undefined) => void;
 
 /** One incarnation of a process, as its environment sees it. */
 export interface RunningProcess {
+  /** Its machine, by the name of the first host on it. `platform.node` is its own host. */
   readonly node: NodeId;
+  /** Unique on its machine. A thread has that of its process. */
+  readonly pid: number;
   readonly incarnation: number;
   readonly platform: Platform;
   readonly ambient: Ambient;
   readonly tcp: TcpStack;
   readonly names: Names;
-  /** Says that something may still happen, such as an open socket. Returns the function that takes it back. */
-  hold(): () => void;
+  /**
+   * Says that something may still happen, such as an open socket. Returns the function that takes it back.
+   * @param resource its name in `process.getActiveResourcesInfo()`
+   */
+  hold(resource?: string): () => void;
+  /** The names of what is held now. */
+  resources(): string[];
   /** Gives the running process a presence, which counts as entered. */
   present<T extends Presence>(make: () => T): T;
-  /** Called when nothing more can happen in the process, as Node ends then. */
-  onIdle(callback: () => void): void;
-  /** Whether nothing is held now. */
-  isIdle(): boolean;
+  /** Called when nothing more can happen in the process, as Node ends then. `isAgain`: nothing has happened since the last call. */
+  onIdle(callback: (isAgain: boolean) => void): void;
+  /** Called when it has ended for any reason, possibly in an event of another process. */
+  onEnded(callback: () => void): void;
+  isAlive(): boolean;
+  /**
+   * Starts another process of this host, or a thread of this process. Both end with the main process of the host, and faults kill and pause
+   * them together with it. `program` is called after the time of a start.
+   */
+  spawn(kind: ChildKind, program: () => Promise<unknown>): RunningProcess;
+  /** The process of this machine that has the number. */
+  find(pid: number): RunningProcess | undefined;
   /** For native code that continues in the real event loop: that loop turns after each event of the process. `endRun` is called after the run. */
   turnsRealLoop(watch: NativeWatch, endRun: () => void): void;
   /** Called with an error that nothing caught. Returns whether the program handles it. */
@@ -83,6 +102,8 @@ export interface ProgramOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Arguments, from `process.argv[2]`. */
   readonly args?: readonly string[];
+  /** What the program reads from its standard input, which then ends. Empty by default. */
+  readonly stdin?: string | Uint8Array;
   /** Files that are on the disk of the host before its first program runs, by their paths. Relative ones are in the working directory. */
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
   /**

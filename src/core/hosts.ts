@@ -16,9 +16,14 @@ export interface HostOptions {
    * `service/*` faults change its responses.
    */
   readonly outside?: boolean;
+  /**
+   * The name of a host that was started before. This host is another process on its machine, with the same disk, clock, address and `localhost`.
+   * Each of them is killed, stopped and restarted by itself; a power loss takes all.
+   */
+  readonly machine?: NodeId;
 }
 
-/** One machine. Its disk and clock outlive the processes that run on it. */
+/** One host. The disk and clock of its machine outlive its processes. */
 export interface HostHandle<T> {
   readonly name: NodeId;
   /** The result of the program. Pending while it runs, is down, or was killed. */

@@ -15,6 +15,8 @@ export type WorldEvent =
   | { readonly type: 'stop' }
   | { readonly type: 'exit'; readonly code?: number }
   | { readonly type: 'crash'; readonly error: string }
+  /** A further process or thread of a host has started, or has ended with `code`. */
+  | { readonly type: 'child'; readonly name: string; readonly code?: number }
   | { readonly type: 'pause' }
   | { readonly type: 'resume' }
   | {
@@ -98,6 +100,7 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   stop: () => 'is asked to stop',
   exit: ({ code }) => (code === undefined ? 'has finished' : `exits with code ${code}`),
   crash: ({ error }) => `throws ${error}`,
+  child: ({ name, code }) => (code === undefined ? `starts ${name}` : `has lost ${name}, which exited with code ${code}`),
   pause: () => 'is paused',
   resume: () => 'continues after a pause',
   fault: ({ fault, action, nodes, step }) =>

@@ -21,8 +21,12 @@ import { listen } from './net/servers.js';
 import { secureConnect, simulateTls } from './net/tls.js';
 import { connectHttp2, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
 import { runProgram } from './program.js';
-import { refusalOf } from './refusals.js';
+import { refusalOf, refuse } from './refusals.js';
 import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSocketTimeout } from './net/sockets.js';
+import { NONCES } from './crypto/nonces.js';
+import { ATOMICS } from './children/atomics.js';
+import { ownProcessOf } from './process/own-process.js';
+import { OWN_VIEW } from './process/own-view.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
 import type { Call } from '../core/ambient.js';
@@ -68,7 +72,7 @@ class NodeProcess {
 
   /** For functions as hosts. Entry modules have a module `fs` of their own. */
   get files(): typeof fs {
-    this.#files ??= filesOf(this.process, (text) => void this.process.ambient.print?.(text));
+    this.#files ??= filesOf(this.process, { print: (_stream, bytes) => void this.process.ambient.print?.(Buffer.from(bytes).toString()) });
     return this.#files;
   }
 
@@ -104,6 +108,7 @@ function serves({ log, process }: NodeProcess, server: net.Server): () => void {
     server.prependListener('service-command', handles);
   }
   injectServiceFaults(process, server);
+  ownProcessOf(process)?.listens?.(server);
   return limitRequests(server);
 }
 
@@ -144,9 +149,15 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
       [`net.setDefault${name}`, (own, { args }) => void Object.assign(own.connectDefaults, { [option]: checkedDefault(name, args[0]) })],
     ]),
   ),
-  ...Object.fromEntries(Object.entries(NEW_KEYS).map(([api, make]): [string, Provided] => [api, (_own, call) => make(call)])),
-  // Packages sleep in this way. Nothing can wake the only thread, and computing takes no simulated time.
-  'Atomics.wait': ({ program }, { args }) => (program !== undefined && Number.isFinite(args[3]) ? 'timed-out' : NOT_PROVIDED),
+  ...Object.fromEntries(
+    Object.entries({ ...NEW_KEYS, ...ATOMICS }).map(([api, make]): [string, Provided] => [api, (_own, call) => make(call)]),
+  ),
+  ...Object.fromEntries(
+    Object.entries(OWN_VIEW).map(([api, view]): [string, Provided] => [api, ({ process }, call) => view(process, call)]),
+  ),
+  ...Object.fromEntries(
+    Object.entries(NONCES).map(([api, make]): [string, Provided] => [api, ({ process }, call) => make(call, (what) => refuse(process, what))]),
+  ),
   'tls.connect': (_own, { args }) => secureConnect(args),
   'http.request': request(({ http: agent }) => agent),
   'http.get': request(({ http: agent }) => agent),
@@ -206,11 +217,8 @@ function ownOf(process: RunningProcess): NodeProcess {
 export const nodeEnvironment: Environment = {
   program(path, options, called) {
     const file = entryFile(path, options, called);
-    return (process) => {
-      const own = ownOf(process);
-      own.program = options;
-      return runProgram(file, options, process, own.agents);
-    };
+    const agentsOf = (process: RunningProcess): Agents => Object.assign(ownOf(process), { program: options }).agents;
+    return (process) => runProgram({ entry: file, options, agentsOf }, process);
   },
   callSite,
   attach(process) {

@@ -32,7 +32,7 @@ describe('a refusal', () => {
   });
 
   test.each([
-    [probe, /child_process\.execSync, which cannot be simulated; start each process as a host/],
+    [probe, /child_process\.execSync, which cannot be simulated; only programs of Node can be started/],
     ["require('./native.node')", /native addon of .*option 'addons'/],
   ])('that nothing catches fails the run: %s', async (text, reason) => {
     const { runs } = await runsOf(join(projectWith({ 'main.cjs': text, 'native.node': '' }), 'main.cjs'));

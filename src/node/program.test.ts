@@ -15,7 +15,7 @@ const run = (task: string, options: HostOptions & ProgramOptions = {}) =>
 
 describe('a program ends', () => {
   test('when nothing is left to do, with what it printed', async () => {
-    expect(await run('print', { env: { NAME: 'name' } })).toEqual([0, ['name of one', 'two', 'and more 36 true', 'lines, 0 s']]);
+    expect(await run('print', { env: { NAME: 'name' } })).toEqual([0, ['name of one', 'two', 'and more 36 true', 'lines, 0.02 s']]);
   });
 
   test.each([

@@ -1,10 +1,13 @@
-/** Runs an entry module as `node file` would: with modules, globals and a `process` of its own, until it ends. */
-import type fs from 'node:fs';
+/** Runs an entry module as `node file` would: with modules, globals and a `process` of its own, until it ends. So do the children that it starts. */
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
 import type { ProgramOptions, RunningProcess } from '../core/environment.js';
-import { filesOf, mount } from './fs/files.js';
+import { childProcessModule } from './children/child-process.js';
+import { clusterModule } from './children/cluster.js';
+import type { ChildModules, Family, Script } from './children/family.js';
+import { workerThreadsModule } from './children/worker-threads.js';
+import { mount, usualSurroundings } from './fs/files.js';
 import type { Agents } from './http/http.js';
 import { loadAddon, PURE_ADDONS } from './loader/addons.js';
 import { builtinModules, STAND_INS } from './loader/builtin-modules.js';
@@ -15,63 +18,115 @@ import { noteRead, notingReads } from './loader/read-files.js';
 import { ownGlobal } from './process/own-global.js';
 import { OwnProcess } from './process/own-process.js';
 import { Patches } from './process/patches.js';
-import { refusalOf } from './refusals.js';
+import { Input, logOf } from './process/standard-streams.js';
+import { refuse } from './refusals.js';
 import { betterSqlite } from './sqlite/better-sqlite3.js';
 
-function addonOf({ project }: EntryFile, path: string, allowed: readonly string[], running: RunningProcess, files: typeof fs): unknown {
+/** What all processes of a host have in common. */
+export interface Program {
+  readonly entry: EntryFile;
+  readonly options: ProgramOptions;
+  /** Called once for each process and thread. */
+  readonly agentsOf: (running: RunningProcess) => Agents;
+}
+
+function addonOf({ project }: EntryFile, path: string, allowed: readonly string[], { running, files }: OwnProcess): unknown {
   const name = project.packageOf(path)?.name ?? path;
   // Many addons come in one package for each platform, such as `name-linux-x64`.
   const owner = name.replace(/-(?:linux|darwin|win32)\w*-.*$/, '');
   const real = project.places.real(path);
   if (real !== undefined && owner === 'better-sqlite3') return betterSqlite(real, running, files);
-  if (real === undefined || ![...PURE_ADDONS, ...allowed].includes(owner)) throw refusalOf(running, `the native addon of ${owner}`);
+  if (real === undefined || ![...PURE_ADDONS, ...allowed].includes(owner)) refuse(running, `the native addon of ${owner}`);
   return loadAddon(real, running.ambient);
 }
 
-/** Resolves to the exit code. */
-export async function runProgram(entry: EntryFile, options: ProgramOptions, running: RunningProcess, agents: Agents): Promise<number> {
-  const { project, path, replaced } = entry;
-  const process = new OwnProcess(running, path, options);
-  mount(running, WORKING_DIRECTORY, notingReads(running, WORKING_DIRECTORY, project.files.root));
-  const files = filesOf(running, (text, stream) => void process[stream].write(text), options.files);
+function familyOf(program: Program, own: OwnProcess): Family {
+  return {
+    own,
+    start(kind, script, launch, modules) {
+      const running = own.running.spawn(kind, () => run(program, child, script, modules));
+      const child: OwnProcess = new OwnProcess(running, launch(running));
+      return child;
+    },
+  };
+}
+
+function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loader {
+  const { entry, options } = program;
+  const { project, replaced } = entry;
+  const { running, object: process, console, files } = own;
   const patches = running.present(() => new Patches());
+  const family = familyOf(program, own);
+  const given = modules(family);
+  const children = {
+    child_process: () => childProcessModule(family),
+    cluster: () => given['cluster'] ?? clusterModule(family),
+    worker_threads: () => given['worker_threads'] ?? workerThreadsModule(family),
+  };
+  const agents = program.agentsOf(running);
   const loader: Loader = new Loader(project, {
     process,
-    console: process.console,
-    global: ownGlobal({ process, console: process.console }, patches),
+    console,
+    global: ownGlobal({ process, console }, patches),
     files,
     installed: new Set(Object.keys(options.files ?? {}).map((name) => posix.resolve(WORKING_DIRECTORY, name))),
     replaced,
     provides: (name) => STAND_INS.includes(name),
-    provided: builtinModules({ process, files, agents, running, patches, load: (file) => loader.import(file) }),
-    addon: (addon) => addonOf(entry, addon, options.addons ?? [], running, files),
+    provided: builtinModules({ process: own, files, agents, running, patches, children, load: (file) => loader.import(file) }),
+    addon: (addon) => addonOf(entry, addon, options.addons ?? [], own),
     usesPackage: ({ folder }) => {
       // The root of a workspace is no package of the project.
       if (!isWithin(project.places.root, folder)) mount(running, project.places.seen(folder), project.files.package(folder));
     },
     reads: (file, source) => noteRead(running, file, source),
     evaluates: () => patches.expectMore(),
-    refuse: (api) => {
-      throw refusalOf(running, api);
-    },
+    refuse: (api) => refuse(running, api),
   });
-  process.getBuiltinModule = (name) => (isBuiltin(name) ? loader.provided(name) : undefined);
-  process.loadEnvFile = (file = '.env') =>
-    void Object.assign(process.env, { ...parseEnv(files.readFileSync(file, 'utf8')), ...process.env });
-  Object.defineProperty(process, 'mainModule', { get: () => loader.mainModule, configurable: true });
+  const functions = {
+    getBuiltinModule: (name: string) => (isBuiltin(name) ? loader.provided(name) : undefined),
+    loadEnvFile: (file = '.env') => void Object.assign(process.env, { ...parseEnv(files.readFileSync(file, 'utf8')), ...process.env }),
+  };
+  Object.defineProperty(Object.assign(process, functions), 'mainModule', { get: () => loader.mainModule, configurable: true });
+  return loader;
+}
+
+/** Resolves when the top-level code has run. */
+async function run(program: Program, own: OwnProcess, { main, preloads }: Script, modules: ChildModules): Promise<Loader> {
   let isSettled = false;
-  process.endWhenIdle(() => isSettled);
+  own.begin(() => isSettled);
+  const loader = loaderOf(program, own, modules);
+  const { directory } = own.launch.surroundings;
   try {
-    await loader.main(path);
+    for (const preload of preloads) await loader.import(loader.find(preload, directory));
+    if ('source' in main) loader.evaluate(main.source, posix.join(directory, main.name));
+    else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
   } catch (error) {
-    if (!process.takes(error, 'uncaughtException')) throw error;
+    if (!own.takes(error, 'uncaughtException')) throw error;
   }
   isSettled = true;
+  return loader;
+}
+
+/** Resolves to the exit code. */
+export async function runProgram(program: Program, running: RunningProcess): Promise<number> {
+  const { project, path } = program.entry;
+  const { env = {}, args = [], stdin, files } = program.options;
+  mount(running, WORKING_DIRECTORY, notingReads(running, WORKING_DIRECTORY, project.files.root));
+  const own = new OwnProcess(running, {
+    args: [path, ...args],
+    env: { HOSTNAME: running.node, ...env },
+    surroundings: usualSurroundings(),
+    stdin: Input.of(running, stdin),
+    stdout: logOf(running),
+    stderr: logOf(running),
+    files,
+  });
+  const loader = await run(program, own, { main: { path }, preloads: [] }, () => ({}));
   for (const name of loader.unknownReplacements()) {
     running.caveat({
       id: `modules/${name}`,
       text: `The option 'modules' replaces '${name}', which is not installed and which the program did not import at its start. Check the spelling.`,
     });
   }
-  return process.finished;
+  return own.finished;
 }

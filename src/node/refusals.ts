@@ -5,16 +5,23 @@
 import type { RunningProcess } from '../core/environment.js';
 
 const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
-  [/^(?:child_process|cluster)\./, "start each process as a host of its own: sim.host('worker', './worker.js')"],
   [
-    /^worker_threads\.|^Atomics\./,
-    "do the work in the main thread, or replace the module that starts the thread with the option 'modules'",
+    /^child_process\./,
+    "only programs of Node can be started, with fork, spawn, execFile or exec, and without a shell's syntax; replace the module that calls it with the option 'modules'",
   ],
+  [/^the flag /, "leave it out of the option 'execArgv' or the arguments"],
+  [/^send of a socket/, 'let each worker of node:cluster listen on the port itself'],
+  [/ in the option stdio$/, "use 'pipe', 'inherit' or 'ignore' for the three standard streams, and 'ipc' for messages"],
+  [/^the signal /, 'pause the host with its handle instead'],
+  [/^process\.kill/, 'send the signal to each process by its pid'],
+  [/^Atomics\./, 'a simulated thread cannot block until another one has acted; use Atomics.waitAsync or a message'],
+  [/^worker_threads\.|^BroadcastChannel/, 'send messages through parentPort or a MessageChannel'],
   [/^dgram\./, "UDP is not simulated; replace the module that uses it with the option 'modules'"],
   [/^SQLite/, 'use the package node-sqlite3-wasm, whose files are on the simulated disk'],
   [/^net\./, 'use a port or a path, not a descriptor or a handle'],
   [/^the native addon/, "if it only computes, name its package in the option 'addons'; otherwise replace it with the option 'modules'"],
   [/^module\.register|^import of/, 'import files and packages directly; TypeScript needs no hook here'],
+  [/^crypto\.[sS]ign/, 'no seed can repeat its nonce; sign with RSA, Ed25519, a NIST curve or secp256k1'],
   [/^(?:crypto|ECDH|DiffieHellman)/, "no seed can repeat it; make the key before the run, and pass it in the option 'files' or 'env'"],
 ];
 const OTHER_REMEDY = "replace the module that calls it with the option 'modules' of sim.host";
@@ -25,7 +32,11 @@ export function refusalOf(process: RunningProcess, api: string): Error {
     id: `refused/${api}`,
     text: `A program used ${api}, which cannot be simulated, and got an error. If it needs that: ${remedy}.`,
   });
-  return Object.assign(new Error(`host ${process.node} used ${api}, which cannot be simulated; ${remedy}`), {
+  return Object.assign(new Error(`host ${process.platform.node} used ${api}, which cannot be simulated; ${remedy}`), {
     code: 'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM',
   });
+}
+
+export function refuse(process: RunningProcess, api: string): never {
+  throw refusalOf(process, api);
 }

@@ -1,7 +1,9 @@
-/** Streams of `zlib`, which Node computes in its thread pool. Here they compute at once, and answer in an event of the simulation. */
+/** Streams of `zlib`, which Node computes in its thread pool. Here they compute at once, and call back after the time of that work. */
 import zlib from 'node:zlib';
 import type { RunningProcess } from '../core/environment.js';
+import { afterWork } from '../sim/guard/chance.js';
 import { unguarded } from '../sim/guard/gate.js';
+import { zlibMicros } from '../sim/guard/pool.js';
 
 /** The part of Node's native stream that its own class uses. */
 interface ZlibHandle {
@@ -39,6 +41,7 @@ export function computeHere(process: RunningProcess, stream: object): void {
   const answer = (answered ??= unguarded(nodesAnswer));
   handle.write = (...args) => {
     handle.writeSync(...args);
-    process.ambient.after(0, () => answer.call(handle));
+    // The fourth argument is the length of the input.
+    afterWork(process.ambient, zlibMicros(Number(args[3])), () => answer.call(handle));
   };
 }

@@ -55,7 +55,8 @@ export class SimDisk {
   readonly #capacity: number;
   readonly #random: Random;
   readonly #device: Device;
-  #session: Session | undefined;
+  /** One for each process or thread. */
+  #sessions: Session[] = [];
   #behaviour: CrashBehaviour | undefined;
   #crashes = 0;
   #failedSyncs = 0;
@@ -78,25 +79,28 @@ export class SimDisk {
     };
   }
 
-  /** Creates the Disk port of one incarnation. Throws Error while an earlier incarnation has not ended. */
+  /** Creates the Disk port of one process. Throws Error while an earlier incarnation of its host has not ended. */
   attach(owner: Incarnation): Disk {
-    if (this.#session !== undefined) {
-      const { node, incarnation } = this.#session.owner;
+    const earlier = this.#sessions.find(({ owner: other }) => other.node === owner.node && (other === owner || other.incarnation !== owner.incarnation));
+    if (earlier !== undefined) {
+      const { node, incarnation } = earlier.owner;
       throw new Error(`disk ${this.#name} is in use by incarnation ${incarnation} of ${node}, which has not ended: call crash() first`);
     }
-    this.#session = new Session(this.#device, owner);
-    return this.#session;
+    const session = new Session(this.#device, owner);
+    this.#sessions.push(session);
+    return session;
   }
 
   /**
-   * The process has ended. With `machine`, its machine died too, and only durable data is certain to remain. With `process`, the machine
-   * continues and the cache remains.
+   * Processes have ended: these, or all. With `machine`, their machine died too, and only durable data is certain to remain. With `process`,
+   * the machine continues and the cache remains.
    */
-  crash(kind: 'machine' | 'process' = 'machine'): void {
+  crash(kind: 'machine' | 'process' = 'machine', ended?: readonly Incarnation[]): void {
     const behaviour = this.#behaviour ?? 'mixed';
     const draw = new CrashDraw(behaviour, this.#host.random(`disk/${this.#name}/crash/${++this.#crashes}`));
-    const carriedOut = this.#session?.end(draw) ?? 0;
-    this.#session = undefined;
+    const ending = this.#sessions.filter(({ owner }) => ended?.includes(owner) ?? true);
+    this.#sessions = this.#sessions.filter((session) => !ending.includes(session));
+    const carriedOut = ending.reduce((sum, session) => sum + session.end(draw), 0);
     if (kind === 'process') return;
     const { operations, names, namesKept } = this.#device.tree.crash(draw);
     if (operations + names > 0) this.#emit('crash', '', behaviour, { carriedOut, operations, names, namesKept });
@@ -116,7 +120,7 @@ export class SimDisk {
 
   /** Deletes everything on the disk. Returns false if there was nothing, or while it is in use. */
   wipe(): boolean {
-    if (this.#session !== undefined || this.#device.tree.empty) return false;
+    if (this.#sessions.length > 0 || this.#device.tree.empty) return false;
     this.#device.tree = new Tree();
     this.#emit('wipe', '', 'damaged', {});
     return true;
@@ -127,7 +131,7 @@ export class SimDisk {
    * use.
    */
   swap(other: SimDisk): boolean {
-    if (this.#session !== undefined || other.#session !== undefined || (this.#device.tree.empty && other.#device.tree.empty)) return false;
+    if (this.#sessions.length + other.#sessions.length > 0 || (this.#device.tree.empty && other.#device.tree.empty)) return false;
     const { tree } = this.#device;
     this.#device.tree = other.#device.tree;
     other.#device.tree = tree;

@@ -25,6 +25,8 @@ export const queuedEvent = (
   delayed: false,
   deadline: undefined,
   askedMicros: 0,
+  phase: 'poll',
+  turn: 0,
   successor: undefined,
   next: undefined,
   cancel: cancelEvent,
@@ -33,18 +35,6 @@ export const queuedEvent = (
 function cancelEvent(this: QueuedEvent): void {
   this.canceller.cancel(this);
   this.successor?.cancel();
-}
-
-/** Removes cancelled events and those of dead processes. */
-export function dropSettled(ready: QueuedEvent[]): void {
-  let kept = 0;
-  for (let index = 0; index < ready.length; index++) {
-    const event = ready[index] as QueuedEvent; // index < length
-    if (event.callback === undefined || event.owner?.alive === false) continue;
-    if (kept < index) ready[kept] = event;
-    kept++;
-  }
-  if (kept < ready.length) ready.length = kept;
 }
 
 export class EventQueue {

@@ -366,6 +366,6 @@ const UNKNOWN: Origin = { at: 0, generation: 0, history: SEED };
  * database.
  */
 function componentOf(event: QueuedEvent): string | undefined {
-  if (event.owner !== undefined) return event.what === 'boot' ? undefined : event.owner.node;
+  if (event.owner !== undefined) return event.what === 'boot' ? undefined : event.owner.machine;
   return event.what.startsWith(MESSAGE_TO) ? event.what.slice(MESSAGE_TO.length) : undefined;
 }

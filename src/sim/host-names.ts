@@ -6,10 +6,13 @@ const ADDRESSES_PER_NETWORK = 250;
 
 export class HostNames implements Names {
   readonly #nodes: NodeId[] = [];
+  /** The machine of each host that is not the first on it. */
+  readonly #guests = new Map<NodeId, NodeId>();
 
   /** Machines get their addresses in the order in which they are added. */
-  add(node: NodeId): void {
-    this.#nodes.push(node);
+  add(node: NodeId, machine: NodeId): void {
+    if (node === machine) this.#nodes.push(node);
+    else this.#guests.set(node.toLowerCase(), machine);
   }
 
   addressOf(node: NodeId): string {
@@ -19,6 +22,6 @@ export class HostNames implements Names {
 
   find(nameOrAddress: string): NodeId | undefined {
     const wanted = nameOrAddress.toLowerCase().replace(/\.$/, '');
-    return this.#nodes.find((node) => node.toLowerCase() === wanted || this.addressOf(node) === wanted);
+    return this.#nodes.find((node) => node.toLowerCase() === wanted || this.addressOf(node) === wanted) ?? this.#guests.get(wanted);
   }
 }

@@ -13,6 +13,10 @@ export interface Incarnation {
   readonly alive: boolean;
   /** The first host of its machine, whose address and ports it uses. `node` if absent. */
   readonly machine?: NodeId;
+  /** Of a worker of a cluster: its primary. Workers of one primary share their ports. */
+  readonly cluster?: Incarnation | undefined;
+  /** Distinguishes the processes and threads of a host in the labels of random streams. `incarnation` if absent. */
+  readonly label?: string;
 }
 
 /** Called only if the event is recorded. What it returns is not part of the hash. */

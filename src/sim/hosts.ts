@@ -16,7 +16,7 @@ export interface HostControlOptions {
   /** Machines that faults may act on. New hosts join them. */
   readonly servers: Machine[];
   readonly random: Random;
-  readonly machine: (node: NodeId, program: HostStart<void>, random: Random) => Machine;
+  readonly machine: (node: NodeId, program: HostStart<void>, random: Random, on: Machine | undefined) => Machine;
   readonly isKnown: (node: NodeId) => boolean;
 }
 
@@ -32,7 +32,7 @@ const NAME = /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/i;
 export class HostControl implements Hosts {
   readonly #options: HostControlOptions;
   readonly #policies = new Map<NodeId, RestartPolicy>();
-  readonly #started = new Set<NodeId>();
+  readonly #started = new Map<NodeId, Machine>();
   readonly #outside = new Set<NodeId>();
   readonly #down = new Map<NodeId, (() => void)[]>();
   /** Calls of `listening` that wait. Each returns whether it has ended. */
@@ -64,15 +64,26 @@ export class HostControl implements Hosts {
       // Runs in an event of the caller, because the code that awaits the value belongs to the caller.
       kernel.after(0, caller, 'finished', () => finish(value));
     };
-    const machine = make(name, run, random);
+    const machine = make(name, run, random, this.#sharedBy(name, options));
     this.supervise(name, options.restart ?? 'never');
     if (options.outside === true) this.#outside.add(name);
     else servers.push(machine);
-    this.#started.add(name);
+    this.#started.set(name, machine);
     // In the order of their starts: a client finds the servers that were started before it.
     const now = kernel.now();
     this.#begins = now + machine.boot('start', this.#begins + BOOT_GAP_MICROS - now);
     return this.#handle(machine, finished);
+  }
+
+  /** The host whose machine a new one shares. */
+  #sharedBy(name: NodeId, { machine, outside = false }: HostOptions): Machine | undefined {
+    if (machine === undefined) return undefined;
+    const other = this.#started.get(machine);
+    if (other === undefined) {
+      throw new UsageError(`host '${name}': machine must name a host that was started before, not ${JSON.stringify(machine)}`);
+    }
+    if (outside === this.#outside.has(machine)) return other;
+    throw new UsageError(`hosts '${name}' and '${machine}' share a machine, so set 'outside' for both or for neither`);
   }
 
   partition(a: HostGroup, b: HostGroup): void {
@@ -87,7 +98,16 @@ export class HostControl implements Hosts {
   changeLinks(from: HostGroup, to: HostGroup, change: LinkChange): void {
     const unknown = [from, to].flat().find((name) => !this.#options.isKnown(name));
     if (unknown !== undefined) throw new UsageError(`there is no host '${unknown}' to cut off or to change a link of; start it first`);
-    for (const one of [from].flat()) for (const other of [to].flat()) this.#options.network.links.change(one, other, change);
+    // Links are between machines.
+    const hostsWith = (node: NodeId): NodeId[] => this.#started.get(node)?.hardware.hosts.map((host) => host.node) ?? [node];
+    for (const one of [from].flat()) {
+      for (const other of [to].flat()) {
+        if (one !== other && hostsWith(one).includes(other)) {
+          throw new UsageError(`hosts '${one}' and '${other}' share a machine, so there is no link between them to cut or to change`);
+        }
+        for (const a of hostsWith(one)) for (const b of hostsWith(other)) this.#options.network.links.change(a, b, change);
+      }
+    }
   }
 
   buggify(point: string): boolean {
@@ -117,7 +137,7 @@ export class HostControl implements Hosts {
   failed(process: Process, machine: Machine): boolean {
     const policy = this.#policies.get(process.node) ?? 'never';
     if (policy === 'never' || process.failsRun) return false;
-    machine.end(process, 'crash');
+    machine.end(process.main(), 'crash');
     this.#startLater(machine);
     return true;
   }
@@ -164,7 +184,7 @@ export class HostControl implements Hosts {
     const caller = kernel.current;
     return new Promise((resolve, reject) => {
       const look = (): boolean => {
-        const listens = machine.process?.running?.tcp.isListening(port) === true;
+        const listens = machine.process?.family().some(({ running }) => running?.tcp.isListening(port) === true) === true;
         if (!listens && !this.#ended.has(node)) return false;
         const output = machine.logs.slice(-LOG_LINES_SHOWN).map((line) => `\n  ${line}`);
         const message = `host '${node}' has ended, and does not listen${port === undefined ? '' : ` on port ${port}`}${output.join('')}`;

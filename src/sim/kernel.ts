@@ -7,11 +7,12 @@ import { Presences } from './presences.js';
 import type { Micros, NodeId, Random, ProgramEvent, Timer } from '../core/ports.js';
 import { RollingHash, type TraceEvent, type TraceListener, type WorldEvent } from '../core/trace.js';
 import { inPlaceDrain, macrotask } from './drain.js';
-import { dropSettled, EventQueue, queuedEvent } from './event-queue.js';
+import { EventQueue, queuedEvent } from './event-queue.js';
 import type { Explorer } from './explorer.js';
 import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { Ending, KernelOptions } from './kernel-options.js';
 import { Process, type QueuedEvent } from './process.js';
+import { dropSettled, inOrder, takeAt } from './ready-events.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
 import { runByMacrotasks, turnRealLoop } from './real-turns.js';
 import type { Steps } from './steps.js';
@@ -117,7 +118,18 @@ export class Kernel implements Host {
     let at = this.#now + micros;
     // Rounding up to the grid makes more events ready at the same time, so the strategy has more to decide.
     if (this.#quantum > 1 && micros > 0) at = Math.ceil(at / this.#quantum) * this.#quantum;
-    return this.#schedule(at, owner as Process | undefined, what, callback, line) ?? INERT;
+    return this.#schedule(at + this.#lead(), owner as Process | undefined, what, callback, line) ?? INERT;
+  }
+
+  /** Schedules an event at an exact time. */
+  at(at: Micros, owner: Process, what: string, callback: () => void): void {
+    this.#schedule(at, owner, what, callback);
+  }
+
+  /** How far computing has taken the running process ahead of the world. */
+  #lead(): Micros {
+    const loop = this.current?.loop;
+    return loop === undefined ? 0 : Math.max(0, loop.busyUntil - this.#now);
   }
 
   /**
@@ -125,7 +137,7 @@ export class Kernel implements Host {
    * @param deadline in `runningMicros` of the owner's clock.
    */
   timer(micros: Micros, owner: Process, callback: () => void, deadline?: Micros, askedMicros: Micros = 0): Timer {
-    const event = this.#schedule(this.#now + micros, owner, 'timer', callback);
+    const event = this.#schedule(this.#now + micros + this.#lead(), owner, 'timer', callback);
     if (event === undefined) return INERT;
     event.deadline = deadline;
     if (this.steps !== undefined) event.askedMicros = askedMicros;
@@ -183,10 +195,11 @@ export class Kernel implements Host {
     return index;
   }
 
+  /** Kills the host of the process, with all that it has started. */
   kill(owner: Incarnation, reason: string): void {
-    const process = owner as Process;
-    if (!process.alive) return;
-    this.#explorer?.touched(process.node);
+    if (!owner.alive) return;
+    const process = (owner as Process).main();
+    this.#explorer?.touched(process.machine);
     this.emit(process, { type: 'kill', reason });
     process.alive = false;
     process.parked.length = 0;
@@ -194,16 +207,21 @@ export class Kernel implements Host {
     this.#options.onKill(process, reason);
   }
 
-  /** Stops the process until `resume`, while the world continues. */
+  /** Stops the processes of a host until `resume`, while the world continues. */
   pause(process: Process): void {
-    process.paused = true;
+    for (const one of process.family()) one.paused = true;
   }
 
   resume(process: Process): void {
-    process.paused = false;
-    for (const event of process.parked.splice(0)) {
-      if (event.callback !== undefined) this.#ready.push(event);
+    for (const one of process.family()) {
+      one.paused = false;
+      for (const event of one.parked.splice(0)) if (event.callback !== undefined) this.#ready.push(event);
     }
+  }
+
+  /** Puts events that had to wait before those that have just become ready. */
+  makeReady(events: readonly QueuedEvent[]): void {
+    for (const event of [...events, ...this.#ready.splice(0)]) this.#ready.push(event);
   }
 
   /**
@@ -212,12 +230,13 @@ export class Kernel implements Host {
    */
   runAs(process: Process, what: string, callback: () => void): void {
     if (!process.alive) return;
-    if (process.paused || this.judge.active('step')) {
+    if (process.paused || process.loop?.isBusy === true || this.judge.active('step')) {
       this.#schedule(this.#now, process, what, callback);
       return;
     }
     process.steps++;
-    this.#explorer?.touched(process.node);
+    this.#explorer?.touched(process.machine);
+    process.loop?.polls();
     this.current = process;
     this.#guarded(process, callback);
   }
@@ -363,6 +382,7 @@ export class Kernel implements Host {
           continue;
         }
         if (this.judge.active('step') && !this.#mayStep(process, event)) continue;
+        if (process.loop?.admits(event) === false) continue;
         process.steps++;
       }
       if (++this.#events > this.#eventsMax) {
@@ -393,8 +413,10 @@ export class Kernel implements Host {
   /** The clock may have been slowed down after a timer was set. */
   #waitsOn(event: QueuedEvent, process: Process, callback: () => void): boolean {
     const missing = event.deadline === undefined ? 0 : event.deadline - process.clock.runningMicros(this.#now);
-    if (missing > 0) event.successor = this.timer(process.clock.trueMicrosFor(missing), process, callback, event.deadline);
-    return missing > 0;
+    if (missing <= 0) return false;
+    const successor = this.timer(process.clock.trueMicrosFor(missing), process, callback, event.deadline);
+    event.successor = Object.assign(successor, { phase: event.phase });
+    return true;
   }
 
   #guarded(process: Process, callback: () => void): void {
@@ -417,6 +439,9 @@ export class Kernel implements Host {
       case 'delay':
         // Reuses the event, so that it can still be cancelled by its handle.
         event.delayed = true;
+        // Nothing overtakes a timer or an immediate of Node: the whole process is late.
+        if (event.phase !== 'poll') process.loop?.compute(verdict.micros);
+        if (event.phase !== 'poll') return true;
         event.at = this.#now + verdict.micros;
         if (verdict.micros > 0) this.#queue.push(event);
         else this.#ready.push(event);
@@ -447,18 +472,9 @@ export class Kernel implements Host {
   }
 
   #takeChosen(ready: QueuedEvent[]): QueuedEvent {
-    let index = this.#choose(ready);
-    const { what, owner } = ready[index] as QueuedEvent; // #choose bounds it
-    // Timers of one process fire in the order of their deadlines, and a process reads the messages that have reached it in their order.
-    if (what === 'timer' || what === 'message') {
-      index = 0;
-      while (ready[index]?.what !== what || ready[index]?.owner !== owner) index++;
-    }
+    const index = inOrder(ready, this.#choose(ready));
     if (this.#keepsDecisions) this.decisions.push(index);
-    const taken = ready[index] as QueuedEvent; // the search has found it
-    for (; index < ready.length - 1; index++) ready[index] = ready[index + 1] as QueuedEvent; // index + 1 < length
-    ready.pop();
-    return taken;
+    return takeAt(ready, index);
   }
 
   #choose(ready: readonly QueuedEvent[]): number {

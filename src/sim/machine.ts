@@ -1,25 +1,27 @@
 /**
- * A machine. Its clocks and disk outlive the processes that run on it one after another. It creates the platform of each incarnation and
- * ends it.
+ * A host on its machine, whose clocks and disk outlive the processes that run one after another. It creates the platform of each incarnation,
+ * and of the processes and threads that this starts, and ends them.
  */
 import { buggifyPort } from '../core/former-fields.js';
-import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent, Timer } from '../core/ports.js';
+import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent } from '../core/ports.js';
 import type { SimCluster } from './database/cluster.js';
-import type { Environment, Provide, RunningProcess } from '../core/environment.js';
+import type { ChildKind, Environment, Provide, RunningProcess } from '../core/environment.js';
 import type { Ambient } from './guard.js';
 import type { HostNames } from './host-names.js';
-import { NodeClock } from './clock.js';
-import { SimDisk } from './disk.js';
+import type { NodeClock } from './clock.js';
+import type { SimDisk } from './disk.js';
+import { EventLoop } from './event-loop.js';
+import { Hardware } from './hardware.js';
+import { ProcessTimers } from './process-timers.js';
 import type { Kernel } from './kernel.js';
 import type { Network } from './network.js';
 import type { Process } from './process.js';
 import { SimSandboxes } from './sandboxes.js';
-import type { Seams, ServiceVerdict } from '../core/seams.js';
+import type { ServiceVerdict } from '../core/seams.js';
 import type { SimServices } from './services.js';
 import type { SimTcp } from './tcp/tcp.js';
 import { UsageError } from '../core/usage-error.js';
 import { comparableOutput, type OutputHash } from '../core/printed-output.js';
-import type { ProcessTimer } from '../core/ambient.js';
 import { outcomeOf } from './service-verdicts.js';
 
 /** Time from power-on or exec to the first instruction of the program. */
@@ -27,11 +29,15 @@ const BOOT_MICROS_MIN: Micros = 1_000;
 const BOOT_MICROS_MAX: Micros = 50_000;
 /** A process that was asked to stop is killed after this time, as service managers do. */
 const STOP_BOUND_MICROS: Micros = 60_000_000;
-/** At the beginning of a run, machines have different uptimes up to this one. */
-const UPTIME_MICROS_MAX: Micros = 30 * 86_400 * 1_000_000;
+/** Bounds a program that starts processes or threads in a loop. */
+const DESCENDANTS_MAX = 256;
 
 export interface MachineOptions {
   readonly node: NodeId;
+  /** The machine of another host, if it shares that. */
+  readonly hardware: Hardware | undefined;
+  /** Whether its processes have the event loop of Node. */
+  readonly hasEventLoop: boolean;
   readonly kernel: Kernel;
   readonly network: Network;
   readonly cluster: SimCluster;
@@ -61,13 +67,9 @@ export interface MachineOptions {
   ended(process: Process, how: 'exit' | 'kill' | 'crash'): void;
 }
 
-const NOTHING = (): void => {};
-let keptResolve = NOTHING;
-/** One executor for all sleeps, so that none allocates a closure. */
-const keepResolve = (resolve: () => void): void => void (keptResolve = resolve);
-
 export class Machine {
   readonly node: NodeId;
+  readonly hardware: Hardware;
   readonly clock: NodeClock;
   readonly disk: SimDisk;
   readonly sandboxes: SimSandboxes;
@@ -78,21 +80,22 @@ export class Machine {
   /** Settings of the next and of the running incarnation, by their name in the scenario. Undefined means the drawn ones. */
   variant: string | undefined;
   runningVariant: string | undefined;
-  /** False from a power loss until a program runs again. Such a machine answers nothing. */
-  hasPower = true;
   /** Set for the next kill, which then takes only the process. */
   keepsUnsynced = false;
 
   readonly #options: MachineOptions;
   readonly #buggify = new Map<string, Random>();
   #incarnations = 0;
+  #children = 0;
   #restartWhenDown = false;
 
   constructor(options: MachineOptions) {
     this.#options = options;
     this.node = options.node;
-    this.clock = new NodeClock(options.random.fork('uptime').int(UPTIME_MICROS_MAX));
-    this.disk = new SimDisk(options.kernel, options.node);
+    this.hardware = options.hardware ?? new Hardware(options.node, options.kernel, options.random);
+    this.hardware.hosts.push(this);
+    this.clock = this.hardware.clock;
+    this.disk = this.hardware.disk;
     this.sandboxes = new SimSandboxes(options.kernel, options.node);
   }
 
@@ -110,13 +113,14 @@ export class Machine {
   boot(reason: 'start' | 'restart', microsMin: Micros = 0): Micros {
     const { kernel, program, crashed, random } = this.#options;
     const incarnation = ++this.#incarnations;
-    const process = kernel.newProcess(this.node, incarnation, this.clock);
+    const process = this.#newProcess(incarnation, String(incarnation), this.hardware.newPid());
     this.process = process;
     this.runningVariant = this.variant;
     const bootMicros = Math.max(microsMin, random.fork(`boot/${incarnation}`).between(BOOT_MICROS_MIN, BOOT_MICROS_MAX));
     kernel.after(bootMicros, process, 'boot', () => {
       process.booted = true;
-      this.hasPower = true;
+      this.hardware.hasPower = true;
+      for (const host of this.hardware.powerless.splice(0)) host.restart();
       kernel.emit(process, this.#options.serviceKind() === 'outside' ? { type: 'boot', reason, outside: true } : { type: 'boot', reason });
       const platform = this.#platform(process);
       program(platform, this.runningVariant, this.#running(process, platform)).then(
@@ -125,6 +129,55 @@ export class Machine {
       );
     });
     return bootMicros;
+  }
+
+  #newProcess(incarnation: number, label: string, pid: number): Process {
+    const { kernel, random, hasEventLoop } = this.#options;
+    const process = kernel.newProcess(this.node, incarnation, this.clock);
+    process.machine = this.hardware.name;
+    process.label = label;
+    process.pid = pid;
+    if (hasEventLoop) process.loop = new EventLoop(kernel, process, random.fork(`loop/${label}`));
+    return process;
+  }
+
+  #spawn(parent: Process, kind: ChildKind, program: () => Promise<unknown>): RunningProcess {
+    const { kernel, random, crashed } = this.#options;
+    const main = parent.main();
+    if (main.descendants.length >= DESCENDANTS_MAX) {
+      throw new UsageError(`host '${this.node}' runs ${DESCENDANTS_MAX} further processes and threads, the most it may; end some first`);
+    }
+    const label = `${main.incarnation}.${++this.#children}`;
+    const child = this.#newProcess(main.incarnation, label, kind === 'thread' ? parent.pid : this.hardware.newPid());
+    Object.assign(child, { parent, isThread: kind === 'thread', paused: main.paused, alive: parent.alive });
+    if (kind === 'cluster worker') child.cluster = parent;
+    if (child.alive) main.descendants.push(child);
+    kernel.emit(parent, { type: 'child', name: nameOf(child) });
+    kernel.after(random.fork(`boot/${label}`).between(BOOT_MICROS_MIN, BOOT_MICROS_MAX), child, 'boot', () => {
+      child.booted = true;
+      program().catch((error: unknown) => crashed(child, error));
+    });
+    const running = this.#running(child, this.#platform(child));
+    // Code that still runs after the end of its process must leave nothing behind.
+    if (!child.alive) this.disk.crash('process', [child]);
+    return running;
+  }
+
+  /** Ends a process that is not the main one, with its threads. The processes that it has started continue. */
+  #endChild(child: Process, code: number): void {
+    if (!child.alive) return;
+    const { descendants } = child.main();
+    for (const thread of descendants.filter((one) => one.isThread && one.parent === child)) this.#endChild(thread, code);
+    this.#options.kernel.emit(child, { type: 'child', name: nameOf(child), code });
+    descendants.splice(descendants.indexOf(child), 1);
+    this.#release([child], 'process');
+  }
+
+  #release(processes: readonly Process[], how: 'process' | 'machine'): void {
+    for (const process of processes) process.alive = false;
+    for (const process of processes) this.#options.tcp.ended(process);
+    this.disk.crash(how, processes);
+    for (const process of processes) for (const ending of process.endings.splice(0)) ending();
   }
 
   /** Boots the next incarnation, after the current one if that is stopping. Returns false if a process runs and was not asked to stop. */
@@ -158,8 +211,14 @@ export class Machine {
   died(process: Process, how: 'process' | 'machine'): void {
     if (this.process !== process) return;
     this.process = undefined;
-    this.#options.tcp.ended(process);
-    this.disk.crash(this.keepsUnsynced ? 'process' : how);
+    const { hosts, powerless, hasPower } = this.hardware;
+    const others = hosts.flatMap((host) => (host.process === undefined ? [] : [{ host, main: host.process }]));
+    // The page cache lives as long as any process of the machine.
+    this.#release(process.family(), this.keepsUnsynced || others.length > 0 ? 'process' : how);
+    for (const { host, main } of hasPower ? [] : others.filter((other) => other.main.alive)) {
+      powerless.push(host);
+      this.#options.kernel.kill(main, `its machine lost power with ${this.node}`);
+    }
     this.keepsUnsynced = false;
     if (how === 'machine') this.#options.ended(process, 'kill');
     if (!this.#restartWhenDown) return;
@@ -169,15 +228,22 @@ export class Machine {
 
   /** Time and randomness of the running process, for code that does not use its platform. */
   ambient(process: Process): Ambient {
+    if (process.ambient !== undefined) return process.ambient;
     const { kernel, random, logs, output, environment } = this.#options;
+    const [timers, loop] = [this.#timersOf(process), loopOf(process)];
     let provide: Provide | undefined;
-    process.ambient ??= {
+    process.ambient = {
       node: this.node,
-      wallMicros: () => this.clock.wallMicros(kernel.now()),
-      monotonicMicros: () => this.clock.monotonicMicros(kernel.now()),
-      after: (micros, callback) =>
-        process.idle === undefined ? handleOf(this.#after(process, micros, callback)) : this.#afterHeld(process, micros, callback),
-      random: random.fork(`ambient/${process.incarnation}`),
+      machine: process.machine,
+      wallMicros: () => timers.wallMicros(),
+      monotonicMicros: () => timers.monotonicMicros(),
+      after: (micros, callback, kind) => timers.wait(micros, callback, kind),
+      readsClock: () => loop?.readsClock(),
+      computes: (micros) => loop?.compute(this.clock.trueMicrosFor(Math.ceil(micros))),
+      hold: (resource) => process.hold(resource),
+      onEnded: (callback) => void process.endings.push(callback),
+      settings: { timeZone: undefined, originMicros: 0, warn: undefined },
+      random: random.fork(`ambient/${process.label}`),
       inRealTime: (work) => kernel.inRealTime(process, work),
       unwatched: (work) => kernel.unwatched(work),
       ...(environment === undefined
@@ -211,84 +277,40 @@ export class Machine {
     this.#options.ended(process, how);
   }
 
-  #sleep(process: Process, micros: Micros): Promise<void> {
-    const slept = new Promise<void>(keepResolve);
-    const resolve = keptResolve;
-    keptResolve = NOTHING;
-    try {
-      this.#after(process, micros, resolve);
-      return slept;
-    } catch (error) {
-      return Promise.reject(error);
-    }
-  }
-
-  #after(process: Process, asked: Micros, callback: () => void): Timer {
-    if (!(asked >= 0) || asked === Number.POSITIVE_INFINITY) throw noDuration(asked);
-    const micros = Math.ceil(asked);
-    const { kernel } = this.#options;
-    const deadline = this.clock.runningMicros(kernel.now()) + micros;
-    const wait = this.clock.trueMicrosFor(micros);
-    const verdict = kernel.judge.active('timer') ? kernel.judge.ask({ seam: 'timer', node: this.node, micros }) : undefined;
-    kernel.steps?.expiresAfter(micros);
-    return kernel.timer(changedWait(wait, verdict), process, callback, verdict?.kind === 'early' ? undefined : deadline, micros);
-  }
-
-  /** A timer that keeps the process running while it waits. */
-  #afterHeld(process: Process, micros: Micros, callback: () => void): ProcessTimer {
-    let release: (() => void) | undefined = this.#hold(process);
-    const letGo = (): void => {
-      release?.();
-      release = undefined;
-    };
-    const timer = this.#after(process, micros, () => {
-      try {
-        callback();
-      } finally {
-        letGo();
-      }
-    });
-    return {
-      cancel: () => {
-        timer.cancel();
-        letGo();
-      },
-      keepsRunning: (isHeld) => {
-        if (isHeld) release ??= this.#hold(process);
-        else letGo();
-      },
-    };
-  }
-
-  #hold(process: Process): () => void {
-    process.holds++;
-    let isHeld = true;
-    return () => {
-      if (!isHeld) return;
-      isHeld = false;
-      process.holds--;
-    };
+  #timersOf(process: Process): ProcessTimers {
+    return new ProcessTimers(this.#options.kernel, process, loopOf(process));
   }
 
   #running(process: Process, platform: Platform): RunningProcess {
     const { kernel, tcp, names, exited } = this.#options;
     process.running = {
-      node: this.node,
+      node: process.machine,
+      pid: process.pid,
       incarnation: process.incarnation,
       platform,
       ambient: this.ambient(process),
       tcp: tcp.attach(process),
       names,
-      hold: () => this.#hold(process),
+      hold: (resource) => process.hold(resource),
+      resources: () => [...process.resources].flatMap(([name, count]) => (name === '' ? [] : Array.from({ length: count }, () => name))),
       present: (make) => kernel.presences.add(process, make),
-      isIdle: () => kernel.isIdle(process),
       onIdle: (callback) => {
-        process.idle = callback;
+        let idleAtStep = -1;
+        process.idle = () => {
+          if (!kernel.isIdle(process)) return;
+          const isAgain = idleAtStep === process.steps - 1;
+          idleAtStep = process.steps;
+          callback(isAgain);
+        };
       },
       turnsRealLoop: (watch, endRun) => {
         process.native = watch;
         kernel.presences.atEnd(endRun);
       },
+      onEnded: (callback) => void process.endings.push(callback),
+      isAlive: () => process.alive,
+      spawn: (kind, program) => this.#spawn(process, kind, program),
+      find: (pid) => this.hardware.find(pid)?.running,
       onUncaught: (handler) => {
         process.uncaught = handler;
       },
@@ -299,7 +321,11 @@ export class Machine {
         return process.alive;
       },
       expiresAfter: (micros) => kernel.steps?.expiresAfter(micros),
-      exit: (code) => exited(process, code),
+      exit: (code) => {
+        if (process.parent === undefined) return exited(process, code);
+        this.#endChild(process, code);
+        return true;
+      },
       judgeRequest: (from, operation) => this.#judgeRequest(process, from, operation),
       sentBy: () => kernel.cause,
       failRunOnError: () => {
@@ -315,7 +341,7 @@ export class Machine {
 
   #judgeRequest(process: Process, from: NodeId, operation: string): ServiceVerdict | undefined {
     const { kernel } = this.#options;
-    const kind = kernel.judge.active('service') && from !== this.node ? this.#options.serviceKind() : undefined;
+    const kind = kernel.judge.active('service') && from !== process.machine ? this.#options.serviceKind() : undefined;
     if (kind === undefined) return undefined;
     const verdict = kernel.judge.ask({
       seam: 'service',
@@ -331,6 +357,7 @@ export class Machine {
 
   #platform(process: Process): Platform {
     const { kernel, network, cluster, services, random, count } = this.#options;
+    const timers = this.#timersOf(process);
     const lifecycle: Lifecycle = {
       onStop: (handler) => {
         process.stopHandler = handler;
@@ -339,13 +366,13 @@ export class Machine {
     return {
       node: this.node,
       clock: {
-        wallMicros: () => this.clock.wallMicros(kernel.now()),
-        monotonicMicros: () => this.clock.monotonicMicros(kernel.now()),
-        sleep: (micros) => this.#sleep(process, micros),
-        after: (micros, callback) => handleOf(this.#after(process, micros, callback)),
+        wallMicros: () => timers.wallMicros(),
+        monotonicMicros: () => timers.monotonicMicros(),
+        sleep: (micros) => timers.sleep(micros),
+        after: (micros, callback) => timers.after(micros, callback),
       },
-      random: random.fork(`program/${process.incarnation}`),
-      transport: network.attach(process),
+      random: random.fork(`program/${process.label}`),
+      transport: process.parent?.running?.platform.transport ?? network.attach(process),
       disk: this.disk.attach(process),
       database: cluster.connect(process),
       services: services.connect(process),
@@ -379,13 +406,6 @@ export class Machine {
   }
 }
 
-const noDuration = (asked: unknown): UsageError => new UsageError(`a timer takes microseconds from 0, not ${String(asked)}`);
+const loopOf = ({ loop }: Process): EventLoop | undefined => (loop instanceof EventLoop ? loop : undefined);
 
-function changedWait(wait: Micros, verdict: Seams['timer'][1] | undefined): Micros {
-  if (verdict?.kind === 'late') return wait + verdict.micros;
-  // Time must advance even for an early timer. Otherwise a program that waits for the remaining time could do so forever at one instant.
-  return verdict?.kind === 'early' ? Math.max(Math.min(wait, 1), wait - verdict.micros) : wait;
-}
-
-/** Shows a program nothing of the kernel, and `cancel` works without its object. */
-const handleOf = (timer: Timer): Timer => ({ cancel: () => timer.cancel() });
+const nameOf = ({ isThread, pid }: Process): string => (isThread ? `a thread of process ${pid}` : `process ${pid}`);

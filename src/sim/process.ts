@@ -8,6 +8,23 @@ import type { Ambient } from './guard.js';
 import type { Incarnation } from './host.js';
 import type { NodeClock } from './clock.js';
 
+/** The phases of libuv's loop. `poll` is I/O, and everything that is not in another phase. */
+export type Phase = 'timers' | 'poll' | 'check' | 'close';
+
+/** What the kernel needs of an event loop. */
+export interface Loop {
+  /** Until when the process computes. */
+  readonly busyUntil: Micros;
+  readonly isBusy: boolean;
+  compute(micros: Micros): void;
+  /** The process continues with I/O, within an event of the world. */
+  polls(): void;
+  /** The index of the event that runs if the strategy has chosen this one of the process. */
+  next(ready: readonly QueuedEvent[], chosen: number): number;
+  /** Whether the event runs now. Otherwise the loop has taken it. */
+  admits(event: QueuedEvent): boolean;
+}
+
 export class Process implements Incarnation {
   alive = true;
   /** False from power-on to the first instruction of the program. */
@@ -30,10 +47,30 @@ export class Process implements Incarnation {
   native: NativeWatch | undefined;
   /** Timers, sockets and other things that may still continue the program. Timers count only if `idle` is set. */
   holds = 0;
+  /** `holds` by their names. */
+  readonly resources = new Map<string, number>();
   /** Called when nothing is left that could continue the program. */
   idle: (() => void) | undefined;
   /** Takes an error that nothing caught. Returns whether the program handles it. */
   uncaught: UncaughtHandler | undefined;
+
+  /** Only the processes of simulations have one. */
+  loop: Loop | undefined;
+  /** See `Incarnation.machine`. */
+  machine: NodeId;
+  /** See `Incarnation.label`. */
+  label: string;
+  /** A thread has that of its process. */
+  pid = 0;
+  isThread = false;
+  /** See `Incarnation.cluster`. */
+  cluster: Incarnation | undefined;
+  /** What has started it. Undefined for the main process of a host. */
+  parent: Process | undefined;
+  /** Of the main process of a host: the processes and threads that it has started, directly or not, and that still run. */
+  readonly descendants: Process[] = [];
+  /** Called when it has ended for any reason. */
+  readonly endings: (() => void)[] = [];
 
   constructor(
     readonly node: NodeId,
@@ -41,7 +78,35 @@ export class Process implements Incarnation {
     /** Small number for the trace hash. */
     readonly number: number,
     readonly clock: NodeClock,
-  ) {}
+  ) {
+    this.machine = node;
+    this.label = String(incarnation);
+  }
+
+  /** The main process of its host. */
+  main(): Process {
+    return this.parent?.main() ?? this;
+  }
+
+  /** All that runs on its host. */
+  family(): Process[] {
+    const main = this.main();
+    return [main, ...main.descendants];
+  }
+
+  /** Keeps it running. Returns the function that takes that back. */
+  hold(resource = ''): () => void {
+    const count = (change: number): void => {
+      this.holds += change;
+      this.resources.set(resource, (this.resources.get(resource) ?? 0) + change);
+    };
+    count(1);
+    let isHeld = true;
+    return () => {
+      if (isHeld) count(-1);
+      isHeld = false;
+    };
+  }
 }
 
 /** Cancels the events that it created. */
@@ -69,6 +134,9 @@ export interface QueuedEvent {
   deadline: Micros | undefined;
   /** Of a timer whose step has not been announced yet: the time that the program asked for. Otherwise 0. */
   askedMicros: Micros;
+  phase: Phase;
+  /** The turn of the event loop in which it was scheduled. Counts only outside the phase `poll`. */
+  turn: number;
   /** Takes the place of a timer that came too early. */
   successor: { cancel(): void } | undefined;
   /** Belongs to the wheel. */

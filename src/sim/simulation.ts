@@ -130,7 +130,7 @@ export class Simulation<Parts> {
       host: this.#kernel,
       link: this.#network,
       timeoutMicros: run.network.tcpTimeoutMicros,
-      hasPower: (node) => this.#machines.get(node)?.hasPower === true,
+      hasPower: (node) => this.#machines.get(node)?.hardware.hasPower === true,
       onListen: (node) => {
         this.#plan.wakeUps?.learn(node, 'serves');
         this.#hosts.changed(node);
@@ -150,7 +150,7 @@ export class Simulation<Parts> {
       network: this.#network,
       servers: this.#servers,
       random: machines,
-      machine: (node, program, own) => this.#machine(node, (platform, _variant, process) => program(platform, process), own),
+      machine: (node, program, own, on) => this.#machine(node, (platform, _variant, process) => program(platform, process), own, on),
       isKnown: (node) => this.#machines.has(node),
     });
     this.#stage = {
@@ -389,9 +389,11 @@ export class Simulation<Parts> {
     return knobs === undefined ? this.#stage : { ...this.#stage, knobs: { ...this.#stage.knobs, ...knobs } };
   }
 
-  #machine(node: NodeId, program: MachineOptions['program'], random: Random): Machine {
+  #machine(node: NodeId, program: MachineOptions['program'], random: Random, on?: Machine): Machine {
     const machine = new Machine({
       node,
+      hardware: on?.hardware,
+      hasEventLoop: this.#scenario.startsHosts === true,
       kernel: this.#kernel,
       network: this.#network,
       cluster: this.#cluster,
@@ -422,7 +424,7 @@ export class Simulation<Parts> {
       ended: (process, how) => this.#hosts.ended(process, machine, how),
     });
     this.#machines.set(node, machine);
-    this.#names.add(node);
+    this.#names.add(node, machine.hardware.name);
     return machine;
   }
 

@@ -34,7 +34,8 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
   };
   const now = (): Micros => kernel.now();
   const adjustClock = (machine: Machine | undefined, change: string, micros: Micros, apply: (machine: Machine) => void): boolean => {
-    if (machine === undefined) return false;
+    // Hosts that share a machine would add up their skews beyond the budget.
+    if (machine === undefined || machine.node !== machine.hardware.name) return false;
     apply(machine);
     kernel.emit(machine.process, { type: 'clock', change, micros });
     return true;
@@ -48,7 +49,7 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     kill: (node, reason, lost = 'process') => {
       const machine = server(node);
       if (!mayFell(machine) || machine.process === undefined) return false;
-      if (lost === 'power') machine.hasPower = false;
+      if (lost === 'power') machine.hardware.hasPower = false;
       machine.keepsUnsynced = lost === 'memory';
       kernel.kill(machine.process, reason);
       return true;

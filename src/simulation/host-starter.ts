@@ -7,18 +7,27 @@ import type { HostProgram, ServerProgram, Sim } from './sim.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import type { HostHandle, HostOptions, Hosts, HostStart, RestartPolicy } from '../core/hosts.js';
 
-const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = { env: true, args: true, files: true, modules: true, addons: true, ports: true };
-const HOST_OPTIONS: OptionNames<HostOptions & ProgramOptions> = { restart: true, outside: true, ...PROGRAM_OPTIONS };
+const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = {
+  env: true,
+  args: true,
+  stdin: true,
+  files: true,
+  modules: true,
+  addons: true,
+  ports: true,
+};
+const HOST_OPTIONS: OptionNames<HostOptions & ProgramOptions> = { restart: true, outside: true, machine: true, ...PROGRAM_OPTIONS };
 const RESTART_POLICIES: readonly RestartPolicy[] = ['never', 'on-failure', 'always'];
 
 const areTexts = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && Object.values(value).every((one) => typeof one === 'string');
 
-function checkProgramOptions(name: string, { modules = {}, addons = [], ports = {} }: ProgramOptions): void {
+function checkProgramOptions(name: string, { modules = {}, addons = [], ports = {}, stdin = '' }: ProgramOptions): void {
   const refuse = (option: string, value: unknown, example: string): never => {
     throw new UsageError(`host '${name}': ${option} must look like ${example}, not ${JSON.stringify(value)}`);
   };
   if (!areTexts(modules) || Array.isArray(modules)) refuse('modules', modules, "{ stripe: './fake-stripe.ts' }");
+  if (typeof stdin !== 'string' && !(stdin instanceof Uint8Array)) refuse('stdin', stdin, "'a line\\n'");
   if (!areTexts(addons) || !Array.isArray(addons)) refuse('addons', addons, "['sharp']");
   const isForwarding = ([port, to]: readonly [string, string]): boolean => /^[1-9]\d*$/.test(port) && /^[\w.-]+(?::\d+)?$/.test(to);
   if (!areTexts(ports) || !Object.entries(ports).every(isForwarding)) refuse('ports', ports, "{ 5432: 'db', 8081: 'bank:80' }");

@@ -1,9 +1,9 @@
-/** The functions of `node:crypto` and Web Crypto that make keys, and signatures of ECDSA in Web Crypto. Each returns `NOT_PROVIDED` for other kinds. */
-import { createHash, createPublicKey, createSecretKey, KeyObject, type webcrypto } from 'node:crypto';
-import { createRequire } from 'node:module';
+/** The functions of `node:crypto` and Web Crypto that make keys. Each returns `NOT_PROVIDED` for other kinds. */
+import { createPublicKey, createSecretKey, generateKeyPairSync, generateKeySync, KeyObject, type webcrypto } from 'node:crypto';
 import type { Call } from '../../core/ambient.js';
 import { later } from '../../sim/guard/chance.js';
 import { loading, NOT_PROVIDED } from '../../sim/guard/gate.js';
+import { callbackOf } from '../fs/arguments.js';
 import { type KeyShape, privateKey } from './key-material.js';
 
 interface PairOptions extends KeyShape {
@@ -14,10 +14,11 @@ interface PairOptions extends KeyShape {
 interface WebAlgorithm extends KeyShape {
   readonly name: string;
   readonly length?: number;
+  readonly saltLength?: number;
+  readonly label?: unknown;
   readonly hash?: string | { readonly name: string };
 }
 
-const require = createRequire(import.meta.url);
 /** The types of `generateKeyPair` for the algorithms of Web Crypto. */
 const WEB_TYPES: readonly (readonly [names: RegExp, type: string])[] = [
   [/^ECD(?:SA|H)$/i, 'ec'],
@@ -44,13 +45,14 @@ function secret({ ambient, args: [type, options] }: Call): KeyObject | undefined
 }
 
 /** Calls the callback of a call with these results. */
-function calledBack({ ambient, args }: Call, results: readonly unknown[] | undefined): unknown {
-  if (results === undefined || typeof args.at(-1) !== 'function') return NOT_PROVIDED;
-  return later(ambient, args.at(-1), null, ...results);
+function calledBack({ ambient, args }: Call, results: readonly unknown[]): unknown {
+  return later(ambient, callbackOf(args.at(-1), 'callback'), null, ...results);
 }
 
-const algorithmOf = (given: unknown): WebAlgorithm => (typeof given === 'string' ? { name: given } : (given as WebAlgorithm));
-const hashOf = ({ hash }: WebAlgorithm): string => (typeof hash === 'string' ? hash : (hash?.name ?? ''));
+export const keyObjectOf = (key: webcrypto.CryptoKey): KeyObject => madeFrom.get(key) ?? KeyObject.from(key);
+export const algorithmOf = (given: unknown): WebAlgorithm => (typeof given === 'string' ? { name: given } : (given as WebAlgorithm));
+/** By its name in `node:crypto`. */
+export const hashOf = ({ hash }: WebAlgorithm): string => (typeof hash === 'string' ? hash : (hash?.name ?? '')).replace(/^sha-/i, 'sha');
 
 function webKey({ ambient, receiver, args }: Call): unknown {
   const subtle = receiver as webcrypto.SubtleCrypto;
@@ -74,34 +76,23 @@ function webKey({ ambient, receiver, args }: Call): unknown {
   });
 }
 
-/** OpenSSL draws a nonce for each signature. RFC 6979 derives it from the key and the message. */
-function webSignature({ args }: Call): unknown {
-  const [given, key, data] = args as [unknown, webcrypto.CryptoKey, ArrayBuffer | NodeJS.ArrayBufferView];
-  const algorithm = algorithmOf(given);
-  if (!/^ECDSA$/i.test(algorithm.name) || key.algorithm?.name !== 'ECDSA' || !key.usages.includes('sign')) return NOT_PROVIDED;
-  const { p256, p384, p521 } = loading(() => require('@noble/curves/nist.js') as typeof import('@noble/curves/nist.js'));
-  const { crv, d = '' } = (madeFrom.get(key) ?? KeyObject.from(key)).export({ format: 'jwk' });
-  const digest = createHash(hashOf(algorithm).replace('-', ''))
-    .update(ArrayBuffer.isView(data) ? data : Buffer.from(data))
-    .digest();
-  const curve = crv === 'P-256' ? p256 : crv === 'P-384' ? p384 : p521;
-  // Its first use draws real randomness, against timing attacks. The signature does not depend on that.
-  const signature = loading(() => curve.sign(digest, Buffer.from(d, 'base64url'), { prehash: false }));
-  return Promise.resolve(Uint8Array.from(signature).buffer);
+/** For arguments from which no key is made here: throws Node's own error if they are wrong. */
+function unlessWrong({ args }: Call, make: (...given: never[]) => unknown): typeof NOT_PROVIDED {
+  loading(() => Reflect.apply(make, undefined, args.slice(0, 2).filter((one) => typeof one !== 'function')) as unknown);
+  return NOT_PROVIDED;
 }
 
 /** By the names under which the guard refuses them. */
 export const NEW_KEYS: Readonly<Record<string, (call: Call) => unknown>> = {
-  'crypto.generateKeyPairSync': (call) => pair(call) ?? NOT_PROVIDED,
+  'crypto.generateKeyPairSync': (call) => pair(call) ?? unlessWrong(call, generateKeyPairSync),
   'crypto.generateKeyPair': (call) => {
     const made = pair(call);
-    return calledBack(call, made === undefined ? undefined : [made.publicKey, made.privateKey]);
+    return made === undefined ? unlessWrong(call, generateKeyPairSync) : calledBack(call, [made.publicKey, made.privateKey]);
   },
-  'crypto.generateKeySync': (call) => secret(call) ?? NOT_PROVIDED,
+  'crypto.generateKeySync': (call) => secret(call) ?? unlessWrong(call, generateKeySync),
   'crypto.generateKey': (call) => {
     const made = secret(call);
-    return calledBack(call, made === undefined ? undefined : [made]);
+    return made === undefined ? unlessWrong(call, generateKeySync) : calledBack(call, [made]);
   },
   'crypto.subtle.generateKey': webKey,
-  'crypto.subtle.sign': webSignature,
 };

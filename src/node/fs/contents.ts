@@ -26,11 +26,16 @@ export interface Context {
   /** The path from the root, for one that may be relative to the working directory. */
   absolute(path: string): string;
   wallMicros(): Micros;
+  /** Permission bits that new files do not get. */
+  umask(): number;
+  /** Takes bytes from the standard input. Undefined while more may come and none is there. */
+  readInput(lengthMax: number): Uint8Array | undefined;
+  warn(message: string, type: string, code: string): void;
   /** Takes what is written to the standard streams. */
   print(stream: 'stdout' | 'stderr', bytes: Uint8Array): void;
 }
 
-/** Permission bits that new files do not get. */
+/** The mask with which a process starts. */
 export const UMASK = 0o022;
 
 /** Reads and writes of whole files move at most this much in one call, as in Node. */
@@ -40,6 +45,7 @@ const CHUNK_BYTES = 64 * 1024;
 
 /** Descriptors below this number are standard input, output and errors. */
 const STANDARD_STREAMS = 3;
+const STANDARD_PATHS: readonly string[] = ['/dev/stdin', '/dev/stdout', '/dev/stderr'];
 
 /** A call that never reaches the disk. */
 const local = <T>(path: string, effect: () => T): Call<T> => ({ request: { operation: 'stat', path }, effect });
@@ -56,12 +62,24 @@ function checkSignal({ signal }: Options): void {
   if (aborted?.aborted === true) throw new AbortError(aborted);
 }
 
+/** The options of `appendFile` as those of `writeFile`. */
+export function appending(given: unknown): Options {
+  const options = optionsOf(given);
+  return { ...options, flag: (options.flag ?? '') === '' ? 'a' : options.flag };
+}
+
 export type ContentFunctions = ReturnType<typeof contentFunctions>;
 
-export function contentFunctions({ calls, absolute, wallMicros, print }: Context) {
+export function contentFunctions({ calls, absolute, wallMicros, print, umask, readInput }: Context) {
   function* open(path: unknown, flags?: unknown, mode?: unknown): Steps<number> {
     const name = pathOf(path);
-    return yield* ask(calls.open(absolute(name), flagsOf(flags), modeOf(mode, 0o666) & ~UMASK), 'open', name);
+    if (STANDARD_PATHS.includes(name))
+      return yield* ask(
+        local(name, () => STANDARD_PATHS.indexOf(name)),
+        'open',
+        name,
+      );
+    return yield* ask(calls.open(absolute(name), flagsOf(flags), modeOf(mode, 0o666) & ~umask()), 'open', name);
   }
 
   function* close(fd: unknown): Steps<void> {
@@ -73,9 +91,9 @@ export function contentFunctions({ calls, absolute, wallMicros, print }: Context
   function* read(fd: number, into: Uint8Array, position: unknown): Steps<number> {
     if (into.length === 0) return 0;
     const from = positionOf(position);
-    // Nothing writes to the standard input.
-    if (fd === 0) return 0;
-    const bytes = yield* ask(calls.read(fd, into.length, from), 'read');
+    const bytes = fd === 0 ? readInput(into.length) : yield* ask(calls.read(fd, into.length, from), 'read');
+    // As on a pipe that does not block.
+    if (bytes === undefined) throw systemError('EAGAIN', 'read');
     into.set(bytes);
     return bytes.length;
   }
@@ -163,7 +181,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print }: Context
   }
 
   function* appendFile(target: unknown, data: unknown, given?: unknown): Steps<void> {
-    yield* writeFile(target, data, { flag: 'a', ...optionsOf(given) });
+    yield* writeFile(target, data, appending(given));
   }
 
   function* statusOf(fd: number): Steps<Status> {

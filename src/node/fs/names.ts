@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import type { Follow } from '../../sim/disk/paths.js';
 import type { Entry } from '../../sim/disk/system-calls.js';
 import { boolean, encoded, integer, modeOf, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
-import { type Context, ownerOf, UMASK } from './contents.js';
+import { type Context, ownerOf } from './contents.js';
 import { fileError, systemError } from './errors.js';
 import { direntOf, statsOf } from './stats.js';
 import { ask, type Steps } from './steps.js';
@@ -18,9 +18,12 @@ const EXECUTABLE = 0o111;
 
 export const codeOf = (error: unknown): unknown => (error instanceof Error && 'code' in error ? error.code : undefined);
 
+const RECURSIVE_RMDIR =
+  'In future versions of Node.js, fs.rmdir(path, { recursive: true }) will be removed. Use fs.rm(path, { recursive: true }) instead';
+
 export type NameFunctions = ReturnType<typeof nameFunctions>;
 
-export function nameFunctions({ calls, absolute, wallMicros }: Context) {
+export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Context) {
   function* stat(path: unknown, options?: unknown): Steps<Stats> {
     const name = pathOf(path);
     return statsOf(yield* ask(calls.stat(absolute(name), 'always'), 'stat', name), optionsOf(options).bigint === true);
@@ -89,7 +92,7 @@ export function nameFunctions({ calls, absolute, wallMicros }: Context) {
     const options = typeof given === 'number' || typeof given === 'string' ? { mode: given } : objectOf(given ?? undefined);
     const name = pathOf(path);
     const recursive = boolean(options.recursive ?? false, 'options.recursive');
-    const permissions = modeOf(options.mode, 0o777) & ~UMASK & PERMISSIONS;
+    const permissions = modeOf(options.mode, 0o777) & ~umask() & PERMISSIONS;
     if (recursive) return yield* makeParents(name, permissions);
     yield* ask(calls.makeDirectory(absolute(name), permissions), 'mkdir', name);
     return undefined;
@@ -157,6 +160,7 @@ export function nameFunctions({ calls, absolute, wallMicros }: Context) {
 
   function* rmdir(path: unknown, given?: unknown): Steps<void> {
     const name = pathOf(path);
+    if (objectOf(given).recursive === true) warn(RECURSIVE_RMDIR, 'DeprecationWarning', 'DEP0147');
     if (objectOf(given).recursive === true && (yield* lstat(name)).isDirectory()) yield* removeTree(name);
     else yield* ask(calls.removeDirectory(absolute(name)), 'rmdir', name);
   }

@@ -236,15 +236,11 @@ test.each(Object.entries(mistakes))('%s is the same mistake as with Node', async
   expect(await worlds.simulated(program)).toEqual(await worlds.onNode(program));
 });
 
-test('every function of Node exists, and the missing ones say what to do instead', async () => {
+test('every function of Node exists', async () => {
   await worlds.simulated(async (fs) => {
     const missing = (own: object, real: object): string[] =>
       Object.keys(real).filter((key) => !(key in own) && Reflect.get(real, key) !== undefined);
     expect([missing(fs, nodeFs), missing(fs.promises, nodeFs.promises)]).toEqual([['default'].filter((key) => key in nodeFs), []]);
-    expect(() => fs.watch('.')).toThrow(
-      'fs.watch is not available on the simulated disk: it does not report changes; call stat at intervals',
-    );
-    expect(() => fs.promises.watch('.')).toThrow('fs.promises.watch is not available');
     const accessors = Object.values(Object.getOwnPropertyDescriptors(fs)).filter(({ get }) => get !== undefined);
     expect(accessors).toEqual([]);
   });

@@ -9,7 +9,7 @@ import { Session } from '../../sim/disk/session.js';
 import { SystemCalls } from '../../sim/disk/system-calls.js';
 import { UsageError } from '../../core/usage-error.js';
 import { bytesOf, dataOf, descriptor, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
-import { contentFunctions } from './contents.js';
+import { appending, type Context, contentFunctions, UMASK } from './contents.js';
 import { copyFunctions } from './copies.js';
 import { Dir } from './directory.js';
 import { stateError } from './errors.js';
@@ -20,9 +20,10 @@ import { direntOf } from './stats.js';
 import type { Steps } from './steps.js';
 import { streamsOver } from './streams.js';
 import { readTransfer, writeTransfer } from './transfers.js';
+import { watchFunctions } from './watching.js';
 
 /** What the file functions need of their process. */
-export interface FsProcess {
+export interface FsProcess extends Partial<Pick<Context, 'umask' | 'readInput' | 'warn'>> {
   /** That of its simulated platform. Events of this disk run the callbacks, as the process that owns it. */
   readonly disk: Disk;
   /** For the times of files. */
@@ -34,6 +35,8 @@ export interface FsProcess {
    * own folder. Those that exist stay as they are.
    */
   readonly installed?: Readonly<Record<string, string | Uint8Array>>;
+  /** Keeps the process running, for a watcher. */
+  readonly hold?: (resource: string) => () => void;
   /** Takes what the program writes to the descriptors 1 and 2. When absent, it is dropped. */
   print?(stream: 'stdout' | 'stderr', bytes: Uint8Array): void;
 }
@@ -41,18 +44,25 @@ export interface FsProcess {
 /** Exists on every machine before its first program runs. */
 const TEMPORARY_DIRECTORY = '/tmp';
 
-export function simulatedFs({ disk, clock, workingDirectory, installed = {}, print }: FsProcess): typeof nodeFs {
+export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hold = () => () => {}, ...own }: FsProcess): typeof nodeFs {
   if (!(disk instanceof Session)) throw new UsageError('simulatedFs needs the disk of a simulated platform, and got another one');
   const wallMicros = (): Micros => clock.wallMicros();
   const calls = new SystemCalls(disk, wallMicros);
   calls.install(TEMPORARY_DIRECTORY);
   calls.install(workingDirectory());
   for (const [path, content] of Object.entries(installed)) calls.install(path, dataOf(content, 'utf8'));
-  const context = {
+  const warned = new Set<string>();
+  const context: Context = {
     calls,
     absolute: (path: string): string => (path === '' || path.startsWith('/') ? path : `${workingDirectory()}/${path}`),
     wallMicros,
-    print: print ?? (() => {}),
+    print: own.print ?? (() => {}),
+    umask: own.umask ?? (() => UMASK),
+    readInput: own.readInput ?? (() => new Uint8Array()),
+    warn(message, type, code) {
+      if (!warned.has(code)) own.warn?.(message, type, code);
+      warned.add(code);
+    },
   };
   const contents = contentFunctions(context);
   const names = nameFunctions(context);
@@ -97,6 +107,13 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, pri
 
   const closeThen = forms.withCallback(close);
   const existsNow = forms.immediate(exists);
+  const statNow = unlessAbsent(forms.immediate(stat));
+  const { changes, ...watchers } = watchFunctions({
+    disk,
+    hold,
+    absolute: context.absolute,
+    stat: (path, options) => statNow(path, { ...options, throwIfNoEntry: false }) as nodeFs.Stats | undefined,
+  });
   Object.assign(fs, {
     read: forms.transfer('bytesRead', readTransfer, contents.read),
     readSync: forms.immediate((fd, ...args) => {
@@ -113,7 +130,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, pri
     writev: forms.vector('bytesWritten', contents.writev),
     writevSync: forms.immediate(contents.writev),
     close: (fd: unknown, callback: unknown = throwFailure) => closeThen(fd, callback),
-    statSync: unlessAbsent(forms.immediate(stat)),
+    statSync: statNow,
     lstatSync: unlessAbsent(forms.immediate(lstat)),
     exists: forms.withAnswer(exists),
     existsSync: (path: unknown) => {
@@ -128,7 +145,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, pri
     realpath: Object.assign(forms.withCallback(realpath), { native: forms.withCallback(nativeRealpath) }),
     realpathSync: Object.assign(forms.immediate(realpath), { native: forms.immediate(nativeRealpath) }),
     openAsBlob: async (path: unknown, options?: { readonly type?: string }) => new Blob([await forms.run(readFile(path))], options),
-    unwatchFile: () => {},
+    ...watchers,
     _toUnixTimestamp: (time: unknown) => timeOf(time, wallMicros()) / 1_000_000,
     ...constants,
     Dir,
@@ -168,8 +185,8 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, pri
     open: async (...args: unknown[]) => new FileHandle(descriptor(await openHandle(...args)), handleFunctions),
     readFile: forms.withPromise((target, options) => readFile(fileOf(target), options)),
     writeFile: (target: unknown, data: unknown, options?: unknown) => writePieces(fileOf(target), data, options),
-    appendFile: async (target: unknown, data: unknown, options?: unknown) =>
-      writePieces(fileOf(target), data, { flag: 'a', ...optionsOf(options) }),
+    appendFile: async (target: unknown, data: unknown, options?: unknown) => writePieces(fileOf(target), data, appending(options)),
+    watch: changes,
     realpath: forms.withPromise(nativeRealpath),
     constants: nodeFs.constants,
   });
@@ -217,10 +234,10 @@ function refusalsOf(real: object, prefix: string): Readonly<Record<string, Func>
     refusing.map((name) => [
       name,
       () => {
-        const remedy = name.startsWith('watch')
-          ? 'it does not report changes; call stat at intervals instead'
-          : 'use other functions of fs';
-        throw stateError('ERR_FEATURE_UNAVAILABLE_ON_PLATFORM', `${prefix}.${name} is not available on the simulated disk: ${remedy}`);
+        throw stateError(
+          'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM',
+          `${prefix}.${name} is not available on the simulated disk: use other functions of fs`,
+        );
       },
     ]),
   );

@@ -1,13 +1,17 @@
 /**
  * Native addons that only compute. Native code passes the guard by, so only packages that are known or named are loaded. The thread loads each
- * once, and simulated time stands still while one works in Node's thread pool.
+ * once, and their work in Node's thread pool takes a simulated time that the seed varies.
  */
 import { createRequire } from 'node:module';
 import type { Ambient, Callable } from '../../core/ambient.js';
 import { loading, unguarded } from '../../sim/guard/gate.js';
+import { throughPool } from '../../sim/guard/pool.js';
 
 /** They take their salt from `node:crypto`, and so from the seed. */
 export const PURE_ADDONS: readonly string[] = ['argon2', 'bcrypt'];
+
+/** About the time of a password hash with the usual settings. */
+const WORK_MICROS = 50_000;
 
 const require = createRequire(import.meta.url);
 
@@ -27,14 +31,15 @@ function inSimulatedTime(native: Callable, inRealTime: NonNullable<Ambient['inRe
   };
 }
 
-export function loadAddon(real: string, { inRealTime }: Ambient): unknown {
+export function loadAddon(real: string, ambient: Ambient): unknown {
+  const { inRealTime } = ambient;
   const exports = loading(() => require(real) as unknown);
   if (typeof exports !== 'object' || exports === null || inRealTime === undefined) return exports;
   return Object.fromEntries(
     Object.getOwnPropertyNames(exports).map((name) => {
       const value: unknown = Reflect.get(exports, name);
       const isFunction = typeof value === 'function' && !/^[A-Z]/.test(name);
-      return [name, isFunction ? inSimulatedTime(value as Callable, inRealTime) : value];
+      return [name, isFunction ? inSimulatedTime(value as Callable, (work) => throughPool(ambient, WORK_MICROS, inRealTime(work))) : value];
     }),
   );
 }

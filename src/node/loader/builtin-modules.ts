@@ -17,11 +17,6 @@ const nodesRequire = createRequire(import.meta.url);
 const copyWith = (name: string, properties: PropertyDescriptorMap): object =>
   Object.defineProperties({}, { ...Object.getOwnPropertyDescriptors(nodesRequire(name) as object), ...properties });
 
-const values = (properties: Readonly<Record<string, unknown>>): PropertyDescriptorMap =>
-  Object.fromEntries(
-    Object.entries(properties).map(([key, value]) => [key, { value, writable: true, enumerable: true, configurable: true }]),
-  );
-
 /** An accessor, so that a program can replace the agent of its requests. */
 const agentOf = (agents: Agents, key: 'http' | 'https'): PropertyDescriptorMap => ({
   globalAgent: {
@@ -41,6 +36,8 @@ export interface OwnParts {
   readonly agents: Agents;
   readonly running: RunningProcess;
   readonly patches: Patches;
+  /** The modules that start processes and threads. */
+  readonly children: Readonly<Record<string, () => unknown>>;
   /** Imports a module in the process. */
   readonly load: (path: string) => Promise<object>;
 }
@@ -49,22 +46,22 @@ export interface OwnParts {
 export const STAND_INS: readonly string[] = ['foundationdb', 'thread-stream'];
 
 /** Returns the function that finds a module by its name. */
-export function builtinModules({ process, files, agents, running, patches, load }: OwnParts): (name: string) => unknown {
+export function builtinModules({ process, files, agents, running, patches, children, load }: OwnParts): (name: string) => unknown {
   const loaded = new Map<string, unknown>();
-  const paths = pathsFrom(process.cwd());
+  const directory = (): string => process.object.cwd();
+  const paths = pathsFrom(directory);
   const made: Readonly<Record<string, (nodes: unknown) => unknown>> = {
-    process: () => process,
+    process: () => process.object,
     console: () => process.console,
     http: () => copyWith('http', agentOf(agents, 'http')),
     https: () => copyWith('https', agentOf(agents, 'https')),
-    worker_threads: () => copyWith('worker_threads', values({ isMainThread: true, parentPort: null, workerData: null, threadId: 0 })),
-    cluster: () => copyWith('cluster', values({ isPrimary: true, isMaster: true, isWorker: false })),
+    ...children,
     diagnostics_channel: () => patches.channels.module(),
     fs: () => files,
     'fs/promises': () => files.promises,
     path: () => paths,
     'path/posix': () => paths,
-    url: () => urlsFrom(process.cwd()),
+    url: () => urlsFrom(directory),
     foundationdb: () => foundationdb(running.platform.database),
     sqlite: (nodes) => sqliteOf(nodes as Sqlite, running, files),
     'thread-stream': () => threadStream(load),

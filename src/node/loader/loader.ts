@@ -81,6 +81,21 @@ export class Loader {
     else await this.#esModules.import(path, path);
   }
 
+  /** The module that the command line of a process names. A path may name the source in TypeScript by its compiled form. */
+  find(specifier: string, directory: string): string {
+    const names = [specifier, specifier.replace(/\.([cm]?)js$/, '.$1ts')];
+    for (const name of names) {
+      const found = this.#locate(name, `${directory}/_`, 'require');
+      if (found !== undefined) return found;
+    }
+    throw moduleError('MODULE_NOT_FOUND', `Cannot find module '${specifier}'`);
+  }
+
+  /** Runs code that is in no file, as `node -e` does. */
+  evaluate(source: string, path: string): void {
+    this.#commonJs.moduleAt(path, false)._compile(source, path);
+  }
+
   import(path: string): Promise<object> {
     return this.#esModules.import(path, this.#entry);
   }

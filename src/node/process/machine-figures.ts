@@ -1,10 +1,11 @@
 /** What `os` and `process` say about a simulated machine: the same everywhere, so that a program behaves in the same way on every real one. */
 import type { CpuInfo, NetworkInterfaceInfo, UserInfo } from 'node:os';
 import type { RunningProcess } from '../../core/environment.js';
+import { USER } from '../../sim/disk/attributes.js';
 
 const CPUS = 4;
-const MEMORY_BYTES = 8 * 1024 ** 3;
-const PROCESS_BYTES = 64 * 1024 ** 2;
+export const MEMORY_BYTES = 8 * 1024 ** 3;
+export const PROCESS_BYTES = 64 * 1024 ** 2;
 
 const cpu = (): CpuInfo => ({ model: 'simulated', speed: 2_000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } });
 
@@ -28,7 +29,7 @@ export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unkno
     lo: [networkInterface('127.0.0.1', true)],
     eth0: [networkInterface(names.addressOf(node), false)],
   }),
-  'os.userInfo': (): UserInfo<string> => ({ username: 'node', uid: 1_000, gid: 1_000, shell: '/bin/sh', homedir: '/home/node' }),
+  'os.userInfo': (): UserInfo<string> => ({ username: 'node', uid: USER, gid: USER, shell: '/bin/sh', homedir: '/home/node' }),
   'process.memoryUsage': () => ({
     rss: PROCESS_BYTES,
     heapTotal: PROCESS_BYTES / 2,
@@ -53,7 +54,7 @@ export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unkno
       physical_space_size: PROCESS_BYTES / 2,
     },
   ],
-  // Simulated time stands still while a program computes, so its event loop is never late.
+  // Only loops on the clock take simulated time, so the event loop counts as never late.
   'perf_hooks.monitorEventLoopDelay': () => ({
     ...{ min: 0, max: 0, mean: 0, stddev: 0, exceeds: 0, count: 0 },
     ...{ percentile: () => 0, enable: () => true, disable: () => true, reset: () => undefined },

@@ -1,195 +1,320 @@
-/** The `process` object and the `console` of a program that runs as a process of its own. */
+/** A process or thread that runs a program of Node: its `process` object, `console` and files, and how it ends. */
 import { Console } from 'node:console';
 import { EventEmitter } from 'node:events';
-import { Readable, Writable } from 'node:stream';
+import type fs from 'node:fs';
+import type net from 'node:net';
+import { constants } from 'node:os';
+import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
-import { unguarded } from '../../sim/guard/gate.js';
-import { UMASK } from '../fs/contents.js';
-import { WORKING_DIRECTORY } from '../loader/places.js';
-import { ownReport } from './report.js';
+import { zoneNamed } from '../../sim/guard/zones.js';
+import { integer, modeOf } from '../fs/arguments.js';
+import { stateError, systemError, wrongType } from '../fs/errors.js';
+import { filesOf, type Surroundings } from '../fs/files.js';
+import { codeOf } from '../fs/names.js';
+import { refusalOf } from '../refusals.js';
+import { type Env, ownEnv } from './own-env.js';
+import { figuresOf } from './process-figures.js';
+import { type Input, Output, type Sink } from './standard-streams.js';
+import { warningsOf } from './warnings.js';
 
 /** Thrown by `process.exit`, which never returns. The process is gone by then, so nothing else that it does has an effect. */
 class ProcessExited extends Error {
   override readonly name = 'ProcessExited';
 }
 
-const NODE_PATH = '/usr/local/bin/node';
-const FIRST_PID = 100;
-const SIGNAL_CODES = { SIGHUP: 129, SIGINT: 130, SIGKILL: 137, SIGTERM: 143 } as const;
-type Signal = keyof typeof SIGNAL_CODES;
+export const NODE_PATH = '/usr/local/bin/node';
+/** How long Node has run when a program begins. */
+const STARTUP_MICROS = 20_000;
+const UNSETTLED_AWAIT = 13;
+const HANDLER_FAILED = 7;
+/** A shell reports this plus the number of the signal that has ended a process. */
+const SIGNALLED = 128;
+const IGNORED_SIGNALS: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', 'SIGPIPE', 'SIGURG', 'SIGUSR1', 'SIGWINCH']);
+const STOPPING_SIGNALS: ReadonlySet<string> = new Set(['SIGSTOP', 'SIGTSTP', 'SIGTTIN', 'SIGTTOU']);
 
-/** Of the tool's own process, and the same for every process of a machine. */
-const SHARED = [
-  'allowedNodeEnvironmentFlags',
-  'arch',
-  'config',
-  'cpuUsage',
-  'features',
-  'hrtime',
-  'memoryUsage',
-  'platform',
-  'release',
-  'version',
-  'versions',
-] as const;
-
-/** Hands over whole lines. */
-class Output extends Writable {
-  readonly isTTY = false;
-  readonly fd: number;
-  readonly #print: (line: string) => void;
-  #rest = '';
-
-  constructor(fd: number, print: (line: string) => void) {
-    super({ decodeStrings: false });
-    this.fd = fd;
-    this.#print = print;
-  }
-
-  override _write(chunk: string | Uint8Array, _encoding: BufferEncoding, written: () => void): void {
-    const parts = (this.#rest + (typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString())).split('\n');
-    this.#rest = parts.pop() ?? '';
-    for (const line of parts) this.#print(line);
-    written();
-  }
-
-  /** Hands over a last line without its end. */
-  flush(): void {
-    if (this.#rest !== '') this.#print(this.#rest);
-    this.#rest = '';
-  }
+/** What a process or thread starts with. */
+export interface Launch {
+  /** From `process.argv[1]`. */
+  readonly args: readonly string[];
+  readonly execArgv?: readonly string[];
+  /** The variables that it gets a copy of, or the process whose variables it shares. */
+  readonly env: Readonly<Record<string, unknown>> | OwnProcess;
+  /** Threads share that of their process. */
+  readonly surroundings: Surroundings;
+  readonly stdin: Input;
+  readonly stdout: Sink;
+  readonly stderr: Sink;
+  readonly files?: ProgramOptions['files'];
+  readonly ppid?: number;
+  readonly isThread?: boolean;
+  /** Gets an error that nothing caught, after which it ends. Without this, the error is one of the host. */
+  readonly failed?: (error: unknown) => void;
 }
 
-export class OwnProcess extends EventEmitter {
-  exitCode: number | string | undefined;
-  getBuiltinModule: ((name: string) => unknown) | undefined;
-  loadEnvFile: ((path?: string | URL) => void) | undefined;
-  readonly title = 'node';
-  readonly pid: number;
-  readonly ppid = 1;
-  readonly report = ownReport();
-  readonly argv: readonly string[];
-  readonly argv0 = 'node';
-  readonly execPath = NODE_PATH;
-  readonly execArgv: readonly string[] = [];
-  readonly env: Record<string, string>;
-  readonly stdout: Output;
-  readonly stderr: Output;
-  readonly stdin = Readable.from([]);
-  readonly cwd = (): string => WORKING_DIRECTORY;
+/** Throws for a signal that does not exist. 0 stands for none. */
+export function signalNamed(given: unknown): NodeJS.Signals | 0 {
+  const found = Object.entries(constants.signals).find(([name, number]) => given === name || given === number);
+  if (found !== undefined || given === 0) return (found?.[0] ?? 0) as NodeJS.Signals | 0;
+  throw Object.assign(new TypeError(`Unknown signal: ${String(given)}`), { code: 'ERR_UNKNOWN_SIGNAL' });
+}
+
+const owners = new Attached<RunningProcess, OwnProcess>();
+
+/** Undefined for a host that runs a function. */
+export const ownProcessOf = (running: RunningProcess): OwnProcess | undefined => owners.get(running);
+
+class ProcessObject extends EventEmitter {}
+Object.defineProperty(ProcessObject, 'name', { value: 'process' });
+Object.defineProperty(ProcessObject.prototype, Symbol.toStringTag, { value: 'process', writable: true, configurable: true });
+
+export class OwnProcess {
+  readonly running: RunningProcess;
+  readonly launch: Launch;
+  /** What the program sees as `process`. */
+  readonly object = new ProcessObject() as NodeJS.Process;
   readonly console: Console;
+  readonly files: typeof fs;
   /** Resolves to the exit code, unless a supervisor starts the program again. */
   readonly finished: Promise<number>;
-  readonly #process: RunningProcess;
-  readonly #startedMicros: number;
+  /** Set when it has ended. */
+  ending: { readonly code: number; readonly signal: NodeJS.Signals | undefined } | undefined;
+  /** Called for each server that begins to listen. */
+  listens: ((server: net.Server) => void) | undefined;
   #finish: (code: number) => void = () => undefined;
+  #exitCode: number | undefined;
+  #capture: ((error: unknown) => void) | undefined;
   #isExiting = false;
-  #hasEnded = false;
-  #hasHandlerFailed = false;
+  /** An error has ended the main process of the host. Nothing that the program does may hide that. */
+  #hasFailed = false;
 
-  constructor(process: RunningProcess, path: string, { env = {}, args = [] }: ProgramOptions) {
-    super();
-    this.#process = process;
-    this.pid = FIRST_PID + process.incarnation;
-    this.argv = [NODE_PATH, path, ...args];
-    this.env = { HOSTNAME: process.node, ...env };
-    const print = (line: string): void => {
-      if (!this.#hasEnded && process.ambient.print?.(line) === true) unguarded(() => globalThis.console.log(line));
-    };
-    this.stdout = new Output(1, print);
-    this.stderr = new Output(2, print);
-    this.#startedMicros = process.ambient.monotonicMicros();
-    this.console = new Console({ stdout: this.stdout, stderr: this.stderr });
+  constructor(running: RunningProcess, launch: Launch) {
+    this.running = running;
+    this.launch = launch;
+    owners.set(running, this);
+    const sinks = { stdout: this.#whileAlive(launch.stdout), stderr: this.#whileAlive(launch.stderr) };
+    const [stdout, stderr] = [new Output(1, sinks.stdout), new Output(2, sinks.stderr)];
+    this.console = Object.assign(new Console({ stdout, stderr }), { Console });
+    this.files = filesOf(running, {
+      surroundings: launch.surroundings,
+      files: launch.files,
+      print: (stream, bytes) => sinks[stream].write(bytes),
+      readInput: (lengthMax) => launch.stdin.readNow(lengthMax),
+    });
     this.finished = new Promise((resolve) => {
       this.#finish = resolve;
     });
-    for (const name of SHARED) Object.defineProperty(this, name, { value: globalThis.process[name], writable: true, enumerable: true });
-    process.platform.lifecycle.onStop(() => {
-      this.kill(this.pid, 'SIGTERM');
+    const stdin = Object.assign(launch.stdin, { fd: 0 });
+    Object.assign(this.object, figuresOf(running), this.#identity(), this.#functions(), { stdin, stdout, stderr });
+    this.object.emitWarning = warningsOf(this.object);
+    Object.defineProperty(this.object, 'exitCode', {
+      get: this.#getExitCode.bind(this),
+      set: this.#setExitCode.bind(this),
+      enumerable: true,
+    });
+    running.platform.lifecycle.onStop(() => {
+      this.#takeSignal('SIGTERM');
       // The program ends by itself, or is killed when it takes too long.
       return new Promise<never>(() => undefined);
     });
-    process.onUncaught((error, origin) => this.takes(error, origin));
+    running.onUncaught((error, origin) => this.takes(error, origin));
   }
 
-  /** Ends the process when nothing is left to wait for, as Node does. `isSettled` says whether the top-level code has run to its end. */
-  endWhenIdle(isSettled: () => boolean): void {
-    this.#process.onIdle(() => {
-      const code = isSettled() ? this.#code : 13;
-      if (code !== 13) this.emit('beforeExit', code);
-      if (this.#process.isIdle()) this.#end(code);
+  /** Call it before the first code of the program. `isSettled` says whether the top-level code has run to its end. */
+  begin(isSettled: () => boolean): void {
+    const { ambient } = this.running;
+    if (ambient.settings !== undefined) {
+      ambient.settings.originMicros = ambient.monotonicMicros() - STARTUP_MICROS;
+      ambient.settings.warn = this.#warn.bind(this);
+    }
+    this.running.onIdle((isAgain) => {
+      // Listeners, or their microtasks, may start more work. The process is idle again if they do not.
+      if (!isAgain && this.object.emit('beforeExit', this.#exitCode ?? 0)) return;
+      this.end(this.#exitCode ?? (isSettled() ? 0 : UNSETTLED_AWAIT));
     });
   }
 
-  get #code(): number {
-    return Number(this.exitCode ?? 0);
-  }
-
-  /** Whether the program handles an error that nothing caught. Throws what its handler throws, which is fatal, as in Node. */
+  /** Whether an error that nothing caught is dealt with. Throws what a handler of the main process throws, which is fatal, as in Node. */
   takes(error: unknown, origin: 'uncaughtException' | 'unhandledRejection'): boolean {
     if (error instanceof ProcessExited) return true;
-    if (this.#hasHandlerFailed) return false;
-    const isRejection = origin === 'unhandledRejection' && this.listenerCount(origin) > 0;
+    if (this.#hasFailed) return false;
+    const events: EventEmitter = this.object;
+    const isRejection = origin === 'unhandledRejection' && events.listenerCount(origin) > 0;
     try {
-      if (isRejection) return this.emit(origin, error, Promise.resolve());
-      this.emit('uncaughtExceptionMonitor', error, origin);
-      return this.emit('uncaughtException', error, origin);
+      if (isRejection) return events.emit(origin, error, Promise.resolve());
+      events.emit('uncaughtExceptionMonitor', error, origin);
+      this.#capture?.(error);
+      if (this.#capture !== undefined || events.emit('uncaughtException', error, origin)) return true;
     } catch (thrown) {
-      this.#hasHandlerFailed = !isRejection;
-      if (this.takes(thrown, 'uncaughtException')) return true;
+      if (isRejection || thrown instanceof ProcessExited ? this.takes(thrown, 'uncaughtException') : this.#fail(thrown, HANDLER_FAILED))
+        return true;
       throw thrown;
     }
+    return this.#fail(error, 1);
   }
 
-  #end(code: number): void {
-    if (this.#hasEnded) return;
-    this.exitCode = code;
-    if (!this.#isExiting) {
-      this.#isExiting = true;
-      this.emit('exit', code);
+  /** Ends it as `process.exit` does, and returns. */
+  end(code: number): void {
+    if (this.ending !== undefined) return;
+    this.#exitCode = code;
+    this.#announceExit();
+    if (!this.#hasFailed) this.halt(this.launch.isThread === true ? (this.#exitCode ?? 0) : (this.#exitCode ?? 0) & 0xff);
+  }
+
+  /** Ends it without running any more of its code. */
+  halt(code: number, signal?: NodeJS.Signals): void {
+    if (this.ending !== undefined || !this.running.isAlive()) return;
+    this.#flush();
+    this.ending = { code, signal };
+    if (this.running.exit(code)) this.#finish(code);
+  }
+
+  /** Sends it a signal, from any process. */
+  signal(name: NodeJS.Signals): void {
+    if (STOPPING_SIGNALS.has(name)) throw refusalOf(this.running, `the signal ${name}`);
+    if (name === 'SIGKILL' || this.object.listenerCount(name) === 0) this.#takeSignal(name);
+    // As in Node, a handler of signals does not keep the process running.
+    else this.running.ambient.after(0, () => this.#takeSignal(name), 'pipe').keepsRunning?.(false);
+  }
+
+  #takeSignal(name: NodeJS.Signals): void {
+    const number = constants.signals[name];
+    const events: EventEmitter = this.object;
+    if (name !== 'SIGKILL' && (events.emit(name, name, number) || IGNORED_SIGNALS.has(name))) return;
+    this.halt(SIGNALLED + number, name);
+  }
+
+  #fail(error: unknown, code: number): boolean {
+    const { failed } = this.launch;
+    this.#hasFailed = failed === undefined;
+    this.#exitCode = code;
+    try {
+      if (code !== HANDLER_FAILED) this.#announceExit();
+    } catch {
+      // Node ignores it, and reports the first error.
     }
-    const final = this.#code;
-    this.stdout.flush();
-    this.stderr.flush();
-    this.#hasEnded = true;
-    if (this.#process.exit(final)) this.#finish(final);
+    this.#flush();
+    failed?.(error);
+    if (failed !== undefined) this.halt(this.#exitCode ?? code);
+    return failed !== undefined;
   }
 
-  exit = (code?: number | string): never => {
-    this.#end(Number(code ?? this.exitCode ?? 0));
-    throw new ProcessExited(`process ${this.pid} of ${this.#process.node} has exited`);
-  };
+  #announceExit(): void {
+    if (this.#isExiting) return;
+    this.#isExiting = true;
+    Object.assign(this.object, { _exiting: true }).emit('exit', this.#exitCode ?? 0);
+  }
 
-  reallyExit = this.exit;
+  #flush(): void {
+    if (this.launch.failed === undefined) for (const sink of [this.launch.stdout, this.launch.stderr]) sink.flush?.();
+  }
 
-  abort = (): never => this.exit(134);
+  #whileAlive(sink: Sink): Sink {
+    return { write: (bytes) => (this.running.isAlive() ? sink.write(bytes) : undefined) };
+  }
 
-  kill = (pid: number, signal: Signal | 0 = 'SIGTERM'): true => {
-    if (pid !== this.pid) throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH', syscall: 'kill' });
-    if (signal === 0) return true;
-    if (signal === 'SIGKILL' || !this.emit(signal, signal)) this.#end(SIGNAL_CODES[signal] ?? 1);
+  #warn(message: string, type: string, code?: string): void {
+    this.object.emitWarning(message, type, code);
+  }
+
+  #getExitCode(): number | undefined {
+    return this.#exitCode;
+  }
+
+  #setExitCode(given: unknown): void {
+    const code = typeof given === 'string' && given !== '' && Number.isInteger(Number(given)) ? Number(given) : given;
+    this.#exitCode = code === undefined || code === null ? undefined : integer(code, 'code');
+  }
+
+  #identity(): object {
+    const { env, args, execArgv = [], ppid = 1, isThread = false } = this.launch;
+    const { settings } = this.running.ambient;
+    const setZone = (name: string | undefined): void => {
+      if (settings !== undefined && !isThread) settings.timeZone = zoneNamed(name);
+    };
+    const own: Env = env instanceof OwnProcess ? env.object.env : ownEnv(env, setZone);
+    const names = { title: 'node', argv0: 'node', execPath: NODE_PATH, argv: [NODE_PATH, ...args], execArgv: [...execArgv] };
+    return { ...names, pid: this.running.pid, ppid, env: own, debugPort: 9_229, sourceMapsEnabled: true, _exiting: false };
+  }
+
+  #functions(): object {
+    const { running, launch } = this;
+    const { ambient, platform } = running;
+    const exit = (code?: unknown): never => {
+      if (code !== undefined) this.#setExitCode(code);
+      this.end(this.#exitCode ?? 0);
+      throw new ProcessExited(`process ${running.pid} of ${platform.node} has exited`);
+    };
+    return {
+      exit,
+      reallyExit: (code?: unknown): never => {
+        this.#isExiting = true;
+        return exit(code);
+      },
+      abort: (): never => {
+        this.halt(SIGNALLED + constants.signals.SIGABRT, 'SIGABRT');
+        return exit();
+      },
+      kill: (pid: unknown, signal: unknown = 'SIGTERM') => this.#kill(pid, signal),
+      cwd: () => launch.surroundings.directory,
+      chdir: (directory: unknown) => this.#changeDirectory(directory),
+      umask: (mask?: unknown): number => {
+        const { umask } = launch.surroundings;
+        if (mask !== undefined) this.#mainThreadOnly('Setting process.umask()').umask = modeOf(mask) & 0o777;
+        return umask;
+      },
+      uptime: () => {
+        ambient.readsClock?.();
+        return (ambient.monotonicMicros() - (ambient.settings?.originMicros ?? 0)) / 1e6;
+      },
+      nextTick: (callback: () => void, ...args: unknown[]) =>
+        this.#isExiting ? undefined : globalThis.process.nextTick(callback, ...args),
+      /** `sim.buggify` for a program that cannot import it: `process.buggify?.('name')` is undefined in production. */
+      buggify: (point: string) => platform.buggify(point),
+      /** Stack traces always use the source maps of TypeScript. */
+      setSourceMapsEnabled: (enabled: unknown) => {
+        if (typeof enabled !== 'boolean') throw wrongType('enabled', 'of type boolean', enabled);
+      },
+      hasUncaughtExceptionCaptureCallback: () => this.#capture !== undefined,
+      setUncaughtExceptionCaptureCallback: (capture: unknown) => this.#setCapture(capture),
+    };
+  }
+
+  #setCapture(capture: unknown): void {
+    if (capture !== null && typeof capture !== 'function') throw wrongType('fn', 'of type function or null', capture);
+    if (capture !== null && this.#capture !== undefined) {
+      const message = '`process.setupUncaughtExceptionCapture()` was called while a capture callback was already active';
+      throw stateError('ERR_UNCAUGHT_EXCEPTION_CAPTURE_ALREADY_SET', message);
+    }
+    this.#capture = (capture ?? undefined) as ((error: unknown) => void) | undefined;
+  }
+
+  #mainThreadOnly(what: string): Surroundings {
+    if (this.launch.isThread !== true) return this.launch.surroundings;
+    throw Object.assign(new TypeError(`${what} is not supported in workers`), { code: 'ERR_WORKER_UNSUPPORTED_OPERATION' });
+  }
+
+  #changeDirectory(directory: unknown): void {
+    const surroundings = this.#mainThreadOnly('process.chdir()');
+    if (typeof directory !== 'string') throw wrongType('directory', 'of type string', directory);
+    try {
+      surroundings.directory = this.files.realpathSync.native(directory === '' ? '' : `${directory}/`);
+    } catch (error) {
+      const code = codeOf(error);
+      throw code === 'ENOENT' || code === 'ENOTDIR' ? systemError(code, 'chdir', surroundings.directory, directory) : error;
+    }
+  }
+
+  #kill(pid: unknown, signal: unknown): true {
+    if (!Number.isInteger(Number(pid ?? Number.NaN))) throw wrongType('pid', 'of type number', pid);
+    const name = signalNamed(signal);
+    if (Number(pid) <= 0) throw refusalOf(this.running, 'process.kill of a process group');
+    const target = this.running.find(Number(pid));
+    if (target === undefined)
+      throw Object.assign(new Error('kill ESRCH'), { errno: -constants.errno.ESRCH, code: 'ESRCH', syscall: 'kill' });
+    if (name === 0) return true;
+    const own = owners.get(target);
+    if (own !== undefined) own.signal(name);
+    else if (!IGNORED_SIGNALS.has(name)) target.exit(SIGNALLED + constants.signals[name]);
     return true;
-  };
-
-  /** `sim.buggify` for a program that cannot import it: `process.buggify?.('name')` is undefined in production. */
-  buggify = (point: string): boolean => this.#process.platform.buggify(point);
-
-  /** The mask is fixed. The simulated disk lets every process read and write every file. */
-  umask = (): number => UMASK;
-
-  /** Stack traces always use the source maps of TypeScript. */
-  setSourceMapsEnabled = (): void => undefined;
-
-  uptime = (): number => (this.#process.ambient.monotonicMicros() - this.#startedMicros) / 1e6;
-
-  nextTick = (callback: (...args: unknown[]) => void, ...args: unknown[]): void => globalThis.process.nextTick(callback, ...args);
-
-  emitWarning = (warning: string | Error, type?: string | { readonly type?: string }): void => {
-    const name = typeof type === 'string' ? type : (type?.type ?? 'Warning');
-    const error = typeof warning === 'string' ? Object.assign(new Error(warning), { name }) : warning;
-    this.nextTick(() => {
-      this.emit('warning', error);
-      this.stderr.write(`(node:${this.pid}) ${error.name}: ${error.message}\n`);
-    });
-  };
+  }
 }

@@ -34,7 +34,7 @@ export class AppendOnlyFile {
 
   constructor(process: RunningProcess, appendOnly: AppendOnly) {
     this.#process = process;
-    this.#fs = filesOf(process, () => undefined);
+    this.#fs = filesOf(process);
     this.#appendOnly = appendOnly;
     this.#file = this.#fs.openSync(PATH, 'a+');
     const directory = this.#fs.openSync('.', 'r');

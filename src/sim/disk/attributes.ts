@@ -4,10 +4,13 @@
  */
 import type { Micros } from '../../core/ports.js';
 
+/** The user and group of all programs and their files. */
+export const USER = 1_000;
+
 export interface Attributes {
   /** Unlike any other on the disk. */
   readonly number: number;
-  /** Permissions, without the bits of the type. Nothing enforces them, as for the root user. */
+  /** Permissions, without the bits of the type. Nothing enforces them. */
   permissions: number;
   user: number;
   group: number;

@@ -5,12 +5,12 @@
  * Errors: `PortError` with a DiskErrorCode, or `PathError`.
  */
 import type { Micros, Random } from '../../core/ports.js';
-import type { Attributes } from './attributes.js';
+import { type Attributes, USER } from './attributes.js';
 import { readWith, syncWith, writeWith } from './effects.js';
 import { SimulatedFile } from './file.js';
 import { existing, type Follow, isPlain, lookUp, PathError, type Place } from './paths.js';
 import { type Effect, outOfRange, type Request, type Session } from './session.js';
-import { Directory, failure, type Inode } from './tree.js';
+import { type Change, Directory, failure, type Inode } from './tree.js';
 
 /** One system call. */
 export interface Call<T> {
@@ -54,6 +54,7 @@ export type AttributeChange = Partial<Pick<Attributes, 'permissions' | 'user' | 
 interface Opened {
   readonly path: string;
   readonly file: Inode;
+  readonly place: Place;
   readonly flags: OpenFlags;
   position: number;
 }
@@ -93,7 +94,7 @@ export class SystemCalls {
         const place = lookUp(tree.root, path, followOf(flags));
         const file = this.#openAt(place, flags, permissions);
         if (file.kind === 'file') tree.opened(file);
-        const opened: Opened = { path: named(path), file, flags, position: 0 };
+        const opened: Opened = { path: named(path), file, place, flags, position: 0 };
         handles.add(opened);
         let descriptor = FIRST_DESCRIPTOR;
         while (this.#opened.has(descriptor)) descriptor++;
@@ -153,7 +154,7 @@ export class SystemCalls {
         const written = writeWith(this.#session.device, { path, file }, at, own, verdict, damaged);
         if (flags.synchronous) syncWith(this.#session.device, { path, file }, file.sequence, undefined, damaged);
         if (offset === undefined) target.position = at + written;
-        if (written > 0) this.#touch(file);
+        if (written > 0) this.#changed('change', file, target.place);
         return written;
       },
     };
@@ -164,10 +165,10 @@ export class SystemCalls {
     return {
       request: { operation: 'truncate', path, length, refusal: outOfRange(path, 0, length) },
       effect: () => {
-        const { file, flags } = this.#at(descriptor);
+        const { file, flags, place } = this.#at(descriptor);
         if (!flags.write || file.kind === 'directory') throw failure('EINVAL', `${path} is open for reading only`);
         this.#session.device.tree.alter(file, () => file.truncate(length));
-        this.#touch(file);
+        this.#changed('change', file, place);
       },
     };
   }
@@ -207,8 +208,10 @@ export class SystemCalls {
     return {
       request: { operation: 'set-attributes', path: typeof target === 'string' ? named(target) : this.#pathOf(target) },
       effect: () => {
-        const inode = typeof target === 'string' ? existing(this.#lookUp(target, follow)) : this.#at(target).file;
+        const place = typeof target === 'string' ? this.#lookUp(target, follow) : this.#at(target).place;
+        const inode = typeof target === 'string' ? existing(place) : this.#at(target).file;
         Object.assign(this.#attributesOf(inode), change, { changed: this.#wallMicros() });
+        this.#report({ kind: 'change', inode, place });
       },
     };
   }
@@ -235,7 +238,7 @@ export class SystemCalls {
         if (inode.kind === 'file') throw failure('ENOTDIR', `${path} is a file`);
         if (place.name === '..' || inode.all().size > 0) throw failure('ENOTEMPTY', `${path} is not empty`);
         this.#session.device.tree.unlink(place, inode);
-        this.#touch(place.directory);
+        this.#changed('rename', inode, place);
       },
     };
   }
@@ -249,8 +252,8 @@ export class SystemCalls {
         const inode = existing(place);
         if (inode.kind === 'directory') throw failure('EISDIR', `${path} is a directory`);
         this.#session.device.tree.unlink(place, inode);
-        this.#attributesOf(inode).changed = this.#wallMicros();
-        this.#touch(place.directory);
+        this.#relinked(inode);
+        this.#changed('rename', inode, place);
       },
     };
   }
@@ -270,8 +273,9 @@ export class SystemCalls {
         const phantom = verdict?.kind === 'phantom';
         this.#session.device.tree.move(source, target, inode, phantom);
         this.#attributesOf(inode).changed = this.#wallMicros();
-        this.#touch(source.directory);
-        this.#touch(target.directory);
+        for (const place of [source, target]) this.#changed('rename', inode, place);
+        if (target.inode !== undefined) this.#relinked(target.inode);
+        if (target.inode !== undefined) this.#report({ kind: 'rename', inode: target.inode });
         if (phantom) damaged('phantom');
       },
     };
@@ -288,8 +292,8 @@ export class SystemCalls {
         if (place.slash) throw failure('ENOENT', `${name} ends with a slash`);
         if (inode.kind === 'directory') throw new PathError('EPERM', `${path} is a directory, which has one name only`);
         this.#session.device.tree.link(place, inode);
-        this.#attributesOf(inode).changed = this.#wallMicros();
-        this.#touch(place.directory);
+        this.#relinked(inode);
+        this.#changed('rename', inode, place);
       },
     };
   }
@@ -355,7 +359,7 @@ export class SystemCalls {
   /** Letters for a temporary name, as `mkdtemp` draws them. */
   temporaryLetters(): string {
     const { device, owner } = this.#session;
-    this.#random ??= device.host.random(`disk/${owner.node}/temporary/${owner.incarnation}`);
+    this.#random ??= device.host.random(`disk/${owner.node}/temporary/${owner.label ?? owner.incarnation}`);
     let letters = '';
     for (let i = 0; i < TEMPORARY_LETTERS; i++) letters += LETTERS.charAt(this.#random.int(LETTERS.length));
     return letters;
@@ -382,7 +386,7 @@ export class SystemCalls {
     if (slash || flags.directory) throw failure('ENOTDIR', `${path} is a file`);
     if (flags.truncate && inode.length > 0) {
       tree.alter(inode, () => inode.truncate(0));
-      this.#touch(inode);
+      this.#changed('change', inode, place);
     }
     return inode;
   }
@@ -392,7 +396,7 @@ export class SystemCalls {
     if (!tree.fits(bytesMax)) throw failure('ENOSPC', `no space for ${place.path}`);
     inode.attributes = this.#newAttributes(permissions, target);
     tree.link(place, inode);
-    this.#touch(place.directory);
+    this.#changed('rename', inode, place);
     return inode;
   }
 
@@ -405,13 +409,25 @@ export class SystemCalls {
   #newAttributes(permissions: number, target: string | undefined): Attributes {
     const now = this.#wallMicros();
     const number = this.#session.device.tree.nextNumber();
-    return { number, permissions, user: 0, group: 0, accessed: now, modified: now, changed: now, created: now, target };
+    return { number, permissions, user: USER, group: USER, accessed: now, modified: now, changed: now, created: now, target };
   }
 
-  #touch(inode: Inode): void {
-    const attributes = this.#attributesOf(inode);
+  /** A `rename` modifies the directory, and a `change` the file. */
+  #changed(kind: Change['kind'], inode: Inode, place: Place): void {
+    const attributes = this.#attributesOf(kind === 'rename' ? place.directory : inode);
     attributes.modified = this.#wallMicros();
     attributes.changed = attributes.modified;
+    this.#report({ kind, inode, place });
+  }
+
+  /** Its number of names has changed. */
+  #relinked(inode: Inode): void {
+    this.#attributesOf(inode).changed = this.#wallMicros();
+    this.#report({ kind: 'change', inode });
+  }
+
+  #report(change: Change): void {
+    for (const watcher of this.#session.device.tree.watchers) watcher(change);
   }
 
   #statusOf(inode: Inode): Status {

@@ -100,7 +100,16 @@ export interface CrashCounts {
   readonly namesKept: number;
 }
 
+/** What a system call has changed: a name, or the content or attributes of what it names. */
+export interface Change {
+  readonly kind: 'rename' | 'change';
+  readonly inode: Inode;
+  /** With its absolute path. Undefined if the directory learns nothing of it. */
+  readonly place?: (Name & { readonly path: string }) | undefined;
+}
+
 export class Tree {
+  readonly watchers = new Set<(change: Change) => void>();
   readonly root = new Directory();
   #journal: NameOperation[] = [];
   /** Files that the platter may not have completely, also those without a name. */

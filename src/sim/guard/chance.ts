@@ -1,11 +1,11 @@
 /**
- * Randomness for simulated processes. `Math.random`, Web Crypto and `node:crypto` draw from the random streams of the run. New keys and
- * padding come from OpenSSL's own generator, which cannot be seeded, so both modes refuse them. Not caught: signatures whose algorithm
- * draws a nonce (ECDSA, RSA-PSS).
+ * Randomness for simulated processes. `Math.random`, Web Crypto and `node:crypto` draw from the random streams of the run. New keys,
+ * nonces and padding come from OpenSSL's own generator, which cannot be seeded, so both modes refuse them unless an environment makes them.
  */
 import { wallMillis } from './dates.js';
 import { builtin, classPrototype, eachRule, globalObject, prototypeOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
+import { asyncContext } from './timers.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
 
@@ -57,7 +57,11 @@ function fill(ambient: Ambient, buffer: ArrayBufferLike, offset: number, length:
   if (length > 0) new Uint8Array(buffer, offset, length).set(ambient.random.bytes(length));
 }
 
-const randomUuid = served('crypto.randomUUID', BYTES, ({ ambient }) => uuid(ambient.random.bytes(16), 4));
+/** Node itself rejects such options. */
+const areWrongForUuid = ([options = {}]: readonly unknown[]): boolean =>
+  typeof options !== 'object' || options === null || typeof (Reflect.get(options, 'disableEntropyCache') ?? false) !== 'boolean';
+
+const randomUuid = served('crypto.randomUUID', BYTES, ({ ambient }) => uuid(ambient.random.bytes(16), 4), areWrongForUuid);
 
 const webCrypto: Record<string, Rule> = {
   getRandomValues: served(
@@ -77,10 +81,15 @@ const webCrypto: Record<string, Rule> = {
 const NODE_BYTES_MAX = 2 ** 31 - 1;
 const NODE_INTEGER_RANGE_MAX = 2 ** 48 - 1;
 
-/** Calls back in an event of its own. */
-export function later(ambient: Ambient, callback: unknown, ...results: unknown[]): void {
-  ambient.after(0, () => Reflect.apply(callback as Callable, undefined, results));
+/** Calls back as the thread pool does, after work that takes about this time. */
+export function afterWork(ambient: Ambient, micros: number, callback: unknown, ...results: unknown[]): void {
+  const context = asyncContext();
+  const call = (): unknown => Reflect.apply(callback as Callable, undefined, results);
+  ambient.after(micros, () => (context === undefined ? call() : context.runInAsyncScope(call, undefined)), 'pool');
 }
+
+/** Calls back as the thread pool does after short work. */
+export const later = (ambient: Ambient, callback: unknown, ...results: unknown[]): void => afterWork(ambient, 0, callback, ...results);
 
 interface BufferLike {
   from(buffer: ArrayBufferLike, offset: number, length: number): unknown;

@@ -1,80 +1,124 @@
 /**
- * `MessageChannel` for simulated processes. Programs use it to schedule work ("run this after the current work"). The platform delivers
- * messages when the machine's event loop runs. This one delivers each message as an event of the simulation.
+ * `MessageChannel` for simulated processes and their threads. The platform delivers messages when the machine's event loop runs. This one
+ * delivers each message as an event of the simulation.
  */
 import type { Rule } from './gate.js';
 import { builtin, rules } from './gate.js';
+import { Mailbox } from './mailbox.js';
+import { packed } from './packing.js';
 import type { Section } from './swap.js';
 import type { Ambient } from '../../core/ambient.js';
 
-/** Most messages that wait at a port that was not started. */
-const PORT_QUEUE_MAX = 100_000;
+/** Finishes a message for the thread that gets it. */
+type Message = (receiver: Ambient) => { readonly data: unknown; readonly ports: readonly SimulatedPort[] };
+type Item = Message | 'closed';
+
+/** One end of a channel. It passes from port to port when that is transferred. */
+interface End {
+  readonly inbox: Mailbox<Item>;
+  readonly outbox: Mailbox<Item>;
+}
+
+const cloneError = (message: string): DOMException => new DOMException(message, 'DataCloneError');
 
 type Listener = (value: unknown) => void;
 type EventHandler = (event: Event) => void;
 
 /** A port with the methods of `MessagePort` on the Web and the additional ones of Node. */
-class SimulatedPort extends EventTarget {
+export class SimulatedPort extends EventTarget {
   readonly #ambient: Ambient;
-  readonly #waiting: unknown[] = [];
   readonly #listeners = new Map<string, Map<Listener, EventHandler>>();
-  #peer: SimulatedPort | undefined;
-  #started = false;
-  #closed = false;
+  /** All listeners of messages. */
+  readonly #handlers = new Set<unknown>();
+  /** Undefined when it is closed or transferred. */
+  #end: End | undefined;
   #onmessage: Listener | null = null;
+  #release: (() => void) | undefined;
 
-  constructor(ambient: Ambient) {
+  constructor(ambient: Ambient, end: End) {
     super();
     this.#ambient = ambient;
+    this.#end = end;
+    ambient.onEnded?.(() => this.close());
   }
 
   /** A pair of connected ports. */
-  static pair(ambient: Ambient): readonly [SimulatedPort, SimulatedPort] {
-    const one = new SimulatedPort(ambient);
-    const two = new SimulatedPort(ambient);
-    one.#peer = two;
-    two.#peer = one;
-    return [one, two];
+  static pair(first: Ambient, second: Ambient): readonly [SimulatedPort, SimulatedPort] {
+    const [one, two] = [new Mailbox<Item>(), new Mailbox<Item>()];
+    return [new SimulatedPort(first, { inbox: one, outbox: two }), new SimulatedPort(second, { inbox: two, outbox: one })];
   }
 
-  postMessage(message: unknown, transfer?: unknown): void {
-    const list = Array.isArray(transfer) ? transfer : (transfer as { transfer?: unknown[] } | undefined)?.transfer;
+  /** Clones a message, and takes what it transfers from the sender. Throws a DataCloneError as the platform does. */
+  static pack(message: unknown, transfer: Iterable<unknown> = []): Message {
+    const list = [...transfer];
+    const moved = list.filter((one) => one instanceof SimulatedPort);
+    if (moved.some((port) => port.#end === undefined)) throw cloneError('MessagePort in transfer list is already detached');
+    const isPort = (value: object): boolean => {
+      if (!(value instanceof SimulatedPort) || moved.includes(value)) return value instanceof SimulatedPort;
+      throw cloneError('Object that needs transfer was found in message but not listed in transferList');
+    };
+    const others = list.filter((one) => !(one instanceof SimulatedPort));
+    const unpack = packed(message, others, isPort);
+    const ends = moved.map((port) => port.#detach() as End); // checked above
+    return (receiver) => {
+      const ports = ends.map((end) => new SimulatedPort(receiver, end));
+      return { data: unpack((port) => ports[moved.indexOf(port as SimulatedPort)] ?? port), ports };
+    };
+  }
+
+  /** `receiveMessageOnPort`. */
+  static receive(port: SimulatedPort): { readonly message: unknown } | undefined {
+    const item = port.#end?.inbox.peek(port.#ambient);
+    if (item === undefined || item === 'closed') return undefined;
+    port.#end?.inbox.take();
+    return { message: item(port.#ambient).data };
+  }
+
+  postMessage(message: unknown, transfer?: Iterable<unknown> | { readonly transfer?: Iterable<unknown> } | null): void {
+    const list = transfer !== undefined && transfer !== null && Symbol.iterator in transfer ? transfer : transfer?.transfer;
     // Cloned first, so that the sender gets the error for a value that cannot be cloned, even on a closed port.
-    const copy: unknown = structuredClone(message, list === undefined ? undefined : { transfer: list as ArrayBuffer[] });
-    const peer = this.#peer;
-    if (!this.#closed && peer !== undefined) peer.#arrive(copy);
-  }
-
-  #arrive(message: unknown): void {
-    if (this.#closed) return;
-    if (this.#waiting.length >= PORT_QUEUE_MAX) {
-      throw new RangeError(
-        `a MessagePort of node ${this.#ambient.node} has ${PORT_QUEUE_MAX} messages waiting, the most it may: the program does not read them`,
-      );
-    }
-    this.#waiting.push(message);
-    if (this.#started) this.#deliverLater();
-  }
-
-  #deliverLater(): void {
-    this.#ambient.after(0, () => {
-      if (this.#closed || this.#waiting.length === 0) return;
-      const event = new MessageEvent('message', { data: this.#waiting.shift() });
-      this.dispatchEvent(event);
-    });
+    const item = SimulatedPort.pack(message, list);
+    this.#end?.outbox.post(item);
   }
 
   start(): void {
-    if (this.#started) return;
-    this.#started = true;
-    for (let count = this.#waiting.length; count > 0; count--) this.#deliverLater();
+    this.#end?.inbox.open(this.#ambient, (item) => {
+      if (item === 'closed') return void this.#detach();
+      const { data, ports } = item(this.#ambient);
+      const event = new MessageEvent('message', { data });
+      // The platform accepts only its own ports.
+      this.dispatchEvent(Object.defineProperties(event, { data: { value: data }, ports: { value: ports } }));
+    });
   }
 
-  close(): void {
-    if (this.#closed) return;
-    this.#closed = true;
-    this.#ambient.after(0, () => this.dispatchEvent(new Event('close')));
-    this.#peer?.close();
+  close(closed?: () => void): void {
+    if (typeof closed === 'function') this.once('close', closed);
+    this.#detach()?.outbox.post('closed');
+  }
+
+  #detach(): End | undefined {
+    const end = this.#end;
+    if (end === undefined) return undefined;
+    this.#end = undefined;
+    end.inbox.shut();
+    this.unref();
+    this.#ambient.after(0, () => this.dispatchEvent(new Event('close')), 'close');
+    return end;
+  }
+
+  /** As in Node, a listener starts the port and keeps its thread running. */
+  override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {
+    super.addEventListener(...args);
+    if (args[0] !== 'message' || this.#handlers.add(args[1]).size > 1) return;
+    this.ref();
+    this.start();
+  }
+
+  override removeEventListener(...args: Parameters<EventTarget['removeEventListener']>): void {
+    super.removeEventListener(...args);
+    if (args[0] !== 'message' || !this.#handlers.delete(args[1]) || this.#handlers.size > 0) return;
+    this.unref();
+    this.#end?.inbox.shut();
   }
 
   get onmessage(): Listener | null {
@@ -84,12 +128,10 @@ class SimulatedPort extends EventTarget {
   set onmessage(listener: Listener | null) {
     if (this.#onmessage !== null) this.removeEventListener('message', this.#onmessage);
     this.#onmessage = typeof listener === 'function' ? listener : null;
-    if (this.#onmessage === null) return;
-    this.addEventListener('message', this.#onmessage);
-    this.start();
+    if (this.#onmessage !== null) this.addEventListener('message', this.#onmessage);
   }
 
-  /** Listens as in Node: the listener gets the message itself, and listening starts the port. */
+  /** Listens as in Node: the listener gets the message itself. */
   on(type: string, listener: Listener): this {
     return this.#listen(type, listener, false);
   }
@@ -113,6 +155,17 @@ class SimulatedPort extends EventTarget {
     return this.off(type, listener);
   }
 
+  removeAllListeners(only?: string): this {
+    for (const [type, listeners] of this.#listeners) {
+      if ((only ?? type) === type) for (const listener of listeners.keys()) this.off(type, listener);
+    }
+    return this;
+  }
+
+  listenerCount(type: string): number {
+    return this.#listeners.get(type)?.size ?? 0;
+  }
+
   #listen(type: string, listener: Listener, once: boolean): this {
     const byListener = this.#listeners.get(type) ?? new Map<Listener, EventHandler>();
     this.#listeners.set(type, byListener);
@@ -123,21 +176,28 @@ class SimulatedPort extends EventTarget {
     };
     byListener.set(listener, wrapped);
     this.addEventListener(type, wrapped);
-    if (type === 'message') this.start();
     return this;
   }
 
-  /** In a simulation, ports do not keep a process running. */
-  ref(): void {}
+  ref(): void {
+    if (this.#end !== undefined) this.#release ??= this.#ambient.hold?.('MessagePort');
+  }
 
-  unref(): void {}
+  unref(): void {
+    this.#release?.();
+    this.#release = undefined;
+  }
+
+  hasRef(): boolean {
+    return this.#release !== undefined;
+  }
 }
 
 class SimulatedChannel {
   readonly port1: SimulatedPort;
   readonly port2: SimulatedPort;
   constructor(ambient: Ambient) {
-    [this.port1, this.port2] = SimulatedPort.pair(ambient);
+    [this.port1, this.port2] = SimulatedPort.pair(ambient, ambient);
   }
 }
 

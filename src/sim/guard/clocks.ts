@@ -32,16 +32,19 @@ interface Timeline {
 
 const timelines = new Attached<Random, Timeline>();
 
+const sinceOrigin = (ambient: Ambient): number => ambient.monotonicMicros() - (ambient.settings?.originMicros ?? 0);
+
 function timelineOf(ambient: Ambient): Timeline {
   const known = timelines.get(ambient.random);
   if (known !== undefined) return known;
-  const made: Timeline = { origin: (ambient.wallMicros() - ambient.monotonicMicros()) / 1000, entries: [] };
+  const made: Timeline = { origin: (ambient.wallMicros() - sinceOrigin(ambient)) / 1000, entries: [] };
   timelines.set(ambient.random, made);
   return made;
 }
 
 function nowMillis(ambient: Ambient): number {
-  return ambient.monotonicMicros() / 1000;
+  ambient.readsClock?.();
+  return sinceOrigin(ambient) / 1000;
 }
 
 function record(
@@ -173,7 +176,10 @@ const hrtimeBigint: Rule = {
   kind: 'served',
   api: 'process.hrtime.bigint',
   remedy: MONOTONIC,
-  serve: ({ ambient }) => BigInt(ambient.monotonicMicros()) * NANOS_PER_MICRO,
+  serve: ({ ambient }) => {
+    ambient.readsClock?.();
+    return BigInt(ambient.monotonicMicros()) * NANOS_PER_MICRO;
+  },
 };
 
 const hrtime: Rule = {
@@ -184,6 +190,7 @@ const hrtime: Rule = {
   // Node itself rejects an invalid earlier time.
   passes: ([since]) => since !== undefined && !(Array.isArray(since) && since.length === 2),
   serve: ({ ambient, args: [since] }) => {
+    ambient.readsClock?.();
     const micros = ambient.monotonicMicros();
     const now: [number, number] = [Math.floor(micros / 1e6), (micros % 1e6) * 1000];
     if (since === undefined) return now;

@@ -1,17 +1,19 @@
 /* oxlint-disable no-restricted-globals -- this file replaces these globals */
 /**
- * `Date` and `Temporal.Now` for simulated processes. They show the node's wall clock, and the local time zone is UTC, so a run does not
- * depend on the TZ of the machine. Strict mode refuses everything that reads the clock or the local time zone. The rest of `Date` (an
+ * `Date` and `Temporal.Now` for simulated processes. They show the node's wall clock, and the local time zone is UTC unless the program
+ * has set `TZ`, so a run does not depend on the machine. Strict mode refuses everything that reads the clock or the local time zone. The rest of `Date` (an
  * instant given in numbers, UTC getters, ISO texts) is arithmetic and stays allowed.
  */
 import { asObject, globalObject, globalValue, memberOf, type Rule, rules, type Serve } from './gate.js';
 import type { Section } from './swap.js';
+import { instantOf, offsetMillis, zoneOf as zoneOfProcess, zoneText } from './zones.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
 
 const READ_CLOCK = 'use platform.clock.wallMicros()';
 
 /** The clock of a process in whole milliseconds, as `Date` counts. */
 export function wallMillis(ambient: Ambient): number {
+  ambient.readsClock?.();
   return Math.floor(ambient.wallMicros() / 1000);
 }
 
@@ -43,33 +45,42 @@ function asUtcText(text: string): string {
   }
 }
 
+const { parse: nodesParse } = Date;
 const INVALID = 'Invalid Date';
 const UTC_PARTS = /^(\w{3}), (\d\d) (\w{3}) (-?\d+) (\d\d:\d\d:\d\d) GMT$/;
 
-/** `Date.prototype.toString` and its halves, as they read if the local time zone is UTC. */
-function localText(date: Date, half: 'date' | 'time' | 'both'): string {
-  const parts = UTC_PARTS.exec(date.toUTCString());
+/** A date whose parts in UTC are the local parts of this one. */
+const shifted = (ambient: Ambient, date: Date): Date => new Date(date.getTime() + offsetMillis(ambient, date.getTime()));
+
+/** `Date.prototype.toString` and its halves. */
+function localText(ambient: Ambient, date: Date, half: 'date' | 'time' | 'both'): string {
+  const parts = UTC_PARTS.exec(shifted(ambient, date).toUTCString());
   if (parts === null) return INVALID;
   const [, weekday, day, month, year, time] = parts;
   const dateText = `${weekday} ${month} ${day} ${year}`;
-  const timeText = `${time} GMT+0000 (Coordinated Universal Time)`;
+  const timeText = `${time} ${zoneText(ambient, date.getTime())}`;
   return half === 'both' ? `${dateText} ${timeText}` : half === 'date' ? dateText : timeText;
+}
+
+/** `Date.parse` in the zone of the process. */
+function parsed(ambient: Ambient, text: string): number {
+  const millis = Reflect.apply(nodesParse, undefined, [asUtcText(text)]);
+  return namesZone(text) ? millis : instantOf(ambient, millis);
 }
 
 interface DateStatics {
   UTC(...parts: number[]): number;
-  parse(text: string): number;
 }
 
 const constructDate: Serve = ({ ambient, original, args, newTarget }) => {
   const statics = original as unknown as DateStatics;
-  if (newTarget === undefined) return localText(Reflect.construct(original, [wallMillis(ambient)]) as Date, 'both');
+  if (newTarget === undefined) return localText(ambient, Reflect.construct(original, [wallMillis(ambient)]) as Date, 'both');
   if (args.length === 0) return Reflect.construct(original, [wallMillis(ambient)], newTarget);
   if (args.length === 1) {
     const [value] = args;
-    return Reflect.construct(original, [isText(value) ? asUtcText(String(value)) : value], newTarget);
+    return Reflect.construct(original, [isText(value) ? parsed(ambient, String(value)) : value], newTarget);
   }
-  return Reflect.construct(original, [statics.UTC(...(args as number[]))], newTarget);
+  return Reflect.construct(original, [instantOf(ambient, statics.UTC(...(args as number[])))], newTarget);
 };
 
 function isText(value: unknown): boolean {
@@ -88,7 +99,8 @@ const dateParse: Rule = {
   api: 'Date.parse of a text without a time zone',
   remedy: 'say the zone in the text, such as a final Z',
   passes: ([text]) => namesZone(text),
-  serve: ({ original, receiver, args }) => Reflect.apply(original, receiver, [asUtcText(String(args[0]))]),
+  serve: ({ ambient, original, receiver, args }) =>
+    instantOf(ambient, Reflect.apply(original, receiver, [asUtcText(String(args[0]))]) as number),
 };
 
 const dateConstructor: Rule = {
@@ -108,29 +120,41 @@ function localPart(name: string): Rule {
     kind: 'served',
     api: `Date.prototype.${name}`,
     remedy: `use ${counterpart}`,
-    serve: ({ receiver, args }) => Reflect.apply(Reflect.get(Date.prototype, counterpart) as Callable, receiver, args),
+    serve: ({ ambient, receiver, args }) => inLocalTime(ambient, receiver as Date, counterpart, args),
   };
 }
 
-function localRule(name: string, remedy: string, serve: (date: Date, args: readonly unknown[]) => unknown): Rule {
-  return { kind: 'served', api: `Date.prototype.${name}`, remedy, serve: ({ receiver, args }) => serve(receiver as Date, args) };
+/** Calls a getter or setter of UTC on the local time of a date. */
+function inLocalTime(ambient: Ambient, date: Date, method: string, args: readonly unknown[]): unknown {
+  const isUtc = ambient.settings?.timeZone === undefined;
+  const result = Reflect.apply(Reflect.get(Date.prototype, method) as Callable, isUtc ? date : shifted(ambient, date), args);
+  return isUtc || method.startsWith('get') ? result : date.setTime(instantOf(ambient, result as number));
+}
+
+function localRule(name: string, remedy: string, serve: (ambient: Ambient, date: Date, args: readonly unknown[]) => unknown): Rule {
+  return {
+    kind: 'served',
+    api: `Date.prototype.${name}`,
+    remedy,
+    serve: ({ ambient, receiver, args }) => serve(ambient, receiver as Date, args),
+  };
 }
 
 const PARTS = ['FullYear', 'Month', 'Date', 'Hours', 'Minutes', 'Seconds', 'Milliseconds'] as const;
 
 const dateMethods: Record<string, Rule> = {
   ...Object.fromEntries([...PARTS.flatMap((part) => [`get${part}`, `set${part}`]), 'getDay'].map((name) => [name, localPart(name)])),
-  getTimezoneOffset: localRule('getTimezoneOffset', 'use UTC, whose offset is 0', (date) =>
-    Number.isNaN(date.getTime()) ? Number.NaN : 0,
+  getTimezoneOffset: localRule('getTimezoneOffset', 'use UTC, whose offset is 0', (ambient, date) =>
+    Math.trunc((date.getTime() - shifted(ambient, date).getTime()) / 60_000),
   ),
-  getYear: localRule('getYear', 'use getUTCFullYear', (date) => date.getUTCFullYear() - 1900),
-  setYear: localRule('setYear', 'use setUTCFullYear', (date, [year]) => {
+  getYear: localRule('getYear', 'use getUTCFullYear', (ambient, date) => shifted(ambient, date).getUTCFullYear() - 1900),
+  setYear: localRule('setYear', 'use setUTCFullYear', (ambient, date, [year]) => {
     const whole = Math.trunc(Number(year));
-    return date.setUTCFullYear(whole >= 0 && whole <= 99 ? 1900 + whole : whole);
+    return inLocalTime(ambient, date, 'setUTCFullYear', [whole >= 0 && whole <= 99 ? 1900 + whole : whole]);
   }),
-  toString: localRule('toString', 'use toISOString', (date) => localText(date, 'both')),
-  toDateString: localRule('toDateString', 'use toISOString', (date) => localText(date, 'date')),
-  toTimeString: localRule('toTimeString', 'use toISOString', (date) => localText(date, 'time')),
+  toString: localRule('toString', 'use toISOString', (ambient, date) => localText(ambient, date, 'both')),
+  toDateString: localRule('toDateString', 'use toISOString', (ambient, date) => localText(ambient, date, 'date')),
+  toTimeString: localRule('toTimeString', 'use toISOString', (ambient, date) => localText(ambient, date, 'time')),
   constructor: dateConstructor,
 };
 
@@ -152,7 +176,7 @@ function temporalRule(name: string, make: (zoned: (zone: unknown) => ZonedLike, 
     remedy: READ_CLOCK,
     serve: ({ ambient, args }) => {
       const zoned = (zone: unknown) => instant(ambient).toZonedDateTimeISO(zone);
-      return make(zoned, args[0] ?? 'UTC', ambient);
+      return make(zoned, args[0] ?? zoneOfProcess(ambient), ambient);
     },
   };
 }
@@ -164,7 +188,7 @@ function instant(ambient: Ambient): { toZonedDateTimeISO(zone: unknown): ZonedLi
 
 const temporalNow: Record<string, Rule> = {
   instant: temporalRule('instant', (_zoned, _zone, ambient) => instant(ambient)),
-  timeZoneId: temporalRule('timeZoneId', () => 'UTC'),
+  timeZoneId: temporalRule('timeZoneId', (_zoned, _zone, ambient) => zoneOfProcess(ambient)),
   zonedDateTimeISO: temporalRule('zonedDateTimeISO', (zoned, zone) => zoned(zone)),
   plainDateTimeISO: temporalRule('plainDateTimeISO', (zoned, zone) => zoned(zone).toPlainDateTime()),
   plainDateISO: temporalRule('plainDateISO', (zoned, zone) => zoned(zone).toPlainDate()),

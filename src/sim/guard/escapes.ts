@@ -100,7 +100,7 @@ function adopt(ambient: Ambient, immediate: RealTimer): void {
   const { _onImmediate: callback, _argv: args = [] } = immediate;
   if (immediate._destroyed || callback === undefined) return;
   unguarded(() => clearImmediateTimer?.(immediate));
-  ambient.after(0, () => void Reflect.apply(callback, immediate, args));
+  ambient.after(0, () => void Reflect.apply(callback, immediate, args), 'check');
 }
 
 /** Called when the code that made a resource has finished setting it up. */

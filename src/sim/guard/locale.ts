@@ -1,16 +1,16 @@
 /* oxlint-disable no-restricted-globals -- this file replaces these globals */
 /**
- * Calls that use the machine's language or time zone by default. Simulated processes have `en-US` and UTC, so a run does not depend on the
+ * Calls that use the machine's language or time zone by default. Simulated processes have `en-US` and their own zone, so a run does not depend on the
  * machine. Strict mode refuses such a default. It allows a call that names its locale and, for dates, its zone. The output for a named
  * locale still depends on the ICU data of the Node version.
  */
 import { type Rule, rules, type Serve, standIn } from './gate.js';
 import { wallMillis } from './dates.js';
 import type { Section } from './swap.js';
+import { zoneOf } from './zones.js';
 import type { Call, Callable } from '../../core/ambient.js';
 
 const LOCALE = 'en-US';
-const ZONE = 'UTC';
 
 const NAME_LOCALE = 'name the locale, or compare and print by code units';
 const NAME_LOCALE_AND_ZONE = 'name the locale and the timeZone, or use toISOString';
@@ -24,10 +24,10 @@ function zoneIn(options: unknown): unknown {
 }
 
 /** The options with a zone. The original options are the prototype, so their getters work too. */
-function withZone(options: unknown): unknown {
+function withZone(options: unknown, zone: string): unknown {
   if (zoneIn(options) !== undefined) return options;
   const base = typeof options === 'object' && options !== null ? options : null;
-  return Object.create(base, { timeZone: { value: ZONE, enumerable: true } });
+  return Object.create(base, { timeZone: { value: zone, enumerable: true } });
 }
 
 function invoke({ original, receiver, newTarget }: Call, args: readonly unknown[]): unknown {
@@ -52,7 +52,7 @@ function localeAt(at: number, api: string): Rule {
 
 const serveZoned: Serve = (call) => {
   const [locales, options, ...rest] = call.args;
-  return invoke(call, [locales ?? LOCALE, withZone(options), ...rest]);
+  return invoke(call, [locales ?? LOCALE, withZone(options, zoneOf(call.ambient)), ...rest]);
 };
 
 function zoned(api: string): Rule {

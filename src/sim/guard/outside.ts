@@ -4,7 +4,7 @@
  * basic methods below all use of network and processes are guarded as well, because programs may have references to functions from before
  * the guard was installed.
  */
-import { builtin, classPrototype, eachRule, functionKeys, globalObject, memberOf, type Rule, rules } from './gate.js';
+import { asObject, builtin, classPrototype, eachRule, functionKeys, globalObject, memberOf, type Rule, rules } from './gate.js';
 import type { Section } from './swap.js';
 
 interface OutsideModule {
@@ -120,6 +120,13 @@ function provided(api: string, reads = false): Rule {
   return { kind: 'provided', api, remedy: NETWORK, ...(reads ? { reads } : {}) };
 }
 
+const providedAll = (owner: string, locate: () => object | undefined, names: readonly string[]): Section =>
+  rules(
+    owner,
+    locate,
+    eachRule(names, (name) => provided(`${owner}.${name}`)),
+  );
+
 /** The classes that belong to `fetch`. An object of one copy is nothing to another. */
 const FETCH_CLASSES = ['Request', 'Response', 'Headers', 'FormData'] as const;
 const GLOBAL_THREADS = ['Worker', 'SharedWorker'] as const;
@@ -162,7 +169,12 @@ const processRules: Record<string, Rule> = {
 };
 
 /** Each simulated node counts as a machine, with the name of the node. */
-const hostname: Rule = { kind: 'served', api: 'os.hostname', remedy: 'use platform.node', serve: ({ ambient }) => ambient.node };
+const hostname: Rule = {
+  kind: 'served',
+  api: 'os.hostname',
+  remedy: 'use platform.node',
+  serve: ({ ambient }) => ambient.machine ?? ambient.node,
+};
 
 const MACHINE_FIGURES = [
   'availableParallelism',
@@ -205,8 +217,25 @@ export const outsideSections: readonly Section[] = [
   rules('https', () => builtin('https'), { globalAgent: provided('https.globalAgent', true) }),
   methods('dgram', 'Socket', ['bind', 'connect', 'send'], NETWORK),
   methods('child_process', 'ChildProcess', ['spawn'], PROCESSES),
-  rules('Atomics', () => globalObject('Atomics'), { wait: atomicsWait('wait'), waitAsync: atomicsWait('waitAsync') }),
+  rules('Atomics', () => globalObject('Atomics'), {
+    wait: atomicsWait('wait'),
+    waitAsync: atomicsWait('waitAsync'),
+    notify: provided('Atomics.notify'),
+  }),
   rules('process', () => globalObject('process'), processRules),
   rules('os', () => builtin('os'), { hostname, ...refusedAll('os.', MACHINE_FIGURES, MACHINE) }),
+  // These read the tool's process, its machine, or its clock by ways that the guard does not replace.
+  providedAll('process', () => globalObject('process'), ['emitWarning']),
+  providedAll('os', () => builtin('os'), ['tmpdir', 'homedir', 'release', 'version']),
+  providedAll('util', () => builtin('util'), ['parseArgs', 'deprecate', 'debuglog']),
+  providedAll('vm', () => builtin('vm'), ['createContext']),
+  providedAll('vm.Script', () => classPrototype('vm', 'Script'), ['runInContext']),
+  providedAll('URL', () => globalObject('URL'), ['createObjectURL', 'revokeObjectURL']),
+  providedAll('buffer', () => builtin('buffer'), ['resolveObjectURL', 'File']),
+  providedAll('perf_hooks', () => builtin('perf_hooks'), ['PerformanceMark']),
+  rules('globalThis', () => globalThis, { File: provided('buffer.File'), PerformanceMark: provided('perf_hooks.PerformanceMark') }),
+  rules('Event.prototype', () => asObject(memberOf(globalObject('Event'), 'prototype')), { timeStamp: provided('Event.timeStamp', true) }),
+  providedAll('FinalizationRegistry', () => FinalizationRegistry.prototype, ['register']),
+  rules('globalThis', () => globalThis, { WeakRef: provided('WeakRef') }),
   rules('v8', () => builtin('v8'), refusedAll('v8.', HEAP_FIGURES, MACHINE)),
 ];

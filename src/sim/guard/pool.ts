@@ -1,9 +1,8 @@
 /**
- * Functions that the platform runs on other threads, whose results arrive when the machine is ready and not at a simulated time. Where a
- * synchronous counterpart exists, it computes the result, which arrives as an event. Streams and the keys of Web Crypto have none and are
- * refused.
+ * Functions that the platform runs on other threads, whose results arrive when the machine is ready and not at a simulated time. Here they are
+ * computed at once, by a synchronous counterpart where one exists. The result arrives after the time that the work would take.
  */
-import { later } from './chance.js';
+import { afterWork, later } from './chance.js';
 import {
   builtin,
   classPrototype,
@@ -14,18 +13,45 @@ import {
   prototypeOf,
   type Rule,
   rules,
+  running,
   type Serve,
 } from './gate.js';
 import type { Section } from './swap.js';
-import type { Callable } from '../../core/ambient.js';
+import type { Ambient, Callable } from '../../core/ambient.js';
+
+const MICROS_PER_HASH_ROUND = 0.3;
+const ZLIB_BYTES_PER_MICRO = 50;
+export const SIGNATURE_MICROS = 300;
+const numberIn = (options: unknown, ...names: string[]): number | undefined =>
+  names.map((name) => memberOf(options, name)).find((value) => typeof value === 'number');
+
+export const zlibMicros = (bytes: number): number => bytes / ZLIB_BYTES_PER_MICRO;
+
+/** About how long a call takes on a current CPU, from its arguments and Node's defaults. */
+function estimatedMicros(moduleName: string, name: string, args: readonly unknown[]): number {
+  if (moduleName === 'zlib') return zlibMicros(typeof args[0] === 'string' ? args[0].length : (numberIn(args[0], 'byteLength') ?? 0));
+  if (name === 'pbkdf2') return Number(args[2]) * MICROS_PER_HASH_ROUND;
+  if (name === 'argon2') return (numberIn(args[1], 'memory') ?? 0) * (numberIn(args[1], 'passes') ?? 0);
+  if (name !== 'scrypt') return SIGNATURE_MICROS;
+  const [cost = 16_384, blocks = 8] = [numberIn(args[3], 'N', 'cost'), numberIn(args[3], 'r', 'blockSize')];
+  return cost * blocks * (numberIn(args[3], 'p', 'parallelization') ?? 1) * MICROS_PER_HASH_ROUND;
+}
+
+/** Settles like the work, after the time of the thread pool. */
+export function throughPool<T>(ambient: Ambient, micros: number, work: Promise<T>): Promise<T> {
+  const waited = (): Promise<T> => new Promise<void>((resolve) => void ambient.after(micros, resolve, 'pool')).then(() => work);
+  return work.then(waited, waited);
+}
+
+const hasCallback = (args: readonly unknown[]): boolean => typeof args.at(-1) === 'function';
 
 /** A function with a callback, served by its synchronous counterpart. */
-function byCounterpart(moduleName: string, name: string, counterpart: string): Rule {
+function byCounterpart(moduleName: string, name: string, counterpart: string): Rule & { readonly serve: Serve } {
   return {
     kind: 'served',
     api: `${moduleName}.${name}`,
     remedy: `use ${moduleName}.${counterpart} without a callback, which does not wait for the machine's thread pool`,
-    passes: (args) => typeof args.at(-1) !== 'function',
+    passes: (args) => !hasCallback(args),
     serve: ({ ambient, args }) => {
       const module = builtin(moduleName);
       const compute = memberOf(module, counterpart) as Callable;
@@ -40,13 +66,17 @@ function byCounterpart(moduleName: string, name: string, counterpart: string): R
         later(ambient, callback, error);
         return;
       }
-      later(ambient, callback, null, result);
+      afterWork(ambient, estimatedMicros(moduleName, name, args), callback, null, result);
     },
   };
 }
 
+const signInPool = byCounterpart('crypto', 'sign', 'sign');
+/** An environment makes the signatures that have a nonce. */
+const serveSign: Serve = (call) => (hasCallback(call.args) ? signInPool.serve(call) : NOT_PROVIDED);
+
 /** Without a callback, these compute synchronously. */
-const POOL_WITH_CALLBACK = ['sign', 'verify', 'diffieHellman', 'decapsulate'] as const;
+const POOL_WITH_CALLBACK = ['verify', 'diffieHellman', 'decapsulate'] as const;
 const POOL_CRYPTO = ['pbkdf2', 'scrypt', 'hkdf', 'checkPrime', 'argon2'] as const;
 const POOL_ZLIB = [
   'deflate',
@@ -82,15 +112,17 @@ function digestName(algorithm: unknown): string {
 const SUBTLE_REMEDY =
   'make the key before the run, or use an algorithm without randomness of its own, such as HMAC: no seed can repeat this one';
 
+const isShared = (view: unknown): boolean => Object.prototype.toString.call(memberOf(view, 'buffer')) === '[object SharedArrayBuffer]';
+
 const subtleDigest: Rule = {
   kind: 'served',
   api: 'crypto.subtle.digest',
   remedy: SUBTLE_REMEDY,
-  passes: ([, data]) => !(ArrayBuffer.isView(data) || data instanceof ArrayBuffer),
-  serve: async ({ args: [algorithm, data] }) => {
+  passes: ([, data]) => !(ArrayBuffer.isView(data) || Object.prototype.toString.call(data) === '[object ArrayBuffer]') || isShared(data),
+  serve: async ({ ambient, args: [algorithm, data] }) => {
     const { createHash } = builtin('crypto') as unknown as HashLike;
     const digest = createHash(digestName(algorithm)).update(bytesOf(data)).digest();
-    return digest.buffer.slice(digest.byteOffset, digest.byteOffset + digest.byteLength);
+    return throughPool(ambient, 0, Promise.resolve(digest.buffer.slice(digest.byteOffset, digest.byteOffset + digest.byteLength)));
   },
 };
 
@@ -107,7 +139,11 @@ function subtle(name: string): Rule {
     const algorithm = name === 'wrapKey' ? args[3] : args[0];
     if (KEEP_RANDOMNESS_OUT.has(name) && RANDOM_ALGORITHM.test(nameOfAlgorithm(algorithm))) return NOT_PROVIDED;
     const work = (): Promise<unknown> => Reflect.apply(original, receiver, args) as Promise<unknown>;
-    return ambient.inRealTime === undefined ? NOT_PROVIDED : ambient.inRealTime(work);
+    const rounds = numberIn(algorithm, 'iterations');
+    const micros = rounds === undefined ? SIGNATURE_MICROS : rounds * MICROS_PER_HASH_ROUND;
+    if (ambient.inRealTime === undefined) return NOT_PROVIDED;
+    // Node imports and exports keys in the calling thread.
+    return /^(?:im|ex)portKey$/.test(name) ? ambient.inRealTime(work) : throughPool(ambient, micros, ambient.inRealTime(work));
   };
   return { kind: 'served', api, remedy: SUBTLE_REMEDY, serve };
 }
@@ -163,6 +199,8 @@ export const poolSections: readonly Section[] = [
   rules('crypto', () => builtin('crypto'), {
     ...eachRule(POOL_CRYPTO, (name) => byCounterpart('crypto', name, `${name}Sync`)),
     ...eachRule(POOL_WITH_CALLBACK, (name) => byCounterpart('crypto', name, name)),
+    sign: { ...signInPool, passes: (args) => !hasCallback(args) && running()?.provide === undefined, serve: serveSign },
+    createSign: { kind: 'provided', api: 'crypto.createSign', remedy: signInPool.remedy },
   }),
   {
     name: 'SubtleCrypto.prototype',

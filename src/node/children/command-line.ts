@@ -1,0 +1,45 @@
+/** What Node does with its command line, as far as a simulated process can. */
+import { posix } from 'node:path';
+import type { RunningProcess } from '../../core/environment.js';
+import { refusalOf } from '../refusals.js';
+import type { Script } from './family.js';
+
+/** Flags that tune the engine, the debugger or warnings, or switch on what is always on here. */
+const WITHOUT_EFFECT =
+  /^--(?:max[-_].*[-_]size|stack[-_](?:size|trace[-_]limit)|inspect.*|no-warnings|no-deprecation|trace-.*|disable-warning|enable-source-maps|experimental-(?:strip|transform)-types)(?:=|$)/;
+/** TypeScript needs no hook here. */
+const TYPESCRIPT_HOOK = /^(?:tsx|ts-node)(?:\/|$)/;
+const WITH_VALUE = /^(?:-r|--require|--import|-e|--eval)(?==|$)/;
+
+export interface CommandLine {
+  readonly execArgv: readonly string[];
+  readonly preloads: readonly string[];
+  readonly source: string | undefined;
+  /** The script and its arguments. */
+  readonly rest: readonly string[];
+}
+
+/** Throws the refusal of a flag that cannot be followed. */
+export function commandLineOf(running: RunningProcess, words: readonly string[]): CommandLine {
+  const rest = [...words];
+  const preloads: string[] = [];
+  let source: string | undefined;
+  while (rest[0]?.startsWith('-') === true && rest[0] !== '--') {
+    const word = rest.shift() ?? '';
+    if (WITHOUT_EFFECT.test(word)) continue;
+    const [flag] = WITH_VALUE.exec(word) ?? [];
+    if (flag === undefined) throw refusalOf(running, `the flag ${word} of node`);
+    const value = word === flag ? (rest.shift() ?? '') : word.slice(flag.length + 1);
+    if (flag === '-e' || flag === '--eval') source = value;
+    else if (!TYPESCRIPT_HOOK.test(value)) preloads.push(value);
+  }
+  return { execArgv: words.slice(0, words.length - rest.length), preloads, source, rest: rest[0] === '--' ? rest.slice(1) : rest };
+}
+
+/** The script of a command line, and `process.argv` from its second entry. */
+export function scriptOf({ preloads, source, rest }: CommandLine, directory: string): readonly [Script, readonly string[]] | undefined {
+  if (source !== undefined) return [{ main: { source, name: '[eval]' }, preloads }, rest];
+  if (rest[0] === undefined) return undefined;
+  const path = posix.resolve(directory, rest[0]);
+  return [{ main: { path }, preloads }, [path, ...rest.slice(1)]];
+}

@@ -1,0 +1,58 @@
+/** `process`, and the parts of Node that read it, belong to the simulated process. */
+import { expect, test } from 'vitest';
+import { expectAsInNode } from '../fixtures/as-in-node.js';
+import { printed } from '../loader/fixtures/projects.js';
+
+const TOOLS = `const fs = require('fs'); const os = require('os'); const path = require('path'); const util = require('util'); const vm = require('vm');
+  const log = (...all) => console.log(JSON.stringify(all)); const codeOf = (work) => { try { work() } catch (error) { return error.code ?? error.name } };`;
+
+const PROGRAMS: Readonly<Record<string, string>> = {
+  'variables are strings': `process.env.A = 3; process.env.B = undefined; delete process.env.C;
+    log(process.env.A, process.env.B, codeOf(() => (process.env.D = Symbol())), Object.prototype.toString.call(process));`,
+  'chdir moves files and paths': `const top = process.cwd(); fs.mkdirSync('a'); fs.writeFileSync('file', ''); process.chdir('a'); fs.writeFileSync('b', '');
+    log(path.relative(top, path.resolve('b')), fs.existsSync(top + '/a/b'), codeOf(() => process.chdir('none')), codeOf(() => process.chdir('../file')));`,
+  'umask masks new files': `process.umask(0o22); log(process.umask('077'), process.umask()); fs.writeFileSync('a', ''); fs.mkdirSync('b');
+    log(...['a', 'b'].map((name) => (fs.statSync(name).mode & 0o777).toString(8)), fs.statSync('a').uid === process.getuid(), os.userInfo().gid === process.getegid());`,
+  'standard input is a stream':
+    "(async () => { for await (const line of require('readline').createInterface(process.stdin)) log(line); })();",
+  'standard input is a descriptor': "log(fs.readFileSync(0, 'utf8'));",
+  'modules of Node read its arguments and variables': `process.argv.push('--port', '80'); Object.assign(process.env, { TMPDIR: '/scratch/', HOME: '/home/own' });
+    log(util.parseArgs({ options: { port: { type: 'string' } } }).values, os.tmpdir(), os.homedir(), util.debuglog('none').enabled);`,
+  'warnings reach its listeners': `process.removeAllListeners('warning').on('warning', ({ name, code, detail }) => log(name, code, detail));
+    const old = util.deprecate(() => {}, 'old', 'OLD'); old(); old(); process.emitWarning('x', { code: 'C', detail: 'd' }); setTimeout(() => {}, 2 ** 31);
+    new (require('events'))().setMaxListeners(1).on('a', log).on('a', log);`,
+  'TZ sets its time zone': `for (const zone of ['America/New_York', 'Asia/Kolkata', 'UTC']) { process.env.TZ = zone; const date = new Date(1772953200000);
+    log(String(date), date.getHours(), date.getTimezoneOffset(), date.setHours(0), date.toLocaleString('en-GB'), Intl.DateTimeFormat('en', { timeZoneName: 'short' }).format(0));
+    log(+new Date(2026, 2, 8, 2, 30), +new Date(2026, 10, 1, 1, 30), Date.parse('2026-07-01T12:00'), +new Date('July 1, 2026'), +new Date('2026-07-01')); }`,
+  'all clocks agree': `const near = (a, b) => Math.abs(a - b) < 1000; const now = performance.now();
+    log(near(vm.runInNewContext('new Date().getTime()'), Date.now()), near(new File([], 'a').lastModified, Date.now()), near(new Event('a').timeStamp, now),
+    near(new PerformanceMark('a').startTime, now), near(process.uptime() * 1000, now), near(performance.timeOrigin + now, Date.now()), now < 30000);`,
+  'active resources are listed':
+    'const timer = setTimeout(log, 9); setImmediate(() => {}); log(process.getActiveResourcesInfo().filter((name) => /^[TI]/.test(name)).sort()); clearTimeout(timer);',
+  'a handler of errors may exit':
+    "process.on('exit', log).on('uncaughtException', () => process.exit(0)); setTimeout(() => { throw new Error('handled'); });",
+  'exit may be called again while it exits':
+    "process.on('exit', (code) => { log(code); process.exit(0); }); log(codeOf(() => (process.exitCode = 'x'))); process.exit(1);",
+  'output cannot be destroyed': "process.stdout.destroy(); setImmediate(log, 'still here');",
+  'appendFile appends with an empty flag': `fs.writeFileSync('a', '1'); fs.appendFileSync('a', '2', { flag: undefined });
+    fs.promises.appendFile('a', '3', { flag: undefined }).then(() => log(fs.readFileSync('a', 'utf8')));`,
+};
+
+test.each(Object.entries(PROGRAMS))('as in Node: %s', (_name, program) => expectAsInNode(TOOLS + program, 'one\ntwo'));
+
+test('nothing of the real machine reaches the output', async () => {
+  const values = [
+    "vm.runInNewContext('Math.random() + Date()')",
+    "vm.compileFunction('return Math.random()', [], { parsingContext: vm.createContext() })()",
+    'URL.createObjectURL(new Blob([]))',
+    "[new File([], 'a').lastModified, new Event('a').timeStamp, process.resourceUsage(), process.cpuUsage(), os.uptime()]",
+  ];
+  // `printed` compares the hashes of two runs of each seed. A failed call puts its path, and so each value, into the trace.
+  const program = values
+    .map((value) => `fs.mkdirSync(path.join('/tmp', encodeURIComponent(JSON.stringify(${value})).slice(0, 250)));`)
+    .join('\n');
+  const files = {
+    'main.cjs': `${TOOLS} ${program} for (const name of fs.readdirSync('/tmp')) codeOf(() => fs.mkdirSync('/tmp/' + name)); log(os.tmpdir(), os.homedir(), os.release());`,
+  };
+  expect(await printed(files)).toEqual(['["/tmp","/home/node","6.1.0"]']);
+});

@@ -1,0 +1,86 @@
+/** What `process` says about its user, its use of the machine and the build of Node. */
+import type { RunningProcess } from '../../core/environment.js';
+import { unguarded } from '../../sim/guard/gate.js';
+import { USER } from '../../sim/disk/attributes.js';
+import { wrongType } from '../fs/errors.js';
+import { refuse } from '../refusals.js';
+import { MEMORY_BYTES, PROCESS_BYTES } from './machine-figures.js';
+import { ownReport } from './report.js';
+
+/** Of the tool's own process: packages choose their binaries and features by them. The functions among them are guarded. */
+const SHARED = [
+  'allowedNodeEnvironmentFlags',
+  'arch',
+  'config',
+  'features',
+  'hrtime',
+  'memoryUsage',
+  'platform',
+  'release',
+  'version',
+  'versions',
+];
+const USAGE = [
+  'userCPUTime',
+  'systemCPUTime',
+  'sharedMemorySize',
+  'unsharedDataSize',
+  'unsharedStackSize',
+  'minorPageFault',
+  'majorPageFault',
+];
+const EVENTS = [
+  'swappedOut',
+  'fsRead',
+  'fsWrite',
+  'ipcSent',
+  'ipcReceived',
+  'signalsCount',
+  'voluntaryContextSwitches',
+  'involuntaryContextSwitches',
+];
+const REFUSED = ['binding', '_linkedBinding', 'dlopen', 'execve', '_getActiveHandles', '_getActiveRequests'];
+
+/** The process is no superuser, so it can only stay who it is. */
+const setId =
+  (syscall: string) =>
+  (id: unknown): void => {
+    if (typeof id !== 'number' && typeof id !== 'string') throw wrongType('id', 'one of type number or string', id);
+    if (id !== USER && id !== 'node')
+      throw Object.assign(new Error('EPERM, Operation not permitted'), { errno: 1, code: 'EPERM', syscall });
+  };
+
+const cpuUsage =
+  (name: string) =>
+  (previous?: unknown): NodeJS.CpuUsage => {
+    // Node checks the argument.
+    if (previous !== undefined) unguarded(() => (Reflect.get(globalThis.process, name) as (given: unknown) => unknown)(previous));
+    return { user: 0, system: 0 };
+  };
+
+export function figuresOf(running: RunningProcess): object {
+  const refused = (name: string) => (): never => refuse(running, `process.${name}`);
+  const ids = ['uid', 'euid', 'gid', 'egid'];
+  const each = (names: readonly string[], value: (name: string) => unknown): object =>
+    Object.fromEntries(names.map((name) => [name, value(name)]));
+  const inNode = (names: readonly string[]): string[] => names.filter((name) => name in globalThis.process);
+  return {
+    ...each(SHARED, (name) => Reflect.get(globalThis.process, name)),
+    ...each(inNode(REFUSED), refused),
+    ...each(inNode(['cpuUsage', 'threadCpuUsage']), cpuUsage),
+    ...each(
+      ids.map((id) => `get${id}`),
+      () => () => USER,
+    ),
+    ...each(
+      ids.map((id) => `set${id}`),
+      setId,
+    ),
+    getgroups: () => [USER],
+    availableMemory: () => MEMORY_BYTES / 2,
+    constrainedMemory: () => 0,
+    resourceUsage: () => ({ ...each([...USAGE, ...EVENTS], () => 0), maxRSS: PROCESS_BYTES / 1_024 }),
+    getActiveResourcesInfo: () => running.resources(),
+    report: { ...ownReport(), writeReport: refused('report.writeReport') },
+  };
+}

@@ -1,0 +1,78 @@
+/** Hosts that share a machine. */
+import fs from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { faults } from '../../faults/index.js';
+import { draw } from '../../runner/cases/draw.js';
+import { prepareHere, runHere } from '../../runner/testing/run-here.js';
+import { resultOf } from './fixtures/result-of.js';
+import { projectWith } from './loader/fixtures/projects.js';
+import { simulation } from './simulation.js';
+
+const forever = (): Promise<never> => new Promise(() => undefined);
+
+test('they share its disk, clock and name, and other machines do not', async () => {
+  const seen = await resultOf(async (sim) => {
+    const look = () => [fs.existsSync('/tmp/note'), hostname(), Math.round(Number(process.hrtime()[0]) / 60)] as const;
+    const first = await sim.host('first', () => (fs.writeFileSync('/tmp/note', ''), look())).finished;
+    const [second, other] = [await sim.host('second', look, { machine: 'first' }).finished, await sim.host('other', look).finished];
+    return [second, other].map(([hasNote, name, minutes]) => [hasNote, name, Math.abs(minutes - first[2]) <= 1]);
+  });
+  expect(seen).toEqual([
+    [true, 'first', true],
+    [false, 'other', false],
+  ]);
+});
+
+test('one that is killed leaves the other running, and the page cache intact', async () => {
+  const seen = await resultOf(async (sim) => {
+    const first = sim.host('first', () => (fs.writeFileSync('/tmp/note', 'unsynced'), forever()));
+    const second = sim.host('second', (host) => host.sleep(500).then(() => fs.readFileSync('/tmp/note', 'utf8')), { machine: 'first' });
+    await sim.sleep(200);
+    first.crash();
+    return [first.isUp, second.isUp, await second.finished];
+  });
+  expect(seen).toEqual([false, true, 'unsynced']);
+});
+
+test('a power loss takes both, and both start again', async () => {
+  const scenario = simulation('power', async (sim) => {
+    sim.host('first', forever);
+    sim.host('second', forever, { machine: 'first' });
+    await sim.sleep(3_000);
+  });
+  await prepareHere(scenario);
+  const params = { startMicros: 1_000_000, durationMicros: 500_000, nodes: ['second'], disk: 'lose' };
+  const run = { ...draw(0, scenario, { faults }), chaosMicros: 3_000_000, faults: [{ id: 'crash/power-loss', label: 'loss', params }] };
+  const { trace } = await runHere(run, { scenario, faults, record: true });
+  const lives = trace.filter(({ node, body }) => node !== 'test' && ['boot', 'kill'].includes(body.type));
+  expect(lives.map(({ node, body }) => `${body.type} ${node}`).slice(2)).toEqual(['kill second', 'kill first', 'boot second', 'boot first']);
+});
+
+test('a program can signal another by its pid', async () => {
+  const root = projectWith({
+    'daemon.cjs': "require('fs').writeFileSync('pid', String(process.pid)); setInterval(() => {}, 1000);",
+    'stop.cjs': "process.kill(Number(require('fs').readFileSync('pid', 'utf8')), 'SIGINT');",
+  });
+  const code = await resultOf(async (sim) => {
+    const daemon = sim.host('daemon', join(root, 'daemon.cjs'));
+    sim.host('stop', join(root, 'stop.cjs'), { machine: 'daemon' });
+    return daemon.finished;
+  });
+  expect(code).toBe(130);
+});
+
+test('a partition cuts off the whole machine, and cannot divide it', async () => {
+  const seen = await resultOf(async (sim) => {
+    sim.host('first', forever);
+    sim.host('second', (host) => host.handle(() => 'reached'), { machine: 'first' });
+    expect(() => sim.partition('first', 'second')).toThrow("hosts 'first' and 'second' share a machine");
+    expect(() => sim.host('third', forever, { machine: 'none' })).toThrow('machine must name a host that was started before, not "none"');
+    expect(() => sim.host('third', forever, { machine: 'first', outside: true })).toThrow("set 'outside' for both or for neither");
+    const client = sim.host('client', (host) => host.request('second', null).catch(({ code }) => code as string));
+    sim.partition('first', 'client');
+    return client.finished;
+  });
+  expect(seen).toBe('timeout');
+});

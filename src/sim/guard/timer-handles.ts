@@ -1,0 +1,192 @@
+/** What `setTimeout`, `setInterval` and `setImmediate` return to a simulated process. Fields with an underscore are Node's, and packages use them. */
+import type { Ambient, Callable, ProcessTimer } from '../../core/ambient.js';
+import { Attached } from '../../core/attached.js';
+import type { Random } from '../../core/ports.js';
+import { builtin, memberOf } from './gate.js';
+
+const MILLIS_MAX = 2 ** 31 - 1;
+/** The first version of Node that warns of a delay that is negative or no number. */
+const WARNS_OF_ALL_SINCE = 22;
+const nodeMajor = Number.parseInt(String(memberOf(memberOf(builtin('process'), 'versions'), 'node')), 10);
+
+/** For one incarnation of a process. */
+interface Timers {
+  lastNumber: number;
+  /** Active timers whose number was used. */
+  readonly byNumber: Map<number, Timeout>;
+  readonly warned: Set<string>;
+}
+
+const byIncarnation = new Attached<Random, Timers>();
+
+function timersOf(ambient: Ambient): Timers {
+  const timers = byIncarnation.get(ambient.random) ?? { lastNumber: 0, byNumber: new Map(), warned: new Set() };
+  byIncarnation.set(ambient.random, timers);
+  return timers;
+}
+
+export const timerWithNumber = (ambient: Ambient, number: number): Timeout | undefined => timersOf(ambient).byNumber.get(number);
+
+/** A delay as Node interprets it: whole milliseconds from 1. Any other value counts as 1, and may cause a warning. */
+export function delayMillis(ambient: Ambient, given: unknown): number {
+  const millis = given === undefined ? 1 : Number(given);
+  if (millis >= 1 && millis <= MILLIS_MAX) return Math.trunc(millis);
+  const warn = (why: string, type: string): void => ambient.settings?.warn?.(`${millis} ${why}.\nTimeout duration was set to 1.`, type);
+  if (millis > MILLIS_MAX) warn('does not fit into a 32-bit signed integer', 'TimeoutOverflowWarning');
+  else if (!(millis >= 0) && nodeMajor >= WARNS_OF_ALL_SINCE) {
+    const [why, type] = millis < 0 ? ['is a negative number', 'TimeoutNegativeWarning'] : ['is not a number', 'TimeoutNaNWarning'];
+    const { warned } = timersOf(ambient);
+    if (!warned.has(type)) warn(why, type);
+    warned.add(type);
+  }
+  return 1;
+}
+
+/** Node 20 and current browsers have it, but not all TypeScript libraries for their versions declare it. */
+const DISPOSE: symbol = (Symbol as { dispose?: symbol }).dispose ?? Symbol.for('nodejs.dispose');
+
+/** Only processes of entry modules end when nothing is left to wait for, so `ref` and `unref` matter only there. */
+abstract class Handle {
+  protected pending: ProcessTimer | undefined;
+  #isHeld = true;
+
+  abstract close(): this;
+
+  protected begin(timer: ProcessTimer): void {
+    this.pending = timer;
+    if (!this.#isHeld) timer.keepsRunning?.(false);
+  }
+
+  ref(): this {
+    return Handle.#hold(this, true);
+  }
+
+  unref(): this {
+    return Handle.#hold(this, false);
+  }
+
+  /** Node accepts any receiver. */
+  static #hold<T extends Handle>(handle: T, isHeld: boolean): T {
+    if (!(#isHeld in handle)) return handle;
+    handle.#isHeld = isHeld;
+    handle.pending?.keepsRunning?.(isHeld);
+    return handle;
+  }
+
+  hasRef(): boolean {
+    return this.#isHeld;
+  }
+
+  get _destroyed(): boolean {
+    return this.pending === undefined;
+  }
+
+  /** Modules of Node that were loaded before the functions that clear were replaced still call the real ones, which end up here. */
+  set _destroyed(isDestroyed: boolean) {
+    if (isDestroyed) this.close();
+  }
+
+  [DISPOSE](): void {
+    this.close();
+  }
+}
+
+export class Timeout extends Handle {
+  _idleTimeout: number;
+  _repeat: number | null;
+  readonly #ambient: Ambient;
+  readonly #fire: (timer: Timeout) => void;
+  #number: number | undefined;
+  #isCleared = false;
+
+  constructor(ambient: Ambient, millis: number, repeats: boolean, fire: (timer: Timeout) => void) {
+    super();
+    this.#ambient = ambient;
+    this._idleTimeout = millis;
+    this._repeat = repeats ? millis : null;
+    this.#fire = fire;
+    this.#arm(millis * 1_000);
+  }
+
+  #arm(micros: number): void {
+    if (this.#number !== undefined) timersOf(this.#ambient).byNumber.set(this.#number, this);
+    this.begin(this.#ambient.after(micros, () => this.#run(), 'timers'));
+  }
+
+  #run(): void {
+    const [fired, startMicros] = [this.pending, this.#ambient.monotonicMicros()];
+    try {
+      this.#fire(this);
+    } finally {
+      // Otherwise the callback has cleared or refreshed it.
+      if (this.pending === fired) {
+        this.#forget();
+        // An interval counts from the start of its callback.
+        const spentMicros = this.#ambient.monotonicMicros() - startMicros;
+        if (this._repeat !== null && this._idleTimeout !== -1) this.#arm(Math.max(0, this._repeat * 1_000 - spentMicros));
+      }
+    }
+  }
+
+  #forget(): void {
+    this.pending?.cancel();
+    this.pending = undefined;
+    if (this.#number !== undefined) timersOf(this.#ambient).byNumber.delete(this.#number);
+  }
+
+  close(): this {
+    this.#isCleared = true;
+    this._idleTimeout = -1;
+    this.#forget();
+    return this;
+  }
+
+  /** Starts the wait again, even after the timer fired. As in Node, does nothing after it was cleared. */
+  refresh(): this {
+    if (this.#isCleared || this._idleTimeout < 0) return this;
+    this.pending?.cancel();
+    this.#arm(this._idleTimeout * 1_000);
+    return this;
+  }
+
+  get _onTimeout(): Callable | null {
+    return this.#isCleared ? null : (): void => this.#fire(this);
+  }
+
+  set _onTimeout(callback: null) {
+    if (callback === null) this.close();
+  }
+
+  /** A number that `clearTimeout` accepts. Every run has the same sequence. */
+  [Symbol.toPrimitive](): number {
+    if (this.#number === undefined) {
+      const timers = timersOf(this.#ambient);
+      this.#number = ++timers.lastNumber;
+      if (this.pending !== undefined) timers.byNumber.set(this.#number, this);
+    }
+    return this.#number;
+  }
+}
+
+export class Immediate extends Handle {
+  readonly _onImmediate: Callable;
+
+  constructor(ambient: Ambient, fire: (immediate: Immediate) => void) {
+    super();
+    this._onImmediate = (): void => {
+      this.close();
+      fire(this);
+    };
+    this.begin(ambient.after(0, this._onImmediate, 'check'));
+  }
+
+  close(): this {
+    this.pending?.cancel();
+    this.pending = undefined;
+    return this;
+  }
+
+  override hasRef(): boolean {
+    return this.pending !== undefined && super.hasRef();
+  }
+}
