@@ -156,7 +156,10 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
     Object.entries(OWN_VIEW).map(([api, view]): [string, Provided] => [api, ({ process }, call) => view(process, call)]),
   ),
   ...Object.fromEntries(
-    Object.entries(NONCES).map(([api, make]): [string, Provided] => [api, ({ process }, call) => make(call, (what) => refuse(process, what))]),
+    Object.entries(NONCES).map(([api, make]): [string, Provided] => [
+      api,
+      ({ process }, call) => make(call, (what) => refuse(process, what)),
+    ]),
   ),
   'tls.connect': (_own, { args }) => secureConnect(args),
   'http.request': request(({ http: agent }) => agent),

@@ -47,7 +47,12 @@ test('a power loss takes both, and both start again', async () => {
   const run = { ...draw(0, scenario, { faults }), chaosMicros: 3_000_000, faults: [{ id: 'crash/power-loss', label: 'loss', params }] };
   const { trace } = await runHere(run, { scenario, faults, record: true });
   const lives = trace.filter(({ node, body }) => node !== 'test' && ['boot', 'kill'].includes(body.type));
-  expect(lives.map(({ node, body }) => `${body.type} ${node}`).slice(2)).toEqual(['kill second', 'kill first', 'boot second', 'boot first']);
+  expect(lives.map(({ node, body }) => `${body.type} ${node}`).slice(2)).toEqual([
+    'kill second',
+    'kill first',
+    'boot second',
+    'boot first',
+  ]);
 });
 
 test('a program can signal another by its pid', async () => {

@@ -81,7 +81,9 @@ export class SimDisk {
 
   /** Creates the Disk port of one process. Throws Error while an earlier incarnation of its host has not ended. */
   attach(owner: Incarnation): Disk {
-    const earlier = this.#sessions.find(({ owner: other }) => other.node === owner.node && (other === owner || other.incarnation !== owner.incarnation));
+    const earlier = this.#sessions.find(
+      ({ owner: other }) => other.node === owner.node && (other === owner || other.incarnation !== owner.incarnation),
+    );
     if (earlier !== undefined) {
       const { node, incarnation } = earlier.owner;
       throw new Error(`disk ${this.#name} is in use by incarnation ${incarnation} of ${node}, which has not ended: call crash() first`);

@@ -78,7 +78,14 @@ function webKey({ ambient, receiver, args }: Call): unknown {
 
 /** For arguments from which no key is made here: throws Node's own error if they are wrong. */
 function unlessWrong({ args }: Call, make: (...given: never[]) => unknown): typeof NOT_PROVIDED {
-  loading(() => Reflect.apply(make, undefined, args.slice(0, 2).filter((one) => typeof one !== 'function')) as unknown);
+  loading(
+    () =>
+      Reflect.apply(
+        make,
+        undefined,
+        args.slice(0, 2).filter((one) => typeof one !== 'function'),
+      ) as unknown,
+  );
   return NOT_PROVIDED;
 }
 

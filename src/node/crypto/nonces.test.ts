@@ -36,7 +36,8 @@ const PROGRAMS: Readonly<Record<string, string>> = {
       const [a, b] = [create(), create()], [ofA, ofB] = [made(a.generateKeys()), b.generateKeys()];
       console.log(a.computeSecret(ofB).equals(b.computeSecret(ofA)), ofA.equals(ofB));
     }`,
-  'wrong arguments for new keys': "console.log(codeOf(() => crypto.generateKeyPairSync('rsa', {})), codeOf(() => crypto.generateKeySync('aes', { length: 5 })));",
+  'wrong arguments for new keys':
+    "console.log(codeOf(() => crypto.generateKeyPairSync('rsa', {})), codeOf(() => crypto.generateKeySync('aes', { length: 5 })));",
 };
 
 test.each(Object.entries(PROGRAMS))('as in Node: %s', (_name, program) => expectAsInNode(`${TOOLS} (async () => { ${program} })()`));
@@ -46,5 +47,7 @@ test('a signature that no seed can repeat is refused', async () => {
     const der = Buffer.concat([Buffer.from('30290201010418', 'hex'), Buffer.alloc(24, 1), Buffer.from('a00a06082a8648ce3d030101', 'hex')]);
     const key = { key: der, format: 'der', type: 'sec1' };
     console.log(codeOf(() => crypto.sign('sha256', data, key)), codeOf(() => crypto.createSign('sha256').sign(key)));`;
-  expect(await printed({ 'main.cjs': TOOLS + program })).toEqual(['ERR_FEATURE_UNAVAILABLE_ON_PLATFORM ERR_FEATURE_UNAVAILABLE_ON_PLATFORM']);
+  expect(await printed({ 'main.cjs': TOOLS + program })).toEqual([
+    'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM ERR_FEATURE_UNAVAILABLE_ON_PLATFORM',
+  ]);
 });

@@ -31,7 +31,9 @@ const nodes = ({ original, receiver, args, newTarget }: Call): unknown => throug
 
 function bytesOf(data: unknown = '', encoding?: unknown): Buffer {
   if (typeof data === 'string') return Buffer.from(data, encoding as BufferEncoding | undefined);
-  return Buffer.from(ArrayBuffer.isView(data) ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength) : new Uint8Array(data as ArrayBuffer));
+  return Buffer.from(
+    ArrayBuffer.isView(data) ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength) : new Uint8Array(data as ArrayBuffer),
+  );
 }
 
 function keyOf(given: KeyOptions, create: (given: never) => KeyObject): KeyObject {
@@ -55,7 +57,10 @@ function signature(random: Random, algorithm: unknown, data: Uint8Array, given: 
   if (type === 'rsa') {
     const { saltLength = constants.RSA_PSS_SALTLEN_MAX_SIGN } = given;
     const saltBytes = saltLength === constants.RSA_PSS_SALTLEN_DIGEST ? digestBytes(hash) : saltLength < 0 ? undefined : saltLength;
-    return crypto.privateEncrypt({ key, padding: constants.RSA_NO_PADDING }, pss(random, details?.modulusLength ?? 0, hash, data, saltBytes));
+    return crypto.privateEncrypt(
+      { key, padding: constants.RSA_NO_PADDING },
+      pss(random, details?.modulusLength ?? 0, hash, data, saltBytes),
+    );
   }
   const curve = type === 'ec' ? loading(() => curveOf(details?.namedCurve)) : undefined;
   if (curve === undefined) return NOT_PROVIDED;
@@ -92,7 +97,11 @@ function encrypted(random: Random, given: KeyOptions, data: Uint8Array): Buffer 
   const length = Math.ceil((key.asymmetricKeyDetails?.modulusLength ?? 0) / 8);
   const { padding = constants.RSA_PKCS1_OAEP_PADDING, oaepHash = 'sha1', oaepLabel } = given;
   const isOaep = padding === constants.RSA_PKCS1_OAEP_PADDING;
-  const padded = isOaep ? oaep(random, length, oaepHash, data, bytesOf(oaepLabel)) : data.length < length ? pkcs1(random, length, data) : data;
+  const padded = isOaep
+    ? oaep(random, length, oaepHash, data, bytesOf(oaepLabel))
+    : data.length < length
+      ? pkcs1(random, length, data)
+      : data;
   return unguarded(() => crypto.publicEncrypt({ key, padding: constants.RSA_NO_PADDING }, padded));
 }
 
