@@ -14,7 +14,7 @@ const forever = (): Promise<never> => new Promise(() => undefined);
 
 test('they share its disk, clock and name, and other machines do not', async () => {
   const seen = await resultOf(async (sim) => {
-    const look = () => [fs.existsSync('/tmp/note'), hostname(), Math.round(Number(process.hrtime()[0]) / 60)] as const;
+    const look = () => [fs.existsSync('/tmp/note'), hostname(), Math.round(process.hrtime()[0] / 60)] as const;
     const first = await sim.host('first', () => (fs.writeFileSync('/tmp/note', ''), look())).finished;
     const [second, other] = [await sim.host('second', look, { machine: 'first' }).finished, await sim.host('other', look).finished];
     return [second, other].map(([hasNote, name, minutes]) => [hasNote, name, Math.abs(minutes - first[2]) <= 1]);
@@ -27,7 +27,10 @@ test('they share its disk, clock and name, and other machines do not', async () 
 
 test('one that is killed leaves the other running, and the page cache intact', async () => {
   const seen = await resultOf(async (sim) => {
-    const first = sim.host('first', () => (fs.writeFileSync('/tmp/note', 'unsynced'), forever()));
+    const first = sim.host('first', () => {
+      fs.writeFileSync('/tmp/note', 'unsynced');
+      return forever();
+    });
     const second = sim.host('second', (host) => host.sleep(500).then(() => fs.readFileSync('/tmp/note', 'utf8')), { machine: 'first' });
     await sim.sleep(200);
     first.crash();

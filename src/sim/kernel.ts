@@ -13,18 +13,13 @@ import type { EventDetails, Host, Incarnation, Scheduled } from './host.js';
 import type { Ending, KernelOptions } from './kernel-options.js';
 import { Process, type QueuedEvent } from './process.js';
 import { dropSettled, inOrder, takeAt } from './ready-events.js';
+import { RealWork } from './real-work.js';
 import { type Chooser, chooserOf, redrawnChooserOf } from './schedule.js';
 import { runByMacrotasks, turnRealLoop } from './real-turns.js';
 import type { Steps } from './steps.js';
 import { type Judge, NO_FAULTS } from '../core/seams.js';
 
 export type { Ending, KernelOptions };
-
-/** Real work of a process, and what continues the process afterwards. */
-interface RealWork {
-  readonly owner: Process;
-  readonly begin: () => Promise<() => void>;
-}
 
 /** Names the events that end a process when nothing is left to wait for. */
 const IDLE = 'idle';
@@ -63,7 +58,7 @@ export class Kernel implements Host {
   readonly #onProgress: KernelOptions['onProgress'];
   readonly #explorer: Explorer | undefined;
   readonly #settled: (() => void) | undefined;
-  readonly #realWork: RealWork[] = [];
+  readonly #realWork = new RealWork();
   #now: Micros = 0;
   #sequence = 0;
   #events = 0;
@@ -246,14 +241,7 @@ export class Kernel implements Host {
    * in the order of the calls.
    */
   inRealTime<T>(owner: Process, work: () => Promise<T>): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const begin = (): Promise<() => void> =>
-        work().then(
-          (value) => () => resolve(value),
-          (error) => () => reject(error),
-        );
-      this.#realWork.push({ owner, begin });
-    });
+    return this.#realWork.add(owner, work);
   }
 
   /** Synchronous work within an event that may take long, such as compiling. Watchdogs treat it like the loading of a run. */
@@ -267,12 +255,10 @@ export class Kernel implements Host {
     }
   }
 
-  async #doRealWork(): Promise<void> {
-    const waiting = this.#realWork.splice(0);
+  #doRealWork(): Promise<void> {
     // Like the loading of a run, this may take long.
-    this.#onProgress?.(0, this.#now, waiting[0]?.owner.node ?? '');
-    const ends = await Promise.all(waiting.map(({ begin }) => begin()));
-    for (const [index, { owner }] of waiting.entries()) this.#schedule(this.#now, owner, 'real work', () => ends[index]?.());
+    this.#onProgress?.(0, this.#now, this.#realWork.waiting[0]?.owner.node ?? '');
+    return this.#realWork.run((owner, proceed) => void this.#schedule(this.#now, owner, 'real work', proceed));
   }
 
   /** Ends the run after the current event. */
@@ -296,7 +282,7 @@ export class Kernel implements Host {
           if (!isOver && this.current?.native !== undefined) return turnRealLoop(this, inMacrotask, turn);
           this.presences.switchTo(undefined);
           if (isOver || this.#ending !== undefined) resolve(this.#end());
-          else if (this.#realWork.length > 0) this.#doRealWork().then(() => inMacrotask(turn), reject);
+          else if (this.#realWork.waiting.length > 0) this.#doRealWork().then(() => inMacrotask(turn), reject);
           else inMacrotask(turn);
         } catch (error) {
           reject(error);
@@ -307,7 +293,7 @@ export class Kernel implements Host {
   }
 
   #turnInPlace(drain: () => void): boolean {
-    for (let i = 0; i < EVENTS_PER_TURN && this.#realWork.length === 0; i++) {
+    for (let i = 0; i < EVENTS_PER_TURN && this.#realWork.waiting.length === 0; i++) {
       if (!this.#step()) return true;
       drain();
       if (this.current?.native !== undefined) break;
@@ -325,7 +311,7 @@ export class Kernel implements Host {
     const settle = (): Promise<void> | undefined => {
       this.#settle();
       this.presences.switchTo(undefined);
-      return this.#realWork.length > 0 ? this.#doRealWork() : undefined;
+      return this.#realWork.waiting.length > 0 ? this.#doRealWork() : undefined;
     };
     runByMacrotasks(this, step, settle, reject);
   }
@@ -347,7 +333,7 @@ export class Kernel implements Host {
       this.judge.isHolding !== true &&
       !this.#ready.some(continues) &&
       !this.#queue.some(continues) &&
-      !this.#realWork.some(({ owner }) => owner === process)
+      !this.#realWork.waiting.some(({ owner }) => owner === process)
     );
   }
 

@@ -3,13 +3,14 @@
  */
 import type { GoalPredicate, RunnableScenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
-import type { Case, Caveat, FaultDraw, Run, Verdict } from '../core/run.js';
+import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { checkBudget, checkInput } from './check-input.js';
 import type { UncaughtHandler } from '../core/environment.js';
 import { FaultPlan } from './fault-plan.js';
+import { startOf } from './fault-start.js';
 import { type AmbientUse, Guard } from './guard.js';
 import { HostNames } from './host-names.js';
 import { HostControl } from './hosts.js';
@@ -136,7 +137,9 @@ export class Simulation<Parts> {
         this.#hosts.changed(node);
       },
     });
-    this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) => this.#startOf(fault));
+    this.#plan = new FaultPlan(this.#kernel, run.faults, options.faults, options.disabled, (fault) =>
+      startOf(fault, run, redraw, this.#now()),
+    );
     this.#kernel.judge = this.#plan;
     this.#kernel.calls = options.calls;
     this.#kernel.steps = this.#plan.watchSteps(options.onStep, scenario.environment?.callSite);
@@ -225,16 +228,6 @@ export class Simulation<Parts> {
   /** Zero while the kernel is being created. */
   #now(): Micros {
     return (this.#kernel as Kernel | undefined)?.now() ?? 0;
-  }
-
-  /** When a fault begins, from now on. Where later episodes are drawn anew, it is any time that is left of the chaos phase. */
-  #startOf({ label, params: { startMicros } }: FaultDraw): Micros {
-    const { redraw } = this.#options;
-    const now = this.#now();
-    if (redraw === undefined || now + startMicros <= redraw.afterMicros) return startMicros;
-    const least = Math.max(0, redraw.afterMicros + 1 - now);
-    const left = this.#case.chaosMicros - least;
-    return left <= 0 ? startMicros : least + randomOf(`${this.#case.seed}`).fork(`redraw/${redraw.nth}/${label}`).int(left);
   }
 
   #setUp(): void {

@@ -46,7 +46,7 @@ export function throughPool<T>(ambient: Ambient, micros: number, work: Promise<T
 const hasCallback = (args: readonly unknown[]): boolean => typeof args.at(-1) === 'function';
 
 /** A function with a callback, served by its synchronous counterpart. */
-function byCounterpart(moduleName: string, name: string, counterpart: string): Rule & { readonly serve: Serve } {
+function byCounterpart(moduleName: string, name: string, counterpart: string): Extract<Rule, { readonly kind: 'served' }> {
   return {
     kind: 'served',
     api: `${moduleName}.${name}`,
