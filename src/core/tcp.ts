@@ -75,6 +75,8 @@ export interface ListenOptions {
   readonly isV6Only?: boolean;
   /** SO_REUSEPORT: listeners that all have it share their port, and the seed picks one for each connection. */
   readonly isShared?: boolean;
+  /** For a worker of a cluster, which otherwise shares the port with the other workers. They get its connections in turn. */
+  readonly isExclusive?: boolean;
   readonly isSecure?: boolean;
 }
 

@@ -25,7 +25,6 @@ import { refusalOf, refuse } from './refusals.js';
 import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSocketTimeout } from './net/sockets.js';
 import { NONCES } from './crypto/nonces.js';
 import { ATOMICS } from './children/atomics.js';
-import { ownProcessOf } from './process/own-process.js';
 import { OWN_VIEW } from './process/own-view.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
@@ -108,7 +107,6 @@ function serves({ log, process }: NodeProcess, server: net.Server): () => void {
     server.prependListener('service-command', handles);
   }
   injectServiceFaults(process, server);
-  ownProcessOf(process)?.listens?.(server);
   return limitRequests(server);
 }
 

@@ -17,6 +17,12 @@ const ONE_ORDER: Readonly<Record<string, string>> = {
   'microtasks run between immediates': "setImmediate(() => Promise.resolve().then(note('microtask'))); setImmediate(note('immediate'));",
   'close callbacks follow the immediates of their turn':
     "fs.stat('.', () => { new MessageChannel().port1.close(note('close')); setImmediate(() => setImmediate(note('next turn'))); setImmediate(note('immediate')); });",
+  "a socket's close follows the immediates of its turn, and a lookup is no microtask": `const net = require('net');
+    const server = net.createServer((socket) => socket.once('data', () => { socket.on('close', note('close')).destroy(); setImmediate(note('immediate')); server.close(); }));
+    require('dns').promises.lookup('localhost').then(() => { console.log('address'); server.listen(0, '127.0.0.1', () => net.connect(server.address().port, '127.0.0.1').end('x')); });
+    (async () => { for (let step = 0; step < 20; step++) await null; console.log('microtasks'); })();`,
+  'a socket that nobody reads lets the process end': `const net = require('net'); process.on('exit', note('exit'));
+    const server = net.createServer((socket) => socket.end('unread', () => server.close())).listen(0, '127.0.0.1', () => net.connect(server.address().port, '127.0.0.1').end());`,
   'a loop of immediates lets a timer fire':
     "let turn = setImmediate(function next() { turn = setImmediate(next); }); setTimeout(() => note('timer')(clearImmediate(turn)), 20);",
   'loops on each clock end': `for (const now of [Date.now, () => +new Date(), () => performance.now(), () => Number(process.hrtime.bigint()) / 1e6, () => process.uptime() * 1e3]) {

@@ -1,12 +1,14 @@
 /** Hosts that share a machine. */
+import { once } from 'node:events';
 import fs from 'node:fs';
+import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
-import { resultOf } from './fixtures/result-of.js';
+import { codeOf, resultOf } from './fixtures/result-of.js';
 import { projectWith } from './loader/fixtures/projects.js';
 import { simulation } from './simulation.js';
 
@@ -83,4 +85,22 @@ test('a partition cuts off the whole machine, and cannot divide it', async () =>
     return client.finished;
   });
   expect(seen).toBe('timeout');
+});
+
+test('they share its address and ports, and reach each other on localhost', async () => {
+  const seen = await resultOf(async (sim) => {
+    sim.host('first', forever);
+    const serve = (port: number, address?: string) => () =>
+      once(createServer((_request, response) => response.end('served')).listen(port, address), 'listening');
+    await sim.host('local', serve(80, '127.0.0.1'), { machine: 'first' }).listening();
+    await sim.host('public', serve(81), { machine: 'first' }).listening();
+    const get = (url: string) => () => codeOf(fetch(url));
+    return Promise.all([
+      sim.host('near', get('http://localhost'), { machine: 'first' }).finished,
+      sim.host('far', get('http://first')).finished,
+      sim.host('by-name', get('http://public:81')).finished,
+      sim.host('late', () => codeOf(serve(81)()), { machine: 'first' }).finished,
+    ]);
+  });
+  expect(seen).toEqual(['no error', 'ECONNREFUSED', 'no error', 'EADDRINUSE']);
 });

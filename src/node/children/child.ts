@@ -114,9 +114,7 @@ export class ChildProcess extends EventEmitter {
     this.#hold = new Hold(running, 'ProcessWrap');
     up.open(running);
     if (options.cwd !== undefined && !own.files.existsSync(`${directory}/`)) {
-      process.nextTick(() =>
-        this.#exited(-constants.errno.ENOENT, null, systemError('ENOENT', `spawn ${NODE_PATH}`, '', { path: NODE_PATH })),
-      );
+      process.nextTick(() => this.#exited(-constants.errno.ENOENT, null, systemError('ENOENT', `spawn ${NODE_PATH}`)));
       return;
     }
     const sink = (input: Input | null, how: Stdio | undefined, parents: Sink): Sink =>

@@ -37,7 +37,7 @@ type Callback = (error: Error | null, ...results: never[]) => void;
 /** Returns 0, with which Node's native functions say that they have started. */
 function respond(process: RunningProcess, request: Request, outcome: () => Outcome): 0 {
   const context = new AsyncResource('SimulatedLookup');
-  process.ambient.after(0, () => context.runInAsyncScope(() => request.oncomplete(...outcome())));
+  process.ambient.after(0, () => context.runInAsyncScope(() => request.oncomplete(...outcome())), 'pool');
   return 0;
 }
 

@@ -5,9 +5,10 @@ import tls from 'node:tls';
 import { getSystemErrorMap } from 'node:util';
 import type { Call } from '../../core/ambient.js';
 import type { RunningProcess } from '../../core/environment.js';
-import type { TcpConnection, TcpListener, TcpPort } from '../../core/tcp.js';
+import type { ListenOptions, TcpConnection, TcpListener, TcpPort } from '../../core/tcp.js';
 import { NOT_PROVIDED } from '../../sim/guard.js';
 import { through } from '../../sim/guard/gate.js';
+import { ownProcessOf } from '../process/own-process.js';
 import { canonical, machineAt } from './addresses.js';
 import { errorNumber, normalized, override, type SocketAddress, socketAddress } from './internals.js';
 import { SocketHandle } from './socket-handle.js';
@@ -43,8 +44,8 @@ class ServerHandle {
   #release: (() => void) | undefined;
 
   /** Throws PortError `in-use`. */
-  constructor(process: RunningProcess, port: TcpPort, address: string, flags: number, isSecure: boolean) {
-    const options = { address, isSecure, isV6Only: (flags & IPV6_ONLY) !== 0, isShared: (flags & REUSE_PORT) !== 0 };
+  constructor(process: RunningProcess, port: TcpPort, address: string, flags: number, given: ListenOptions) {
+    const options = { ...given, address, isV6Only: (flags & IPV6_ONLY) !== 0, isShared: (flags & REUSE_PORT) !== 0 };
     const listener = process.tcp.listen(port, (connection) => this.#accept(connection, address === '::'), options);
     this.#process = process;
     this.#listener = listener;
@@ -85,7 +86,7 @@ class ServerHandle {
   }
 
   ref(): void {
-    this.#release ??= this.#process.hold();
+    this.#release ??= this.#process.hold('TCPServerWrap');
   }
 
   unref(): void {
@@ -103,10 +104,11 @@ function listenError(code: 'EADDRINUSE' | 'EADDRNOTAVAIL', address: string, port
 /** @param listening called when the server is about to say that it listens. What it returns is called when it no longer does. */
 export function listen(process: RunningProcess, call: Call, listening: () => () => void): unknown {
   const server = call.receiver as net.Server;
-  const [{ fd, handle, _handle }] = normalized<{ readonly fd?: unknown; readonly handle?: unknown; readonly _handle?: unknown }>(call.args);
+  const [{ fd, handle, _handle, exclusive }] = normalized<Readonly<Record<string, unknown>>>(call.args);
   // Descriptors and handles of the real machine.
   if ((typeof fd === 'number' && fd >= 0) || handle !== undefined || _handle !== undefined) return NOT_PROVIDED;
   if (server instanceof tls.Server) simulateTls(server);
+  const options = { isSecure: server instanceof tls.Server, isExclusive: exclusive === true };
   const setUp: SetUpHandle = (given, port, family, backlog, _fd, flags = 0) => {
     const isPath = port === -1;
     const address = given ?? '::';
@@ -115,12 +117,13 @@ export function listen(process: RunningProcess, call: Call, listening: () => () 
     if (!isPath && machineAt(process, canonical(address)) !== process.node) return fail('EADDRNOTAVAIL');
     let made: ServerHandle;
     try {
-      made = new ServerHandle(process, isPath ? address : port, isPath ? '' : canonical(address), flags, server instanceof tls.Server);
+      made = new ServerHandle(process, isPath ? address : port, isPath ? '' : canonical(address), flags, options);
     } catch {
       return fail('EADDRINUSE');
     }
     Reflect.set(server, '_handle', made);
     made.closed = listening();
+    if (!options.isExclusive) ownProcessOf(process)?.listens?.(server);
     nodesSetUp.call(server, address, port, given === null ? 6 : family, backlog);
   };
   override(server, '_listen2', setUp);

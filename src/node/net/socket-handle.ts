@@ -174,7 +174,7 @@ export class SocketHandle implements TcpHandler {
   /** As in libuv, a process waits for requests, and for referenced handles that read. */
   #updateHold(): void {
     const isActive = this.#isReferenced && this.#isReading && !this.#isOver;
-    if (isActive || this.#connecting !== undefined || this.#writing !== undefined) this.#release ??= this.process.hold();
+    if (isActive || this.#connecting !== undefined || this.#writing !== undefined) this.#release ??= this.process.hold('TCPSocketWrap');
     else {
       this.#release?.();
       this.#release = undefined;
@@ -358,7 +358,7 @@ export class SocketHandle implements TcpHandler {
       writing?.(REPORTS_CANCELLED ? systemError('ECANCELED', 'write') : null);
       closed?.();
     };
-    this.process.ambient.after(0, () => this.#context.runInAsyncScope(finish));
+    this.process.ambient.after(0, () => this.#context.runInAsyncScope(finish), 'close');
   }
 
   ref(): void {

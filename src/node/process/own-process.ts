@@ -78,7 +78,7 @@ export class OwnProcess {
   readonly finished: Promise<number>;
   /** Set when it has ended. */
   ending: { readonly code: number; readonly signal: NodeJS.Signals | undefined } | undefined;
-  /** Called for each server that begins to listen. */
+  /** Called for each server that begins to listen, unless it has the option `exclusive`. */
   listens: ((server: net.Server) => void) | undefined;
   #finish: (code: number) => void = () => undefined;
   #exitCode: number | undefined;

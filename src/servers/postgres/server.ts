@@ -100,10 +100,10 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
   const program = async (): Promise<void> => {
     const running = currentProcess('postgres()');
     running.failRunOnError();
-    const host = hosts.get(running.node) ?? {};
-    hosts.set(running.node, host);
+    const host = hosts.get(running.platform.node) ?? {};
+    hosts.set(running.platform.node, host);
     if (host.server === undefined || host.process?.names !== running.names) {
-      host.server = await openServer(running, schema, { directory, host: running.node, port });
+      host.server = await openServer(running, schema, { directory, host: running.platform.node, port });
     }
     host.process = running;
     const listener = net.createServer();

@@ -52,7 +52,7 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
     const process = currentProcess('redis()');
     const state = new RedisState(process, port, appendOnly === undefined ? undefined : new AppendOnlyFile(process, appendOnly));
     restore(state);
-    states.set(process.node, state);
+    states.set(process.platform.node, state);
     const server = net.createServer((socket) => {
       const session = new Session(
         state,

@@ -27,6 +27,10 @@ const WAITS_SHOWN = 5;
 interface Listening extends TcpListener, ListenOptions {
   readonly owner: Incarnation;
   readonly address: string;
+  /** The port that its program named, which may be 0. */
+  readonly asked: TcpPort;
+  /** The primary with whose other workers it shares the port. */
+  readonly cluster: Incarnation | undefined;
   readonly accept: (connection: TcpConnection) => TcpHandler;
 }
 
@@ -130,6 +134,8 @@ export class SimTcp implements Stacks {
     const listener = this.#listenerAt(client.remote);
     if (listener === undefined) return;
     const { listeners, ends } = this.#portsOf(client.remote.node);
+    // The turn of this worker comes again after all others.
+    if (listener.cluster !== undefined && listeners.delete(listener)) listeners.add(listener);
     const server = new End(this, listener.owner, client.remote, client.local);
     server.peer = client;
     client.peer = server;
@@ -162,9 +168,16 @@ export class SimTcp implements Stacks {
     const node = machineOf(owner);
     const { listeners } = this.#portsOf(node);
     const bound = { ...options, address: options.address ?? '::' };
+    const cluster = options.isExclusive === true ? undefined : owner.cluster;
+    const alike = [...listeners].filter(
+      (one) => cluster !== undefined && one.cluster === cluster && one.asked === asked && one.address === bound.address,
+    );
+    const joined = alike.find(({ port }) => !alike.some((one) => one.port === port && one.owner === owner));
     const listener: Listening = {
       ...bound,
-      port: this.#bind(node, asked, bound),
+      asked,
+      cluster,
+      port: joined?.port ?? this.#bind(node, asked, bound),
       owner,
       accept,
       close: () => void listeners.delete(listener),
@@ -191,7 +204,7 @@ export class SimTcp implements Stacks {
   #listenerAt({ node, port, address }: TcpAddress): Listening | undefined {
     const { listeners, random } = this.#portsOf(node);
     const found = [...listeners].filter((listener) => listener.port === port && covers(listener, address));
-    return found.length > 1 ? random.pick(found) : found[0];
+    return found.length > 1 && found[0]?.cluster === undefined ? random.pick(found) : found[0];
   }
 
   /** One attempt of the first two steps of the handshake. */
