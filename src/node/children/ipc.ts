@@ -2,7 +2,7 @@
 import type { EventEmitter } from 'node:events';
 import { deserialize, serialize } from 'node:v8';
 import type { RunningProcess } from '../../core/environment.js';
-import { stateError, wrongType } from '../fs/errors.js';
+import { stateError, typeError, wrongType } from '../fs/errors.js';
 import { refusalOf } from '../refusals.js';
 import { Hold, type Line } from './family.js';
 
@@ -61,7 +61,7 @@ export class ChannelEnd {
 
   #send(message: unknown, rest: readonly unknown[]): boolean {
     const callback = rest.find((one) => typeof one === 'function') as ((error: Error | null) => void) | undefined;
-    if (message === undefined) throw Object.assign(new TypeError('The "message" argument must be specified'), { code: 'ERR_MISSING_ARGS' });
+    if (message === undefined) throw typeError('ERR_MISSING_ARGS', 'The "message" argument must be specified');
     if (!SENDABLE.has(typeof message)) throw wrongType('message', 'one of type string, object, number, or boolean', message);
     if (typeof rest[0] === 'object' && rest[0] !== null) throw refusalOf(this.#running, 'send of a socket or server to another process');
     if (this.#target.connected !== true) {

@@ -5,7 +5,7 @@ import type { Writable } from 'node:stream';
 import nodes from 'node:worker_threads';
 import { SimulatedPort } from '../../sim/guard/channel.js';
 import { pathOf } from '../fs/arguments.js';
-import { wrongType } from '../fs/errors.js';
+import { typeError, wrongType } from '../fs/errors.js';
 import type { OwnProcess } from '../process/own-process.js';
 import { Input } from '../process/standard-streams.js';
 import { refusalOf } from '../refusals.js';
@@ -47,7 +47,7 @@ function mainOf({ running, launch }: OwnProcess, given: unknown, isCode: boolean
   const path = pathOf(given, 'filename');
   if (/^\.{0,2}\//.test(path)) return { path: posix.resolve(launch.surroundings.directory, path) };
   const message = `The worker script or module filename must be an absolute path or a relative path starting with './' or '../'. Received "${path}"`;
-  throw Object.assign(new TypeError(message), { code: 'ERR_WORKER_PATH' });
+  throw typeError('ERR_WORKER_PATH', message);
 }
 
 class SimulatedWorker extends EventEmitter {

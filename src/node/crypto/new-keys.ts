@@ -1,14 +1,19 @@
 /** The functions of `node:crypto` and Web Crypto that make keys. Each returns `NOT_PROVIDED` for other kinds. */
-import { createPublicKey, createSecretKey, generateKeyPairSync, generateKeySync, KeyObject, type webcrypto } from 'node:crypto';
+import crypto, { createPublicKey, createSecretKey, KeyObject, type webcrypto } from 'node:crypto';
 import type { Call } from '../../core/ambient.js';
 import { later } from '../../sim/guard/chance.js';
-import { loading, NOT_PROVIDED } from '../../sim/guard/gate.js';
+import { loading, NOT_PROVIDED, unwatched } from '../../sim/guard/gate.js';
 import { callbackOf } from '../fs/arguments.js';
 import { type KeyShape, privateKey } from './key-material.js';
 
 interface PairOptions extends KeyShape {
   readonly publicKeyEncoding?: never;
   readonly privateKeyEncoding?: { readonly cipher?: string };
+}
+
+interface Pair {
+  readonly publicKey: unknown;
+  readonly privateKey: unknown;
 }
 
 interface WebAlgorithm extends KeyShape {
@@ -28,7 +33,7 @@ const PUBLIC_USAGES: ReadonlySet<string> = new Set(['verify', 'encrypt', 'wrapKe
 /** Node warns when a key that is not extractable is read. */
 const madeFrom = new WeakMap<webcrypto.CryptoKey, KeyObject>();
 
-function pair({ ambient, args: [type, given] }: Call): { readonly publicKey: unknown; readonly privateKey: unknown } | undefined {
+function pair({ ambient, args: [type, given] }: Call): Pair | undefined {
   const options = (typeof given === 'object' && given !== null ? given : {}) as PairOptions;
   // An encrypted key has a salt that OpenSSL draws.
   const key =
@@ -42,11 +47,6 @@ function secret({ ambient, args: [type, options] }: Call): KeyObject | undefined
   const { length = 0 } = (options ?? {}) as { readonly length?: number };
   const isValid = type === 'aes' ? [128, 192, 256].includes(length) : type === 'hmac' && Number.isInteger(length) && length >= 8;
   return isValid ? createSecretKey(ambient.random.bytes(Math.floor(length / 8))) : undefined;
-}
-
-/** Calls the callback of a call with these results. */
-function calledBack({ ambient, args }: Call, results: readonly unknown[]): unknown {
-  return later(ambient, callbackOf(args.at(-1), 'callback'), null, ...results);
 }
 
 export const keyObjectOf = (key: webcrypto.CryptoKey): KeyObject => madeFrom.get(key) ?? KeyObject.from(key);
@@ -77,29 +77,22 @@ function webKey({ ambient, receiver, args }: Call): unknown {
 }
 
 /** For arguments from which no key is made here: throws Node's own error if they are wrong. */
-function unlessWrong({ args }: Call, make: (...given: never[]) => unknown): typeof NOT_PROVIDED {
-  loading(
-    () =>
-      Reflect.apply(
-        make,
-        undefined,
-        args.slice(0, 2).filter((one) => typeof one !== 'function'),
-      ) as unknown,
-  );
+function unlessWrong({ original, args }: Call): typeof NOT_PROVIDED {
+  unwatched(() => Reflect.apply(original, undefined, args));
   return NOT_PROVIDED;
+}
+
+/** The asynchronous form of a function that makes keys. */
+function inPool({ ambient, args }: Call, make: (...given: never[]) => object, resultsOf: (made: never) => readonly unknown[]): void {
+  const callback = callbackOf(args.at(-1), 'callback');
+  later(ambient, callback, null, ...resultsOf(Reflect.apply(make, undefined, args.slice(0, -1)) as never));
 }
 
 /** By the names under which the guard refuses them. */
 export const NEW_KEYS: Readonly<Record<string, (call: Call) => unknown>> = {
-  'crypto.generateKeyPairSync': (call) => pair(call) ?? unlessWrong(call, generateKeyPairSync),
-  'crypto.generateKeyPair': (call) => {
-    const made = pair(call);
-    return made === undefined ? unlessWrong(call, generateKeyPairSync) : calledBack(call, [made.publicKey, made.privateKey]);
-  },
-  'crypto.generateKeySync': (call) => secret(call) ?? unlessWrong(call, generateKeySync),
-  'crypto.generateKey': (call) => {
-    const made = secret(call);
-    return made === undefined ? unlessWrong(call, generateKeySync) : calledBack(call, [made]);
-  },
+  'crypto.generateKeyPairSync': (call) => pair(call) ?? unlessWrong(call),
+  'crypto.generateKeyPair': (call) => inPool(call, crypto.generateKeyPairSync, (made: Pair) => [made.publicKey, made.privateKey]),
+  'crypto.generateKeySync': (call) => secret(call) ?? unlessWrong(call),
+  'crypto.generateKey': (call) => inPool(call, crypto.generateKeySync, (made: KeyObject) => [made]),
   'crypto.subtle.generateKey': webKey,
 };

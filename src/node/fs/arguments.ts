@@ -53,7 +53,7 @@ export function optionsOf(value: unknown): Options {
   const options = typeof value === 'string' ? { encoding: value } : value;
   if (typeof options !== 'object') throw wrongType('options', 'of type string or an instance of Object', value);
   const { encoding, signal } = options as Options;
-  if (typeof encoding === 'string' && encoding !== '' && encoding !== 'buffer' && !Buffer.isEncoding(encoding)) {
+  if (Boolean(encoding) && encoding !== 'buffer' && !Buffer.isEncoding(encoding as string)) {
     throw wrongValue('encoding', encoding, 'is invalid encoding');
   }
   if (signal !== undefined && (typeof signal !== 'object' || signal === null || !('aborted' in signal))) {

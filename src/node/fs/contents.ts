@@ -53,11 +53,11 @@ const local = <T>(path: string, effect: () => T): Call<T> => ({ request: { opera
 /** The position in a file, or undefined for the current one. */
 function positionOf(value: unknown): number | undefined {
   if (value === undefined || value === null) return undefined;
-  const position = typeof value === 'bigint' ? Number(value) : integer(value, 'position', -1);
+  const position = integer(typeof value === 'bigint' ? Number(value) : value, 'position', -1);
   return position < 0 ? undefined : position;
 }
 
-function checkSignal({ signal }: Options): void {
+export function checkSignal({ signal }: Options): void {
   const aborted = signal as AbortSignal | undefined; // optionsOf has checked it
   if (aborted?.aborted === true) throw new AbortError(aborted);
 }

@@ -1,38 +1,52 @@
 /** Node's `Dir`: the entries of a directory, one by one. They are those of the moment when it was opened. */
 import type { Dirent } from 'node:fs';
+import { promisify } from 'node:util';
 import { type Callback, callbackOf } from './arguments.js';
-import { stateError } from './errors.js';
+import { stateError, typeError } from './errors.js';
 
 const closedError = (): Error => stateError('ERR_DIR_CLOSED', 'Directory handle was closed');
 
 export class Dir {
-  readonly path: string;
+  readonly #path: string;
   readonly #entries: Dirent[];
   #closed = false;
+  /** Asynchronous reads that have not called back. */
+  #reads = 0;
 
-  constructor(path: string, entries: readonly Dirent[]) {
-    this.path = path;
+  constructor(path: string | undefined, entries: readonly Dirent[]) {
+    if (path === undefined) throw typeError('ERR_MISSING_ARGS', 'The "handle" argument must be specified');
+    this.#path = path;
     this.#entries = [...entries];
+  }
+
+  get path(): string {
+    if (#path in this) return this.#path;
+    throw typeError('ERR_INVALID_THIS', 'Value of "this" must be of type Dir');
   }
 
   read(): Promise<Dirent | null>;
   read(callback: Callback): void;
-  read(callback?: Callback): Promise<Dirent | null> | void {
-    if (callback === undefined) return new Promise((resolve) => resolve(this.readSync()));
+  read(callback?: Callback): Promise<unknown> | void {
+    if (callback === undefined) return promisify((done: Callback) => this.read(done))();
+    if (this.#closed) throw closedError();
     callbackOf(callback, 'callback');
-    const entry = this.readSync();
-    process.nextTick(() => callback(null, entry));
+    const entry = this.#entries.shift() ?? null;
+    this.#reads++;
+    process.nextTick(() => {
+      this.#reads--;
+      callback(null, entry);
+    });
   }
 
   readSync(): Dirent | null {
-    if (this.#closed) throw closedError();
+    this.#checkSync();
     return this.#entries.shift() ?? null;
   }
 
   close(): Promise<void>;
   close(callback: Callback): void;
-  close(callback?: Callback): Promise<void> | void {
-    if (callback === undefined) return new Promise((resolve) => resolve(this.closeSync()));
+  close(callback?: Callback): Promise<unknown> | void {
+    if (callback === undefined) return promisify((done: Callback) => this.close(done))();
     callbackOf(callback, 'callback');
     const error = this.#closed ? closedError() : null;
     this.#closed = true;
@@ -40,7 +54,7 @@ export class Dir {
   }
 
   closeSync(): void {
-    if (this.#closed) throw closedError();
+    this.#checkSync();
     this.#closed = true;
   }
 
@@ -54,5 +68,22 @@ export class Dir {
 
   [Symbol.asyncIterator](): AsyncGenerator<Dirent, void> {
     return this.entries();
+  }
+
+  [Symbol.dispose](): void {
+    if (!this.#closed) this.closeSync();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#closed) await this.close();
+  }
+
+  #checkSync(): void {
+    if (this.#closed) throw closedError();
+    if (this.#reads === 0) return;
+    throw stateError(
+      'ERR_DIR_CONCURRENT_OPERATION',
+      'Cannot do synchronous work on directory handle with concurrent asynchronous operations',
+    );
   }
 }

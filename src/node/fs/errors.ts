@@ -42,6 +42,8 @@ function coded<T extends Error>(error: T, code: string): T & { code: string } {
   const { name } = error;
   const stack = error.stack?.replace(name, `${name} [${code}]`);
   Object.defineProperty(error, 'stack', { value: stack, configurable: true, writable: true });
+  const toString = (): string => `${name} [${code}]: ${error.message}`;
+  Object.defineProperty(error, 'toString', { value: toString, configurable: true, writable: true });
   return Object.assign(error, { code });
 }
 
@@ -72,6 +74,8 @@ export function outOfRange(name: string, range: string, value: number | bigint):
 }
 
 export const stateError = (code: string, message: string): Error => coded(new Error(message), code);
+
+export const typeError = (code: string, message: string): TypeError => coded(new TypeError(message), code);
 
 export class AbortError extends Error {
   override readonly name = 'AbortError';

@@ -47,9 +47,11 @@ export class Forms {
     };
   }
 
-  withCallback(steps: StepsFunction): Func {
+  /** @param name of the callback in Node's message */
+  withCallback(steps: StepsFunction, name?: string): Func {
     return (...given) => {
       const { args, callback } = splitCallback(given);
+      if (callback === undefined) missing(steps(...args), name);
       this.#submit(steps(...args), callback, (value) => (value === undefined ? [] : [value]));
     };
   }
@@ -98,6 +100,16 @@ export class Forms {
       },
     });
   }
+}
+
+/** Throws for a call without its callback. Node reports a wrong number before that. No system call is made. */
+function missing(steps: Steps<unknown>, name: string | undefined): void {
+  try {
+    steps.next();
+  } catch (error) {
+    if (error instanceof Error && /"(?:fd|uid|gid|len|mode)"/.test(error.message)) throw error;
+  }
+  callbackOf(undefined, name);
 }
 
 const withPromisified = (form: Func, asPromise: Func): Func => Object.defineProperty(form, promisify.custom, { value: asPromise });

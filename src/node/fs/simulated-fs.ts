@@ -8,8 +8,8 @@ import type { Clock, Disk, Micros } from '../../core/ports.js';
 import { Session } from '../../sim/disk/session.js';
 import { SystemCalls } from '../../sim/disk/system-calls.js';
 import { UsageError } from '../../core/usage-error.js';
-import { bytesOf, dataOf, descriptor, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
-import { appending, type Context, contentFunctions, UMASK } from './contents.js';
+import { bufferOf, bytesOf, dataOf, descriptor, integer, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
+import { appending, checkSignal, type Context, contentFunctions, UMASK } from './contents.js';
 import { copyFunctions } from './copies.js';
 import { Dir } from './directory.js';
 import { stateError } from './errors.js';
@@ -71,7 +71,9 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
 
   function* opendir(path: unknown, options?: unknown): Steps<Dir> {
     const name = pathOf(path);
-    if (optionsOf(options).recursive === true) {
+    const { recursive, bufferSize = 1 } = optionsOf(options);
+    integer(bufferSize, 'options.bufferSize', 1, 2 ** 32 - 1);
+    if (recursive === true) {
       return new Dir(name, (yield* names.readdir(name, { recursive: true, withFileTypes: true })) as nodeFs.Dirent[]); // as its options say
     }
     const entries = yield* names.listed(name, 'opendir');
@@ -99,7 +101,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
   const promises: Record<string, unknown> = { ...refusals.promises };
   for (const functions of [onPaths, onDescriptors]) {
     for (const [name, steps] of Object.entries(functions)) {
-      fs[name] = forms.withCallback(steps);
+      fs[name] = forms.withCallback(steps, name === 'opendir' ? 'callback' : 'cb');
       fs[`${name}Sync`] = forms.immediate(steps);
       if (functions === onPaths) promises[name] = forms.withPromise(steps);
     }
@@ -117,7 +119,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
   Object.assign(fs, {
     read: forms.transfer('bytesRead', readTransfer, contents.read),
     readSync: forms.immediate((fd, ...args) => {
-      const { bytes, position } = readTransfer(args);
+      const { bytes, position } = readTransfer([bufferOf(args[0]), ...args.slice(1)]);
       return contents.read(descriptor(fd), bytes, position);
     }),
     write: forms.transfer('bytesWritten', writeTransfer, contents.write),
@@ -165,9 +167,11 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     const given = typeof target === 'number';
     const fd = given ? target : await forms.run(open(target, flag, mode));
     try {
+      checkSignal({ signal });
       for await (const piece of data) {
         await forms.run(writeFile(fd, ArrayBuffer.isView(piece) ? bytesOf(piece) : piece, { encoding, signal }));
       }
+      checkSignal({ signal });
       if (flush === true) await forms.run(fsync(fd));
     } finally {
       if (!given) await forms.run(close(fd));

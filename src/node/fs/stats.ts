@@ -40,6 +40,8 @@ export function statsOf(status: Status, bigint = false): Stats {
   // Newer versions of Node warn of the constructor.
   const stats = Object.assign(Object.create(Stats.prototype) as Stats, fieldsOf(status));
   for (const [name, micros] of times) Object.assign(stats, { [`${name}Ms`]: micros / 1_000 });
+  // They also make the dates when these are first read.
+  if ('atime' in stats) return stats;
   for (const [name, micros] of times) Object.assign(stats, { [name]: new Date(Math.round(micros / 1_000)) });
   return stats;
 }

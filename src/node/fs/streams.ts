@@ -2,7 +2,8 @@
 import * as fs from 'node:fs';
 import { unguarded } from '../../sim/guard/gate.js';
 import type { FileHandle } from './file-handle.js';
-import type { Options } from './arguments.js';
+import { type Options, optionsOf } from './arguments.js';
+import { stateError } from './errors.js';
 
 type StreamFunctions = Pick<typeof fs, 'open' | 'read' | 'write' | 'writev' | 'close' | 'fsync'>;
 
@@ -19,13 +20,18 @@ export function streamsOver(functions: StreamFunctions, handleOf: (value: unknow
   const over = (Base: StreamConstructor): StreamConstructor => {
     function Stream(this: unknown, path: unknown, given?: unknown): unknown {
       if (!(this instanceof Stream)) return new (Stream as unknown as StreamConstructor)(path, given);
-      const options: Options = typeof given === 'string' ? { encoding: given } : ((given ?? {}) as Options); // Node checks it
+      const options = optionsOf(given);
       const handle = handleOf(options.fd);
       if (handle === undefined) {
         construct(Base, this, path, { ...options, fs: options.fs ?? functions });
         return undefined;
       }
-      const own = { ...functions, close: (_fd: number, done: (error?: Error | null) => void) => closeHandle(handle, done) };
+      if (options.fs !== undefined) throw stateError('ERR_METHOD_NOT_IMPLEMENTED', 'The FileHandle with fs method is not implemented');
+      const own = {
+        ...functions,
+        read: readOf(handle),
+        close: (_fd: number, done: (error?: Error | null) => void) => closeHandle(handle, done),
+      };
       construct(Base, this, path, { ...options, fd: handle.fd, fs: own });
       handle.on('close', () => (this as fs.ReadStream).close());
       return undefined;
@@ -44,6 +50,17 @@ export function streamsOver(functions: StreamFunctions, handleOf: (value: unknow
 /** The guard refuses Node's constructors to simulated programs. With functions of their own, these streams touch no real file. */
 const construct = (Base: StreamConstructor, stream: unknown, path: unknown, options: Options): void =>
   unguarded(() => void Reflect.apply(Base, stream, [path, options]));
+
+/** Programs may replace `read` of a handle. */
+const readOf =
+  (handle: FileHandle) =>
+  (_fd: number, ...args: unknown[]): void => {
+    const done = args.pop() as (error: unknown, count: number, buffer: unknown) => void;
+    handle.read(...args).then(
+      ({ bytesRead, buffer }) => process.nextTick(done, null, bytesRead, buffer),
+      (error: unknown) => process.nextTick(done, error, 0, args[0]),
+    );
+  };
 
 function closeHandle(handle: FileHandle, done: (error?: Error | null) => void): void {
   handle.close().then(

@@ -19,7 +19,7 @@ const isOptions = (value: unknown): value is Options | null =>
 export function readTransfer([first, second, third, fourth]: readonly unknown[]): Transfer {
   const alone = first === undefined || isOptions(first);
   const options = alone ? first : isOptions(second) ? second : undefined;
-  const buffer = alone ? (options?.buffer ?? Buffer.alloc(BUFFER_BYTES)) : first;
+  const buffer = alone ? (options?.buffer === undefined ? Buffer.alloc(BUFFER_BYTES) : options.buffer) : first;
   const all = bytesOf(bufferOf(buffer));
   const given = alone || isOptions(second) ? options : { offset: second, length: third, position: fourth };
   const offset = integer(given?.offset ?? 0, 'offset', 0);

@@ -7,7 +7,7 @@ import type { Session } from '../../sim/disk/session.js';
 import { type Change, watchAt } from '../../sim/disk/changes.js';
 import { boolean, callbackOf, encoded, integer, objectOf, type Options, optionsOf, pathOf } from './arguments.js';
 import type { Context } from './contents.js';
-import { AbortError, isSystemCode, systemError } from './errors.js';
+import { AbortError, isSystemCode, systemError, wrongValue } from './errors.js';
 import { codeOf } from './names.js';
 import { statsOf } from './stats.js';
 
@@ -68,6 +68,7 @@ const differ = (one: Stats, other: Stats): boolean =>
 
 class StatWatcher extends EventEmitter {
   readonly #timer: NodeJS.Timeout;
+  #isStopped = false;
 
   constructor({ stat }: WatchContext, path: string, { interval = POLL_MILLIS, persistent = true, bigint }: Options) {
     super();
@@ -89,6 +90,8 @@ class StatWatcher extends EventEmitter {
   }
 
   stop(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     clearInterval(this.#timer);
     process.nextTick(() => this.emit('stop'));
   }
@@ -144,6 +147,9 @@ export function watchFunctions(context: WatchContext): Readonly<Record<'watch' |
     const options = optionsOf(objectOf(given));
     const signal = options.signal as AbortSignal | undefined; // optionsOf has checked it
     if (signal?.aborted === true) throw new AbortError(signal);
+    const { maxQueue = 1, overflow = 'ignore' } = options;
+    integer(maxQueue, 'options.maxQueue');
+    if (overflow !== 'ignore' && overflow !== 'error') throw wrongValue('options.overflow', overflow, "must be one of: 'ignore', 'error'");
     const watcher = new FSWatcher(context, pathOf(path, 'filename'), options);
     try {
       for await (const [eventType, filename] of on(watcher, 'change', { signal }) as AsyncIterable<unknown[]>)

@@ -8,6 +8,7 @@ import { foundationdb } from '../foundationdb.js';
 import type { Agents } from '../http/http.js';
 import { pathsFrom, urlsFrom } from './own-paths.js';
 import { loading } from '../../sim/guard/gate.js';
+import { asyncHooksModule } from '../process/own-hooks.js';
 import type { Patches } from '../process/patches.js';
 import type { OwnProcess } from '../process/own-process.js';
 
@@ -56,6 +57,7 @@ export function builtinModules({ process, files, agents, running, patches, child
     http: () => copyWith('http', agentOf(agents, 'http')),
     https: () => copyWith('https', agentOf(agents, 'https')),
     ...children,
+    async_hooks: () => asyncHooksModule(running),
     diagnostics_channel: () => patches.channels.module(),
     fs: () => files,
     'fs/promises': () => files.promises,

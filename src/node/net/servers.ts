@@ -82,6 +82,8 @@ class ServerHandle {
   close(): void {
     this.#listener.close();
     this.closed?.();
+    // As in libuv, closing takes a turn of the loop.
+    this.#process.ambient.after(0, () => undefined, 'close');
     this.unref();
   }
 

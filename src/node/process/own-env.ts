@@ -1,9 +1,9 @@
 /** `process.env` of one process: its values are strings, and `TZ` sets its time zone. */
+import { typeError } from '../fs/errors.js';
 
 export type Env = Record<string, string | undefined>;
 
-const wrongDescriptor = (why: string): TypeError =>
-  Object.assign(new TypeError(`'process.env' ${why} descriptor`), { code: 'ERR_INVALID_OBJECT_DEFINE_PROPERTY' });
+const wrongDescriptor = (why: string): TypeError => typeError('ERR_INVALID_OBJECT_DEFINE_PROPERTY', `'process.env' ${why} descriptor`);
 
 /** Throws a TypeError for a symbol, as Node does. */
 const asString = (value: unknown): string => ''.concat(value as string);

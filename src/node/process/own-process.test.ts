@@ -29,6 +29,12 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     near(new PerformanceMark('a').startTime, now), near(process.uptime() * 1000, now), near(performance.timeOrigin + now, Date.now()), now < 30000);`,
   'active resources are listed':
     'const timer = setTimeout(log, 9); setImmediate(() => {}); log(process.getActiveResourcesInfo().filter((name) => /^[TI]/.test(name)).sort()); clearTimeout(timer);',
+  'async hooks see only their own process': `const hooks = require('async_hooks'); const types = new Map(); const thread = new (require('worker_threads').Worker)("new (require('async_hooks').AsyncResource)('FOREIGN')", { eval: true });
+    hooks.createHook({ init: (id, type) => /^(OWN|FOREIGN)$/.test(type) && types.set(id, type), destroy: (id) => types.has(id) && fs.writeSync(1, 'destroyed\\n') }).enable();
+    new hooks.AsyncResource('OWN').emitDestroy(); thread.on('exit', () => log(...types.values()));`,
+  'directories, reads and aborted writes fail with the codes of Node': `const dir = fs.opendirSync('.'); dir.read(); const fd = fs.openSync(__filename); const stop = new AbortController();
+    log(codeOf(() => dir.closeSync()), codeOf(() => fs.readSync(fd, Buffer.alloc(1), 0, 1, 2n ** 63n)), fs.readSync(fd, Buffer.alloc(1), 0, 1, 2 ** 50), codeOf(() => fs.createReadStream('a', 1)));
+    dir.close(); fs.promises.writeFile('a', 'x', { signal: stop.signal }).catch((error) => log(error.code)); stop.abort();`,
   'a handler of errors may exit':
     "process.on('exit', log).on('uncaughtException', () => process.exit(0)); setTimeout(() => { throw new Error('handled'); });",
   'exit may be called again while it exits':

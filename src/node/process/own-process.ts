@@ -8,7 +8,7 @@ import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { zoneNamed } from '../../sim/guard/zones.js';
 import { integer, modeOf } from '../fs/arguments.js';
-import { stateError, systemError, wrongType } from '../fs/errors.js';
+import { stateError, systemError, typeError, wrongType } from '../fs/errors.js';
 import { filesOf, type Surroundings } from '../fs/files.js';
 import { codeOf } from '../fs/names.js';
 import { refusalOf } from '../refusals.js';
@@ -55,7 +55,7 @@ export interface Launch {
 export function signalNamed(given: unknown): NodeJS.Signals | 0 {
   const found = Object.entries(constants.signals).find(([name, number]) => given === name || given === number);
   if (found !== undefined || given === 0) return (found?.[0] ?? 0) as NodeJS.Signals | 0;
-  throw Object.assign(new TypeError(`Unknown signal: ${String(given)}`), { code: 'ERR_UNKNOWN_SIGNAL' });
+  throw typeError('ERR_UNKNOWN_SIGNAL', `Unknown signal: ${String(given)}`);
 }
 
 const owners = new Attached<RunningProcess, OwnProcess>();
@@ -290,7 +290,7 @@ export class OwnProcess {
 
   #mainThreadOnly(what: string): Surroundings {
     if (this.launch.isThread !== true) return this.launch.surroundings;
-    throw Object.assign(new TypeError(`${what} is not supported in workers`), { code: 'ERR_WORKER_UNSUPPORTED_OPERATION' });
+    throw typeError('ERR_WORKER_UNSUPPORTED_OPERATION', `${what} is not supported in workers`);
   }
 
   #changeDirectory(directory: unknown): void {

@@ -5,6 +5,7 @@
  * Errors: `PortError` with a DiskErrorCode, or `PathError`.
  */
 import type { Micros, Random } from '../../core/ports.js';
+import { WALL_EPOCH_MICROS } from '../clock.js';
 import { type Attributes, USER } from './attributes.js';
 import { readWith, syncWith, writeWith } from './effects.js';
 import { SimulatedFile } from './file.js';
@@ -121,7 +122,7 @@ export class SystemCalls {
     const from = offset ?? this.#opened.get(descriptor)?.position ?? 0;
     const path = this.#pathOf(descriptor);
     return {
-      request: { operation: 'read', path, offset: from, length, refusal: outOfRange(path, from, length) },
+      request: { operation: 'read', path, offset: from, length, refusal: outOfRange(path, Math.min(from, 0), length) },
       effect: (verdict, damaged) => {
         const opened = this.#at(descriptor);
         const { file, flags } = opened;
@@ -400,14 +401,13 @@ export class SystemCalls {
     return inode;
   }
 
-  /** Those of files that the Disk port created begin when they are first needed. */
+  /** Files of the project, installed ones and those of the Disk port date from the beginning of the run. */
   #attributesOf(inode: Inode): Attributes {
-    inode.attributes ??= this.#newAttributes(inode.kind === 'file' ? 0o644 : 0o755, undefined);
+    inode.attributes ??= this.#newAttributes(inode.kind === 'file' ? 0o644 : 0o755, undefined, WALL_EPOCH_MICROS);
     return inode.attributes;
   }
 
-  #newAttributes(permissions: number, target: string | undefined): Attributes {
-    const now = this.#wallMicros();
+  #newAttributes(permissions: number, target: string | undefined, now: Micros = this.#wallMicros()): Attributes {
     const number = this.#session.device.tree.nextNumber();
     return { number, permissions, user: USER, group: USER, accessed: now, modified: now, changed: now, created: now, target };
   }

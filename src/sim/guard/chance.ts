@@ -83,7 +83,7 @@ const NODE_INTEGER_RANGE_MAX = 2 ** 48 - 1;
 
 /** Calls back as the thread pool does, after work that takes about this time. */
 export function afterWork(ambient: Ambient, micros: number, callback: unknown, ...results: unknown[]): void {
-  const context = asyncContext();
+  const context = asyncContext('SimulatedWork');
   const call = (): unknown => Reflect.apply(callback as Callable, undefined, results);
   ambient.after(micros, () => (context === undefined ? call() : context.runInAsyncScope(call, undefined)), 'pool');
 }

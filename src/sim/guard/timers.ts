@@ -15,10 +15,10 @@ type AsyncResource = new (type: string) => AsyncContext;
 let resource: AsyncResource | null | undefined;
 
 /** What `AsyncLocalStorage` has now, for a callback that runs later. Undefined where the platform has none. */
-export function asyncContext(): AsyncContext | undefined {
+export function asyncContext(type: string): AsyncContext | undefined {
   // Looked up once, because every timer needs it.
   if (resource === undefined) resource = (memberOf(builtin('async_hooks'), 'AsyncResource') as AsyncResource | undefined) ?? null;
-  return resource === null ? undefined : new resource('SimulatedTimer');
+  return resource === null ? undefined : new resource(type);
 }
 
 type Start = (ambient: Ambient, delay: unknown, fire: (handle: object) => void) => Timeout | Immediate;
@@ -37,7 +37,7 @@ function startTimer(api: string, start: Start): Rule {
     serve: ({ ambient, args }) => {
       const callback = args[0] as Callable;
       const given = args.slice(start === immediate ? 1 : 2);
-      const context = asyncContext();
+      const context = asyncContext(start === immediate ? 'Immediate' : 'Timeout');
       return start(ambient, args[1], (handle) => {
         if (context === undefined) Reflect.apply(callback, handle, given);
         else context.runInAsyncScope(callback, handle, ...given);
