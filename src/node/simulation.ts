@@ -3,10 +3,12 @@ import type { SimulationOptions, SimulationProgram } from '../simulation/sim.js'
 import { type Simulation, simulation as withoutNode } from '../simulation/simulation.js';
 import { nodeEnvironment } from './environment.js';
 import { fileOfCaller } from './loader/entry-file.js';
+import { checkNode } from './probes.js';
 
 export function simulation(name: string, program: SimulationProgram): Simulation;
 export function simulation(name: string, options: SimulationOptions, program: SimulationProgram): Simulation;
 export function simulation(name: string, first: SimulationOptions | SimulationProgram, second?: SimulationProgram): Simulation {
+  checkNode();
   const made = second === undefined ? withoutNode(name, first as SimulationProgram) : withoutNode(name, first as SimulationOptions, second);
   const declaredIn = fileOfCaller(simulation);
   // Assigned, because a copy would lose what the first run finds out.

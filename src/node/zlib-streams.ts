@@ -17,7 +17,7 @@ const handleOf = (stream: object): ZlibHandle | null => (stream as { readonly _h
 let answered: ((this: ZlibHandle) => void) | undefined;
 
 /** Node's function that takes the result of a write. Every native stream gets it when it is made. */
-function nodesAnswer(): (this: ZlibHandle) => void {
+export function nodesCallback(): (this: ZlibHandle) => void {
   const prototype = Object.getPrototypeOf(handleOf(zlib.createGzip())) as ZlibHandle;
   const { init } = prototype;
   let found: unknown;
@@ -38,7 +38,7 @@ function nodesAnswer(): (this: ZlibHandle) => void {
 export function computeHere(process: RunningProcess, stream: object): void {
   const handle = handleOf(stream);
   if (handle === null || Object.hasOwn(handle, 'write')) return;
-  const answer = (answered ??= unguarded(nodesAnswer));
+  const answer = (answered ??= unguarded(nodesCallback));
   handle.write = (...args) => {
     handle.writeSync(...args);
     // The fourth argument is the length of the input.

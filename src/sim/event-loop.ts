@@ -177,7 +177,7 @@ export class EventLoop implements Loop {
       this.#waiting.push(event);
       return false;
     }
-    if (event.phase === 'timers' && this.timers.holds(event, this.#kernel.now(), this.#releaseTimers)) return false;
+    if (event.phase === 'timers' && this.#holdsTimer(event)) return false;
     if (beginsCheck) this.#checkAt = undefined;
     if (beginsCheck || (event.phase === 'close' && this.#phase !== 'close' && this.#checkAt === undefined)) this.#turn++;
     // The main script is followed by timers, as close callbacks are.
@@ -185,8 +185,11 @@ export class EventLoop implements Loop {
     return true;
   }
 
-  readonly #releaseTimers = (at: Micros, release: () => readonly QueuedEvent[]): void =>
-    this.#kernel.at(at, this.#process, LATE_TIMER, () => this.#kernel.makeReady(release()));
+  #holdsTimer(event: QueuedEvent): boolean {
+    return this.timers.holds(event, this.#kernel.now(), (at, release) =>
+      this.#kernel.at(at, this.#process, LATE_TIMER, () => this.#kernel.makeReady(release())),
+    );
+  }
 
   polls(): void {
     this.#enter('poll');

@@ -296,12 +296,13 @@ export class Machine {
       present: (make) => kernel.presences.add(process, make),
       onIdle: (callback) => {
         let idleAtStep = -1;
-        process.idle = () => {
+        const idle = (): void => {
           if (!kernel.isIdle(process)) return;
           const isAgain = idleAtStep === process.steps - 1;
           idleAtStep = process.steps;
           callback(isAgain);
         };
+        process.idle = idle;
       },
       turnsRealLoop: (watch, endRun) => {
         process.native = watch;

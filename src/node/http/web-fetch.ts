@@ -101,7 +101,7 @@ const RESETS: readonly (readonly [declaration: string, reset: string])[] = [
 const RUNS_MAX = 1_000;
 
 /** The source of undici as it is in this version of Node. */
-function nodesSource(): string {
+export function nodesSource(): string {
   const { binding } = process as unknown as { binding(name: 'natives'): Readonly<Record<string, string>> };
   const source = binding('natives')['internal/deps/undici/undici'];
   if (source === undefined) throw new Error(`Node ${process.version} does not contain its source of fetch; use node:http`);

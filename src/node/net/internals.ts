@@ -33,6 +33,8 @@ const KEYS = {
   reinitialize: symbolOf(net.Socket.prototype, 'kReinitializeHandle'),
 };
 
+export const hasAllKeys = (): boolean => !Object.values(KEYS).includes(undefined);
+
 export const keyOf = (name: keyof typeof KEYS): symbol => KEYS[name] ?? changedInNode(`the field '${name}' of its sockets`);
 
 const ERROR_NUMBERS = new Map([...getSystemErrorMap()].map(([number, [name]]) => [name, number]));

@@ -77,15 +77,6 @@ abstract class Handle {
     return this.#isHeld;
   }
 
-  get _destroyed(): boolean {
-    return this.pending === undefined;
-  }
-
-  /** Modules of Node that were loaded before the functions that clear were replaced still call the real ones, which end up here. */
-  set _destroyed(isDestroyed: boolean) {
-    if (isDestroyed) this.close();
-  }
-
   [DISPOSE](): void {
     this.close();
   }
@@ -149,6 +140,11 @@ export class Timeout extends Handle {
     return this;
   }
 
+  get _destroyed(): boolean {
+    return this.pending === undefined;
+  }
+
+  /** Modules that took the real `clearTimeout` before it was replaced clear a timer by setting this to null. */
   get _onTimeout(): Callable | null {
     return this.#isCleared ? null : (): void => this.#fire(this);
   }
@@ -169,15 +165,13 @@ export class Timeout extends Handle {
 }
 
 export class Immediate extends Handle {
-  readonly _onImmediate: Callable;
+  /** The real `clearImmediate` would otherwise count down Node's own immediates, which then stop running. */
+  readonly _destroyed = true;
 
   constructor(ambient: Ambient, fire: (immediate: Immediate) => void) {
     super();
-    this._onImmediate = (): void => {
-      this.close();
-      fire(this);
-    };
-    this.begin(ambient.after(0, this._onImmediate, 'check'));
+    const run = (): void => fire(this.close());
+    this.begin(ambient.after(0, run, 'check'));
   }
 
   close(): this {

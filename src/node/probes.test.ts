@@ -1,0 +1,30 @@
+import http from 'node:http';
+import net from 'node:net';
+import { expect, test, vi } from 'vitest';
+import { simulation } from './simulation.js';
+
+const declare = (): unknown => simulation('probed', () => undefined);
+
+function without(owner: object, name: string): () => void {
+  const descriptor = Object.getOwnPropertyDescriptor(owner, name)!;
+  Reflect.deleteProperty(owner, name);
+  return () => void Object.defineProperty(owner, name, descriptor);
+}
+
+test('a Node whose internals have changed is refused, with the parts and a remedy', () => {
+  const restores = [without(net.Server.prototype, '_listen2'), without(http.OutgoingMessage.prototype, '_storeHeader')];
+  try {
+    expect(declare).toThrow(/rely on: the handles of sockets, the headers of HTTP messages; use Node 20, 22 or 24/);
+  } finally {
+    for (const restore of restores) restore();
+  }
+});
+
+test('this Node is accepted, even under the fake timers of a test', () => {
+  vi.useFakeTimers();
+  try {
+    expect(declare).not.toThrow();
+  } finally {
+    vi.useRealTimers();
+  }
+});
