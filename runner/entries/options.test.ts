@@ -246,7 +246,7 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
         await sim.sleep(500);
         return increment('second');
       }),
-    changes: { port: 7_000, appendOnly: 'always' },
+    changes: { port: 7_000, appendOnly: 'always', config: { requirepass: 'secret' }, replicaLagMs: 0 },
   },
   postgres: {
     observe: (options) =>

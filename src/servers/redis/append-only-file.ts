@@ -19,13 +19,21 @@ export interface AppendedCommands {
   readonly database: number;
   /** State of the generator of random numbers. */
   readonly random: number;
+  /** Of the hash tables, whose order a script may depend on. */
+  readonly salt: number;
   readonly commands: readonly (readonly string[])[];
 }
 
-const encoded = ({ at, database, random, commands }: AppendedCommands): string =>
-  [[at, database, random, commands.length].map(String), ...commands].map((words) => encode(words, 2)).join('');
+/** Where the writes of a server outlive its process. */
+export interface CommandLog {
+  read(): readonly AppendedCommands[];
+  append(commands: AppendedCommands): void;
+}
 
-export class AppendOnlyFile {
+const encoded = ({ at, database, random, salt, commands }: AppendedCommands): string =>
+  [[at, database, random, commands.length, salt].map(String), ...commands].map((words) => encode(words, 2)).join('');
+
+export class AppendOnlyFile implements CommandLog {
   readonly #appendOnly: AppendOnly;
   readonly #process: RunningProcess;
   readonly #fs: typeof nodeFs;
@@ -51,10 +59,10 @@ export class AppendOnlyFile {
       for (const words of new CommandReader().read(this.#fs.readFileSync(PATH))) {
         if (head === undefined) head = words.map(Number);
         else commands.push(words);
-        const [at = Number.NaN, database = 0, random = 0, count = 0] = head;
+        const [at = Number.NaN, database = 0, random = 0, count = 0, salt = 0] = head;
         if (!Number.isSafeInteger(at)) break;
         if (commands.length < count) continue;
-        found.push({ at, database, random, commands });
+        found.push({ at, database, random, salt, commands });
         [head, commands] = [undefined, []];
       }
     } catch (error) {

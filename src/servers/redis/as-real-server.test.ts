@@ -6,6 +6,7 @@ import { hasRedis, type RedisServer, startRedis } from '../../fixtures/redis-ser
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
 import type { RunningProcess } from '../../core/environment.js';
+import { Settings } from './settings.js';
 
 /** `REDIS_RUNS` and `REDIS_SEED` try more sequences, and others. */
 const RUNS = Number(process.env.REDIS_RUNS ?? 200);
@@ -29,6 +30,11 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   new: ['0', '1-1', '1-2', '2', '3-1', '3-*', '5-*', 'x'],
   group: ['g1', 'g1', 'g2'],
   consumer: ['c1', 'c2'],
+  size: ['0', '1', '1gb', 'x'],
+  policy: ['noeviction', 'volatile-lru', 'x'],
+  classes: ['', 'Ex', 'KA', 'g$K', '?'],
+  seconds: ['0', '100', '-1', 'x'],
+  limit: ['pubsub 1mb 2k 3', 'pubsub 1', 'other 0 0 0', 'pubsub x 0 0'],
 };
 
 const TEMPLATES: Readonly<Record<string, readonly (string | readonly string[])[]>> = {
@@ -259,6 +265,34 @@ const TEMPLATES: Readonly<Record<string, readonly (string | readonly string[])[]
     'MULTI',
     'EXEC',
   ],
+  settings: [
+    'CONFIG SET maxmemory size',
+    'CONFIG SET maxmemory-policy policy',
+    'CONFIG SET notify-keyspace-events classes',
+    'CONFIG SET timeout seconds',
+    'CONFIG SET requirepass f',
+    'CONFIG SET nothing 1',
+    ['CONFIG', 'SET', 'client-output-buffer-limit', 'limit'],
+    ...['maxmemory', 'maxmemory-policy', 'notify-keyspace-events', 'timeout', 'client-output-buffer-limit'].map(
+      (name) => `CONFIG GET ${name}`,
+    ),
+    'RESET',
+    'AUTH field',
+    'AUTH default field',
+    'HELLO 2 AUTH default field',
+    'CLIENT KILL TYPE field',
+    'CLIENT KILL ID 0',
+    'CLIENT KILL TYPE normal',
+    'CLIENT KILL 10.0.0.1:1',
+    'WAIT 0 0',
+    'SET key value',
+    'GET key',
+    'DEL key',
+    'MULTI',
+    'EXEC',
+    ['EVAL', 'redis.call("DEL", KEYS[1]) return redis.call("SET", KEYS[1], 1)', '1', 'key'],
+    ['EVAL', 'return redis.call("SET", KEYS[1], 1)', '1', 'key'],
+  ],
   scripts: [
     'SCRIPT EXISTS field',
     'EVALSHA field 0',
@@ -287,6 +321,28 @@ const TEMPLATES: Readonly<Record<string, readonly (string | readonly string[])[]
       'return redis.call("GET")',
       'return redis.call("MULTI")',
       'return redis.sha1hex("")',
+      'return tonumber("1800000000") * tonumber("1000") + math.floor(1800000000.5) + math.ceil(2 ^ 40)',
+      'return {2 ^ 62, -2 ^ 53, 1 / 0, 7 % -3, table.getn({7}), math.pow(2, 3), tonumber("1ffffffff", 16), tonumber("x", 16) == nil}',
+      'return string.format("%d %5d %020d %x %X %-14d| %s %.2f %%", 1800000000000, -7, -2 ^ 40, 2 ^ 40, -1, 2 ^ 33, 2 ^ 60, 1 / 3)',
+      'return redis.call("SET", KEYS[1], 0.1 + 0.2, "GET") or redis.call("SET", KEYS[1], 1e21, "GET")',
+      'return {bit.band(4097, 4095, -1), bit.bor(2 ^ 40 + 1, 2), bit.bxor(5, "3"), bit.lshift(1, 31), bit.rshift(-1, 28), bit.arshift(-256, 4)}',
+      'return {bit.tohex(255), bit.tohex(-1, -4), bit.rol(0x12345678, 12), bit.ror(1, 1), bit.bswap(0x12345678), bit.bnot(0), bit.tobit(2.5)}',
+      'return {struct.pack(">I2<hc3sdf!4bi", 513, -2, "abcd", "x", 1.5, 2.5, 1, 2), struct.size(">!4bi2l")}',
+      'return {struct.unpack(">Bc0hs", struct.pack(">Bc0hs", 2, "ab", -300, "end"))}',
+      'return cjson.decode("[null]")[1] == cjson.null',
+      'return cjson.encode({cjson.null, 1234567890123456, 1e-5, 100000000000000, 0.1})',
+      'return cjson.encode({one = 1, two = 2, three = {a = 1, b = 2}})',
+      'return cmsgpack.pack({1, -1, -33, 200, 70000, 2 ^ 40, 0.5, 0.1, "a", {}}, {k = true}, string.rep("x", 40))',
+      'return {cmsgpack.unpack(cmsgpack.pack(1, "two"))}',
+      'return redis.error_reply("BUSY later")',
+      'return {pcall(redis.call, "INCR", KEYS[1])}',
+      'return {pcall(error, {code = 1})}',
+      'error({err = "MINE text"})',
+      'local function fail() return nil + 1 end\nfail()',
+      'return (',
+      'KEYS = 1',
+      'math.randomseed(7) return {math.random(1000), math.random(5, 500)}',
+      'redis.call("SELECT", 1) return redis.call("EXISTS", KEYS[1])',
     ].map((script) => ['EVAL', script, '1', 'key', '{"a":[1,"\\u00fc"]}']),
   ],
   connection: [
@@ -324,6 +380,19 @@ const commandOf = (template: string | readonly string[]): fc.Arbitrary<readonly 
 const encoded = (words: readonly string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 
+const WITH_NOTIFICATIONS = ['CONFIG', 'SET', 'notify-keyspace-events', 'KEA'];
+const LISTEN = [
+  ['HELLO', '3'],
+  ['PSUBSCRIBE', '__key*'],
+];
+/** Undoes what the commands may have set. */
+const AFTERWARDS = [
+  ['RESET'],
+  ['AUTH', 'default', 'f'],
+  ['CONFIG', 'SET', 'requirepass', '', 'maxmemory', '0', 'maxmemory-policy', 'noeviction', 'notify-keyspace-events', '', 'timeout', '0'],
+  ['CONFIG', 'SET', 'client-output-buffer-limit', 'pubsub 32mb 8mb 60'],
+];
+
 const MARK = 'end-of-answer';
 const END = `$${MARK.length}\r\n${MARK}\r\n`;
 
@@ -339,13 +408,14 @@ function exchanging(send: (bytes: Buffer) => void): { readonly exchange: Exchang
       if (received.endsWith(END)) settle();
     },
     exchange: async (commands) => {
-      received = '';
       const complete = new Promise<void>((resolve) => {
         settle = resolve;
       });
-      send(Buffer.from([...commands, ['RESET'], ['ECHO', MARK]].map(encoded).join(''), 'latin1'));
+      send(Buffer.from([...commands, ['ECHO', MARK]].map(encoded).join(''), 'latin1'));
       await complete;
-      return received;
+      const all = received;
+      received = '';
+      return all;
     },
   };
 }
@@ -363,41 +433,56 @@ const REAL_PROCESS = {
   },
 } as unknown as RunningProcess;
 
-function simulated(): Exchange {
-  const session: Session = new Session(
-    new RedisState(REAL_PROCESS, 6379),
-    (bytes) => receive(bytes),
-    () => undefined,
-  );
+function simulated(state: RedisState): Exchange {
+  const nothing = (): void => undefined;
+  const peer = {
+    address: '',
+    localAddress: '',
+    unsentBytes: () => 0,
+    send: (bytes: Buffer) => receive(bytes),
+    end: nothing,
+    destroy: nothing,
+  };
+  const session = new Session(state, peer);
   session.open();
   const { exchange, receive } = exchanging((bytes) => session.receive(bytes));
   return exchange;
 }
 
+/** Runs commands on one connection. Returns their replies, and then the keyspace notifications that another one got. */
+async function withListener(connect: () => Exchange): Promise<Exchange> {
+  const [client, listener] = [connect(), connect()];
+  await listener(LISTEN);
+  return async (commands) => (await client([...commands, ...AFTERWARDS])) + (await listener([]));
+}
+
 describe.skipIf(!hasRedis)(NAME, () => {
   let server: RedisServer;
-  let socket: net.Socket;
+  const sockets: net.Socket[] = [];
   let real: Exchange;
   beforeAll(async () => {
     server = await startRedis();
-    socket = net.connect(server.port, '127.0.0.1');
-    const { exchange, receive } = exchanging((bytes) => void socket.write(bytes));
-    socket.on('data', receive);
-    real = exchange;
+    real = await withListener(() => {
+      const socket = net.connect(server.port, '127.0.0.1');
+      const { exchange, receive } = exchanging((bytes) => void socket.write(bytes));
+      sockets.push(socket.on('data', receive));
+      return exchange;
+    });
   });
   afterAll(async () => {
-    socket.destroy();
+    for (const socket of sockets) socket.destroy();
     await server.kill();
   });
 
   test.each(Object.entries(TEMPLATES).flatMap(([family, templates]) => ['2', '3'].map((protocol) => ({ family, protocol, templates }))))(
     '$family with version $protocol of the protocol',
     async ({ family, protocol, templates }) => {
-      const ours = simulated();
+      const state = new RedisState(REAL_PROCESS, 6379, new Settings(false));
+      const ours = await withListener(() => simulated(state));
       const commands = fc.array(fc.constantFrom(...templates).chain(commandOf), { minLength: 1, maxLength: 30 });
       await fc.assert(
         fc.asyncProperty(commands, async (drawn) => {
-          const sent = [['FLUSHALL'], ...(protocol === '3' ? [['HELLO', '3']] : []), ...drawn];
+          const sent = [['FLUSHALL'], WITH_NOTIFICATIONS, ...(protocol === '3' ? [['HELLO', '3']] : []), ...drawn];
           const [expected, actual] = [await real(sent), await ours(sent)].map((text) => comparable(text, sent));
           expect(actual).toEqual(expected);
         }),
@@ -409,6 +494,6 @@ describe.skipIf(!hasRedis)(NAME, () => {
 
 /** Without ids of connections, and with the elements of sets in one order. */
 function comparable(text: string, sent: readonly (readonly string[])[]): readonly string[] {
-  const lines = text.replace(/(\$2\r\nid\r\n):\d+/, '$1:1').split('\r\n');
+  const lines = text.replace(/(\$2\r\nid\r\n):\d+/g, '$1:1').split('\r\n');
   return sent.some(([name = '']) => UNORDERED.has(name)) ? lines.sort() : lines;
 }

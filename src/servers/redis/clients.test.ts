@@ -50,8 +50,7 @@ test.each(['2', '3'])('node-redis gets answers in version %s of the protocol', a
       '[{"x":"1"},[2,"hash"]]',
       '[{"value":"one","score":1.5}]',
       '[{"name":"log","messages":[{"id":"1-1","message":{"a":"b"}}]}]',
-      'a,h',
-      'z,log',
+      'a,h,log,z',
       'hello',
     ],
   ]);

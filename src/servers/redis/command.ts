@@ -12,9 +12,15 @@ export interface Call {
   readonly state: RedisState;
   /**
    * Answers now with `attempt()`, or later, when one of the keys has changed and `attempt` returns something. Transactions and scripts never
-   * wait: there it answers `nothing`.
+   * wait: there it answers `nothing`. After the timeout it answers `late()`, or no array.
    */
-  waitFor(keys: readonly string[], timeoutMs: number, attempt: () => Reply | undefined, nothing?: Reply): Reply | typeof WAITING;
+  waitFor(
+    keys: readonly string[],
+    timeoutMs: number,
+    attempt: () => Reply | undefined,
+    nothing?: Reply,
+    late?: () => Reply,
+  ): Reply | typeof WAITING;
 }
 
 /** Returned by a command that answers later, or not at all. */

@@ -2,8 +2,31 @@
 import type { Protocol, Reply } from './reply.js';
 import type { WatchedKeys } from './watched-keys.js';
 
+/** The socket of a connection. */
+export interface Peer {
+  /** With their ports. */
+  readonly address: string;
+  readonly localAddress: string;
+  /** Bytes that wait for room in the send buffer. */
+  unsentBytes(): number;
+  send(bytes: Buffer): void;
+  /** Closes it after everything was sent. */
+  end(): void;
+  destroy(): void;
+}
+
 export interface Connection {
   readonly id: number;
+  readonly peer: Peer;
+  /** In milliseconds since 1970. */
+  readonly openedAt: number;
+  readonly activeAt: number;
+  readonly isBlocked: boolean;
+  /** Whether time alone can lead to its end. */
+  readonly mayBeDropped: boolean;
+  isAuthenticated: boolean;
+  /** The number of writes of the server after the last one of this connection. */
+  readonly written: number;
   readonly watched: WatchedKeys;
   readonly channels: Set<string>;
   readonly patterns: Set<string>;
@@ -20,4 +43,7 @@ export interface Connection {
   discard(): void;
   reset(): Reply;
   end(): void;
+  /** Closes it at once. */
+  drop(): void;
+  dropIfOverdue(): void;
 }

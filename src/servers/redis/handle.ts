@@ -4,6 +4,7 @@ import { NotReadyError } from '../../simulation/sim.js';
 import type { RedisState } from './redis-state.js';
 import { formatDouble, isList, type Reply, ReplyError } from './reply.js';
 import { Session } from './session.js';
+import type { HostHandle } from '../../core/hosts.js';
 
 /** A reply as `call` of ioredis returns it. */
 export type RedisValue = null | string | number | readonly RedisValue[];
@@ -16,6 +17,11 @@ export interface RedisMethods {
    * `sim.eventually` tries again.
    */
   command<Value extends RedisValue = RedisValue>(name: string, ...args: readonly (string | number | Uint8Array)[]): Value;
+  /**
+   * Replaces the server by its replica, which may lack the last writes. Clients lose their connections, and can connect again within 50 ms. Needs
+   * the option `replicaLagMs`.
+   */
+  failover(): void;
 }
 
 /** The server keeps one byte in each character. */
@@ -39,9 +45,15 @@ function valueOf(reply: Reply): RedisValue {
 const isWord = (value: unknown): boolean => typeof value === 'string' || typeof value === 'number' || value instanceof Uint8Array;
 
 /** @param running the state of the server, or undefined while it is down */
-export function redisMethods(host: string, running: () => RedisState | undefined): RedisMethods {
+export function redisMethods(handle: HostHandle<unknown>, hasReplica: boolean, running: () => RedisState | undefined): RedisMethods {
+  const host = handle.name;
   let database = 0;
   return {
+    failover() {
+      if (!hasReplica) throw new UsageError(`Redis on '${host}' has no replica to fail over to; start it as redis({ replicaLagMs: 100 })`);
+      handle.crash();
+      handle.restart();
+    },
     command<Value extends RedisValue>(name: string, ...args: readonly (string | number | Uint8Array)[]): Value {
       if (typeof name !== 'string' || !args.every(isWord)) {
         throw new UsageError("command() takes a name and strings, numbers or buffers: command('SET', 'stock', 5)");

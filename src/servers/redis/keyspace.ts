@@ -21,35 +21,80 @@ export const STREAM: Kind<Stream> = { name: 'stream', is: (value) => value insta
 const KINDS = [STRING, HASH, LIST, SET, SORTED_SET, STREAM];
 
 const isEmpty = (value: Value): boolean => {
-  if (typeof value === 'string' || value instanceof Stream) return false;
-  return (Array.isArray(value) ? value.length : value.size) === 0;
+  return !(typeof value === 'string' || value instanceof Stream) && sizeOf(value) === 0;
 };
 
-interface Entry {
-  value: Value;
+/** About what Redis needs besides the bytes of a key or of an element. */
+const KEY_BYTES = 60;
+const ELEMENT_BYTES = 16;
+
+function bytesOf(value: Value): number {
+  if (typeof value === 'string') return value.length;
+  const strings =
+    value instanceof Stream
+      ? value.entries.flatMap(({ fields }) => fields)
+      : value instanceof SortedSet
+        ? value.members
+        : [...value].flat();
+  return strings.reduce((sum, { length }) => sum + length + ELEMENT_BYTES, 0);
+}
+
+const sizeOf = (value: Exclude<Value, string | Stream>): number => (Array.isArray(value) ? value.length : value.size);
+
+/** What decides about the eviction of a key. */
+export interface Usage {
   /** In milliseconds since 1970. */
   expiresAt: number | undefined;
-  /** Grows with each new key, so that a scan misses no key that stays. */
-  readonly number: number;
+  /** Grows with each use of any key. */
+  usedAt: number;
+  uses: number;
+}
+
+interface Entry extends Usage {
+  value: Value;
+  /** Undefined if it has changed since it was measured. */
+  bytes: number | undefined;
+}
+
+export interface KeyspaceObserver {
+  /** A key was written, deleted or has expired. */
+  changed(key: string, expiresAt?: number): void;
+  /** A keyspace notification. Without a name, it is that of the running command. */
+  notify(event: string | undefined, key: string): void;
 }
 
 export class Keyspace {
   readonly #entries = new Map<string, Entry>();
   /** In milliseconds since 1970. */
   readonly now: () => number;
-  readonly #onChange: (key: string, expiresAt?: number) => void;
-  #numbers = 0;
+  readonly #observer: KeyspaceObserver;
+  #uses = 0;
 
-  /** @param onChange called with each key that was written, deleted or has expired. */
-  constructor(now: () => number, onChange: (key: string, expiresAt?: number) => void) {
+  constructor(now: () => number, observer: KeyspaceObserver) {
     this.now = now;
-    this.#onChange = onChange;
+    this.#observer = observer;
+  }
+
+  /** Of all keys, including those that have expired and are not deleted yet. */
+  get usages(): ReadonlyMap<string, Usage> {
+    return this.#entries;
+  }
+
+  /** An estimate. */
+  get bytes(): number {
+    let sum = 0;
+    for (const [key, entry] of this.#entries) sum += entry.bytes ??= KEY_BYTES + key.length + bytesOf(entry.value);
+    return sum;
+  }
+
+  notify(event: string | undefined, key: string): void {
+    this.#observer.notify(event, key);
   }
 
   #find(key: string): Entry | undefined {
     const entry = this.#entries.get(key);
     if (entry?.expiresAt === undefined || entry.expiresAt > this.now()) return entry;
-    this.delete(key);
+    this.delete(key, 'expired');
     return undefined;
   }
 
@@ -58,7 +103,11 @@ export class Keyspace {
   }
 
   any(key: string): Value | undefined {
-    return this.#find(key)?.value;
+    const entry = this.#find(key);
+    if (entry === undefined) return undefined;
+    entry.usedAt = ++this.#uses;
+    entry.uses++;
+    return entry.value;
   }
 
   kindOf(key: string): string | undefined {
@@ -74,28 +123,54 @@ export class Keyspace {
   }
 
   /** Lets a function change a collection, which is made when it is missing and deleted when nothing remains in it. */
-  edit<T extends Exclude<Value, string>, Result>(key: string, kind: Kind<T>, change: (value: T) => Result): Result {
+  edit<T extends Exclude<Value, string>, Result>(key: string, kind: Kind<T>, change: (value: T) => Result, event?: string): Result {
     const value = this.get(key, kind) ?? kind.create();
     const result = change(value);
-    if (isEmpty(value)) this.delete(key);
-    else this.set(key, value, this.expiresAt(key));
+    this.edited(key, value, event);
     return result;
   }
 
-  set(key: string, value: Value, expiresAt?: number): void {
-    if (isEmpty(value)) return void this.delete(key);
-    const entry = this.#find(key);
-    if (entry === undefined) this.#entries.set(key, { value, expiresAt, number: ++this.#numbers });
-    else Object.assign(entry, { value, expiresAt });
-    this.#onChange(key, expiresAt);
+  /** Like `edit`, for a function that only adds or only removes. If it does neither, the key has not changed. */
+  resize<T extends Exclude<Value, string | Stream>, Result>(
+    key: string,
+    kind: Kind<T>,
+    change: (value: T) => Result,
+    event?: string,
+  ): Result {
+    const value = this.get(key, kind) ?? kind.create();
+    const before = sizeOf(value);
+    const result = change(value);
+    if (sizeOf(value) !== before) this.edited(key, value, event);
+    return result;
   }
 
-  delete(key: string): boolean {
+  /** A collection has changed in place, or is new. */
+  edited(key: string, value: Value, event?: string): void {
+    if (!isEmpty(value)) return this.set(key, value, this.expiresAt(key), event);
+    if (!this.has(key)) return;
+    this.notify(event, key);
+    this.delete(key);
+  }
+
+  set(key: string, value: Value, expiresAt?: number, event?: string): void {
+    if (isEmpty(value)) return void this.delete(key);
+    const entry = this.#find(key);
+    if (entry === undefined) this.#entries.set(key, { value, expiresAt, bytes: undefined, usedAt: ++this.#uses, uses: 1 });
+    else Object.assign(entry, { value, expiresAt, bytes: undefined, usedAt: ++this.#uses });
+    this.#observer.changed(key, expiresAt);
+    if (entry === undefined) this.notify('new', key);
+    this.notify(event, key);
+  }
+
+  /** @param event null for none */
+  delete(key: string, event: string | null = 'del'): boolean {
     const entry = this.#entries.get(key);
     if (entry === undefined) return false;
     this.#entries.delete(key);
-    this.#onChange(key);
-    return entry.expiresAt === undefined || entry.expiresAt > this.now();
+    this.#observer.changed(key);
+    const wasThere = entry.expiresAt === undefined || entry.expiresAt > this.now();
+    if (!wasThere || event !== null) this.notify(wasThere ? (event ?? undefined) : 'expired', key);
+    return wasThere;
   }
 
   expiresAt(key: string): number | undefined {
@@ -106,20 +181,7 @@ export class Keyspace {
     return [...this.#entries.keys()].filter((key) => this.has(key));
   }
 
-  /** At most `count` keys after a cursor, and the next cursor, which is 0 at the end. */
-  scan(cursor: number, count: number): { readonly keys: readonly string[]; readonly cursor: number } {
-    const keys: string[] = [];
-    let last = cursor;
-    for (const [key, { number }] of [...this.#entries]) {
-      if (number <= cursor || !this.has(key)) continue;
-      if (keys.length === count) return { keys, cursor: last };
-      keys.push(key);
-      last = number;
-    }
-    return { keys, cursor: 0 };
-  }
-
   clear(): void {
-    for (const key of this.keys()) this.delete(key);
+    for (const key of this.keys()) this.delete(key, null);
   }
 }

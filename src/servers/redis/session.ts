@@ -7,13 +7,25 @@ import type { Keyspace } from './keyspace.js';
 import { encode, NO_ARRAY, type Protocol, type Reply, ReplyError } from './reply.js';
 import type { RedisState } from './redis-state.js';
 import { WatchedKeys } from './watched-keys.js';
-import type { Connection } from './connection.js';
+import type { Connection, Peer } from './connection.js';
+import { NEED_MEMORY, OTHER_WRITES, OUT_OF_MEMORY } from './eviction.js';
+import { eventOfCommand } from './keyspace-events.js';
 
 const SHOWN_MAX = 128;
 /** Run at once between MULTI and EXEC. */
 const CONTROL = new Set(['exec', 'discard', 'multi', 'watch', 'quit', 'reset']);
 /** What RESP2 allows after a subscription, since no other answer could be told from a message. */
 const WHILE_SUBSCRIBED = new Set(['subscribe', 'unsubscribe', 'psubscribe', 'punsubscribe', 'ping', 'quit', 'reset']);
+
+const ENDS_TRANSACTION = new Set(['exec', 'discard', 'quit', 'reset']);
+const WITHOUT_PASSWORD = new Set(['auth', 'hello', 'quit', 'reset']);
+/** These change a stream or its groups in place. */
+const STREAM_WRITES = /^x(?:del|trim|ack|claim|autoclaim|readgroup|group\|)/;
+/** Output limits do not count the fixed buffer of a connection. */
+const FIXED_OUTPUT_BYTES = 16_384;
+
+const NOTHING = (): void => undefined;
+const NO_PEER: Peer = { address: '', localAddress: '', unsentBytes: () => 0, send: NOTHING, end: NOTHING, destroy: NOTHING };
 
 /** A command that was found, with the arguments after its name. */
 interface Planned {
@@ -54,6 +66,11 @@ export class Session implements Connection {
   /** 0 for a session that is no client. */
   id = 0;
   readonly state: RedisState;
+  readonly peer: Peer;
+  readonly openedAt: number;
+  activeAt: number;
+  isAuthenticated: boolean;
+  written = 0;
   readonly watched = new WatchedKeys();
   readonly channels = new Set<string>();
   readonly patterns = new Set<string>();
@@ -65,36 +82,40 @@ export class Session implements Connection {
   /** Whether one of them was refused, so that EXEC runs none. */
   hasRefused = false;
   readonly #reader = new CommandReader();
-  readonly #send: (bytes: Buffer) => void;
-  readonly #close: () => void;
   readonly #log: (words: readonly string[]) => void;
   readonly #commands: (readonly string[])[] = [];
   #stopWaiting: (() => void) | undefined;
   #output = '';
   #isClosed = false;
+  /** Since when its output is above the soft limit. */
+  #backedUpAt: number | undefined;
+  /** The server was full when the running command began, and that has written nothing yet. */
+  #isOutOfMemory = false;
 
-  constructor(
-    state: RedisState,
-    send: (bytes: Buffer) => void,
-    close: () => void,
-    log: (words: readonly string[]) => void = () => undefined,
-  ) {
+  constructor(state: RedisState, peer: Peer, log: (words: readonly string[]) => void = () => undefined) {
     this.state = state;
-    this.#send = send;
-    this.#close = close;
+    this.peer = peer;
+    this.openedAt = state.now();
+    this.activeAt = this.openedAt;
+    this.isAuthenticated = state.settings.values.requirepass === '';
     this.#log = log;
   }
 
   /** A session for commands that come from no connection. */
   static direct(state: RedisState): Session {
-    const nothing = (): void => undefined;
-    return new Session(state, nothing, nothing);
+    return new Session(state, NO_PEER);
   }
 
   /** Makes it a client of the server. */
   open(): void {
-    this.id = this.state.nextSessionId();
-    this.state.sessions.add(this);
+    const { state } = this;
+    if (state.sessions.size >= state.settings.values.maxclients) {
+      this.answer(new ReplyError('ERR max number of clients reached'));
+      return this.end();
+    }
+    this.id = state.nextSessionId();
+    state.sessions.add(this);
+    state.watchClients();
   }
 
   /** Runs a command of the handle. Throws ReplyError if there is no such command. */
@@ -114,7 +135,39 @@ export class Session implements Connection {
     return this.channels.size + this.patterns.size > 0;
   }
 
+  get isBlocked(): boolean {
+    return this.#stopWaiting !== undefined;
+  }
+
+  get mayBeDropped(): boolean {
+    return this.state.settings.values.timeout > 0 || this.#backedUpAt !== undefined;
+  }
+
+  dropIfOverdue(): void {
+    const { timeout } = this.state.settings.values;
+    const isIdle = timeout > 0 && !this.isSubscribed && !this.isBlocked && this.state.now() - this.activeAt > timeout * 1_000;
+    if (isIdle || this.#isAboveLimit()) this.drop();
+  }
+
+  #isAboveLimit(): boolean {
+    const { hardBytes, softBytes, softSeconds } =
+      this.state.settings.values['client-output-buffer-limit'][this.isSubscribed ? 'pubsub' : 'normal'];
+    const bytes = this.#output.length + this.peer.unsentBytes() - FIXED_OUTPUT_BYTES;
+    if (hardBytes > 0 && bytes >= hardBytes) return true;
+    this.#backedUpAt = softBytes > 0 && bytes >= softBytes ? (this.#backedUpAt ?? this.state.now()) : undefined;
+    if (this.#backedUpAt === undefined) return false;
+    this.state.watchClients();
+    return this.state.now() - this.#backedUpAt > softSeconds * 1_000;
+  }
+
+  drop(): void {
+    this.#output = '';
+    this.close();
+    this.peer.destroy();
+  }
+
   receive(bytes: Buffer): void {
+    this.activeAt = this.state.now();
     try {
       for (const command of this.#reader.read(bytes)) this.#commands.push(command);
     } catch (error) {
@@ -134,14 +187,17 @@ export class Session implements Connection {
   }
 
   answer(reply: Reply): void {
-    if (!this.#isClosed) this.#output += encode(reply, this.protocol);
+    if (this.#isClosed) return;
+    this.activeAt = this.state.now();
+    this.#output += encode(reply, this.protocol);
+    if (this.#isAboveLimit()) this.drop();
   }
 
   /** Closes the connection after everything was sent. */
   end(): void {
     this.#flush();
     this.close();
-    this.#close();
+    this.peer.end();
   }
 
   /** Forgets the connection. */
@@ -155,7 +211,7 @@ export class Session implements Connection {
   #flush(): void {
     const output = this.#output;
     this.#output = '';
-    if (output !== '') this.#send(Buffer.from(output, 'latin1'));
+    if (output !== '') this.peer.send(Buffer.from(output, 'latin1'));
   }
 
   #runAll(): void {
@@ -164,7 +220,9 @@ export class Session implements Connection {
       if (words === undefined || !this.state.process.step('command', words[0]?.toUpperCase() ?? '')) return;
       this.state.commands++;
       this.#log(words);
+      const before = this.state.replica?.progress.written;
       const reply = this.#run(words);
+      if (this.state.replica?.progress.written !== before) this.written = this.state.replica?.progress.written ?? 0;
       if (reply !== WAITING) this.answer(reply);
       this.state.serveWaiting();
     }
@@ -173,6 +231,7 @@ export class Session implements Connection {
   #run(words: readonly string[]): Reply | typeof WAITING {
     try {
       const plan = planned(words);
+      this.#admit(plan);
       if (this.protocol === 2 && this.isSubscribed && !WHILE_SUBSCRIBED.has(plan.name)) {
         const allowed = '(P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context';
         throw new ReplyError(`ERR Can't execute '${plan.name}': only ${allowed}`);
@@ -194,21 +253,46 @@ export class Session implements Connection {
     }
   }
 
+  /** Throws ReplyError if the client lacks the password, or the server the memory. */
+  #admit({ name }: Planned): void {
+    const { state, queued } = this;
+    const reject = (message: string): never => {
+      if (name !== 'exec') throw new ReplyError(message);
+      this.discard();
+      throw new ReplyError(`EXECABORT Transaction discarded because of: ${message}`);
+    };
+    const needsPassword = !this.isAuthenticated && state.settings.values.requirepass !== '';
+    if (needsPassword && !WITHOUT_PASSWORD.has(name)) reject('NOAUTH Authentication required.');
+    this.#isOutOfMemory = !state.makeRoom();
+    if (!this.#isOutOfMemory) return;
+    const names = name === 'exec' ? (queued ?? []).map((plan) => plan.name) : [name];
+    if (names.some((one) => NEED_MEMORY.has(one)) || (queued !== undefined && !ENDS_TRANSACTION.has(name))) reject(OUT_OF_MEMORY);
+  }
+
   /** Runs a command. Errors of a command are answers. */
-  #runPlanned({ command, args, words }: Planned, mayWait: boolean): Reply | typeof WAITING {
+  #runPlanned({ name, command, args, words }: Planned, mayWait: boolean): Reply | typeof WAITING {
+    const { state } = this;
+    const asCommand = <T>(work: () => T): T => {
+      state.event = eventOfCommand(name);
+      const reply = work();
+      if (reply !== undefined && reply !== WAITING && reply !== NO_ARRAY && STREAM_WRITES.test(name)) state.changes++;
+      return reply;
+    };
     const call: Call = {
       args: new Arguments(args),
       db: this.db,
       session: this,
       state: this.state,
-      waitFor: (keys, timeoutMs, attempt, nothing = NO_ARRAY) => {
+      waitFor: (keys, timeoutMs, attempt, nothing = NO_ARRAY, late = () => NO_ARRAY) => {
         const reply = attempt();
         if (reply !== undefined) return reply;
-        return mayWait ? this.#wait(keys, timeoutMs, () => this.state.recording(this.database, [words], attempt)) : nothing;
+        return mayWait
+          ? this.#wait(keys, timeoutMs, () => state.recording(this.database, [words], () => asCommand(attempt)), late)
+          : nothing;
       },
     };
     try {
-      return command.run(call);
+      return asCommand(() => command.run(call));
     } catch (error) {
       if (error instanceof ReplyError) return error;
       throw error;
@@ -217,11 +301,15 @@ export class Session implements Connection {
 
   /** Runs a command of a script or of a file. Throws ReplyError if there is no such command. */
   runNow(words: readonly string[]): Reply {
-    const reply = this.#runPlanned(planned(words), false);
+    const plan = planned(words);
+    if (this.#isOutOfMemory && NEED_MEMORY.has(plan.name)) return new ReplyError(OUT_OF_MEMORY);
+    const reply = this.#runPlanned(plan, false);
+    // A script that has begun to write may finish.
+    this.#isOutOfMemory &&= !OTHER_WRITES.test(plan.name);
     return reply === WAITING ? null : reply;
   }
 
-  #wait(keys: readonly string[], timeoutMs: number, attempt: () => Reply | undefined): typeof WAITING {
+  #wait(keys: readonly string[], timeoutMs: number, attempt: () => Reply | undefined, late: () => Reply): typeof WAITING {
     const answer = (reply: Reply): void => {
       this.#stopWaiting?.();
       this.push(reply);
@@ -246,7 +334,7 @@ export class Session implements Connection {
         return reply !== undefined;
       },
     };
-    const timer = timeoutMs === 0 ? undefined : this.state.after(timeoutMs, () => answer(NO_ARRAY));
+    const timer = timeoutMs === 0 ? undefined : this.state.after(timeoutMs, () => answer(late()));
     this.state.waiting.add(waiting);
     this.#stopWaiting = () => {
       timer?.cancel();
@@ -285,6 +373,7 @@ export class Session implements Connection {
     this.protocol = 2;
     this.name = '';
     this.database = 0;
+    this.isAuthenticated = this.state.settings.values.requirepass === '';
     return { status: 'RESET' };
   }
 }

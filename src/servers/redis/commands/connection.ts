@@ -3,7 +3,7 @@ import { syntaxError } from '../arguments.js';
 import { type Call, command, type Commands, container, WAITING } from '../command.js';
 import { glob } from '../glob.js';
 import { OK, type Reply, ReplyError } from '../reply.js';
-import type { Connection } from '../connection.js';
+import { usedBytes } from '../eviction.js';
 
 /** The version whose answers this server gives. */
 const VERSION = '7.0.15';
@@ -11,7 +11,30 @@ const VERSION = '7.0.15';
 const NO_PASSWORD =
   'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?';
 
-function hello({ args, session }: Call): Reply {
+const HELLO_WITHOUT_PASSWORD =
+  'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the ' +
+  'client and select the RESP protocol version at the same time';
+
+/** There is only the default user. Without `requirepass`, every password is right. */
+function authenticate({ session, state }: Call, user: string, password: string): Reply {
+  const { requirepass } = state.settings.values;
+  if (user !== 'default' || (requirepass !== '' && password !== requirepass)) {
+    throw new ReplyError('WRONGPASS invalid username-password pair or user is disabled.');
+  }
+  session.isAuthenticated = true;
+  return OK;
+}
+
+function wait({ args, session, state, waitFor }: Call): Reply | typeof WAITING {
+  const [wanted, timeoutMs] = [args.integer(), args.integer()];
+  if (timeoutMs < 0) throw new ReplyError('ERR timeout is negative');
+  const count = (): number => ((state.replica?.progress.received ?? -1) >= session.written ? 1 : 0);
+  return waitFor([], timeoutMs, () => (count() >= wanted ? count() : undefined), count(), count);
+}
+
+function hello(call: Call): Reply {
+  const { args, session, state } = call;
+  let { protocol } = session;
   if (args.left > 0) {
     const version = args.next();
     if (!/^\d+$/.test(version)) throw new ReplyError('ERR Protocol version is not an integer or out of range');
@@ -20,10 +43,12 @@ function hello({ args, session }: Call): Reply {
       const option = args.option('AUTH', 'SETNAME');
       if (option === undefined) throw syntaxError();
       if (option === 'SETNAME') session.name = args.next();
-      else args.take(2);
+      else authenticate(call, args.next(), args.next());
     }
-    session.protocol = version === '2' ? 2 : 3;
+    protocol = version === '2' ? 2 : 3;
   }
+  if (!session.isAuthenticated && state.settings.values.requirepass !== '') throw new ReplyError(HELLO_WITHOUT_PASSWORD);
+  session.protocol = protocol;
   const fields = { server: 'redis', version: VERSION, proto: session.protocol, id: session.id, mode: 'standalone', role: 'master' };
   return { kind: 'map', entries: [...Object.entries(fields), ['modules', []]] };
 }
@@ -34,6 +59,7 @@ function info({ state }: Call): Reply {
     const expires = keys.filter((key) => db.expiresAt(key) !== undefined).length;
     return keys.length === 0 ? [] : [`db${index}:keys=${keys.length},expires=${expires},avg_ttl=0`];
   });
+  const { maxmemory, 'maxmemory-policy': policy } = state.settings.values;
   const sections = {
     Server: [
       `redis_version:${VERSION}`,
@@ -42,10 +68,10 @@ function info({ state }: Call): Reply {
       `uptime_in_seconds:${Math.floor((state.now() - state.startedAt) / 1_000)}`,
     ],
     Clients: [`connected_clients:${state.sessions.size}`, `blocked_clients:${state.waiting.size}`],
-    Memory: ['used_memory:1000000', 'maxmemory:0', `maxmemory_policy:${state.config.get('maxmemory-policy') ?? ''}`],
-    Persistence: ['loading:0', `aof_enabled:${state.config.get('appendonly') === 'yes' ? 1 : 0}`],
+    Memory: [`used_memory:${usedBytes(state.databases)}`, `maxmemory:${maxmemory}`, `maxmemory_policy:${policy}`],
+    Persistence: ['loading:0', `aof_enabled:${Number(state.settings.isAppendOnly)}`],
     Stats: [`total_commands_processed:${state.commands}`],
-    Replication: ['role:master', 'connected_slaves:0'],
+    Replication: ['role:master', `connected_slaves:${state.replica === undefined ? 0 : 1}`],
     Cluster: ['cluster_enabled:0'],
     Keyspace: keyspace,
   };
@@ -54,36 +80,15 @@ function info({ state }: Call): Reply {
     .join('\r\n');
 }
 
-const client = container({
-  ID: command(2, ({ session }) => session.id),
-  GETNAME: command(2, ({ session }) => (session.name === '' ? null : session.name)),
-  SETNAME: command(3, ({ args, session }) => {
-    session.name = args.next();
-    return OK;
-  }),
-  LIST: command(-2, ({ state }) => [...state.sessions].map(described).join('')),
-  INFO: command(2, ({ session }) => described(session)),
-  // Hints that change no answer.
-  SETINFO: command(4, () => OK),
-  'NO-EVICT': command(3, () => OK),
-  'NO-TOUCH': command(3, () => OK),
-});
-
-const described = ({ id, name, database }: Connection): string => `id=${id} name=${name} db=${database}\n`;
-
 const config = container({
   GET: command(-3, ({ args, state }) => {
     const patterns = args.rest().map((pattern) => glob(pattern.toLowerCase()));
-    return { kind: 'map', entries: [...state.config].filter(([name]) => patterns.some((matches) => matches(name))) };
+    return { kind: 'map', entries: state.settings.entries().filter(([name]) => patterns.some((matches) => matches(name))) };
   }),
   SET: command(-4, ({ args, state }) => {
-    while (args.left > 0) {
-      const [name, value] = [args.next(), args.next()];
-      if (!state.config.has(name.toLowerCase())) {
-        throw new ReplyError(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`);
-      }
-      state.config.set(name.toLowerCase(), value);
-    }
+    if (args.left % 2 === 1) throw syntaxError();
+    state.settings.set(Array.from({ length: args.left / 2 }, () => [args.next(), args.next()]));
+    state.applySettings();
     return OK;
   }),
   RESETSTAT: command(2, () => OK),
@@ -97,11 +102,11 @@ export const connection: Commands = {
   }),
   ECHO: command(2, ({ args }) => args.next()),
   HELLO: command(-1, hello),
-  AUTH: command(-2, ({ args }) => {
-    if (args.left === 1) throw new ReplyError(NO_PASSWORD);
-    // The default user needs no password, so every one is right.
-    if (args.next() === 'default') return OK;
-    throw new ReplyError('WRONGPASS invalid username-password pair or user is disabled.');
+  AUTH: command(-2, (call) => {
+    const { args, state } = call;
+    if (args.left > 2) throw syntaxError();
+    if (args.left === 1 && state.settings.values.requirepass === '') throw new ReplyError(NO_PASSWORD);
+    return authenticate(call, args.left === 1 ? 'default' : args.next(), args.next());
   }),
   SELECT: command(2, ({ args, session, state }) => {
     const index = args.integer();
@@ -116,7 +121,6 @@ export const connection: Commands = {
   }),
   RESET: command(1, ({ session }) => session.reset()),
   INFO: command(-1, info),
-  CLIENT: client,
   CONFIG: config,
   // Clients use it for key positions in clusters and do without.
   COMMAND: command(-1, ({ args }) => (args.option('COUNT') === undefined ? [] : 0)),
@@ -124,5 +128,5 @@ export const connection: Commands = {
     const now = db.now();
     return [String(Math.floor(now / 1_000)), String((now % 1_000) * 1_000)];
   }),
-  WAIT: command(3, () => 0),
+  WAIT: command(3, wait),
 };

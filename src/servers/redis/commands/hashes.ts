@@ -5,7 +5,8 @@ import { addDecimals } from '../decimal.js';
 import { HASH } from '../keyspace.js';
 import { OK, type Reply, ReplyError } from '../reply.js';
 import { sample } from '../sample.js';
-import { cursorOf, scanOptions } from './keys.js';
+import { inHashOrder, isPacked } from '../hash-order.js';
+import { scanElements } from './keys.js';
 import { added } from './strings.js';
 
 /** Sets fields, and returns how many are new. */
@@ -25,6 +26,14 @@ const read =
   <T extends Reply>(part: (hash: ReadonlyMap<string, string>, args: Call['args']) => T) =>
   ({ args, db }: Call): T =>
     part(db.get(args.next(), HASH) ?? new Map<string, string>(), args);
+
+const isSmall = (hash: ReadonlyMap<string, string>): boolean => isPacked('hash', hash.size, [...hash].flat());
+
+/** All fields with their values, in the order of Redis. */
+function entriesOf({ args, db, state }: Call): (readonly [string, string])[] {
+  const hash = db.get(args.next(), HASH) ?? new Map<string, string>();
+  return isSmall(hash) ? [...hash] : inHashOrder(state.salt, hash.keys()).map((field) => [field, hash.get(field) ?? '']);
+}
 
 function increaseByFloat({ args, db }: Call): Reply {
   const [key, field, by] = [args.next(), args.next(), args.next()];
@@ -54,7 +63,7 @@ export const hashes: Commands = {
     return OK;
   }),
   HSETNX: command(4, ({ args, db }) =>
-    db.edit(args.next(), HASH, (hash) => {
+    db.resize(args.next(), HASH, (hash) => {
       const [field, value] = [args.next(), args.next()];
       if (hash.has(field)) return 0;
       hash.set(field, value);
@@ -69,11 +78,8 @@ export const hashes: Commands = {
     -3,
     read((hash, args) => args.rest().map((field) => hash.get(field) ?? null)),
   ),
-  HGETALL: command(
-    2,
-    read((hash) => ({ kind: 'map', entries: [...hash] })),
-  ),
-  HDEL: command(-3, ({ args, db }) => db.edit(args.next(), HASH, (hash) => args.rest().filter((field) => hash.delete(field)).length)),
+  HGETALL: command(2, (call) => ({ kind: 'map', entries: entriesOf(call) })),
+  HDEL: command(-3, ({ args, db }) => db.resize(args.next(), HASH, (hash) => args.rest().filter((field) => hash.delete(field)).length)),
   HEXISTS: command(
     3,
     read((hash, args) => (hash.has(args.next()) ? 1 : 0)),
@@ -82,14 +88,8 @@ export const hashes: Commands = {
     2,
     read((hash) => hash.size),
   ),
-  HKEYS: command(
-    2,
-    read((hash) => [...hash.keys()]),
-  ),
-  HVALS: command(
-    2,
-    read((hash) => [...hash.values()]),
-  ),
+  HKEYS: command(2, (call) => entriesOf(call).map(([field]) => field)),
+  HVALS: command(2, (call) => entriesOf(call).map(([, value]) => value)),
   HSTRLEN: command(
     3,
     read((hash, args) => hash.get(args.next())?.length ?? 0),
@@ -106,8 +106,6 @@ export const hashes: Commands = {
   HRANDFIELD: command(-2, randomFields),
   HSCAN: command(-3, (call) => {
     const hash = call.db.get(call.args.next(), HASH) ?? new Map<string, string>();
-    cursorOf(call);
-    const { matches } = scanOptions(call);
-    return ['0', [...hash].filter(([field]) => matches(field)).flat()];
+    return scanElements(call, [...hash.keys()], isSmall(hash), (field) => [field, hash.get(field) ?? '']);
   }),
 };

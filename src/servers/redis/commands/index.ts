@@ -1,5 +1,6 @@
 /** Every command of the server. */
 import type { Commands } from '../command.js';
+import { clients } from './clients.js';
 import { connection } from './connection.js';
 import { hashes } from './hashes.js';
 import { keys } from './keys.js';
@@ -14,6 +15,7 @@ import { transactions } from './transactions.js';
 
 export const COMMANDS: Commands = {
   ...connection,
+  ...clients,
   ...keys,
   ...strings,
   ...hashes,

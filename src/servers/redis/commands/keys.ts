@@ -7,6 +7,7 @@ import { OK, type Reply, ReplyError } from '../reply.js';
 import { sample } from '../sample.js';
 import { SortedSet } from '../sorted-set.js';
 import { Stream } from '../stream.js';
+import { inHashOrder, scanned } from '../hash-order.js';
 
 const countOf =
   (test: (db: Keyspace, key: string) => boolean) =>
@@ -57,9 +58,9 @@ function rename({ args, db }: Call, mayReplace: boolean): boolean {
   if (!mayReplace && db.has(to)) return false;
   const expiresAt = db.expiresAt(from);
   if (from === to) return true;
-  db.delete(from);
-  db.delete(to);
-  db.set(to, value, expiresAt);
+  db.delete(from, 'rename_from');
+  db.delete(to, null);
+  db.set(to, value, expiresAt, 'rename_to');
   return true;
 }
 
@@ -92,18 +93,18 @@ function copy({ args, db, state }: Call): Reply {
   if (target === db && from === to) throw new ReplyError('ERR source and destination objects are the same');
   const value = db.any(from);
   if (value === undefined || (!mayReplace && target.has(to))) return 0;
-  target.delete(to);
+  target.delete(to, null);
   target.set(to, copyOf(value), db.expiresAt(from));
   return 1;
 }
 
-export interface ScanOptions {
+interface ScanOptions {
   readonly matches: (text: string) => boolean;
   readonly count: number;
   readonly type: string | undefined;
 }
 
-export function scanOptions({ args }: Call, ...more: readonly 'TYPE'[]): ScanOptions {
+function scanOptions({ args }: Call, ...more: readonly 'TYPE'[]): ScanOptions {
   let [matches, count, type]: [ScanOptions['matches'], number, string | undefined] = [() => true, 10, undefined];
   while (args.left > 0) {
     const option = args.option('MATCH', 'COUNT', ...more);
@@ -116,7 +117,7 @@ export function scanOptions({ args }: Call, ...more: readonly 'TYPE'[]): ScanOpt
   return { matches, count, type };
 }
 
-export function cursorOf({ args }: Call): number {
+function cursorOf({ args }: Call): number {
   const text = args.next();
   if (!/^\d{1,20}$/.test(text)) throw new ReplyError('ERR invalid cursor');
   return Number(text);
@@ -125,8 +126,16 @@ export function cursorOf({ args }: Call): number {
 function scan(call: Call): Reply {
   const from = cursorOf(call);
   const { matches, count: max, type } = scanOptions(call, 'TYPE');
-  const { keys, cursor } = call.db.scan(from, max);
-  return [String(cursor), keys.filter((key) => matches(key) && (type === undefined || call.db.kindOf(key) === type))];
+  const { names, cursor } = scanned(call.state, call.db.keys(), from, max);
+  return [String(cursor), names.filter((key) => matches(key) && (type === undefined || call.db.kindOf(key) === type))];
+}
+
+/** SSCAN, HSCAN and ZSCAN, after the key. A collection that is no hash table is returned at once. */
+export function scanElements(call: Call, elements: readonly string[], isSmall: boolean, replyOf: (element: string) => string[]): Reply {
+  const from = cursorOf(call);
+  const { matches, count } = scanOptions(call);
+  const { names, cursor } = isSmall ? { names: elements, cursor: 0 } : scanned(call.state, elements, from, count);
+  return [String(cursor), names.filter(matches).flatMap(replyOf)];
 }
 
 const flush = ({ args }: Call, databases: readonly Keyspace[]): Reply => {
@@ -145,7 +154,7 @@ export const keys: Commands = {
   EXISTS: command(-2, exists),
   TOUCH: command(-2, exists),
   TYPE: command(2, ({ args, db }) => ({ status: db.kindOf(args.next()) ?? 'none' })),
-  KEYS: command(2, ({ args, db }) => db.keys().filter(glob(args.next()))),
+  KEYS: command(2, ({ args, db, state }) => inHashOrder(state.salt, db.keys().filter(glob(args.next())))),
   SCAN: command(-2, scan),
   RANDOMKEY: command(1, ({ db, state }) => sample(db.keys(), 1, state.random)[0] ?? null),
   RENAME: command(3, (call) => {

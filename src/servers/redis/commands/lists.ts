@@ -27,7 +27,7 @@ const pop =
     const key = args.next();
     const count = args.left > 0 ? args.count() : undefined;
     if (db.get(key, LIST) === undefined) return count === undefined ? null : { absent: 'array' };
-    return db.edit(key, LIST, (list) => {
+    return db.resize(key, LIST, (list) => {
       if (count === undefined) return takeFrom(list, end) ?? null;
       return Array.from({ length: Math.min(count, list.length) }, () => takeFrom(list, end) ?? null);
     });
@@ -52,15 +52,13 @@ const blockingPop =
   };
 
 function moved(db: Keyspace, from: string, to: string, fromEnd: End, toEnd: End): string | undefined {
-  if (db.get(from, LIST) === undefined) return undefined;
+  const source = db.get(from, LIST);
+  if (source === undefined) return undefined;
   db.get(to, LIST);
-  const item = db.edit(from, LIST, (list) => takeFrom(list, fromEnd));
-  if (item === undefined) return undefined;
-  return db.edit(to, LIST, (list) => {
-    if (toEnd === 'LEFT') list.unshift(item);
-    else list.push(item);
-    return item;
-  });
+  const item = takeFrom(source, fromEnd) as string; // a list that exists is not empty
+  db.edit(to, LIST, (list) => (toEnd === 'LEFT' ? list.unshift(item) : list.push(item)), toEnd === 'LEFT' ? 'lpush' : 'rpush');
+  db.edited(from, source, fromEnd === 'LEFT' ? 'lpop' : 'rpop');
+  return item;
 }
 
 const endOf = ({ args }: Call): End => {
@@ -78,7 +76,7 @@ export function between<T>(list: readonly T[], start: number, end: number): read
 
 function remove({ args, db }: Call): Reply {
   const [key, count, item] = [args.next(), args.integer(), args.next()];
-  return db.edit(key, LIST, (list) => {
+  return db.resize(key, LIST, (list) => {
     let removed = 0;
     while (count === 0 || removed < Math.abs(count)) {
       const index = count < 0 ? list.lastIndexOf(item) : list.indexOf(item);
@@ -96,7 +94,7 @@ function insert({ args, db }: Call): Reply {
   if (side === undefined) throw syntaxError();
   const [pivot, item] = [args.next(), args.next()];
   if (db.get(key, LIST) === undefined) return 0;
-  return db.edit(key, LIST, (list) => {
+  return db.resize(key, LIST, (list) => {
     const index = list.indexOf(pivot);
     if (index < 0) return -1;
     list.splice(side === 'BEFORE' ? index : index + 1, 0, item);

@@ -2,7 +2,6 @@
 import { type Call, command, type Commands, container, WAITING } from '../command.js';
 import { glob } from '../glob.js';
 import type { Reply } from '../reply.js';
-import type { RedisState } from '../redis-state.js';
 
 type Subscriptions = 'channels' | 'patterns';
 
@@ -20,17 +19,6 @@ const change =
     return WAITING;
   };
 
-function publish(state: RedisState, channel: string, message: string): number {
-  let receivers = 0;
-  for (const session of state.sessions) {
-    const messages: Reply[] = session.channels.has(channel) ? [{ push: ['message', channel, message] }] : [];
-    for (const pattern of session.patterns) if (glob(pattern)(channel)) messages.push({ push: ['pmessage', pattern, channel, message] });
-    for (const one of messages) session.push(one);
-    receivers += messages.length;
-  }
-  return receivers;
-}
-
 const inspecting = container({
   CHANNELS: command(-2, ({ args, state }) => {
     const matches = args.left > 0 ? glob(args.next()) : () => true;
@@ -47,6 +35,6 @@ export const publishSubscribe: Commands = {
   UNSUBSCRIBE: command(-1, change('unsubscribe', 'channels', false)),
   PSUBSCRIBE: command(-2, change('psubscribe', 'patterns', true)),
   PUNSUBSCRIBE: command(-1, change('punsubscribe', 'patterns', false)),
-  PUBLISH: command(3, ({ args, state }) => publish(state, args.next(), args.next())),
+  PUBLISH: command(3, ({ args, state }) => state.publish(args.next(), args.next())),
   PUBSUB: inspecting,
 };

@@ -1,9 +1,9 @@
 /** Lua scripts. One script runs at a time, and nothing else meanwhile. */
 import { createHash } from 'node:crypto';
 import { type Call, command, type Commands, container } from '../command.js';
-import { Lua } from '../lua.js';
-import { formatNumber, fromJson, LuaError, luaList, type LuaValue, textOf, toJson } from '../lua-values.js';
-import { pack, unpack } from '../message-pack.js';
+import { int64Of, LIBRARIES, randomIn, seededRandom } from '../lua/libraries.js';
+import { Lua } from '../lua/lua.js';
+import { formatNumber, LuaError, luaList, type LuaValue, numberOf, textOf } from '../lua/values.js';
 import { formatDouble, OK, type Reply, ReplyError } from '../reply.js';
 import type { Connection } from '../connection.js';
 
@@ -24,7 +24,10 @@ const REFUSED = new Set([
   'auth',
   'quit',
   'reset',
-  'select',
+  'client',
+  'config',
+  'script',
+  'wait',
 ]);
 
 const WRONG_ARITY = 'ERR Wrong number of args calling Redis command from script';
@@ -49,7 +52,7 @@ function toLua(reply: Reply): LuaValue {
 
 function fromLua(value: LuaValue): Reply {
   if (typeof value === 'string') return value;
-  if (typeof value === 'number') return Math.trunc(value);
+  if (typeof value === 'number') return int64Of(value);
   if (value === true) return 1;
   if (!(value instanceof Map)) return null;
   const [error, status] = [value.get('err'), value.get('ok')];
@@ -66,13 +69,13 @@ const messageOf = (value: LuaValue): string => {
 };
 
 class Scripts {
-  readonly #lua = new Lua();
-  /** Each script has the same random numbers, as on a real server. */
-  readonly #resetRandom = this.#lua.compile('math.randomseed(0)', 'prelude');
+  readonly #lua: Lua;
   readonly #compiled = new Map<string, number>();
   readonly #sources = new Map<string, string>();
   /** Whose script runs. */
   #session: Connection | undefined;
+  /** What `math.random` uses in the running script. */
+  #random: () => number = () => 0;
 
   constructor() {
     const call = (args: readonly LuaValue[]): Reply => {
@@ -83,32 +86,34 @@ class Scripts {
         throw error;
       }
     };
-    const withCode = (text: string): string => (text.startsWith('-') ? text.slice(1) : `ERR ${text}`);
-    this.#lua.addModule('redis', {
-      call: (args) => {
+    // The first word of a message is its code.
+    const withCode = (text: string): string => {
+      const message = text.replace(/^-/, '');
+      return message.includes(' ') ? message : `ERR ${message}`;
+    };
+    this.#lua = new Lua({
+      ...LIBRARIES,
+      'redis.call': (args) => {
         const reply = call(args);
-        if (reply instanceof ReplyError)
-          throw new LuaError(
-            new Map([
-              ['err', reply.message],
-              ['where', this.#lua.where()],
-            ]),
-          );
-        return toLua(reply);
+        if (reply instanceof ReplyError) throw new LuaError(toLua(reply));
+        return [toLua(reply)];
       },
-      pcall: (args) => toLua(call(args)),
-      error_reply: ([text]) => table('err', withCode(textOf(text))),
-      status_reply: ([text]) => table('ok', textOf(text)),
-      sha1hex: ([text]) => sha1(textOf(text)),
-      log: () => undefined,
-      replicate_commands: () => true,
-      LOG_DEBUG: 0,
-      LOG_VERBOSE: 1,
-      LOG_NOTICE: 2,
-      LOG_WARNING: 3,
+      'redis.pcall': (args) => [toLua(call(args))],
+      'redis.error_reply': ([text]) => [table('err', withCode(textOf(text)))],
+      'redis.status_reply': ([text]) => [table('ok', textOf(text))],
+      'redis.sha1hex': ([text]) => [sha1(textOf(text))],
+      'redis.log': () => [],
+      'redis.replicate_commands': () => [true],
+      'redis.setresp': ([version]) => {
+        if (version !== 2) throw new LuaError('the simulated Redis gives scripts only the replies of RESP2');
+        return [];
+      },
+      'math.random': (args) => [randomIn(this.#random(), args)],
+      'math.randomseed': ([seed]) => {
+        this.#random = seededRandom(numberOf(seed));
+        return [];
+      },
     });
-    this.#lua.addModule('cjson', { encode: ([value]) => toJson(value), decode: ([text]) => fromJson(textOf(text)) });
-    this.#lua.addModule('cmsgpack', { pack: (values) => values.map(pack).join(''), unpack: ([text]) => unpack(textOf(text)) });
   }
 
   #run(args: readonly LuaValue[]): Reply {
@@ -132,7 +137,7 @@ class Scripts {
     const digest = sha1(source);
     if (!this.#compiled.has(digest)) {
       try {
-        this.#compiled.set(digest, this.#lua.compile(source, 'user_script'));
+        this.#compiled.set(digest, this.#lua.compile(source));
         this.#sources.set(digest, source);
       } catch (error) {
         if (!(error instanceof LuaError)) throw error;
@@ -157,25 +162,26 @@ class Scripts {
     this.#compiled.clear();
   }
 
-  evaluate(given: string, { args, session }: Call): Reply {
+  evaluate(given: string, { args, session, state }: Call): Reply {
     const digest = given.toLowerCase();
     const script = this.#compiled.get(digest);
     if (script === undefined) throw new ReplyError('NOSCRIPT No matching script. Please use EVAL.');
     const count = args.integer();
     if (count > args.left) throw new ReplyError("ERR Number of keys can't be greater than number of args");
     if (count < 0) throw new ReplyError("ERR Number of keys can't be negative");
-    this.#lua.setGlobal('KEYS', luaList(args.take(count)));
-    this.#lua.setGlobal('ARGV', luaList(args.rest()));
+    const globals: Record<string, LuaValue> = { KEYS: luaList(args.take(count)), ARGV: luaList(args.rest()) };
+    const { database } = session;
     this.#session = session;
+    this.#random = state.random;
     try {
-      this.#lua.call(this.#resetRandom);
-      return fromLua(this.#lua.call(script));
+      return fromLua(this.#lua.call(script, globals));
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
-      const message = messageOf(error.value);
-      const thrownAt = error.value instanceof Map ? error.value.get('where') : /^(user_script:\d+): /.exec(message)?.[1];
-      const code = error.value instanceof Map ? '' : 'ERR ';
-      throw new ReplyError(`${code}${message} script: ${digest}, on @${String(thrownAt)}.`);
+      const line = error.value instanceof Map ? error.value.get('line') : undefined;
+      if (line === undefined) throw new ReplyError(typeof error.value === 'string' ? `ERR ${error.value}` : messageOf(error.value));
+      throw new ReplyError(`${messageOf(error.value)} script: ${digest}, on @user_script:${String(line)}.`);
+    } finally {
+      session.database = database;
     }
   }
 }

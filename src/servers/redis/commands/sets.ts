@@ -4,7 +4,8 @@ import { type Call, command, type Commands } from '../command.js';
 import { type Keyspace, SET } from '../keyspace.js';
 import { type Reply, ReplyError } from '../reply.js';
 import { sample } from '../sample.js';
-import { cursorOf, scanOptions } from './keys.js';
+import { inSetOrder, isIntegerSet } from '../hash-order.js';
+import { scanElements } from './keys.js';
 
 type Members = ReadonlySet<string>;
 type Combine = (sets: readonly Members[]) => readonly string[];
@@ -17,7 +18,7 @@ const difference: Combine = ([first = new Set(), ...others]) => [...first].filte
 
 const combined =
   (combine: Combine) =>
-  ({ args, db }: Call): Reply => ({ members: combine(args.rest().map((key) => membersOf(db, key))) });
+  ({ args, db, state }: Call): Reply => ({ members: inSetOrder(state.salt, combine(args.rest().map((key) => membersOf(db, key)))) });
 
 const stored =
   (combine: Combine) =>
@@ -33,7 +34,7 @@ function pop({ args, db, state }: Call): Reply {
   const count = args.left > 0 ? args.count() : undefined;
   args.end();
   const drawn = sample([...membersOf(db, key)], count ?? 1, state.random);
-  db.edit(key, SET, (set) => {
+  db.resize(key, SET, (set) => {
     for (const member of drawn) set.delete(member);
   });
   return count === undefined ? (drawn[0] ?? null) : { members: drawn };
@@ -52,14 +53,14 @@ function countIntersection({ args, db }: Call): Reply {
 
 export const sets: Commands = {
   SADD: command(-3, ({ args, db }) =>
-    db.edit(args.next(), SET, (set) => {
+    db.resize(args.next(), SET, (set) => {
       const before = set.size;
       for (const member of args.rest()) set.add(member);
       return set.size - before;
     }),
   ),
-  SREM: command(-3, ({ args, db }) => db.edit(args.next(), SET, (set) => args.rest().filter((member) => set.delete(member)).length)),
-  SMEMBERS: command(2, ({ args, db }) => ({ members: [...membersOf(db, args.next())] })),
+  SREM: command(-3, ({ args, db }) => db.resize(args.next(), SET, (set) => args.rest().filter((member) => set.delete(member)).length)),
+  SMEMBERS: command(2, combined(union)),
   SISMEMBER: command(3, ({ args, db }) => (membersOf(db, args.next()).has(args.next()) ? 1 : 0)),
   SMISMEMBER: command(-3, ({ args, db }) => {
     const set = membersOf(db, args.next());
@@ -79,8 +80,9 @@ export const sets: Commands = {
     if (!db.has(from)) return 0;
     db.get(to, SET);
     if (!membersOf(db, from).has(member)) return 0;
-    db.edit(from, SET, (set) => set.delete(member));
-    db.edit(to, SET, (set) => set.add(member));
+    if (from === to) return 1;
+    db.resize(from, SET, (set) => set.delete(member), 'srem');
+    db.resize(to, SET, (set) => set.add(member), 'sadd');
     return 1;
   }),
   SINTER: command(-2, combined(intersection)),
@@ -91,8 +93,8 @@ export const sets: Commands = {
   SDIFFSTORE: command(-3, stored(difference)),
   SINTERCARD: command(-3, countIntersection),
   SSCAN: command(-3, (call) => {
-    const set = membersOf(call.db, call.args.next());
-    cursorOf(call);
-    return ['0', [...set].filter(scanOptions(call).matches)];
+    const members = [...membersOf(call.db, call.args.next())];
+    const isSmall = isIntegerSet(members);
+    return scanElements(call, isSmall ? inSetOrder(0, members) : members, isSmall, (member) => [member]);
   }),
 };

@@ -1,10 +1,11 @@
 /** Sorted sets. */
-import { float, syntaxError } from '../arguments.js';
+import { Arguments, float, syntaxError } from '../arguments.js';
 import { type Call, command, type Commands, type WAITING } from '../command.js';
 import { type Keyspace, SORTED_SET } from '../keyspace.js';
 import { formatDouble, type Reply, ReplyError } from '../reply.js';
 import { SortedSet } from '../sorted-set.js';
-import { cursorOf, scanOptions } from './keys.js';
+import { isPacked } from '../hash-order.js';
+import { scanElements } from './keys.js';
 import { between, timeoutOf } from './lists.js';
 
 const EMPTY = new SortedSet();
@@ -25,22 +26,22 @@ function add({ args, db }: Call): Reply {
   if (has('INCR') && args.left > 2) throw new ReplyError('ERR INCR option supports a single increment-element pair');
   const pairs: [number, string][] = [];
   while (args.left > 0) pairs.push([args.float(), args.next()]);
-  return db.edit(key, SORTED_SET, (set): Reply => {
-    let [created, updated]: [number, number] = [0, 0];
-    for (const [given, member] of pairs) {
-      const current = set.score(member);
-      const score = has('INCR') ? given + (current ?? 0) : given;
-      if (Number.isNaN(score) && !has('NX')) throw new ReplyError('ERR resulting score is not a number (NaN)');
-      const isRefused = current === undefined ? has('XX') : has('NX') || (has('GT') && score <= current) || (has('LT') && score >= current);
-      if (isRefused && has('INCR')) return null;
-      if (isRefused) continue;
-      if (current === undefined) created++;
-      else if (current !== score) updated++;
-      if (current !== score) set.set(member, score);
-      if (has('INCR')) return { double: score };
-    }
-    return has('CH') ? created + updated : created;
-  });
+  const set = db.get(key, SORTED_SET) ?? new SortedSet();
+  let [created, updated, last]: [number, number, Reply] = [0, 0, null];
+  for (const [given, member] of pairs) {
+    const current = set.score(member);
+    const score = has('INCR') ? given + (current ?? 0) : given;
+    if (Number.isNaN(score) && !has('NX')) throw new ReplyError('ERR resulting score is not a number (NaN)');
+    const isRefused = current === undefined ? has('XX') : has('NX') || (has('GT') && score <= current) || (has('LT') && score >= current);
+    if (isRefused) continue;
+    if (current === undefined) created++;
+    else if (current !== score) updated++;
+    if (current !== score) set.set(member, score);
+    last = { double: score };
+  }
+  if (created + updated > 0) db.edited(key, set, has('INCR') ? 'zincr' : 'zadd');
+  if (has('INCR')) return last;
+  return has('CH') ? created + updated : created;
 }
 
 type Within = (member: string, score: number) => boolean;
@@ -138,7 +139,7 @@ const count =
   };
 
 const removeMembers = (db: Keyspace, key: string, members: readonly string[]): number =>
-  db.edit(key, SORTED_SET, (set) => members.filter((member) => set.delete(member)).length);
+  db.resize(key, SORTED_SET, (set) => members.filter((member) => set.delete(member)).length);
 
 const removeRange =
   (by: By) =>
@@ -227,10 +228,9 @@ const store =
         result.set(member, current === undefined ? weighted : AGGREGATES[aggregate](current, weighted));
       }
     }
-    db.delete(target);
-    db.edit(target, SORTED_SET, (set) => {
-      for (const [member, score] of result) set.set(member, score);
-    });
+    const stored = new SortedSet();
+    for (const [member, score] of result) stored.set(member, score);
+    db.set(target, stored);
     return result.size;
   };
 
@@ -238,15 +238,9 @@ const scoresOf = (set: SortedSet): ReadonlyMap<string, number> => new Map(set.me
 
 export const sortedSets: Commands = {
   ZADD: command(-4, add),
-  ZINCRBY: command(4, ({ args, db }) => {
-    const [key, by, member] = [args.next(), args.float(), args.next()];
-    return db.edit(key, SORTED_SET, (set) => {
-      const score = (set.score(member) ?? 0) + by;
-      if (Number.isNaN(score)) throw new ReplyError('ERR resulting score is not a number (NaN)');
-      set.set(member, score);
-      return { double: score };
-    });
-  }),
+  ZINCRBY: command(4, (call) =>
+    add({ ...call, args: new Arguments([call.args.next(), 'INCR', String(call.args.float()), call.args.next()]) }),
+  ),
   ZREM: command(-3, ({ args, db }) => removeMembers(db, args.next(), args.rest())),
   ZCARD: command(2, ({ args, db }) => setOf(db, args.next()).size),
   ZSCORE: command(3, ({ args, db }) => {
@@ -284,8 +278,7 @@ export const sortedSets: Commands = {
   ZINTERSTORE: command(-4, store('zinterstore', true)),
   ZSCAN: command(-3, (call) => {
     const set = setOf(call.db, call.args.next());
-    cursorOf(call);
-    const { matches } = scanOptions(call);
-    return ['0', set.members.filter(matches).flatMap((member) => [member, formatDouble(set.score(member) ?? 0)])];
+    const isSmall = isPacked('sortedSet', set.size, set.members);
+    return scanElements(call, set.members, isSmall, (member) => [member, formatDouble(set.score(member) ?? 0)]);
   }),
 };

@@ -54,12 +54,24 @@ function add(call: Call): Reply {
     throw new ReplyError('ERR The ID specified in XADD must be greater than 0-0');
   }
   if (!mayCreate && db.get(key, STREAM) === undefined) return null;
-  return db.edit(key, STREAM, (stream) => {
-    const next = stream.nextId(id, db.now());
-    stream.add(next, args.rest());
-    trim?.(stream);
-    return formatId(next);
-  });
+  const stream = db.get(key, STREAM) ?? STREAM.create();
+  const next = stream.nextId(id, db.now());
+  stream.add(next, args.rest());
+  db.edited(key, stream);
+  notified(db, key, trim?.(stream) ?? 0, 'xtrim');
+  return formatId(next);
+}
+
+/** A consumer exists from its first use. */
+function seen(db: Keyspace, key: string, group: Group, consumer: string): void {
+  if (!group.consumers.has(consumer)) db.notify('xgroup-createconsumer', key);
+  group.consumers.set(consumer, db.now());
+}
+
+/** Sends a keyspace notification unless the count is 0, and returns the count. */
+function notified(db: Keyspace, key: string, count: number, event?: string): number {
+  if (count > 0) db.notify(event, key);
+  return count;
 }
 
 /** A bound of XRANGE: `-`, `+`, an id, or `(` before an id that is not included. */
@@ -162,13 +174,13 @@ function readGroup(call: Call): Reply | typeof WAITING {
       sources.flatMap(({ key, id }): Found => {
         const { stream, group } = groupOf(db, key, name, ' in XREADGROUP with GROUP option');
         if (id !== '>') {
-          group.consumers.set(consumer, db.now());
+          seen(db, key, group, consumer);
           const own = pendingOf(group, consumer).filter((one) => compareIds(one.id, parseId(id)) > 0);
           return [[key, own.slice(0, count).map((one) => shownOrDeleted(stream, one.id))]];
         }
         const entries = stream.after(group.lastId, count);
         if (entries.length === 0) return [];
-        group.consumers.set(consumer, db.now());
+        seen(db, key, group, consumer);
         for (const entry of entries) {
           group.lastId = entry.id;
           if (!isAcknowledged) group.pending.set(formatId(entry.id), { id: entry.id, consumer, deliveredAt: db.now(), deliveries: 1 });
@@ -215,7 +227,8 @@ function claim(one: Pending, consumer: string, now: number, isCounted: boolean):
 }
 
 function claimIds({ args, db }: Call): Reply {
-  const { stream, group } = groupOf(db, args.next(), args.next());
+  const key = args.next();
+  const { stream, group } = groupOf(db, key, args.next());
   const consumer = args.next();
   const idle = args.integer();
   const ids: StreamId[] = [];
@@ -230,7 +243,6 @@ function claimIds({ args, db }: Call): Reply {
     else if (option === 'RETRYCOUNT') deliveries = args.integer();
     else args.next();
   }
-  group.consumers.set(consumer, db.now());
   return ids.flatMap((id): Reply[] => {
     const text = formatId(id);
     const entry = stream.find(id);
@@ -241,6 +253,7 @@ function claimIds({ args, db }: Call): Reply {
     if (isForced && !group.pending.has(text)) group.pending.set(text, { id, consumer, deliveredAt: 0, deliveries: 0 });
     const one = group.pending.get(text);
     if (one === undefined || db.now() - one.deliveredAt < idle) return [];
+    seen(db, key, group, consumer);
     claim(one, consumer, db.now(), !hasOnlyIds);
     one.deliveredAt -= idleMs;
     one.deliveries = deliveries ?? one.deliveries;
@@ -249,14 +262,14 @@ function claimIds({ args, db }: Call): Reply {
 }
 
 function claimIdle({ args, db }: Call): Reply {
-  const { stream, group } = groupOf(db, args.next(), args.next());
+  const key = args.next();
+  const { stream, group } = groupOf(db, key, args.next());
   const consumer = args.next();
   const idle = args.integer();
   const start = bound(args.next(), true);
   const count = args.option('COUNT') === undefined ? 100 : args.integer();
   const hasOnlyIds = args.option('JUSTID') !== undefined;
   args.end();
-  group.consumers.set(consumer, db.now());
   const due = pendingOf(group).filter(({ id, deliveredAt }) => compareIds(id, start) >= 0 && db.now() - deliveredAt >= idle);
   const [claimed, deleted]: [Reply[], Reply[]] = [[], []];
   for (const one of due.slice(0, count)) {
@@ -265,6 +278,7 @@ function claimIdle({ args, db }: Call): Reply {
       group.pending.delete(formatId(one.id));
       deleted.push(formatId(one.id));
     } else {
+      seen(db, key, group, consumer);
       claim(one, consumer, db.now(), !hasOnlyIds);
       claimed.push(hasOnlyIds ? formatId(one.id) : shown(entry));
     }
@@ -285,29 +299,34 @@ const groups = container({
     });
   }),
   SETID: command(-5, ({ args, db }) => {
-    const { stream, group } = groupOf(db, args.next(), args.next(), IN_XGROUP);
+    const key = args.next();
+    const { stream, group } = groupOf(db, key, args.next(), IN_XGROUP);
     const id = args.next();
     group.lastId = id === '$' ? stream.lastId : parseId(id);
+    db.notify(undefined, key);
     return OK;
   }),
   DESTROY: command(4, ({ args, db }) => {
-    const stream = db.get(args.next(), STREAM);
+    const key = args.next();
+    const stream = db.get(key, STREAM);
     if (stream === undefined) throw new ReplyError(NO_KEY);
-    return stream.groups.delete(args.next()) ? 1 : 0;
+    return notified(db, key, Number(stream.groups.delete(args.next())));
   }),
   CREATECONSUMER: command(5, ({ args, db }) => {
-    const { group } = groupOf(db, args.next(), args.next(), IN_XGROUP);
+    const key = args.next();
+    const { group } = groupOf(db, key, args.next(), IN_XGROUP);
     const consumer = args.next();
     if (group.consumers.has(consumer)) return 0;
     group.consumers.set(consumer, db.now());
-    return 1;
+    return notified(db, key, 1);
   }),
   DELCONSUMER: command(5, ({ args, db }) => {
-    const { group } = groupOf(db, args.next(), args.next(), IN_XGROUP);
+    const key = args.next();
+    const { group } = groupOf(db, key, args.next(), IN_XGROUP);
     const consumer = args.next();
     const own = pendingOf(group, consumer);
     for (const { id } of own) group.pending.delete(formatId(id));
-    group.consumers.delete(consumer);
+    notified(db, key, Number(group.consumers.delete(consumer)));
     return own.length;
   }),
 });
@@ -365,14 +384,14 @@ export const streams: Commands = {
   XDEL: command(-3, ({ args, db }) => {
     const key = args.next();
     const ids = args.rest().map((id) => parseId(id));
-    return ids.filter((id) => streamOf(db, key).delete(id)).length;
+    return notified(db, key, ids.filter((id) => streamOf(db, key).delete(id)).length);
   }),
   XTRIM: command(-4, (call) => {
     const key = call.args.next();
     const trim = trimOf(call);
     if (trim === undefined) throw syntaxError();
     call.args.end();
-    return trim(streamOf(call.db, key));
+    return notified(call.db, key, trim(streamOf(call.db, key)));
   }),
   XREAD: command(-4, read),
   XREADGROUP: command(-7, readGroup),

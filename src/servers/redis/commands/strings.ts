@@ -35,6 +35,7 @@ function set({ args, db }: Call): Reply {
   const former = isGetting ? (db.get(key, STRING) ?? null) : null;
   if (condition !== undefined && db.has(key) !== (condition === 'XX')) return former;
   db.set(key, value, isKeeping ? db.expiresAt(key) : expiresAt);
+  if (expiresAt !== undefined) db.notify('expire', key);
   return isGetting ? former : OK;
 }
 
@@ -44,6 +45,7 @@ const setExpiring =
     const key = args.next();
     const expiresAt = expiryOf(db, name, option, args.integer());
     db.set(key, args.next(), expiresAt);
+    db.notify('expire', key);
     return OK;
   };
 
@@ -54,7 +56,8 @@ function getAndExpire({ args, db }: Call): Reply {
   args.end();
   const value = db.get(key, STRING);
   if (value === undefined) return null;
-  if (option !== undefined) db.set(key, value, expiresAt);
+  if (expiresAt !== undefined) db.set(key, value, expiresAt);
+  else if (option !== undefined && db.expiresAt(key) !== undefined) db.set(key, value, undefined, 'persist');
   return value;
 }
 

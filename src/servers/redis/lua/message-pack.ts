@@ -1,7 +1,8 @@
 /** `cmsgpack.unpack` and `cmsgpack.pack`. See https://github.com/msgpack/msgpack/blob/master/spec.md */
-import { JSON_NULL, LuaError, luaList, type LuaValue } from './lua-values.js';
+import { JSON_NULL, LuaError, luaList, type LuaValue } from './values.js';
 
-export function unpack(text: string): LuaValue {
+/** All values that follow each other in the bytes. */
+export function unpack(text: string): LuaValue[] {
   const bytes = Buffer.from(text, 'latin1');
   let position = 0;
   const skip = (count: number): number => {
@@ -64,30 +65,46 @@ export function unpack(text: string): LuaValue {
         throw new LuaError('Bad data format in input.');
     }
   }
-  return value();
+  const values: LuaValue[] = [];
+  while (position < bytes.length) values.push(value());
+  return values;
 }
 
-/** A type byte and a number of 4 bytes. */
-const header = (type: number, value: number): string => {
-  const bytes = Buffer.alloc(5);
-  bytes.writeUInt8(type);
-  bytes.writeUInt32BE(value, 1);
-  return bytes.toString('latin1');
-};
+/** A type byte and a number. */
+function typed(type: number, value: number, size: number): string {
+  const hex = BigInt.asUintN(size * 8, BigInt(value)).toString(16);
+  return String.fromCharCode(type) + Buffer.from(hex.padStart(size * 2, '0'), 'hex').toString('latin1');
+}
 
-/** Always uses the longest form, which every reader accepts. */
+const SIZES = [1, 2, 4, 8] as const;
+
+function packNumber(value: number): string {
+  if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) {
+    if (value >= -32 && value < 128) return String.fromCharCode(value & 0xff);
+    const index = SIZES.findIndex((size) => (value < 0 ? value >= -(2 ** (size * 8 - 1)) : value < 2 ** (size * 8)));
+    return typed((value < 0 ? 0xd0 : 0xcc) + index, value, 2 ** index);
+  }
+  const isSingle = Math.fround(value) === value;
+  const bytes = Buffer.alloc(isSingle ? 4 : 8);
+  if (isSingle) bytes.writeFloatBE(value);
+  else bytes.writeDoubleBE(value);
+  return (isSingle ? '\u{ca}' : '\u{cb}') + bytes.toString('latin1');
+}
+
+/** The head of a list or map: its size within the type byte, or in 2 or 4 bytes. */
+const head = (short: number, long: number, size: number): string =>
+  size < 16 ? String.fromCharCode(short + size) : size < 2 ** 16 ? typed(long, size, 2) : typed(long + 1, size, 4);
+
+/** Uses the shortest form, as Redis does. */
 export function pack(value: LuaValue): string {
   if (value === undefined || value === JSON_NULL) return '\u{c0}';
   if (typeof value === 'boolean') return value ? '\u{c3}' : '\u{c2}';
-  if (typeof value === 'string') return header(0xdb, value.length) + value;
-  if (typeof value === 'number') {
-    const bytes = Buffer.alloc(9);
-    bytes.writeUInt8(Number.isSafeInteger(value) ? 0xd3 : 0xcb);
-    if (Number.isSafeInteger(value)) bytes.writeBigInt64BE(BigInt(value), 1);
-    else bytes.writeDoubleBE(value, 1);
-    return bytes.toString('latin1');
+  if (typeof value === 'number') return packNumber(value);
+  if (typeof value === 'string') {
+    const index = SIZES.findIndex((size) => value.length < 2 ** (size * 8));
+    return (value.length < 32 ? String.fromCharCode(0xa0 + value.length) : typed(0xd9 + index, value.length, 2 ** index)) + value;
   }
-  const isList = [...value.keys()].every((key, index) => key === index + 1);
-  if (isList) return header(0xdd, value.size) + [...value.values()].map(pack).join('');
-  return header(0xdf, value.size) + [...value].map(([key, item]) => pack(key) + pack(item)).join('');
+  const items = Array.from({ length: value.size }, (_, index) => value.get(index + 1));
+  if (!items.includes(undefined)) return head(0x90, 0xdc, value.size) + items.map(pack).join('');
+  return head(0x80, 0xde, value.size) + [...value].map(([key, item]) => pack(key) + pack(item)).join('');
 }

@@ -18,10 +18,15 @@ export class LuaError extends Error {
 }
 
 /** As C's `%.{digits}g` writes it. */
-export const formatNumber = (value: number, digits: number): string => {
-  if (Number.isSafeInteger(value)) return String(value);
-  return String(Number(value.toPrecision(digits)));
-};
+export function formatNumber(value: number, digits: number): string {
+  if (!Number.isFinite(value)) return Number.isNaN(value) ? '-nan' : value > 0 ? 'inf' : '-inf';
+  if (value === 0) return Object.is(value, -0) ? '-0' : '0';
+  const short = (text: string): string => (text.includes('.') ? text.replace(/\.?0*$/, '') : text);
+  const [mantissa = '', power = ''] = value.toExponential(digits - 1).split('e');
+  const exponent = Number(power);
+  if (exponent >= -4 && exponent < digits) return short(value.toFixed(digits - 1 - exponent));
+  return `${short(mantissa)}e${power.charAt(0)}${power.slice(1).padStart(2, '0')}`;
+}
 
 const NUMBER_DIGITS = 14;
 
@@ -30,6 +35,13 @@ export function textOf(value: LuaValue): string {
   if (typeof value === 'string') return value;
   if (typeof value === 'number') return formatNumber(value, NUMBER_DIGITS);
   throw new LuaError(`string expected, got ${value instanceof Map ? 'table' : typeof value}`);
+}
+
+/** A number, or a string that is one. Throws LuaError for other values. */
+export function numberOf(value: LuaValue): number {
+  if (typeof value === 'number') return value;
+  if (typeof value === 'string' && value.trim() !== '' && !Number.isNaN(Number(value))) return Number(value);
+  throw new LuaError(`number expected, got ${value instanceof Map ? 'table' : value === undefined ? 'nil' : typeof value}`);
 }
 
 /** Replaces escaped characters beyond ASCII in JSON by their bytes in UTF-8. */
@@ -59,6 +71,9 @@ const quoted = (text: string): string =>
     return ESCAPES[character] ?? `\\u${code.toString(16).padStart(4, '0')}`;
   })}"`;
 
+/** A longer list must be at least half full. */
+const SPARSE_LENGTH = 10;
+
 /** `cjson.encode`. An empty table is an object. */
 export function toJson(value: LuaValue): string {
   if (value === undefined || value === JSON_NULL) return 'null';
@@ -71,6 +86,7 @@ export function toJson(value: LuaValue): string {
   const isList = value.size > 0 && [...value.keys()].every((key) => typeof key === 'number' && key >= 1 && Number.isInteger(key));
   if (!isList) return `{${[...value].map(([key, item]) => `${quoted(textOf(key))}:${toJson(item)}`).join(',')}}`;
   const length = Math.max(...[...value.keys()].map(Number));
+  if (length > SPARSE_LENGTH && length > 2 * value.size) throw new LuaError('Cannot serialise table: excessively sparse array');
   return `[${Array.from({ length }, (_, index) => toJson(value.get(index + 1))).join(',')}]`;
 }
 
