@@ -92,8 +92,8 @@ export interface TcpStack {
   isListening(port?: TcpPort): boolean;
   /** Whether it does, or is about to. */
   isServing(): boolean;
-  /** Says that a listener follows when a name is resolved. */
-  expectListener(): void;
+  /** Says that a listener follows when a name is resolved. Returns the function that takes it back. */
+  expectListener(): () => void;
   /** Accepts connections to a port; 0 selects a free one. Throws PortError `in-use`. */
   listen(port: TcpPort, accept: (connection: TcpConnection) => TcpHandler, options?: ListenOptions): TcpListener;
   /** Returns a port for the local end of a connection; 0 selects a free one. Throws PortError `in-use`. */

@@ -32,6 +32,7 @@ import type { Call } from '../core/ambient.js';
 import type { EventDescription } from '../core/event-descriptions.js';
 import type { Handled } from '../simulation/simulation-events.js';
 import { injectServiceFaults } from './http/service-faults.js';
+import { ownProcessOf } from './process/own-process.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -69,9 +70,11 @@ class NodeProcess {
     return own;
   }
 
-  /** For functions as hosts. Entry modules have a module `fs` of their own. */
+  /** The module `fs` of its program. A host function has none of its own. */
   get files(): typeof fs {
-    this.#files ??= filesOf(this.process, { print: (_stream, bytes) => void this.process.ambient.print?.(Buffer.from(bytes).toString()) });
+    this.#files ??=
+      ownProcessOf(this.process)?.files ??
+      filesOf(this.process, { print: (_stream, bytes) => void this.process.ambient.print?.(Buffer.from(bytes).toString()) });
     return this.#files;
   }
 
@@ -133,10 +136,20 @@ const fetched: Provided = async ({ web, log }, { args }) => {
 
 const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(Object.entries(FIGURES).map(([api, figure]): [string, Provided] => [api, ({ process }) => figure(process)])),
-  'net.Socket.connect': ({ process, program, connectDefaults }, call) => connect(process, call, program?.ports, connectDefaults),
+  'net.Socket.connect': (own, call) => connect(own, call, own.connectDefaults),
   'net.Socket.setTimeout': (_own, { receiver, args }) => setSocketTimeout(receiver as net.Socket, args),
-  'net.Server.listen': (own, call) => listen(own.process, call, () => serves(own, call.receiver as net.Server)),
-  ...each(['net.connect', 'net.createConnection', 'net.createServer', 'http.createServer', 'http._connectionListener'], original),
+  'net.Server.listen': (own, call) => listen(own, call, () => serves(own, call.receiver as net.Server)),
+  ...each(
+    [
+      'net.connect',
+      'net.createConnection',
+      'net.createServer',
+      'http.createServer',
+      'http._connectionListener',
+      'http.setMaxIdleHTTPParsers',
+    ],
+    original,
+  ),
   ...each(['tls.createServer', 'https.createServer'], (own, call) => simulateTls(original(own, call) as tls.Server)),
   ...each(['http2.createServer', 'http2.createSecureServer'], createHttp2Server),
   'http2.connect': connectHttp2,

@@ -1,5 +1,8 @@
 import dns from 'node:dns';
 import { once } from 'node:events';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import https from 'node:https';
 import net, { type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -118,6 +121,29 @@ testBothWays({
         return [parts, client.autoSelectFamilyAttemptedAddresses.length];
       },
     ),
+  'a Unix socket has a file, which blocks its path until it is removed': async () => {
+    const path = join(tmpdir(), `kelpie-dst-${process.pid}.sock`);
+    const listen = (): Promise<unknown> => codeOf(once(server.listen(path), 'listening'));
+    const connect = (): Promise<unknown> => codeOf(text(net.connect(path)));
+    const server = net.createServer((socket) => socket.end());
+    const seen = [await connect(), await listen(), fs.existsSync(path), await connect()];
+    await once(server.close(), 'close');
+    fs.writeFileSync(path, '', { flag: 'wx' });
+    seen.push(await listen());
+    fs.rmSync(path);
+    return seen;
+  },
+  'a reset ends a write that waits': () => {
+    const server = net.createServer();
+    return withPort(server, async (port) => {
+      const client = net.connect(port, HOST);
+      const socket = await accepted(server);
+      socket.write(Buffer.alloc(32 << 20));
+      await sleep(SETTLE_MS);
+      client.destroy();
+      return codeOf(once(socket, 'close'));
+    });
+  },
   'a full server drops connections': () => {
     const server = Object.assign(net.createServer(), { maxConnections: 1 });
     return withPort(server, async (port) => {

@@ -104,7 +104,14 @@ class Channel {
     return 0;
   }
 
-  setLocalAddress(): void {}
+  /** No query leaves the host, so the addresses are only checked. */
+  setLocalAddress(first: string, second?: string): void {
+    const families = [first, ...(second === undefined ? [] : [second])].map((address) => net.isIP(address));
+    if (!families.includes(0) && families[0] !== families[1]) return;
+    throw Object.assign(new TypeError('setLocalAddress takes at most one address of IPv4 and one of IPv6'), {
+      code: 'ERR_INVALID_ARG_VALUE',
+    });
+  }
 
   cancel(): void {
     for (const request of this.#waiting) this.#cancelled.add(request);

@@ -1,21 +1,24 @@
 /** `listen` of Node's servers. Node's own method runs, on a simulated handle. */
 import { AsyncResource } from 'node:async_hooks';
+import { errorMonitor } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
 import { getSystemErrorMap } from 'node:util';
 import type { Call } from '../../core/ambient.js';
-import type { RunningProcess } from '../../core/environment.js';
 import type { ListenOptions, TcpConnection, TcpListener, TcpPort } from '../../core/tcp.js';
 import { NOT_PROVIDED } from '../../sim/guard.js';
 import { through } from '../../sim/guard/gate.js';
 import { ownProcessOf } from '../process/own-process.js';
 import { canonical, machineAt } from './addresses.js';
 import { errorNumber, normalized, override, type SocketAddress, socketAddress } from './internals.js';
-import { SocketHandle } from './socket-handle.js';
+import { createSocketFile, findSocketFile, removeSocketFile } from './socket-files.js';
+import { SocketHandle, type SocketHost } from './socket-handle.js';
 import { simulateTls } from './tls.js';
 
 /** Flags of `uv_tcp_bind`. */
 const [IPV6_ONLY, REUSE_PORT] = [1, 2];
+/** Flags of `uv_pipe_chmod`. */
+const [READABLE, WRITABLE] = [1, 2];
 
 /** Node calls it when the name of the host is resolved. For a path, `port` is -1. */
 type SetUpHandle = (
@@ -36,18 +39,21 @@ class ServerHandle {
   onconnection: ((error: number, client: SocketHandle) => void) | undefined;
   /** Called when it closes. */
   closed: (() => void) | undefined;
+  /** Adds permissions to its file. */
+  changeMode: ((bits: number) => void) | undefined;
   /** Node asks a handle for its address only if it has this method. */
   readonly getsockname: ((out: SocketAddress) => number) | undefined;
-  readonly #process: RunningProcess;
+  readonly #host: SocketHost;
   readonly #listener: TcpListener;
   readonly #context = new AsyncResource('SimulatedServer');
   #release: (() => void) | undefined;
 
   /** Throws PortError `in-use`. */
-  constructor(process: RunningProcess, port: TcpPort, address: string, flags: number, given: ListenOptions) {
+  constructor(host: SocketHost, port: TcpPort, address: string, flags: number, given: ListenOptions) {
+    const { process } = host;
     const options = { ...given, address, isV6Only: (flags & IPV6_ONLY) !== 0, isShared: (flags & REUSE_PORT) !== 0 };
     const listener = process.tcp.listen(port, (connection) => this.#accept(connection, address === '::'), options);
-    this.#process = process;
+    this.#host = host;
     this.#listener = listener;
     const getsockname = (out: SocketAddress): number => {
       Object.assign(out, socketAddress(address, Number(listener.port)));
@@ -59,7 +65,7 @@ class ServerHandle {
 
   #accept(connection: TcpConnection, isMapped: boolean): SocketHandle {
     return this.#context.runInAsyncScope(() => {
-      const handle = new SocketHandle(this.#process);
+      const handle = new SocketHandle(this.#host);
       handle.accept(connection, isMapped);
       this.onconnection?.(0, handle);
       return handle;
@@ -70,8 +76,9 @@ class ServerHandle {
     return 0;
   }
 
-  /** Permissions of a Unix socket. All simulated processes have the same user. */
-  fchmod(): number {
+  /** Lets everybody read or write a Unix socket. */
+  fchmod(flags: number): number {
+    this.changeMode?.(((flags & READABLE) === 0 ? 0 : 0o444) | ((flags & WRITABLE) === 0 ? 0 : 0o222));
     return 0;
   }
 
@@ -83,12 +90,12 @@ class ServerHandle {
     this.#listener.close();
     this.closed?.();
     // As in libuv, closing takes a turn of the loop.
-    this.#process.ambient.after(0, () => undefined, 'close');
+    this.#host.process.ambient.after(0, () => undefined, 'close');
     this.unref();
   }
 
   ref(): void {
-    this.#release ??= this.#process.hold('TCPServerWrap');
+    this.#release ??= this.#host.process.hold('TCPServerWrap');
   }
 
   unref(): void {
@@ -97,38 +104,57 @@ class ServerHandle {
   }
 }
 
-function listenError(code: 'EADDRINUSE' | 'EADDRNOTAVAIL', address: string, port: number): Error {
+function listenError(code: string, address: string, port: number): Error {
   const errno = errorNumber(code);
   const message = `listen ${code}: ${getSystemErrorMap().get(errno)?.[1] ?? ''} ${address}${port > 0 ? `:${port}` : ''}`;
   return Object.assign(new Error(message), { code, errno, syscall: 'listen', address }, port === 0 ? {} : { port });
 }
 
 /** @param listening called when the server is about to say that it listens. What it returns is called when it no longer does. */
-export function listen(process: RunningProcess, call: Call, listening: () => () => void): unknown {
+export function listen(host: SocketHost, call: Call, listening: () => () => void): unknown {
+  const { process } = host;
   const server = call.receiver as net.Server;
   const [{ fd, handle, _handle, exclusive }] = normalized<Readonly<Record<string, unknown>>>(call.args);
   // Descriptors and handles of the real machine.
   if ((typeof fd === 'number' && fd >= 0) || handle !== undefined || _handle !== undefined) return NOT_PROVIDED;
   if (server instanceof tls.Server) simulateTls(server);
   const options = { isSecure: server instanceof tls.Server, isExclusive: exclusive === true };
+  let isResolving = true;
+  let resolved: (() => void) | undefined;
   const setUp: SetUpHandle = (given, port, family, backlog, _fd, flags = 0) => {
+    isResolving = false;
+    resolved?.();
     const isPath = port === -1;
     const address = given ?? '::';
-    const fail = (code: 'EADDRINUSE' | 'EADDRNOTAVAIL'): void =>
-      globalThis.process.nextTick(() => server.emit('error', listenError(code, address, port)));
+    const fail = (code: string): void => globalThis.process.nextTick(() => server.emit('error', listenError(code, address, port)));
     if (!isPath && machineAt(process, canonical(address)) !== process.node) return fail('EADDRNOTAVAIL');
+    // The workers of a cluster share one socket.
+    const found =
+      isPath && !options.isExclusive && ownProcessOf(process)?.listens !== undefined ? findSocketFile(host.files, address) : undefined;
+    const file = !isPath ? undefined : found !== undefined && 'name' in found ? found : createSocketFile(host.files, address);
+    if (file !== undefined && 'code' in file) return fail(file.code);
     let made: ServerHandle;
     try {
-      made = new ServerHandle(process, isPath ? address : port, isPath ? '' : canonical(address), flags, options);
+      made = new ServerHandle(host, file?.name ?? port, isPath ? '' : canonical(address), flags, options);
     } catch {
       return fail('EADDRINUSE');
     }
     Reflect.set(server, '_handle', made);
-    made.closed = listening();
+    const stopped = listening();
+    made.closed = () => {
+      stopped();
+      if (file !== undefined && found === undefined) removeSocketFile(host.files, file.name);
+    };
+    if (file !== undefined) made.changeMode = (bits) => host.files.chmodSync(file.name, host.files.statSync(file.name).mode | bits);
     if (!options.isExclusive) ownProcessOf(process)?.listens?.(server);
     nodesSetUp.call(server, address, port, given === null ? 6 : family, backlog);
   };
   override(server, '_listen2', setUp);
-  process.tcp.expectListener();
-  return through(call.original, server, call.args, undefined);
+  through(call.original, server, call.args, undefined);
+  // A host function may return before the name of its address is resolved.
+  if (isResolving && host.program === undefined) {
+    resolved = process.tcp.expectListener();
+    server.once(errorMonitor, resolved).once('close', resolved);
+  }
+  return server;
 }

@@ -3,6 +3,7 @@
  * all that is built on it: http, its agents, upgrades.
  */
 import { AsyncResource } from 'node:async_hooks';
+import type fs from 'node:fs';
 import net from 'node:net';
 import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
@@ -11,6 +12,7 @@ import { afterRun } from '../previous-run.js';
 import { systemError } from '../system-error.js';
 import { canonical, isLoopback, isWildcard, MAPPED, machineAt } from './addresses.js';
 import { errorNumber, inside, keyOf, override, type SocketAddress, socketAddress } from './internals.js';
+import { findSocketFile } from './socket-files.js';
 
 const SECOND = 1_000_000;
 /** What libuv sets besides the delay. */
@@ -27,6 +29,13 @@ type WriteGeneric = (this: net.Socket, isMany: boolean, data: unknown, encoding:
 interface ConnectRequest {
   /** Node removes it when it has given up on an address. */
   readonly oncomplete?: (status: number, handle: object, request: object, readable: boolean, writable: boolean) => void;
+}
+
+/** The parts of a process that its sockets use. */
+export interface SocketHost {
+  readonly process: RunningProcess;
+  readonly program: Pick<ProgramOptions, 'ports'> | undefined;
+  readonly files: typeof fs;
 }
 
 /** Takes what arrives instead of the socket's stream. */
@@ -98,7 +107,7 @@ export class SocketHandle implements TcpHandler {
   consumer: Consumer | undefined;
   greeted: Greeted | undefined;
   readonly process: RunningProcess;
-  readonly #ports: ProgramOptions['ports'];
+  readonly #host: SocketHost;
   /** What arrives continues the program where it opened the socket, also for `AsyncLocalStorage`. */
   readonly #context = new AsyncResource('SimulatedSocket');
   #connection: TcpConnection | undefined;
@@ -113,13 +122,15 @@ export class SocketHandle implements TcpHandler {
   /** What did not fit into the buffer of the option `onread`. */
   #rest: Uint8Array | undefined;
   #isReading = false;
+  /** Nothing more arrives. */
   #isOver = false;
+  #isClosed = false;
   #isReferenced = true;
   #release: (() => void) | undefined;
 
-  constructor(process: RunningProcess, ports?: ProgramOptions['ports']) {
-    this.process = process;
-    this.#ports = ports;
+  constructor(host: SocketHost) {
+    this.process = host.process;
+    this.#host = host;
     Object.defineProperty(this, keyOf('owner'), OWNER);
   }
 
@@ -150,7 +161,7 @@ export class SocketHandle implements TcpHandler {
 
   write(bytes: Uint8Array, callback: WriteCallback): void {
     const connection = this.#connection;
-    if (connection === undefined) return callback(systemError('EPIPE', 'write'));
+    if (connection === undefined || this.#isClosed) return callback(systemError(this.#isClosed ? 'EBADF' : 'EPIPE', 'write'));
     this.bytesWritten += bytes.length;
     this.#writing = callback;
     connection.send(bytes, (failure) => this.#context.runInAsyncScope(this.#wrote, this, failure));
@@ -207,7 +218,7 @@ export class SocketHandle implements TcpHandler {
   }
 
   failed(why: TcpFailure): void {
-    if (this.#connecting !== undefined) return this.#opened(errorNumber(this.isPipe && why === 'refused' ? 'ENOENT' : CODES[why]));
+    if (this.#connecting !== undefined) return this.#opened(errorNumber(CODES[why]));
     this.#context.runInAsyncScope(() => this.#socket?.destroy(systemError(CODES[why], 'read')));
   }
 
@@ -278,11 +289,11 @@ export class SocketHandle implements TcpHandler {
   /** Without a port, the address is a path. */
   connect(request: ConnectRequest, given: string, port?: number): number {
     const { tcp, node } = this.process;
-    const to = port === undefined ? { node, port: given, address: '' } : this.#route(canonical(given), port);
+    const to = port === undefined ? this.#findPath(given) : (this.#route(canonical(given), port) ?? 'EHOSTUNREACH');
     this.isPipe = port === undefined;
     this.#connecting = request;
     this.#updateHold();
-    if (to === undefined) this.process.ambient.after(0, () => this.#opened(errorNumber('EHOSTUNREACH')));
+    if (typeof to === 'string') this.process.ambient.after(0, () => this.#opened(errorNumber(to)));
     else {
       const own =
         to.address === '::1' || to.node === node ? to.address.replace(/^127\..*/, '127.0.0.1') : this.process.names.addressOf(node);
@@ -297,11 +308,17 @@ export class SocketHandle implements TcpHandler {
     return this.connect(request, address, port);
   }
 
+  /** Returns the code of an error if there is no such file. */
+  #findPath(path: string): TcpAddress | string {
+    const file = findSocketFile(this.#host.files, path);
+    return 'code' in file ? file.code : { node: this.process.node, port: file.name, address: '' };
+  }
+
   /** Where a connection leads, after the option `ports` of the host. */
   #route(given: string, port: number): TcpAddress | undefined {
     const { names } = this.process;
     const address = given === '::' ? '::1' : given === '0.0.0.0' ? '127.0.0.1' : given;
-    const [host, otherPort = port] = (isLoopback(address) ? this.#ports?.[port] : undefined)?.split(':') ?? [];
+    const [host, otherPort = port] = (isLoopback(address) ? this.#host.program?.ports?.[port] : undefined)?.split(':') ?? [];
     const node = host === undefined ? machineAt(this.process, address) : names.find(host);
     if (node === undefined) return undefined;
     return { node, port: Number(otherPort), address: host === undefined ? address : names.addressOf(node) };
@@ -351,6 +368,7 @@ export class SocketHandle implements TcpHandler {
 
   #closed(closed: (() => void) | undefined): void {
     const writing = this.#writing;
+    this.#isClosed = true;
     [this.#connecting, this.#writing, this.#rest, this.#isOver] = [undefined, undefined, undefined, true];
     this.#updateHold();
     if (closed === undefined && writing === undefined) return;

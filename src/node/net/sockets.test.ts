@@ -177,6 +177,15 @@ test('a server stops accepting when it closes, and ends when its connections hav
   expect(result).toBe('ECONNREFUSED');
 });
 
+test('a host function that returns before its server has resolved its address stays up', async () => {
+  const result = await resultOf(async (sim) => {
+    sim.host('server', () => void net.createServer((socket) => socket.end('here')).listen(7, 'server'));
+    await sim.sleep(1_000);
+    return sim.host('client', () => text(net.connect(7, 'server'))).finished;
+  });
+  expect(result).toBe('here');
+});
+
 test('processes of one machine reach each other by a path', async () => {
   const result = await resultOf(
     (sim) =>

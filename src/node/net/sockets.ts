@@ -1,12 +1,11 @@
 /** `connect` and `setTimeout` of Node's sockets. Node's own `connect` runs, on a simulated handle. */
 import net from 'node:net';
 import type { Call } from '../../core/ambient.js';
-import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { NOT_PROVIDED } from '../../sim/guard.js';
 import { excuse } from '../../sim/guard/escapes.js';
 import { through, unguarded } from '../../sim/guard/gate.js';
 import { inside, keyOf, normalized, override } from './internals.js';
-import { handleOf, SocketHandle } from './socket-handle.js';
+import { handleOf, SocketHandle, type SocketHost } from './socket-handle.js';
 
 const TIMER_MILLIS_MAX = 2 ** 31 - 1;
 
@@ -30,7 +29,7 @@ export function checkedDefault(name: string, value: unknown): unknown {
   });
 }
 
-export function connect(process: RunningProcess, call: Call, ports: ProgramOptions['ports'], defaults: ConnectDefaults): unknown {
+export function connect(host: SocketHost, call: Call, defaults: ConnectDefaults): unknown {
   const socket = call.receiver as net.Socket;
   const own = inside(socket);
   const args = normalized<object>(call.args);
@@ -38,14 +37,14 @@ export function connect(process: RunningProcess, call: Call, ports: ProgramOptio
     void Reflect.apply(Reflect.get(net.Socket.prototype, keyOf('reinitialize')), socket, [handle]);
   // A socket may connect again after it was closed.
   if (socket.destroyed) Object.assign(own, { _handle: null, _peername: null });
-  if (own._handle === null) reinitialize(new SocketHandle(process, ports));
+  if (own._handle === null) reinitialize(new SocketHandle(host));
   else if (handleOf(socket) === undefined) return NOT_PROVIDED;
   // For each further address of a name, Node makes a real handle.
   override(socket, keyOf('reinitialize'), (real: { close(): void }) => {
     excuse(real);
     real.close();
     const { consumer, greeted } = handleOf(socket) ?? {};
-    reinitialize(Object.assign(new SocketHandle(process, ports), { greeted }));
+    reinitialize(Object.assign(new SocketHandle(host), { greeted }));
     if (consumer !== undefined) socket.emit(NEW_HANDLE);
   });
   if (Object.keys(defaults).length > 0) args[0] = { ...defaults, ...args[0] };

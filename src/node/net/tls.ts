@@ -5,7 +5,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import type { TlsHello } from '../../core/tcp.js';
-import { normalized } from './internals.js';
+import { changedInNode, normalized, symbolOf } from './internals.js';
 import { handleOf } from './socket-handle.js';
 
 const SUITE = { name: 'TLS_AES_256_GCM_SHA384', standardName: 'TLS_AES_256_GCM_SHA384', version: 'TLSv1.3' } as const;
@@ -100,7 +100,7 @@ export function secureConnect(args: readonly unknown[]): net.Socket {
       else if (reply.isRejected !== true) established(reply.protocols[0] ?? false);
       else socket.destroy(errorWith('ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL', 'tlsv1 alert no application protocol'));
     };
-    handle.connection.greet({ protocols, servername });
+    handle.connection.greet({ protocols, servername: servername === '' ? undefined : servername });
   };
   Object.assign(socket, { secureConnecting: true });
   if (callback !== null) socket.once('secureConnect', callback);
@@ -133,17 +133,24 @@ function acceptSecurely(this: tls.Server, raw: net.Socket): void {
     this.emit('tlsClientError', error, raw);
   };
   const cutOff = (): void => failed(errorWith('ECONNRESET', 'socket hang up'));
+  const limit = Number(Reflect.get(this, symbolOf(this, 'handshake-timeout') ?? changedInNode('the handshake timeout of its servers')));
+  const timer = setTimeout(failed, limit, errorWith('ERR_TLS_HANDSHAKE_TIMEOUT', 'TLS handshake timeout')).unref();
   const greeted = (first: TlsHello | Uint8Array): void => {
     const alpnProtocol = select(this as ServerInside, first);
     const hello = first instanceof Uint8Array ? undefined : first;
     const protocols = typeof alpnProtocol === 'string' ? [alpnProtocol] : [];
     if (hello !== undefined) handle?.connection?.greet({ protocols, isRejected: alpnProtocol === undefined });
     if (alpnProtocol === undefined) return failed(errorWith('ERR_SSL_NO_APPLICATION_PROTOCOL', 'no application protocol'));
+    clearTimeout(timer);
     raw.removeListener('error', failed).removeListener('end', cutOff);
     const fields = { authorized: true, _secureEstablished: true, alpnProtocol, servername: hello?.servername ?? false };
     this.emit('secureConnection', Object.assign(makeSecure(raw), fields));
   };
-  raw.on('error', failed).on('end', cutOff);
+  Object.assign(raw, { _secureEstablished: false });
+  raw
+    .on('error', failed)
+    .on('end', cutOff)
+    .once('close', () => clearTimeout(timer));
   if (handle === undefined) globalThis.process.nextTick(greeted, { protocols: [] });
   else handle.greeted = greeted;
 }

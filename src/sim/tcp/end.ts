@@ -117,7 +117,7 @@ export class End implements TcpConnection, OutboxOwner, Probed {
   }
 
   get waitingBytes(): number {
-    return Math.max(0, this.#writtenBytes - this.#sentBytes - this.#bufferBytes);
+    return this.#isGone ? 0 : Math.max(0, this.#writtenBytes - this.#sentBytes - this.#bufferBytes);
   }
 
   // Called by the program.

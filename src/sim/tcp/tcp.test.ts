@@ -163,6 +163,58 @@ describe('a connection', () => {
   });
 });
 
+it('under any actions and outages, what arrives is a prefix of what was written, and all of it unless an end gave up', async () => {
+  const sizes = [1, 1_000, 300_000, 5_000_000];
+  const action = fc.tuple(
+    fc.constantFrom('send', 'send', 'send', 'pause', 'resume', 'cut', 'heal', 'keep-alive', 'end', 'close', 'reset', 'kill'),
+    fc.constantFrom(0, 1),
+    fc.constantFrom(0, 300, 2_000_000),
+    fc.constantFrom(...sizes),
+  );
+  await fc.assert(
+    fc.asyncProperty(fc.array(action, { maxLength: 10 }), fc.nat(), async (actions, seed) => {
+      const { kernel, network, boot } = worldOf(seed);
+      const hosts = [boot('client'), boot('server')] as const;
+      const { ears, connections } = listen(hosts[1]);
+      ears.unshift(new Ear());
+      connections.unshift(hosts[0].stack.connect(FROM, at(80), ears[0]!));
+      await kernel.run();
+      const written: [Uint8Array[], Uint8Array[]] = [[], []];
+      const [isOver, isEnded] = [
+        [false, false],
+        [false, false],
+      ];
+      for (const [kind, side, micros, size] of actions) {
+        const connection = connections[side]!;
+        const link = [hosts[side].process.node, connection.remote.node] as const;
+        if (kind === 'cut' || kind === 'heal') network.links.change(...link, { isCut: kind === 'cut' });
+        else if (isOver[side] || (kind === 'send' && isEnded[side])) continue;
+        else if (kind === 'kill') kernel.kill(hosts[side].process, 'killed');
+        else if (kind === 'keep-alive') connection.keepAlive({ idleMicros: 30_000_000, intervalMicros: 1_000_000, probes: 10 });
+        else if (kind !== 'send') connection[kind]();
+        else connection.send(written[side][written[side].push(new Uint8Array(size).fill(written[side].length)) - 1]!, none);
+        isOver[side] ||= ['close', 'reset', 'kill'].includes(kind);
+        isEnded[side] ||= kind === 'end';
+        kernel.after(micros, undefined, 'next', () => kernel.stop());
+        await kernel.run();
+      }
+      network.links.changeAll({ isCut: false });
+      for (const connection of connections.filter((_, side) => !isOver[side])) {
+        connection.keepAlive(undefined);
+        connection.resume();
+        connection.end();
+      }
+      await kernel.run();
+      for (const side of [0, 1] as const) {
+        const [got, sent] = [Buffer.concat(ears[side]!.parts), Buffer.concat(written[1 - side]!)];
+        expect(got.equals(isOver.includes(true) ? sent.subarray(0, got.length) : sent)).toBe(true);
+        if (!isOver[side]) expect(ears[side]!.events.at(-1)?.slice(0, 5)).toMatch(/ended|reset/);
+      }
+    }),
+    { numRuns: Number(process.env.TCP_RUNS ?? 100), seed: 1 },
+  );
+});
+
 describe('a peer', () => {
   const connectedTo = async (node: Host, world: ReturnType<typeof worldOf>) => {
     listen(node);

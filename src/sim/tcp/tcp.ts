@@ -74,15 +74,16 @@ export class SimTcp implements Stacks {
     const node = machineOf(owner);
     const isListening = (port?: TcpPort): boolean =>
       [...(this.#machines.get(node)?.listeners ?? [])].some((one) => one.owner === owner && (port ?? one.port) === one.port);
-    let expected = 0;
+    const expected = new Set<object>();
     return {
       isListening,
-      isServing: () => expected > 0 || isListening(),
-      expectListener: () => void expected++,
-      listen: (port, accept, options = {}) => {
-        expected = Math.max(0, expected - 1);
-        return this.#listen(owner, port, accept, options);
+      isServing: () => expected.size > 0 || isListening(),
+      expectListener: () => {
+        const takeBack = (): void => void expected.delete(takeBack);
+        expected.add(takeBack);
+        return takeBack;
       },
+      listen: (port, accept, options = {}) => this.#listen(owner, port, accept, options),
       bind: (port, address) => this.#bind(node, port, { address }),
       connect: (from, to, handler) => {
         const end = new End(this, owner, { ...from, node }, to, handler);
