@@ -1,6 +1,6 @@
 /** `listen` of Node's servers. Node's own method runs, on a simulated handle. */
 import { AsyncResource } from 'node:async_hooks';
-import { errorMonitor } from 'node:events';
+import { errorMonitor, type EventEmitter } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
 import { getSystemErrorMap } from 'node:util';
@@ -154,7 +154,7 @@ export function listen(host: SocketHost, call: Call, listening: () => () => void
   // A host function may return before the name of its address is resolved.
   if (isResolving && host.program === undefined) {
     resolved = process.tcp.expectListener();
-    server.once(errorMonitor, resolved).once('close', resolved);
+    (server as EventEmitter).once(errorMonitor, resolved).once('close', resolved);
   }
   return server;
 }
