@@ -39,6 +39,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     "process.on('exit', log).on('uncaughtException', () => process.exit(0)); setTimeout(() => { throw new Error('handled'); });",
   'exit may be called again while it exits':
     "process.on('exit', (code) => { log(code); process.exit(0); }); log(codeOf(() => (process.exitCode = 'x'))); process.exit(1);",
+  'a pipe does not end its output': "require('stream').Readable.from(['a\\n']).on('close', () => setTimeout(log, 5, 'b')).pipe(process.stdout);",
   'output cannot be destroyed': "process.stdout.destroy(); setImmediate(log, 'still here');",
   'appendFile appends with an empty flag': `fs.writeFileSync('a', '1'); fs.appendFileSync('a', '2', { flag: undefined });
     fs.promises.appendFile('a', '3', { flag: undefined }).then(() => log(fs.readFileSync('a', 'utf8')));`,

@@ -99,6 +99,9 @@ export const OWN_VIEW: Readonly<Record<string, View>> = {
   'process.emitWarning': ofProgram(({ object }, { args: [warning] }) => {
     if (warning instanceof Error && REPEATED_WARNING.test(warning.name)) object.emitWarning(warning);
   }),
+  // Streams compare their destination with these, and do not end them.
+  'process.stdout': ofProgram(({ object }) => object.stdout),
+  'process.stderr': ofProgram(({ object }) => object.stderr),
   'os.tmpdir'(running) {
     const env = ownProcessOf(running)?.object.env ?? {};
     return ([env['TMPDIR'], env['TMP'], env['TEMP']].find((path) => path !== undefined && path !== '') ?? '/tmp').replace(/(?<=.)\/$/, '');
