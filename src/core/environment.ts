@@ -48,6 +48,8 @@ export interface RunningProcess {
    * @param resource its name in `process.getActiveResourcesInfo()`
    */
   hold(resource?: string): () => void;
+  /** How long a short job takes that is given to Node's thread pool now. */
+  readonly poolMicros: () => Micros;
   /** The names of what is held now. */
   resources(): string[];
   /** Gives the running process a presence, which counts as entered. */

@@ -19,7 +19,7 @@ const PACKAGE = /^.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 /** Where the commands put a user's compiled modules. */
 const COMPILED = /[\\/]node_modules[\\/]\.cache[\\/]kelpie-dst[\\/]/;
 /** A file of the loader. Any other file with a source map of ours is a bundle, which may contain packages. */
-const SINGLE_MODULE = /\.loaded\.js$/;
+export const SINGLE_MODULE = /\.loaded\.js$/;
 
 let ownRoot: string | undefined;
 

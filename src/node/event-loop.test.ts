@@ -61,12 +61,12 @@ test.each([
     ['a b', 'b a'],
   ],
   [
-    'four slow hashes and a fast one',
-    "let first = note('slow'); for (let n = 0; n < 4; n++) hash(5e4, () => { first(); first = () => {}; }); hash(1, note('fast'));",
-    ['slow fast'],
+    'four slow hashes and a file call',
+    "for (let n = 0; n < 4; n++) hash(5e4, () => {}); fs.stat('.', note('file')); setTimeout(note('timer'), 6);",
+    ['timer file'],
   ],
 ])('the orders of %s', async (_name, program, orders) => {
-  expect(await outputsOf(TOOLS + program, 10)).toEqual(expect.arrayContaining(orders));
+  expect(await outputsOf(TOOLS + program, 10)).toEqual(orders);
 });
 
 test('no fault of the schedule puts anything between the immediates of a turn', async () => {

@@ -17,6 +17,7 @@ import { isWithin, WORKING_DIRECTORY } from './loader/places.js';
 import { noteRead, notingReads } from './loader/read-files.js';
 import { ownGlobal } from './process/own-global.js';
 import { OwnProcess } from './process/own-process.js';
+import { hideSimulatorFrames } from './process/own-stacks.js';
 import { Patches } from './process/patches.js';
 import { Input, logOf } from './process/standard-streams.js';
 import { refuse } from './refusals.js';
@@ -56,6 +57,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
   const { project, replaced } = entry;
   const { running, object: process, console, files } = own;
   const patches = running.present(() => new Patches());
+  hideSimulatorFrames(patches);
   const family = familyOf(program, own);
   const given = modules(family);
   const children = {

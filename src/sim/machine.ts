@@ -292,6 +292,7 @@ export class Machine {
       tcp: tcp.attach(process),
       names,
       hold: (resource) => process.hold(resource),
+      poolMicros: () => loopOf(process)?.poolMicros(0) ?? 0,
       resources: () => [...process.resources].flatMap(([name, count]) => (name === '' ? [] : Array.from({ length: count }, () => name))),
       present: (make) => kernel.presences.add(process, make),
       onIdle: (callback) => {

@@ -30,6 +30,7 @@ export function filesOf(
   running: RunningProcess,
   { surroundings = usualSurroundings(), files = {}, ...streams }: FilesOptions = {},
 ): typeof fs {
+  (running.platform.disk as Session).poolMicros = running.poolMicros;
   return simulatedFs({
     ...streams,
     disk: running.platform.disk,

@@ -17,7 +17,7 @@ export function ownGlobal(properties: Readonly<Record<string, unknown>>, patches
   };
   const define = (key: string | symbol, given: PropertyDescriptor): boolean => {
     const isShared = typeof key === 'string' && !Object.hasOwn(properties, key) && key !== 'global' && key !== 'globalThis';
-    if (isShared) patches.setGlobal(key, { ...given, configurable: true });
+    if (isShared) patches.set(globalThis, key, { ...given, configurable: true });
     return isShared && given.configurable !== false ? true : Reflect.defineProperty(own, key, given);
   };
   const global: object = new Proxy(own, {
@@ -33,7 +33,7 @@ export function ownGlobal(properties: Readonly<Record<string, unknown>>, patches
     defineProperty: (_own, key, given) => define(key, given),
     deleteProperty: (_own, key) => {
       if (isOwn(key)) return Reflect.deleteProperty(own, key);
-      if (typeof key === 'string') patches.setGlobal(key, undefined);
+      if (typeof key === 'string') patches.set(globalThis, key, undefined);
       return true;
     },
   });

@@ -39,13 +39,25 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     "process.on('exit', log).on('uncaughtException', () => process.exit(0)); setTimeout(() => { throw new Error('handled'); });",
   'exit may be called again while it exits':
     "process.on('exit', (code) => { log(code); process.exit(0); }); log(codeOf(() => (process.exitCode = 'x'))); process.exit(1);",
-  'a pipe does not end its output': "require('stream').Readable.from(['a\\n']).on('close', () => setTimeout(log, 5, 'b')).pipe(process.stdout);",
+  'a pipe does not end its output':
+    "require('stream').Readable.from(['a\\n']).on('close', () => setTimeout(log, 5, 'b')).pipe(process.stdout);",
   'output cannot be destroyed': "process.stdout.destroy(); setImmediate(log, 'still here');",
   'appendFile appends with an empty flag': `fs.writeFileSync('a', '1'); fs.appendFileSync('a', '2', { flag: undefined });
     fs.promises.appendFile('a', '3', { flag: undefined }).then(() => log(fs.readFileSync('a', 'utf8')));`,
 };
 
 test.each(Object.entries(PROGRAMS))('as in Node: %s', (_name, program) => expectAsInNode(TOOLS + program, 'one\ntwo'));
+
+test('stacks have the frames of the program, and none of the simulator', async () => {
+  const program = `const names = () => new Error().stack.split('\\n').slice(1).map((line) => line.trim().split(' (')[0]);
+    async function inner() { await fs.promises.stat('.'); log(...names()); } (async function outer() { await inner(); })();
+    (function deep(left) { return left === 0 ? log(names().length) : deep(left - 1); })(40);`;
+  const [count, frames] = await printed({ 'main.cjs': TOOLS + program });
+  expect([count, (JSON.parse(frames ?? '') as string[]).map((frame) => /names|inner|outer/.exec(frame)?.[0])]).toEqual([
+    '[10]',
+    ['names', 'inner', 'outer'],
+  ]);
+});
 
 test('nothing of the real machine reaches the output', async () => {
   const values = [

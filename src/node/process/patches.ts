@@ -117,9 +117,9 @@ export class Patches implements Presence {
     this.#mayHaveMore = true;
   }
 
-  /** Sets or removes a global variable. */
-  setGlobal(key: string, descriptor: PropertyDescriptor | undefined): void {
-    put(this.#claim({ target: globalThis, key, descriptor }), descriptor);
+  /** Sets or removes a property of a shared object, such as a global variable. */
+  set(target: object, key: string, descriptor: PropertyDescriptor | undefined): void {
+    put(this.#claim({ target, key, descriptor }), descriptor);
   }
 
   enter(): void {

@@ -81,6 +81,8 @@ export class Session implements Disk {
   readonly owner: Incarnation;
   readonly device: Readonly<Device>;
   readonly handles = new Set<{ readonly file: Inode }>();
+  /** Of a process whose asynchronous calls pass Node's thread pool: how long the next one waits for that. */
+  poolMicros: (() => Micros) | undefined;
   /** Functions that carry out the pending changes. */
   readonly #inFlight = new Set<() => void>();
 
@@ -163,7 +165,7 @@ export class Session implements Disk {
     };
     const mayBeDone = refusal === undefined && verdict?.kind !== 'fail' && !(verdict?.kind === 'crash' && verdict.when === 'before');
     if (mayBeDone && CHANGES.has(operation)) this.#inFlight.add(carryOut);
-    const micros = this.device.durationOf(operation, length);
+    const micros = this.device.durationOf(operation, length) + (this.poolMicros?.() ?? 0);
     if (verdict?.kind === 'hold') host.judge.hold({ release: () => void host.after(micros, this.owner, WHAT[operation], complete) });
     else host.after(verdict?.kind === 'delay' ? micros + verdict.micros : micros, this.owner, WHAT[operation], complete);
   }
