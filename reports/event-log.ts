@@ -1,7 +1,8 @@
 /** Prints events as a table: one column for the time and one for each node. */
 import type { NodeId } from '../src/core/ports.js';
 import type { TraceEvent } from '../src/core/trace.js';
-import { clockTime, fieldsOf, printable } from './text.js';
+import { shownText } from './plain-events.js';
+import { clockTime, fieldsOf } from './text.js';
 
 /** Lines that one event may take. */
 const CELL_LINES_MAX = 4;
@@ -32,7 +33,7 @@ export function eventLog(shown: readonly TraceEvent[], marked: number): readonly
 const columnOf = (event: TraceEvent): NodeId => (event.node === '' ? WORLD : event.node);
 
 function describe({ body }: TraceEvent): string {
-  return printable(`${body.type} ${fieldsOf(body, ['type'])}`.trimEnd());
+  return shownText(`${body.type} ${fieldsOf(body, ['type'])}`.trimEnd());
 }
 
 /** Wraps at spaces, and inside words that are too long. Ends a text that takes too many lines with `~`. */

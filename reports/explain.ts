@@ -9,6 +9,7 @@ import { lastOf } from './causes.js';
 import type { Explanation } from './explanation.js';
 import { headlineOf } from './headline.js';
 import { plainWords } from './plain-events.js';
+import { hasStory, type Reruns, tell } from './story/tell.js';
 import { hasTrait, linksOf, subjectOf } from './meanings.js';
 
 const EVENTS_MIN = 6;
@@ -59,6 +60,7 @@ const WORLD_WEIGHTS: Readonly<Record<string, number>> = {
 } satisfies Record<WorldEvent['type'], number>;
 /** An event without a description is rare enough to say much. */
 const WEIGHT_OF_OTHERS = 55;
+const [WEIGHT_OF_ERRORS, ERRORS_MAX] = [90, 2];
 /** An event of the contradiction itself. */
 const WEIGHT_OF_WITNESSES = 1_000;
 
@@ -89,12 +91,16 @@ export const mostTelling = (events: readonly TraceEvent[]): TraceEvent | undefin
     undefined,
   );
 
-export function explain(run: Run, trace: readonly TraceEvent[]): Explanation {
-  const story = new Story(run, trace);
-  return { headline: headlineOf(run), events: story.page(), related: story.related() };
+export function explain(run: Run, trace: readonly TraceEvent[], reruns?: Reruns): Explanation {
+  const weighed = new Weighing(run, trace);
+  const [headline, related] = [headlineOf(run), weighed.related()];
+  if (!hasStory(run, trace)) return { headline, events: weighed.page(), related };
+  const story = tell(run, trace, reruns);
+  const events = story.lines.map(({ index }) => index).filter(Number.isInteger);
+  return { headline, events, related: [...new Set([...events, ...related])].sort((a, b) => a - b), story };
 }
 
-class Story {
+class Weighing {
   readonly #trace: readonly TraceEvent[];
   readonly #first: number;
   /** The weight of each event that may be shown. */
@@ -109,6 +115,7 @@ class Story {
     if (violation === undefined && run.pending.length > 0) {
       for (const event of lastOf(trace, run.pending.slice(0, 1), EVENTS_MAX)) this.#add(event, WEIGHT_ON_PAGE + weightOf(event));
       for (const event of lastOf(trace, run.pending, RELATED_MAX)) this.#add(event, weightOf(event) / 2);
+      this.#addErrors();
       return;
     }
     const last = violation === undefined ? endOf(trace) : this.#at(violation.event);
@@ -170,6 +177,19 @@ class Story {
       const before = this.#at(event.cause);
       if (begins && (before === undefined || !hasTrait(before, 'begins-operation'))) return;
       event = before;
+    }
+  }
+
+  /** The latest errors after which a host does not work, each with what the world last did to that host. */
+  #addErrors(): void {
+    const errors = this.#trace.filter((event) => event.details?.['error'] !== undefined && weightOf(event) >= WEIGHT_OF_ERRORS);
+    for (const error of [...new Map(errors.map((event) => [event.node, event])).values()].slice(-ERRORS_MAX)) {
+      const before = this.#trace.slice(0, error.index - this.#first);
+      const lastOfType = (type: string): TraceEvent[] =>
+        before
+          .filter((event) => event.body.type === type && (type === 'disk' ? fieldOf(event, 'disk') : event.node) === error.node)
+          .slice(-1);
+      for (const event of [error, ...['kill', 'disk', 'boot'].flatMap(lastOfType)]) this.#add(event, WEIGHT_OF_WITNESSES - 1);
     }
   }
 

@@ -10,7 +10,13 @@ const listed = (names: readonly string[]): string =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 
 /** Which faults the failure needs. Undefined when that was not tried. */
-export function faultsSentence({ faultEffects, failsWithoutFaults }: Explanation): string | undefined {
+export function faultsSentence({ faultEffects, failsWithoutFaults, neededFaults }: Explanation): string | undefined {
+  if (neededFaults !== undefined && neededFaults.names.length > 0) {
+    const { names, others, isSmallest } = neededFaults;
+    const rest = others === 0 ? '' : `, but not the other ${others === 1 ? 'one' : others}`;
+    return `it needs ${isSmallest ? '' : 'at most '}${listed(names)}${rest}`;
+  }
+  if (faultEffects === undefined && failsWithoutFaults === true) return 'it needs no fault';
   if (faultEffects === undefined) return undefined;
   const count = faultEffects.length;
   if (count === 0) return 'no fault had an effect before it';

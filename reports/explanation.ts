@@ -1,6 +1,7 @@
 /** What a report says about one failure, beside its record: plain data that the terminal and the page show alike. */
 import type { Micros } from '../src/core/ports.js';
 import type { Verdict } from '../src/core/run.js';
+import type { Story } from './story/story.js';
 
 /** What happens when everything after a moment of the run is drawn anew. */
 export interface LikelihoodPoint {
@@ -35,6 +36,12 @@ export interface Explanation {
   /** Whether it also fails in the same way when no fault does anything; absent when that was not tried. */
   readonly failsWithoutFaults?: boolean;
   readonly likelihood?: Likelihood;
+  /** Only of a simulation. `events` has those of its lines. */
+  readonly story?: Story;
+  /** A set of faults with which it still fails; absent when none was looked for. */
+  readonly neededFaults?: NeededFaults;
+  /** What was left undone because the CPU time for explaining ran out. */
+  readonly outOfBudget?: string;
 }
 
 /** The result of a run that was repeated without one of its faults. */
@@ -45,4 +52,14 @@ export interface FaultImpact {
   /** The verdict without the fault. */
   readonly verdict: Verdict;
   readonly invariant: string | null;
+}
+
+export interface NeededFaults {
+  readonly labels: readonly string[];
+  /** Such as `crash/kill on bank`. */
+  readonly names: readonly string[];
+  /** How many other faults began before the failure. */
+  readonly others: number;
+  /** Whether it was seen to need each of them. */
+  readonly isSmallest: boolean;
 }

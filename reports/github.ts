@@ -10,8 +10,8 @@ export const github: StormReporter = {
   report({ failures, coverage, inert, withoutEffect, neverReached }) {
     const lines = failures
       .slice(0, ANNOTATIONS_MAX)
-      .map(({ scenario, signature, count, reproduce }) =>
-        annotation('error', `${scenario}: ${signature}`, `${counted(count, 'failing seed')}\n${reproduce}`),
+      .map(({ scenario, signature, message = signature, count, reproduce }) =>
+        annotation('error', `${scenario}: ${message}`, `${counted(count, 'failing seed')}\n${reproduce}`),
       );
     const missed = [
       ...inert.map((id) => `never fired: ${id}`),

@@ -36,7 +36,7 @@ function scenarioCases({ scenarios, failures }: StormReport): TestCase[] {
             message: `${failed} of ${counted(seeds, 'seed')} failed`,
             text: failures
               .filter(({ scenario }) => scenario === id)
-              .map(({ signature, count, reproduce }) => `${signature}\n  ${counted(count, 'seed')}\n  ${reproduce}`)
+              .map(({ signature, message = signature, count, reproduce }) => `${message}\n  ${counted(count, 'seed')}\n  ${reproduce}`)
               .join('\n\n'),
           },
   }));

@@ -1,18 +1,43 @@
 /** Events in plain words, one sentence each. The sentence of a type stands beside the type. */
 import { describing, meaningOf } from '../src/core/event-descriptions.js';
 import { type TraceEvent, WORLD_SENTENCES } from '../src/core/trace.js';
+import { masked } from './credentials.js';
 import { fieldsOf, printable } from './text.js';
 
 const WORLD_EVENTS = describing(WORLD_SENTENCES);
 
 const ERROR_LENGTH_MAX = 200;
 
+/** Text of a program for a report. */
+export const shownText = (text: string): string => printable(masked(text));
+
+/** An event of HTTP, SQL or Redis in the words of its protocol. */
+function protocolWords({ body, observed, meaning }: TraceEvent): string | undefined {
+  if (observed?.request === undefined) return undefined;
+  const { request, result = '' } = observed;
+  const exchange = result === '' ? request : `${request} -> ${result}`;
+  if (body.type === 'send' && 'to' in body) return `responds to ${String(body.to)}: ${exchange}`;
+  if (body.type === 'postgres.wait') return meaning?.sentence?.replace(/: .*/s, () => `: ${request}`);
+  if (body.type === 'request' && 'to' in body) return `sends to ${String(body.to)}: ${request}`;
+  if (body.type === 'answer' && 'from' in body) return `gets the response of ${String(body.from)}: ${exchange}`;
+  if (body.type !== 'handle' || !('from' in body) || request === '') return undefined;
+  const transaction = 'transaction' in body && body.transaction !== 0 ? ` in transaction ${String(body.transaction)}` : '';
+  if (observed.headers !== undefined) return `handles for ${String(body.from)}: ${request}`;
+  return `runs for ${String(body.from)}${transaction}: ${exchange}`;
+}
+
 /** What an event says, without its time and node. */
-export function plainWords({ body, text, words, meaning, details }: TraceEvent): string {
-  if (text !== undefined) return printable(`prints ${text.split('\n')[0] ?? ''}`);
+export function plainWords(event: TraceEvent): string {
+  const { body, text, words, meaning, details } = event;
+  if (text !== undefined) return shownText(`prints ${text.split('\n')[0] ?? ''}`);
   const sentence =
-    words ?? meaning?.sentence ?? meaningOf(WORLD_EVENTS, body)?.sentence ?? `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
+    words ??
+    protocolWords(event) ??
+    meaning?.sentence ??
+    meaningOf(WORLD_EVENTS, body)?.sentence ??
+    `${body.type} ${fieldsOf(body, ['type'])}`.trimEnd();
   const error = details?.['error'];
-  if (typeof error !== 'string' || sentence.includes(error)) return printable(sentence);
-  return printable(`${sentence} (${error.length > ERROR_LENGTH_MAX ? `${error.slice(0, ERROR_LENGTH_MAX)}...` : error})`);
+  if (typeof error !== 'string' || sentence.includes(error)) return shownText(sentence);
+  const short = error.length > ERROR_LENGTH_MAX ? `${error.slice(0, ERROR_LENGTH_MAX)}...` : error;
+  return shownText(body.type === 'crash' ? `throws ${short}` : `${sentence} (${short})`);
 }

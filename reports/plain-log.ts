@@ -5,6 +5,7 @@ import { explain } from './explain.js';
 import type { Explanation } from './explanation.js';
 import { headlineOf } from './headline.js';
 import { plainWords } from './plain-events.js';
+import { clockFor, hostName, storyText } from './story/story-text.js';
 import { folded, printable } from './text.js';
 
 const TIME_WIDTH = 11;
@@ -33,27 +34,23 @@ export interface PlainLogOptions {
   readonly verbose?: boolean;
 }
 
-/** One line for each event that explains the failure of a run. `>` marks those that contradict each other. Empty without a trace. */
+/** What led to the failure of a run, under its heading and after an empty line. `>` marks events that contradict each other. Empty without a trace. */
 export function plainLog(
   run: Run,
   trace: readonly TraceEvent[],
-  { explanation, verbose = false }: PlainLogOptions = {},
+  { explanation = explain(run, trace), verbose = false }: PlainLogOptions = {},
 ): readonly string[] {
-  const shown = new Set((explanation ?? explain(run, trace)).events);
+  if (explanation.story !== undefined) return storyText(explanation.story, verbose);
+  const shown = new Set(explanation.events);
   const events = trace.filter(({ index }) => shown.has(index));
   const [violation] = run.violations;
   const marked = new Set([violation?.event, ...(violation?.witnesses ?? [])]);
-  const width = Math.max(0, ...events.map(({ node }) => nameOf(node).length));
+  const width = Math.max(0, ...events.map(({ node }) => hostName(node).length));
   const timeOf = clockFor(events.at(-1)?.at ?? 0);
-  return events.map((event) => {
+  const lines = events.map((event) => {
     const isShown = event.source !== undefined && (verbose || !event.source.startsWith(OWN_CODE));
     const source = isShown ? `  (${event.source})` : '';
-    return `${marked.has(event.index) ? '>' : ' '}${timeOf(event.at).padStart(TIME_WIDTH)}  ${nameOf(event.node).padEnd(width)}  ${plainWords(event)}${source}`;
+    return `${marked.has(event.index) ? '>' : ' '}${timeOf(event.at).padStart(TIME_WIDTH)}  ${hostName(event.node).padEnd(width)}  ${plainWords(event)}${source}`;
   });
+  return lines.length === 0 ? [] : ['', 'What led there:', ...lines];
 }
-
-const nameOf = (node: string): string => (node === '' ? 'world' : node);
-
-/** Milliseconds for runs of less than a second. */
-const clockFor = (lastMicros: number): ((micros: number) => string) =>
-  lastMicros < 1_000_000 ? (micros) => `${(micros / 1_000).toFixed(1)} ms` : (micros) => `${(micros / 1_000_000).toFixed(4)} s`;

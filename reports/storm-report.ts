@@ -9,6 +9,8 @@ import type { CodeCoverage } from './code-coverage.js';
 export interface FailureGroup {
   readonly scenario: string;
   readonly signature: string;
+  /** What the smallest run reported, with its numbers and ids. Absent in the results of earlier versions. */
+  readonly message?: string;
   readonly verdict: Verdict;
   readonly count: number;
   /** The first failing seeds, in the order of the storm. Guided runs have no seed that repeats them, and are only counted. */

@@ -2,6 +2,7 @@
 import { Chalk } from 'chalk';
 import type { StormReporter } from './reporter.js';
 import type { FailureGroup, SpecFigures, StepFigures, StormReport, Untried } from './storm-report.js';
+import type { TerminalOptions } from './terminal.js';
 import { counted, folded, grouped, printable } from './text.js';
 
 const LABEL_WIDTH = 15;
@@ -13,7 +14,7 @@ const NAMED_MAX = 8;
 const STEPS_MAX = 3;
 const WIDTH = 120;
 
-export function stormTerminal({ colour }: { readonly colour: boolean }): StormReporter {
+export function stormTerminal({ colour, verbose = false }: TerminalOptions): StormReporter {
   const paint = new Chalk({ level: colour ? 1 : 0 });
   const label = (name: string, value: string): string => `  ${paint.dim(name.padEnd(LABEL_WIDTH))}${value}`;
   return {
@@ -24,21 +25,21 @@ export function stormTerminal({ colour }: { readonly colour: boolean }): StormRe
         lines.push(`and ${counted(storm.failures.length - GROUPS_MAX, 'more group')} of failures`, '');
       const verdict = storm.failed > 0 ? paint.red.bold(`${grouped(storm.failed)} failed`) : paint.green.bold('none failed');
       lines.push(`${grouped(storm.passed)} of ${counted(storm.seeds, 'run')} passed, ${verdict}`);
-      for (const [name, value] of figures(storm)) lines.push(label(name, value));
+      for (const [name, value] of verbose ? figures(storm) : briefFigures(storm)) lines.push(label(name, value));
       return `${lines.join('\n')}\n`;
     },
   };
 }
 
 function groupLines(
-  { scenario, signature, count, seeds, smallest, reproduce }: FailureGroup,
+  { scenario, signature, message, count, seeds, smallest, reproduce }: FailureGroup,
   nth: number,
   loud: (text: string) => string,
 ): string[] {
   const named = seeds.slice(0, SEEDS_MAX).join(', ');
   const more = count > Math.min(SEEDS_MAX, seeds.length) ? `, and ${grouped(count - Math.min(SEEDS_MAX, seeds.length))} more` : '';
   return [
-    `${nth}. ${loud(printable(signature))}`,
+    `${nth}. ${loud(printable(message ?? signature))}`,
     seeds.length === 0
       ? `   ${scenario}, ${counted(count, 'guided run')}; the smallest has ${counted(smallest.events, 'event')}`
       : `   ${scenario}, ${counted(count, 'seed')}: ${named}${more}; smallest: ${smallest.seed} with ${counted(smallest.events, 'event')}`,
@@ -104,6 +105,40 @@ function figures(storm: StormReport): (readonly [string, string])[] {
         ]),
     ...Object.entries(storm.spec).map(([module, visited], at) => [at === 0 ? 'specs' : '', specText(module, visited)] as const),
   ];
+}
+
+/** Figures that a brief report leaves out. */
+const DETAILS: ReadonlySet<string> = new Set(['seeds', 'never drawn', 'never met', 'never used', 'not tried', 'specs']);
+/** With the verdict and the hint at the end, a clean storm has twelve lines. */
+const BRIEF_LINES_MAX = 10;
+/** What stays when there are more lines, the most important first. */
+const KEPT = ['stopped', 'caveat', 'never reached', 'took', 'faults', 'scenarios', 'reached', 'steps', 'checked', 'never hit'];
+
+/** One line for each figure. What fails the storm stays whole. */
+function briefFigures(storm: StormReport): (readonly [string, string])[] {
+  const groups: { readonly name: string; readonly values: string[] }[] = [];
+  for (const [name, value] of figures(storm)) {
+    if (name === '') groups.at(-1)?.values.push(value);
+    else groups.push({ name, values: [value] });
+  }
+  const { decides, goalsOnly } = storm.coverage;
+  const missing = [...storm.neverReached, ...(goalsOnly === true ? [] : [...storm.inert, ...(storm.withoutEffect ?? [])])];
+  const fails = decides && missing.length > 0;
+  const isCause = (name: string): boolean => fails && /^(?:never (?:fired|reached)|without effect|rule)$/.test(name);
+  const rankOf = ({ name }: { readonly name: string }): number =>
+    isCause(name) ? -1 : KEPT.includes(name) ? KEPT.indexOf(name) : KEPT.length;
+  const shown = groups.filter(({ name }) => !DETAILS.has(name));
+  const kept = new Set(shown.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, BRIEF_LINES_MAX));
+  const lines = shown
+    .filter((group) => kept.has(group))
+    .flatMap(({ name, values }) => {
+      if (isCause(name)) return values.map((value, at) => [at === 0 ? name : '', value] as const);
+      const others = name === 'never hit' ? (storm.steps?.neverHit.length ?? 1) - 1 : 0;
+      return [
+        [name, name === 'never hit' ? `${values[0]}${others === 0 ? '' : `, and ${grouped(others)} more`}` : values.join(' ')] as const,
+      ];
+    });
+  return [...lines, ['more', '--verbose and --json have all figures']];
 }
 
 function untriedLines({ knobs, pairs, api }: Untried): (readonly [string, string])[] {

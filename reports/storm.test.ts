@@ -90,9 +90,35 @@ test('the terminal says how many steps had each kind of fault, and names a few t
     isolated: 9,
     neverHit: ['a', 'b', 'c', 'd', 'e'].map((host) => `${host}: start > timer 1 s`),
   };
-  const text = stormTerminal({ colour: false }).report({ ...clean, steps });
+  expect(stormTerminal({ colour: false }).report({ ...clean, steps })).toMatch(/never hit +a: start > timer 1 s, and 4 more\n/);
+  const text = stormTerminal({ colour: false, verbose: true }).report({ ...clean, steps });
   expect(text).toMatch(/steps +40 seen on servers: 33 had a crash, 21 a pause, 9 an isolation\n/);
   expect(text).toMatch(/never hit +a: start > timer 1 s\n +b: .*\n +c: .*\n +and 2 more/);
+});
+
+test('a clean storm has at most twelve lines, whatever it has to say', () => {
+  const names = Array.from({ length: 50 }, (_, nth) => `a rather long name ${nth}`);
+  const talkative: StormReport = {
+    ...clean,
+    coverage: { decides: false, rule: 'the rule' },
+    steps: { seen: 50, crashed: 0, paused: 0, isolated: 0, neverHit: names },
+    inert: names,
+    withoutEffect: [],
+    neverReached: names,
+    untried: { knobs: names, pairs: { disk: names }, api: names },
+    caveats: [{ id: 'one', text: names.join(' '), runs: 3 }],
+    guidedRuns: 5,
+    machines: [{ name: 'east', runs: 1 }],
+  };
+  const lines = stormTerminal({ colour: false }).report(talkative).trimEnd().split('\n');
+  expect(lines).toHaveLength(12);
+  expect(lines.join('\n')).toMatch(/caveat .*never reached/s);
+  expect(stormTerminal({ colour: false, verbose: true }).report(talkative)).toContain('never used');
+});
+
+test('a group has the message of its smallest run as its title', () => {
+  const failures = bad.failures.map((group) => ({ ...group, signature: 'it finds #', message: 'it finds 0' }));
+  expect(stormTerminal({ colour: false }).report({ ...bad, failures })).toMatch(/^1\. it finds 0\n/);
 });
 
 test('the terminal says which machines shared a storm, and that it lost its Redis', () => {

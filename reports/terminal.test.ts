@@ -139,13 +139,21 @@ describe('the opening', () => {
 });
 
 describe('the report', () => {
+  test('of a run that passed has its counters only on request', () => {
+    const text = reportOf(passed, [], briefReporter);
+    expect(text.split('\n').length).toBeLessThan(12);
+    expect(text).toContain('faults     1 of 2 fired; 1 of 2 coverage goals reached');
+    expect(text).not.toContain('network.sent');
+  });
+
   test('of a run that passed ends with the command that runs it again', () => {
     expect(reportOf(passed)).toBe(
       [
         '',
-        'verdict pass  (within the fault budget: safety and liveness are checked)',
-        '  ran        12.345678 s simulated, 54 321 events, 13 ms of wall time',
+        'verdict pass',
+        '  ran        12.345678 s simulated, 13 ms of wall time',
         '  trace      hash 0123456789abcdef over 1 234 events',
+        '  scheduled  54 321 callbacks',
         '  fired      network/loss 7',
         '  not fired  crash/kill',
         '  reached    1 of 2 coverage goals',
@@ -181,7 +189,7 @@ describe('the report', () => {
         '      3.0 ms  n1  takes bank:a with token 1',
         '>     5.0 ms  n2  takes bank:a with token 2',
         '',
-        'verdict violation  (within the fault budget: safety and liveness are checked), 12.345678 s simulated',
+        'verdict violation, 12.345678 s simulated',
         '  --verbose also prints the case, the statistics and more events',
         '',
         'Find a smaller case that fails in the same way:',

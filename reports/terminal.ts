@@ -35,7 +35,7 @@ export function terminal({ colour, verbose = false }: TerminalOptions): RunRepor
   return {
     id: 'terminal',
     opening: (run) => joined(openingLines(run, paint).slice(0, verbose ? undefined : 1)),
-    report: (input) => joined(input.run.verdict === 'pass' ? passLines(input, paint) : failureLines(input, paint, verbose)),
+    report: (input) => joined(input.run.verdict === 'pass' ? passLines(input, paint, verbose) : failureLines(input, paint, verbose)),
   };
 }
 
@@ -45,10 +45,12 @@ function openingLines(run: Case, paint: ChalkInstance): string[] {
   const { network, workload } = run;
   const label = labels(paint);
   const drawn = described(run.faults);
+  // A simulation that lists its faults has this profile too, so the name would mislead.
+  const isListed = 'hosts' in workload && run.profile === 'swarm';
   const knobs = Object.entries(run.knobs).map(([name, value]) => `${name}=${value}`);
   const buggifyPoints = Object.entries(run.choices ?? {}).map(([point, oneIn]) => `${point} 1 in ${oneIn}`);
   return [
-    `${paint.bold(`seed ${run.seed}`)}  scenario ${run.scenario}  profile ${run.profile}${run.bug === undefined ? '' : `  bug ${run.bug}`}`,
+    `${paint.bold(`seed ${run.seed}`)}  scenario ${run.scenario}${isListed ? '' : `  profile ${run.profile}`}${run.bug === undefined ? '' : `  bug ${run.bug}`}`,
     label(
       'world',
       `${counted(workload.nodes, 'server')}, ${counted(workload.clients, 'client')}, ${counted(workload.operations.length, 'operation')}`,
@@ -72,12 +74,12 @@ function described(faults: readonly FaultDraw[]): string[] {
   return faults.map((fault) => `${fault.label.padEnd(width)}  ${describeFault(fault)}`);
 }
 
-function passLines(input: RunReportInput, paint: ChalkInstance): string[] {
+function passLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean): string[] {
   return [
     '',
     verdictLine(input.run, paint),
     ...caveatLines(input.run, labels(paint)),
-    ...statistics(input, paint),
+    ...(verbose ? statistics(input, paint) : briefStatistics(input, labels(paint))),
     ...faultEffectLines(input),
     ...endLines(input),
   ];
@@ -100,14 +102,15 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     ...(turning === undefined ? [] : many(label, 'when', folded(turning, WRAP_WIDTH))),
     ...(faults === undefined ? [] : [label('faults', faults)]),
     ...many(label, 'also', folded(others.join(', '), WRAP_WIDTH).filter(Boolean)),
-    ...many(label, 'waiting', (run.waiting ?? []).map(printable)),
+    ...many(label, 'waiting', (explanation.story === undefined ? (run.waiting ?? []) : []).map(printable)),
     ...many(label, 'missing', run.pending.slice(1, PENDING_MAX).map(printable)),
     ...(run.reason ?? '')
       .split('\n')
       .slice(1)
       .filter((line) => verbose || !OF_THE_SIMULATOR.test(line))
       .map(printable),
-    ...(log.length === 0 ? [] : ['', 'What led there:', ...log]),
+    ...log,
+    ...(explanation.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
     '',
     `${verdictLine(run, paint)}, ${clockTime(run.simMicros)} s simulated`,
     ...caveatLines(run, label),
@@ -125,8 +128,28 @@ const caveatLines = ({ caveats = [] }: Run, label: Label): string[] =>
 const checkedLines = ({ determinismCheck }: RunReportInput, label: Label): string[] =>
   determinismCheck === undefined ? [] : [label('checked', `the same hash in ${determinismCheck}`)];
 
+const ranLines = ({ run, wallMs }: RunReportInput, label: Label): string[] => [
+  label('ran', `${clockTime(run.simMicros)} s simulated, ${Math.round(wallMs)} ms of wall time`),
+  ...(run.traceHash === '' ? [] : [label('trace', `hash ${run.traceHash} over ${grouped(run.traceEvents)} events`)]),
+];
+
+function briefStatistics(input: RunReportInput, label: Label): string[] {
+  const { faults, sometimes } = input.run;
+  const goals = Object.values(sometimes);
+  const reached =
+    goals.length === 0 ? '' : `; ${goals.filter((count) => count > 0).length} of ${counted(goals.length, 'coverage goal')} reached`;
+  return [
+    ...ranLines(input, label),
+    ...checkedLines(input, label),
+    label(
+      'faults',
+      `${faults.length === 0 ? 'none' : `${faults.filter(({ fired }) => fired > 0).length} of ${faults.length} fired`}${reached}; --verbose prints more`,
+    ),
+  ];
+}
+
 function statistics(input: RunReportInput, paint: ChalkInstance): string[] {
-  const { run, wallMs } = input;
+  const { run } = input;
   const label = labels(paint);
   const fired = run.faults.filter((fault) => fault.fired > 0).map((fault) => `${fault.id} ${grouped(fault.fired)}`);
   const notFired = run.faults.filter((fault) => fault.fired === 0).map((fault) => fault.id);
@@ -134,8 +157,8 @@ function statistics(input: RunReportInput, paint: ChalkInstance): string[] {
   const reached = goals.filter(([, count]) => count > 0).map(([name, count]) => `${name} ${grouped(count)}`);
   const counters = Object.entries(run.counts).map(([name, count]) => `${name} ${grouped(count)}`);
   return [
-    label('ran', `${clockTime(run.simMicros)} s simulated, ${grouped(run.events)} events, ${Math.round(wallMs)} ms of wall time`),
-    ...(run.traceHash === '' ? [] : [label('trace', `hash ${run.traceHash} over ${grouped(run.traceEvents)} events`)]),
+    ...ranLines(input, label),
+    label('scheduled', `${grouped(run.events)} callbacks`),
     ...checkedLines(input, label),
     ...many(label, 'fired', wrapped(fired)),
     ...many(label, 'not fired', wrapped(notFired)),
@@ -149,10 +172,15 @@ function statistics(input: RunReportInput, paint: ChalkInstance): string[] {
 }
 
 /** How to go on: the file with all events, a smaller case, and this one again. */
-function endLines({ run, traceFile, shrink, reproduce }: RunReportInput): string[] {
+function endLines({ run, traceFile, shrink, reproduce, explanation }: RunReportInput): string[] {
+  const lines = explanation?.story?.lines ?? [];
+  const stop = lines.findLast(({ mark }) => mark === 'race') ?? lines.findLast(({ mark }) => mark === 'fault') ?? lines.at(-1);
   return [
     ...(traceFile === undefined ? [] : ['', `All events are in ${traceFile}`]),
     ...(shrink === undefined || run.verdict === 'pass' ? [] : ['', 'Find a smaller case that fails in the same way:', `  ${shrink}`]),
+    ...(stop === undefined
+      ? []
+      : ['', 'Pause a debugger there (--verbose numbers the other events):', `  ${reproduce} --debug --at ${Math.round(stop.index)}`]),
     '',
     'Run it again:',
     `  ${reproduce}`,
@@ -189,11 +217,9 @@ function specText(module: string, { steps, states, divergences }: SpecReport): s
 }
 
 function verdictLine(run: Run, paint: ChalkInstance): string {
-  const budget = run.withinBudget
-    ? 'within the fault budget: safety and liveness are checked'
-    : 'beyond the fault budget: only safety is checked';
+  const budget = run.withinBudget ? '' : '  (beyond the fault budget: only safety is checked)';
   const colour = run.verdict === 'pass' ? paint.green : run.verdict === 'unknown' ? paint.yellow : paint.red;
-  return `${colour.bold(`verdict ${run.verdict}`)}  (${budget})`;
+  return `${colour.bold(`verdict ${run.verdict}`)}${budget}`;
 }
 
 /** Every event that led to the failure, the faults of that moment, and the state of the spec. */

@@ -46,11 +46,13 @@ export function arrowsBetween(events: EventTable, shown: readonly PageEvent[]): 
     let arrival: number | undefined;
     let event = events.get(to.cause);
     for (let step = 0; event !== undefined && !byIndex.has(event.index) && step < STEPS_MAX; step++) {
-      if (event.type === 'deliver') arrival ??= event.index;
+      // A connection has no event for an arrival.
+      if (event.type === 'deliver' || (event.type === 'send' && event.host !== to.host)) arrival ??= event.index;
       event = events.get(event.cause);
     }
     const from = event === undefined ? undefined : byIndex.get(event.index);
     if (from === undefined || from.host === to.host || from.host === '' || to.host === '') continue;
+    if (from.type === 'response') arrival ??= from.index;
     if (arrival === undefined || arrived.has(arrival)) continue;
     arrived.add(arrival);
     arrows.push({ from, to });

@@ -4,6 +4,7 @@
  */
 import type { TraceValue } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { isSecretName, MASK, masked } from '../credentials.js';
 import { plainWords } from '../plain-events.js';
 
 /** Strings that many events share are stored once, and each event has their position. */
@@ -68,15 +69,18 @@ export function encodeEvents(trace: readonly TraceEvent[]): readonly string[] {
     host: trace.map(({ node }) => hosts.numberOf(node)),
     incarnation: trace.map(({ incarnation }) => incarnation),
     cause: trace.map(({ index, cause }) => (cause < 0 ? 0 : index - cause)),
-    type: trace.map(({ body }) => types.numberOf(body.type)),
+    type: trace.map(({ body, observed }) =>
+      types.numberOf(body.type === 'send' && observed?.result !== undefined ? 'response' : body.type),
+    ),
     sentence: trace.map((event) => sentences.numberOf(plainWords(event))),
     hosts: hosts.strings,
     types: types.strings,
     sentences: sentences.strings,
   };
-  const fieldsOf = ({ body, details, source, text }: TraceEvent): string => {
+  const fieldsOf = ({ body, details, source, text, observed }: TraceEvent): string => {
     const { type: _, ...fields } = body;
-    return JSON.stringify({ ...fields, ...details, ...(text === undefined ? {} : { text }), ...(source === undefined ? {} : { source }) });
+    const all = { ...fields, ...details, text, response: observed?.result, headers: observed?.headers, source };
+    return JSON.stringify(all, (name, value: unknown) => (typeof value === 'string' ? (isSecretName(name) ? MASK : masked(value)) : value));
   };
   return [JSON.stringify(columns), ...trace.map(fieldsOf)];
 }

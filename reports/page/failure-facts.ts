@@ -54,6 +54,11 @@ export function factsOf(failure: Failure): PageFacts {
     events: explanation.events,
     related: explanation.related,
     ...(subject === undefined ? {} : { subject }),
+    ...(explanation.story && { story: explanation.story }),
+    caveats: [
+      ...(run.caveats ?? []).map(({ text }) => text),
+      ...(explanation.outOfBudget === undefined ? [] : [explanation.outOfBudget]),
+    ].map(printable),
     spans: spansOf(trace, subject),
     faults,
     laterFaults: run.case.faults.length - faults.length,
@@ -97,7 +102,7 @@ function sentence(text: string): string {
 
 function whereOf(violation: Violation | undefined, endMicros: Micros): string {
   const nodes = violation?.nodes ?? [];
-  return `${clockTime(violation?.atMicros ?? endMicros)} s into the run${nodes.length === 0 ? '' : `, on ${nodes.join(' and ')}`}`;
+  return `(at ${clockTime(violation?.atMicros ?? endMicros)} s${nodes.length === 0 ? '' : `, on ${nodes.join(' and ')}`})`;
 }
 
 /** The subject of the event that showed the failure, or of the nearest cause that has one. */
@@ -131,7 +136,8 @@ function faultsOf({ run, trace, explanation }: Failure, endMicros: Micros): read
     .map((fault): FaultFacts => {
       const times = fired.get(fault.id) ?? 0;
       const effect = effects.get(fault.id);
-      const needed = times === 0 ? false : effect === undefined ? undefined : effect === 'verdict';
+      const byKind = effect === undefined ? undefined : effect === 'verdict';
+      const needed = times === 0 ? false : (explanation.neededFaults?.labels.includes(fault.label) ?? byKind);
       const fromMicros = beginOf(fault);
       return {
         label: fault.label,

@@ -25,6 +25,7 @@ export function failurePage(failure: Failure, assets: PageAssets, folders: reado
       '<div id="page">',
       `<h1>${escaped(facts.kind)}: ${escaped(facts.headline)}</h1>`,
       `<p>Expected: ${escaped(facts.expected ?? 'the run ends')}<br>Seen: ${escaped(facts.seen ?? facts.pending.join('; '))}</p>`,
+      ...facts.caveats.map((caveat) => `<p>Caveat: ${escaped(caveat)}</p>`),
       `<ol>${lines.join('')}</ol>`,
       `<p><code>${escaped(facts.commands.again)}</code></p>`,
       '</div>',

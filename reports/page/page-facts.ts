@@ -2,6 +2,7 @@
 import type { Micros } from '../../src/core/ports.js';
 import type { Case, HistoryEvidence, Verdict } from '../../src/core/run.js';
 import type { LikelihoodPoint } from '../explanation.js';
+import type { Story } from '../story/story.js';
 import type { Span } from './spans.js';
 
 /** The moment at which the failure became likely. */
@@ -55,6 +56,10 @@ export interface PageFacts {
   readonly related: readonly number[];
   /** The actor that the failure is about. */
   readonly subject?: string;
+  /** Of a simulation. Its lines take the place of `events`. */
+  readonly story?: Story;
+  /** How the run differed from the real system, and what the explanation lacks. */
+  readonly caveats: readonly string[];
   readonly spans: readonly Span[];
   readonly faults: readonly FaultFacts[];
   /** Faults of the case that would have begun after the failure. */

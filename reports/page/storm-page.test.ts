@@ -46,3 +46,10 @@ test('a storm links the pages of its failures and says what further seeds may sh
   expect(html).toContain('changed no run');
   expect(html).not.toMatch(/<script|style="/);
 });
+
+test('a storm shows its caveats', () => {
+  const caveats = [{ id: 'one-session', text: 'the database had <one> session', runs: 3 }];
+  expect(stormPage({ storm: { ...storm, caveats }, pages: [], style: '' })).toContain(
+    'Caveat in 3 runs: the database had &lt;one&gt; session',
+  );
+});

@@ -37,6 +37,7 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     '<div class="storm">',
     `<header class="summary"><h1><b class="${failed === 0 ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
     `<p>${text(`${grouped(passed)} passed, ${grouped(failed)} failed. Seeds from ${storm.from}, profile ${storm.profile}${storm.bug === null ? '' : `, with the known bug ${storm.bug}`}.${storm.notRun === 0 ? '' : ` It ended early: ${counted(storm.notRun, 'run')} not done.`}`)}</p>`,
+    ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
     `<p class="hint">${text(scenarios)}</p></header>`,
     ...(failures.length === 0 ? [] : [section('Failures, the smallest first', failureTable(failures, pages))]),
     '<div class="columns">',
@@ -53,9 +54,9 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
 }
 
 function failureTable(failures: readonly FailureGroup[], pages: readonly (string | undefined)[]): string {
-  const rows = failures.map(({ signature, scenario, count, smallest, reproduce }, place) => {
+  const rows = failures.map(({ signature, message = signature, scenario, count, smallest, reproduce }, place) => {
     const page = pages[place];
-    const name = page === undefined ? text(signature) : `<a href="${escaped(encodeURI(page))}">${text(signature)}</a>`;
+    const name = page === undefined ? text(message) : `<a href="${escaped(encodeURI(page))}">${text(message)}</a>`;
     return [
       name,
       text(scenario),

@@ -42,7 +42,7 @@ describe('help', () => {
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toContain('kelpie-dst run');
     expect(stdout).toContain('kelpie-dst list <catalogue>');
-    expect(stdout).toContain('Exit codes: 0 no bug found, 1 bug found, 2 wrong usage or environment, 130 interrupted.');
+    expect(stdout).toContain('Exit codes: 0 no bug found, 1 bug found, 2 wrong usage or environment, 3 undecided, 130 interrupted.');
   });
 
   test.each(['run', 'list'])('of %s has an example', (command) => {
@@ -132,7 +132,7 @@ describe('run', () => {
     for (const label of ['world', 'chaos', 'schedule', 'network', 'faults', 'knobs', 'limits'])
       expect(stdout).toMatch(new RegExp(`^  ${label} +\\S`, 'm'));
     expect(stdout).toContain('chaos      1 s of simulated time');
-    expect(stdout).toMatch(/^verdict pass {2}\(within the fault budget: safety and liveness are checked\)$/m);
+    expect(stdout).toMatch(/^verdict pass$/m);
     expect(stdout).toMatch(/^ {2}trace +hash [0-9a-f]{16} over /m);
     expect(lines.slice(-3)).toEqual(['Run it again:', '  npx kelpie-dst run --seed 42 --profile none --sim-time 1s', '']);
     // stdout is not a terminal, so there are no colours.

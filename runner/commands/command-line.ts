@@ -44,7 +44,7 @@ async function parseAndCall(): Promise<void> {
     .help()
     .alias('help', 'h')
     .version(manifest.version)
-    .epilogue('Exit codes: 0 no bug found, 1 bug found, 2 wrong usage or environment, 130 interrupted.')
+    .epilogue('Exit codes: 0 no bug found, 1 bug found, 2 wrong usage or environment, 3 undecided, 130 interrupted.')
     .exitProcess(false)
     .fail((message: string | null, error: Error | undefined) => {
       throw error ?? new UsageError(withSuggestion(message ?? 'wrong usage'));

@@ -1,6 +1,7 @@
 /** What both modes of `explore` print while they search, and do with a failing case. */
 import type { RunReportInput } from '../../reports/reporter.js';
 import type { Case } from '../../src/core/run.js';
+import { Explainer } from '../campaigns/explain/explain-run.js';
 import { writeCaseFile } from '../cases/case-file.js';
 import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 import type { Project } from '../cases/project.js';
@@ -45,10 +46,11 @@ export async function keepFinding(
   const unwritten = await errorOf(writeCaseFile(path, file));
   // Even after an interruption: it is one run.
   const again = await runCase(run, { ...project.workers, record: true });
-  const outcome = { ...again, ...(await specStateOf(again, project.catalogue)), reproduce };
+  const explanation = await new Explainer(run, project.workers).explain(again);
+  const outcome = { ...again, explanation, ...(await specStateOf(again, project.catalogue)), reproduce };
   if (again.run.traceHash === verdict.traceHash && again.run.verdict === verdict.verdict) return { outcome, unwritten };
   const reason = `the search saw this case fail with '${verdict.signature}', and it ran differently in a new thread; the program probably keeps state between runs, such as a variable of a module`;
-  return { outcome: { ...outcome, run: { ...again.run, verdict: 'nondeterminism', violations: [], reason } }, unwritten };
+  return { outcome: { ...again, reproduce, run: { ...again.run, verdict: 'nondeterminism', violations: [], reason } }, unwritten };
 }
 
 export function findingText(outcome: RunReportInput, colour: boolean): string {

@@ -20,12 +20,12 @@ export const EXPLORE_FLAGS = {
   },
   depth: {
     type: 'string',
-    describe: `Schedule decisions of each run that are varied; ${NUMBERS.depth.normal} when left out`,
+    describe: `Schedule decisions of each run that are varied; ${NUMBERS.depth.normal} by default`,
     coerce: once('depth'),
   },
   faults: {
     type: 'string',
-    describe: `Commits of a run that may conflict, have an unknown result or end their process; ${NUMBERS.faults.normal} when left out`,
+    describe: `Commits of a run that may conflict, have an unknown result or end their process; ${NUMBERS.faults.normal} by default`,
     coerce: once('faults'),
   },
   'crash-points': {
@@ -51,9 +51,9 @@ export const EXPLORE_FLAGS = {
   },
   seed: { type: 'string', describe: 'With --crash-points: the seed of the run that gets the faults; 0 by default', coerce: once('seed') },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
-  runs: { type: 'string', describe: `Runs at most; ${NUMBERS.runs.normal} when left out`, coerce: once('runs') },
+  runs: { type: 'string', describe: `Runs at most; ${NUMBERS.runs.normal} by default`, coerce: once('runs') },
   workers: WORKERS_FLAG,
-  out: { type: 'string', describe: 'Where a failing case is saved; in this folder when left out', coerce: once('out') },
+  out: { type: 'string', describe: 'Where a failing case is saved; in this folder by default', coerce: once('out') },
   json: JSON_FLAG,
   color: COLOUR_FLAG,
 } as const;

@@ -55,20 +55,20 @@ const LOST = '2 increments were acknowledged, the counter is 1';
 
 test('storm finds the lost update, and run repeats it with the same hash in another process', () => {
   const storm = kelpie('storm', '--seeds', '50');
-  expect(storm).toMatchObject({ code: 1, stdout: expect.stringContaining('assert: # increments were acknowledged') as string });
+  expect(storm).toMatchObject({ code: 1, stdout: expect.stringContaining('assert: 2 increments were acknowledged') as string });
   const [, seed = ''] = /--seed (\S+)/.exec(storm.stdout) ?? [];
   const run = kelpie('run', '--seed', seed, '--check-determinism');
   expect(run.code).toBe(1);
   expect(run.stdout).toContain(LOST);
   expect(run.stdout).toContain('the same hash in another process');
-  expect(run.stdout).toMatch(/a +asks server:8080: "PUT \/ 1" +\(counter\.sim\.ts:8\)/);
+  expect(run.stdout).toMatch(/server +handles PUT \/ 1 from a -> 200 +\(counter\.sim\.ts:8\)/);
 });
 
 test('simTest finds it too', () => {
   const { code, stderr } = node(join(root, 'node_modules', 'vitest', 'vitest.mjs'), 'run', '--root', folder);
   expect(code).toBe(1);
   expect(stderr).toContain(LOST);
-  expect(stderr).toMatch(/a +asks server:8080: "PUT \/ 1" +\(counter\.sim\.ts:8\)/);
+  expect(stderr).toMatch(/server +handles PUT \/ 1 from a -> 200 +\(counter\.sim\.ts:8\)/);
 });
 
 test('popular packages answer each other while servers are killed', () => {

@@ -50,7 +50,7 @@ describe('run', () => {
     const { code, stdout } = kelpie('run', ...LOST, '--seed', '0');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^the counter is 1$/m);
-    expect(stdout).toMatch(/ann +asks server: "read" +\(sim\/counter\.sim\.ts:7\)/);
+    expect(stdout).toMatch(/server +handles "read" from ann -> 0 +\(sim\/counter\.sim\.ts:7\)/);
     expect(stdout).toMatch(/npx kelpie-dst run --scenario '\.\/sim\/counter\.sim\.ts#lost-update' --seed 0/);
   });
 
@@ -111,7 +111,7 @@ describe('storm', () => {
     });
     expect(kelpie('shrink', path, '--out', 'small.json').stdout).toMatch(/nothing more can be left out/);
     expect(kelpie('replay', 'small.json')).toMatchObject({ code: 1, stdout: expect.stringMatching(/^reproduced: /m) as string });
-    expect(kelpie('report', 'found')).toMatchObject({ code: 1, stdout: expect.stringMatching(/the counter is #/) as string });
+    expect(kelpie('report', 'found')).toMatchObject({ code: 1, stdout: expect.stringMatching(/the counter is 1/) as string });
 
     // Somebody else's project: a case file makes no code load that its reader did not name.
     const other = mkdtempSync(join(tmpdir(), 'kelpie-dst-other-'));

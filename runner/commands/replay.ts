@@ -1,5 +1,4 @@
 /** `replay`: a saved failure again, and whether it is still there. */
-import { availableParallelism } from 'node:os';
 import type { InferredOptionTypes } from 'yargs';
 import type { RunReportInput } from '../../reports/reporter.js';
 import type { TerminalOptions } from '../../reports/terminal.js';
@@ -18,7 +17,7 @@ import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase, seedFlagsOf } from '../case
 import { specStateOf } from '../spec-checking/spec-state.js';
 import { logOf } from '../cases/case-file.js';
 import { readSavedCase } from '../cases/saved-case.js';
-import { explainAlone, WHEN_MS } from '../campaigns/likelihood/explain-run.js';
+import { Explainer, WHEN_MS } from '../campaigns/explain/explain-run.js';
 import { checkRun } from '../campaigns/determinism/check-run.js';
 import { FailureFile } from '../pages/failure-file.js';
 import { withTrace } from '../runs/with-trace.js';
@@ -27,11 +26,15 @@ import { printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
 import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
+import { DEBUG_FLAGS, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
+import { debugRun } from '../runs/debug-run.js';
 import { openWithNotice } from './built-in-notice.js';
 
 const REPLAY_FLAGS = {
   ...SEED_CASE_FLAGS,
   ...FAILURE_REPORT_FLAGS,
+  logs: LOGS_FLAG,
+  ...DEBUG_FLAGS,
 } as const;
 
 type ReplayArguments = InferredOptionTypes<typeof REPLAY_FLAGS> & { readonly what: string };
@@ -46,34 +49,38 @@ export const replayCommand: Command<ReplayArguments> = {
         describe: "A case file of 'storm --out', or a seed (then it runs twice, and must do the same)",
       })
       .options(REPLAY_FLAGS)
-      .example('$0 replay found/failures/01-conservation.json', 'whether it is reproduced, drifted, changed or gone')
-      .example('$0 replay 42', 'whether seed 42 fails, the same way twice')
-      .example('$0 replay 7 --scenario ledger --bug racy-claim', 'a seed of another scenario, with a known bug'),
+      .example('$0 replay found/failures/01-total.json', 'whether it still fails')
+      .example('$0 replay case.json --debug --at 110', 'pause a debugger at event 110')
+      .example('$0 replay 7 --scenario ./bank.sim.ts', 'whether seed 7 fails the same way twice'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => replay(args, signal));
   },
 };
 
-async function replay({ what, scenario, bug, html, json, color, verbose, when }: ReplayArguments, signal: AbortSignal): Promise<number> {
+async function replay(args: ReplayArguments, signal: AbortSignal): Promise<number> {
+  const { what, scenario, bug, html, json, color, verbose, when, logs } = args;
+  const debugging = debuggingOf(args);
   const page = html === undefined ? undefined : await FailureFile.probe(html);
   const { run, expected, log, files, project, ...commands } = await beforeOf(what, { scenario, bug, json }, signal);
   const { workers } = project;
   await exploreFirst(signal, project.catalogue);
-  const ran = await runCase(run, { ...workers, signal });
+  const ran = await (debugging === undefined
+    ? runCase(run, { ...workers, signal, record: logs })
+    : debugRun(run, project.catalogue, debugging));
+  if (logs) printLogs(ran.trace, json);
   // That it differs elsewhere is seen only there.
   const first = expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, project, signal)).outcome : ran;
   const judged = judgeReplay(expected, first.run);
   const again = (): Promise<CaseOutcome> => runCase(run, { ...workers, signal, record: true });
-  const outcome = await withTrace(first, again);
+  const explainer =
+    first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { whenMs: when ? WHEN_MS : undefined });
+  const outcome = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
   const replayed: Replayed = {
     ...judged,
     ...(judged.outcome === 'reproduced' ? {} : await differenceFrom({ log, files }, outcome, again)),
   };
   const style = { colour: wantsColour(color, process.stdout, process.env), verbose };
-  const explanation =
-    outcome.run.verdict === 'pass'
-      ? undefined
-      : await explainAlone(outcome, { ...workers, workers: availableParallelism(), signal }, when ? WHEN_MS : undefined);
+  const explanation = await explainer?.explain(outcome);
   const input = {
     ...outcome,
     ...(explanation === undefined ? {} : { explanation }),

@@ -1,5 +1,4 @@
 /** `run`: one seed, one case, one verdict. */
-import { availableParallelism } from 'node:os';
 import type { InferredOptionTypes } from 'yargs';
 import { json } from '../../reports/json.js';
 import type { RunReporter } from '../../reports/reporter.js';
@@ -20,6 +19,8 @@ import { terminalReporter } from '../output/printable-reporters.js';
 import { printError, printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
+import type { Explainer } from '../campaigns/explain/explain-run.js';
+import { DEBUG_FLAGS, type Debugging, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
 import { noticeFallback } from './built-in-notice.js';
 
 const RUN_FLAGS = {
@@ -28,13 +29,13 @@ const RUN_FLAGS = {
     describe: "A file that exports a simulation, or the id of a scenario ('list scenarios'); by default, the project's only simulation",
     coerce: once('scenario'),
   },
-  seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; drawn and printed when left out', coerce: once('seed') },
-  profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm when left out`, coerce: once('profile') },
+  seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; drawn and printed by default', coerce: once('seed') },
+  profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm by default`, coerce: once('profile') },
   fault: { type: 'string', array: true, requiresArg: true, describe: "Only these faults ('list faults'); may be repeated" },
-  strategy: { type: 'string', describe: `Schedule: ${DRAWN_STRATEGIES.join(', ')}; drawn when left out`, coerce: once('strategy') },
+  strategy: { type: 'string', describe: `Schedule: ${DRAWN_STRATEGIES.join(', ')}; drawn by default`, coerce: once('strategy') },
   'sim-time': {
     type: 'string',
-    describe: 'Length of the chaos phase in simulated time, such as 60s; drawn when left out',
+    describe: 'Length of the chaos phase in simulated time, such as 60s; drawn by default',
     coerce: once('sim-time'),
   },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
@@ -54,10 +55,12 @@ const RUN_FLAGS = {
   html: HTML_FLAG,
   'hang-timeout': {
     type: 'string',
-    describe: `CPU time without progress that counts as a hang; ${HANG_TIMEOUT_MS / 1_000}s when left out`,
+    describe: `CPU time without progress that counts as a hang; ${HANG_TIMEOUT_MS / 1_000}s by default`,
     coerce: once('hang-timeout'),
   },
   when: WHEN_FLAG,
+  logs: LOGS_FLAG,
+  ...DEBUG_FLAGS,
   verbose: VERBOSE_FLAG,
   json: JSON_FLAG,
   color: COLOUR_FLAG,
@@ -70,9 +73,10 @@ export const runCommand: Command<RunArguments> = {
   builder: (yargs) =>
     yargs
       .options(RUN_FLAGS)
-      .example('$0 run --seed 42', 'the whole cluster under the faults that seed 42 draws')
-      .example('$0 run --seed 42 --fault network/loss --fault crash/kill', 'the same with these two faults only')
-      .example('$0 run --seed 42 --bug racy-claim --trace events.jsonl', 'with a known bug, every event kept'),
+      .example('$0 run --scenario ./bank.sim.ts --seed 7', 'one seed of your simulation')
+      .example('$0 run --seed 7 --fault crash/kill', 'with this fault only')
+      .example('$0 run --seed 7 --debug --at 110', 'pause a debugger at event 110')
+      .example('$0 run --seed 42 --bug racy-claim', 'Kelpie with a known bug'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => run(args, signal));
   },
@@ -82,6 +86,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const asked = await askedCaseOf(args);
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
+  const debugging = debuggingOf(args);
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
   const page = args.html === undefined ? undefined : await (await import('../pages/failure-file.js')).FailureFile.probe(args.html);
   noticeFallback(asked.project, args.json);
@@ -89,7 +94,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
   const print = args.json ? printJson : printText;
-  const running = { hangTimeoutMs, signal, prints: true, record: traceFile !== undefined || page !== undefined };
+  const running = { hangTimeoutMs, signal, prints: !args.logs, record: args.logs || traceFile !== undefined || page !== undefined };
   const onDrawn = (drawn: Case): void => print(reporter.opening?.(drawn) ?? '');
   let loading: Promise<Project> | undefined;
   const load = async (): Promise<Project> => {
@@ -106,22 +111,35 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     return runCase(drawn, { ...(await project()).workers, ...running });
   };
 
-  const first = (await drawAndRun(asked, running, onDrawn)) ?? (await drawHere());
+  const debug = async (where: Debugging): Promise<CaseOutcome> => {
+    const loaded = await project();
+    const drawn = drawAsked(asked, loaded);
+    onDrawn(drawn);
+    return (await import('../runs/debug-run.js')).debugRun(drawn, loaded.catalogue, where);
+  };
+
+  const first = debugging === undefined ? ((await drawAndRun(asked, running, onDrawn)) ?? (await drawHere())) : await debug(debugging);
+  if (args.logs) printLogs(first.trace, args.json);
   const drawn = first.run.case;
-  const traced = await withTrace(first, async () => runCase(drawn, { ...(await project()).workers, hangTimeoutMs, signal, record: true }));
+  // Loaded only here, because most runs pass.
+  const explainerOf = async (): Promise<Explainer> => {
+    const explaining = await import('../campaigns/explain/explain-run.js');
+    const whenMs = first.run.verdict !== 'pass' && args.when ? explaining.WHEN_MS : undefined;
+    return new explaining.Explainer(
+      drawn,
+      { ...(await project()).workers, hangTimeoutMs, signal },
+      { whenMs, wantsEffects: args['fault-effects'] },
+    );
+  };
+  const explainer = first.run.verdict !== 'pass' || args['fault-effects'] ? await explainerOf() : undefined;
+  const traced = explainer === undefined ? first : await withTrace(first, () => explainer.record(drawn));
   const { outcome, equalIn } =
     args['check-determinism'] && traced.completed
       ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, await project(), signal)
       : { outcome: traced };
   const unwritten = traceFile !== undefined && outcome.completed ? await errorOf(traceFile.write(outcome.trace)) : undefined;
   const isFailure = outcome.run.verdict !== 'pass';
-  // Loaded only here, because most runs pass.
-  const explaining = isFailure || args['fault-effects'] ? await import('../campaigns/likelihood/explain-run.js') : undefined;
-  const explanation = await explaining?.explainAlone(
-    outcome,
-    { ...(await project()).workers, workers: availableParallelism(), signal },
-    isFailure && args.when ? explaining.WHEN_MS : undefined,
-  );
+  const explanation = isFailure || args['fault-effects'] ? await (explainer ?? (await explainerOf())).explain(outcome) : undefined;
   const commands = { reproduce: commandOf(args, drawn), ...shrinkCommandOf(args, outcome.run) };
   await page?.write({ outcome, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) }, await project());
   print(

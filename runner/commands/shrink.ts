@@ -17,7 +17,7 @@ import { judgedRun } from '../runs/judged-run.js';
 import { runCase } from '../runs/run-case.js';
 import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase } from '../cases/seed-case.js';
-import { explainRun, WHEN_MS } from '../campaigns/likelihood/explain-run.js';
+import { explainRun, WHEN_MS } from '../campaigns/explain/explain-run.js';
 import { NECESSITY_SEEDS, necessities, type Necessity } from '../campaigns/shrink/necessity.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
@@ -42,12 +42,12 @@ const RUNS_MAX = 1_000_000;
 
 const SHRINK_FLAGS = {
   ...SEED_CASE_FLAGS,
-  runs: { type: 'string', describe: `Cases to try at most; ${RUNS_DEFAULT} when left out`, coerce: once('runs') },
+  runs: { type: 'string', describe: `Cases to try at most; ${RUNS_DEFAULT} by default`, coerce: once('runs') },
   budget: { type: 'string', describe: 'Wall time, such as 2m, after which the smallest so far is taken', coerce: once('budget') },
   workers: WORKERS_FLAG,
   out: {
     type: 'string',
-    describe: 'Where the small case is saved; beside the file, or in this folder, when left out',
+    describe: 'Where the small case is saved; by default beside the file, or in this directory',
     coerce: once('out'),
   },
   ...FAILURE_REPORT_FLAGS,

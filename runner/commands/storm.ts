@@ -64,10 +64,10 @@ const STORM_FLAGS = {
       "A file that exports simulations, or the id of a scenario ('list scenarios'); may be repeated; by default, all simulations of the project",
   },
   all: { type: 'boolean', default: false, describe: 'Every scenario, in turns' },
-  seeds: { type: 'string', describe: `How many seeds, each in every scenario; ${SEEDS_DEFAULT} when left out`, coerce: once('seeds') },
+  seeds: { type: 'string', describe: `How many seeds, each in every scenario; ${SEEDS_DEFAULT} by default`, coerce: once('seeds') },
   from: {
     type: 'string',
-    describe: 'The first seed, a number or a git hash; seeds count up from it; 0 when left out',
+    describe: 'The first seed, a number or a git hash; seeds count up from it; 0 by default',
     coerce: once('from'),
   },
   'from-git': { type: 'boolean', default: false, describe: 'Take the commit that is checked out here as the first seed' },
@@ -82,7 +82,7 @@ const STORM_FLAGS = {
   },
   'queue-name': {
     type: 'string',
-    describe: `Name of the shared storm, the same on all its machines; '${QUEUE_NAME_DEFAULT}' when left out`,
+    describe: `Name of the shared storm, the same on all its machines; '${QUEUE_NAME_DEFAULT}' by default`,
     coerce: once('queue-name'),
   },
   out: { type: 'string', describe: 'Folder for results, reports (JSON, JUnit) and the first failure of each group', coerce: once('out') },
@@ -104,8 +104,9 @@ const STORM_FLAGS = {
     default: false,
     describe: `Write the code coverage of the runs to lcov.info in --out or ${COVERAGE_DIRECTORY}, and list the catch blocks that no seed reached`,
   },
-  profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm when left out`, coerce: once('profile') },
+  profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm by default`, coerce: once('profile') },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
+  verbose: { type: 'boolean', default: false, describe: 'Also print the coverage of specs, and all that no run has tried' },
   json: JSON_FLAG,
   color: COLOUR_FLAG,
 } as const;
@@ -117,9 +118,10 @@ export const stormCommand: Command<StormArguments> = {
   builder: (yargs) =>
     yargs
       .options(STORM_FLAGS)
-      .example('$0 storm --seeds 200', 'two hundred seeds of each simulation')
-      .example('$0 storm --all --from-git --budget 10m --json', 'as CI does for a commit')
-      .example('$0 storm --seeds 100000 --queue redis://redis.lan:6379 --out found', 'one storm, on each machine that says so'),
+      .example('$0 storm --seeds 200', '200 seeds of each simulation')
+      .example('$0 storm --scenario ./bank.sim.ts --out found', 'keep and shrink its failures')
+      .example('$0 storm --all --from-git --budget 10m', 'as CI does for a commit')
+      .example('$0 storm --queue redis://redis.lan:6379', 'one storm on several machines'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => storm(args, signal));
   },
@@ -236,7 +238,10 @@ async function stormOn(
   });
   const codeCoverage = await coverage?.write(join(args.out ?? COVERAGE_DIRECTORY, 'lcov.info'));
   if (args.json) printJson(stormJson.report(codeCoverage === undefined ? report : { ...report, codeCoverage }));
-  else printText(printableStorm(stormTerminal({ colour: wantsColour(args.color, process.stdout, process.env) })).report(report));
+  else
+    printText(
+      printableStorm(stormTerminal({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose })).report(report),
+    );
   if (!args.json && codeCoverage !== undefined) printText(codeCoverageText(codeCoverage));
   if (!args.json && process.env['GITHUB_ACTIONS'] === 'true') process.stdout.write(printableStorm(github).report(report));
   if (store !== undefined) {

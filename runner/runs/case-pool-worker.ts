@@ -1,5 +1,7 @@
 /** The thread of a case pool. Runs one case for each order and returns its verdict. Only `case-pool.ts` loads it. */
-import type { Case } from '../../src/core/run.js';
+import type { HeldLink } from '../../src/core/hosts.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import type { Case, Run } from '../../src/core/run.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
 import { EffectsHash } from './effects.js';
 import { startOrder } from './pool-thread.js';
@@ -11,13 +13,15 @@ export interface CaseOrder {
   readonly run: Case;
   readonly disabled: readonly string[];
   readonly redraw?: Redraw;
+  readonly heldLinks?: readonly HeldLink[];
+  readonly record?: boolean;
   readonly batchProgress: BatchProgressBuffers;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: string;
 }
 
 export type CaseAnswer =
-  | { readonly kind: 'done'; readonly verdict: CaseVerdict }
+  | { readonly kind: 'done'; readonly verdict: CaseVerdict; readonly trace: readonly TraceEvent[]; readonly run?: Run }
   /** The catalogue does not have the parts of the case. */
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -31,9 +35,16 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
   const simulated = await simulateCase(order.run, catalogue, {
     disabled: order.disabled,
     ...(order.redraw === undefined ? {} : { redraw: order.redraw }),
+    heldLinks: order.heldLinks,
+    record: order.record === true,
     listeners: [effects.listener],
     onProgress: progressReporter(batchProgress.progress),
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
-  return { kind: 'done', verdict: verdictOf(simulated.run, effects.digest()) };
+  return {
+    kind: 'done',
+    verdict: verdictOf(simulated.run, effects.digest()),
+    trace: simulated.trace,
+    ...(order.record === true && { run: simulated.run }),
+  };
 }

@@ -7,6 +7,7 @@ import { type CaseOutcome, runCase } from './run-case.js';
 import type { CaseAnswer, CaseOrder } from './case-pool-worker.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
 import { WatchedPool, type WatchedPoolOptions } from './watched-pool.js';
+import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
 import type { Redraw } from '../../src/sim/simulate-options.js';
 
 export interface CasePoolOptions extends WatchedPoolOptions {
@@ -49,6 +50,28 @@ export class CasePool {
     const { answer } = attempt;
     if (answer.kind === 'refused') throw new Error(answer.reason);
     return answer.verdict;
+  }
+
+  /** Rejects as `judge` does. A variation that ends its worker counts as a hang. */
+  async rerun(run: Case, variation: Variation, record: boolean): Promise<Rerun> {
+    const order = { run, disabled: [], ...variation, record, catalogueUrl: this.#catalogueUrl.href };
+    const attempt = await this.#pool.run<CaseOrder, CaseAnswer>(WORKER, order);
+    if (attempt.kind === 'died') return { verdict: DIED, trace: [] };
+    if (attempt.answer.kind === 'refused') throw new Error(attempt.answer.reason);
+    return attempt.answer;
+  }
+
+  /** Like `record`, in a thread of the pool, which then has the programs loaded for further runs. Only for a user's project: otherwise these threads keep no stacks. */
+  async recordHere(run: Case): Promise<CaseOutcome> {
+    const begun = performance.now();
+    const attempt = await this.#pool.run<CaseOrder, CaseAnswer>(WORKER, {
+      run,
+      disabled: [],
+      record: true,
+      catalogueUrl: this.#catalogueUrl.href,
+    });
+    if (attempt.kind === 'died' || attempt.answer.kind === 'refused' || attempt.answer.run === undefined) return this.record(run);
+    return { run: attempt.answer.run, trace: attempt.answer.trace, wallMs: performance.now() - begun, completed: true };
   }
 
   async end(): Promise<void> {

@@ -15,6 +15,16 @@ export function signatureOf({ verdict, violations, reason }: Pick<Run, 'verdict'
   return `${signature(verdict, reason ?? '')}${where === undefined ? '' : `${THROWN_AT}${where}`}`;
 }
 
+/** The title of a group of failures: like the signature, as this run reported it. */
+export function messageOf({ verdict, violations: [first], reason = '' }: Pick<Run, 'verdict' | 'violations' | 'reason'>): string {
+  const [line = ''] = (first?.seen ?? reason).split('\n');
+  const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
+  return (
+    `${first?.invariant ?? verdict}${line === '' ? '' : `: ${line}`}`.slice(0, LENGTH_MAX) +
+    (where === undefined ? '' : `${THROWN_AT}${where}`)
+  );
+}
+
 function signature(what: string, details: string): string {
   const [line = ''] = details.split('\n');
   const bare = abstracted(line);

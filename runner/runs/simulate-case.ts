@@ -5,9 +5,9 @@ import { Conformance } from '../spec-checking/conformance/conformance.js';
 import type { LateTracker, Tracker } from '../spec-checking/conformance/tracker.js';
 import { trackersOf } from '../spec-checking/conformance/trackers.js';
 import type { Progress } from './progress.js';
-import { recordingOf } from './recording.js';
+import { recordingOf } from './recording/recording.js';
 import { withSourceFiles } from './source-frames.js';
-import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
+import type { Simulated, SimulateOptions, Tracking } from '../../src/sim/simulate-options.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
 import { withEmptyRunCheck } from '../spec-checking/conformance/empty-runs.js';
 
@@ -39,14 +39,15 @@ export type Watching = Pick<
   | 'endsAt'
   | 'keepAlive'
   | 'onStep'
-> & {
-  /** False if only the events are needed. Invariants and specs are then not checked, which saves much of the time. */
-  readonly judged?: boolean;
-  /** Checks invariants in batches, which is faster. A run that fails is then simulated again, to end where it must. */
-  readonly batched?: boolean;
-  /** In place of the trackers that all runs of this thread share. */
-  readonly trackers?: readonly LateTracker[];
-};
+> &
+  Tracking & {
+    /** False if only the events are needed. Invariants and specs are then not checked, which saves much of the time. */
+    readonly judged?: boolean;
+    /** Checks invariants in batches, which is faster. A run that fails is then simulated again, to end where it must. */
+    readonly batched?: boolean;
+    /** In place of the trackers that all runs of this thread share. */
+    readonly trackers?: readonly LateTracker[];
+  };
 
 /** Enough that the data of a checker is loaded into the processor cache once for many events. */
 const INVARIANT_BATCH = 2_048;

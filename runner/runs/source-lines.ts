@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
-import { stackOf } from '../../src/simulation/event-stacks.js';
+import { keptBeside } from '../../src/sim/event-sources.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { EXAMPLES } from '../../src/node/call-sites.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
@@ -49,6 +49,6 @@ export function emittingLine({ body }: TraceEvent): string | undefined {
   // This runs in an event of a simulated process, where the guard would refuse to read the current directory.
   return unguarded(() => {
     const stack = stackHere();
-    return userLine(stackOf(body) ?? stack) ?? lineIn(stack, true);
+    return userLine(keptBeside(body).stack ?? stack) ?? lineIn(stack, true);
   });
 }

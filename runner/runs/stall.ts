@@ -12,7 +12,10 @@ export const WALL_FACTOR = 10;
 /** Number of checks by a watchdog in each hang timeout. */
 export const CHECKS_PER_TIMEOUT = 10;
 
-function cpuMs(): number {
+/** A thread at a breakpoint looks like one that hangs. */
+export const mayBeDebugged = (): boolean => process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined;
+
+export function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }
@@ -37,6 +40,7 @@ export class Stall {
    * @param threads how many threads share the CPU time of the process now.
    */
   isStuck(hasProgressed: boolean, isLoading: boolean, threads = 1): boolean {
+    if (mayBeDebugged()) return false;
     const [wallMs, usedMs] = [performance.now(), cpuMs()];
     const passedMs = wallMs - this.#lastWallMs;
     this.#wallMs = hasProgressed ? 0 : this.#wallMs + passedMs;

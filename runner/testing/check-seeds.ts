@@ -5,6 +5,11 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { Case, Run, Seed } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import type { Explanation } from '../../reports/explanation.js';
+import { hasStory } from '../../reports/story/tell.js';
+import type { Simulated } from '../../src/sim/simulate-options.js';
+import { explainByReruns } from '../campaigns/explain/explain-by-reruns.js';
+import { Budgeted } from '../campaigns/explain/reruns.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed } from '../cases/seed.js';
@@ -34,6 +39,8 @@ export interface SeedFailure {
   readonly run: Run;
   readonly trace: readonly TraceEvent[];
   readonly shrunk: Shrunk | undefined;
+  /** Made from the trace alone when absent. */
+  readonly explanation?: Explanation;
 }
 
 const SEEDS_DEFAULT = 100;
@@ -118,7 +125,7 @@ async function failureOf(
   scenario: Scenario,
   isChecked: boolean,
   shrinks: boolean,
-): Promise<Pick<SeedFailure, 'run' | 'trace' | 'shrunk'> | undefined> {
+): Promise<Pick<SeedFailure, 'run' | 'trace' | 'shrunk' | 'explanation'> | undefined> {
   // It would hang again, and nothing is recorded of a run that was terminated.
   if (first.verdict === 'hang') return { run: first, trace: [], shrunk: undefined };
   const passed = first.verdict === 'pass';
@@ -127,9 +134,18 @@ async function failureOf(
   if (differenceOf(first, second.run) !== undefined)
     return { run: nondeterministic(first, second.run), trace: second.trace, shrunk: undefined };
   if (passed) return undefined;
-  if (!shrinks) return { ...second, shrunk: undefined };
+  if (!shrinks) return { ...(await explained(second, scenario)), shrunk: undefined };
   const shrunk = await smaller(first.case, verdictOf(first), scenario, allFaults);
-  return { ...(await runHere(shrunk.case, { scenario, faults: allFaults, record: true })), shrunk };
+  return { ...(await explained(await runHere(shrunk.case, { scenario, faults: allFaults, record: true }), scenario)), shrunk };
+}
+
+async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {
+  if (!hasStory(run, trace)) return { run, trace };
+  const runs = new Budgeted(async (variation, record) => {
+    const again = await runHere(run.case, { scenario, faults: allFaults, record, ...variation });
+    return { verdict: verdictOf(again.run), trace: again.trace };
+  });
+  return { run, trace, explanation: await explainByReruns({ run, trace }, runs) };
 }
 
 function drawOptions(faults: SeedOptions['faults']): DrawOptions {

@@ -12,13 +12,14 @@ function caseText({ faults, network }: Case): string {
 }
 
 /** @param again the command that runs this seed alone. */
-export function failureMessage(name: string, { run, seed, file, tried, trace, shrunk }: SeedFailure, again: string): string {
-  const events = plainLog(run, trace);
+export function failureMessage(name: string, { run, seed, file, tried, trace, shrunk, explanation }: SeedFailure, again: string): string {
+  const events = plainLog(run, trace, explanation && { explanation });
   return [
     `${name} fails with ${file === undefined ? `seed ${seed}, after ${counted(tried, 'seed')}` : `the kept case ${file}`} (${run.verdict})`,
     '',
     ...plainFailure(run),
-    ...(events.length === 0 ? [] : ['', 'What led there:', ...events]),
+    ...events,
+    ...(explanation?.outOfBudget === undefined ? [] : ['', explanation.outOfBudget]),
     ...(shrunk === undefined ? [] : ['', `Smallest case: ${caseText(shrunk.case)}`]),
     ...(run.caveats ?? []).flatMap(({ text }) => ['', `Caveat: ${text}`]),
     '',

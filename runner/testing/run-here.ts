@@ -5,13 +5,14 @@ import type { Case } from '../../src/core/run.js';
 import { isSimulating } from '../../src/sim/guard/gate.js';
 import { simulate } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { recordingOf } from '../runs/recording.js';
-import { HANG_TIMEOUT_MS } from '../runs/stall.js';
+import { recordingOf } from '../runs/recording/recording.js';
+import { HANG_TIMEOUT_MS, mayBeDebugged } from '../runs/stall.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
 import type { RunConformance, Simulated } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
 import type { Mapping } from '../../src/core/mapping.js';
+import type { Variation } from '../campaigns/explain/reruns.js';
 import { ownPartsOf } from '../cases/built-in.js';
 
 // Simulations of a test file run through this module, with `simTest` or with `simulate`.
@@ -21,7 +22,7 @@ let watch: HangWatch | undefined;
 /** The simulation that has this thread now: two at a time would serve each other's time. */
 let turn: Promise<unknown> = Promise.resolve();
 
-export interface HereOptions {
+export interface HereOptions extends Variation {
   readonly scenario: Scenario;
   readonly faults: readonly RunnableFault[];
   /** Keeps the trace, with the line of the user's code that emitted each event. */
@@ -44,7 +45,7 @@ export const prepareHere = (scenario: Scenario): Promise<void> => inTurn(() => w
 
 /** Hands over options that end a run which never returns. Other threads have a watchdog outside. */
 export async function watched<T>(work: (options: Watching) => Promise<T>): Promise<T> {
-  if (!HangWatch.isPossible) return work({});
+  if (!HangWatch.isPossible || mayBeDebugged()) return work({});
   watch ??= new HangWatch(HANG_TIMEOUT_MS);
   const { hung, end } = watch.begin();
   try {
@@ -63,9 +64,12 @@ async function conformanceOf(mappings: readonly Mapping[]): Promise<RunConforman
   return new Conformance(await trackersOf(mappings));
 }
 
-async function simulateHere(run: Case, { scenario, faults, record = false, prints = false }: HereOptions): Promise<Simulated> {
+async function simulateHere(
+  run: Case,
+  { scenario, faults, record = false, prints = false, ...variation }: HereOptions,
+): Promise<Simulated> {
   const { mappings, events } = await ownPartsOf(scenario);
   const conformance = mappings.length === 0 ? {} : { conformance: await conformanceOf(mappings) };
   const recording = record ? { record, ...recordingOf(scenario, { events }) } : {};
-  return watched((watching) => simulate(run, { scenario, faults, prints, ...watching, ...conformance, ...recording }));
+  return watched((watching) => simulate(run, { scenario, faults, prints, ...variation, ...watching, ...conformance, ...recording }));
 }

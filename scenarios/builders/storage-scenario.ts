@@ -11,6 +11,7 @@ import { pauseMicros } from '../../src/kelpie/retry.js';
 import { Rpc } from '../../src/kelpie/rpc.js';
 import { Emitter } from '../../src/kelpie/emitter.js';
 import type { Micros, NodeId, Platform, Random } from '../../src/core/ports.js';
+import { describeEvent, type EventDescription } from '../../src/core/event-descriptions.js';
 import type { Workload } from '../../src/core/run.js';
 import type { Budget, Capability } from '../../src/core/seams.js';
 import { ClusterConvergence } from './cluster-convergence.js';
@@ -61,6 +62,8 @@ export type StorageWorkload = Workload & { readonly lyingDisks: boolean; readonl
 /** `code` is the error code, or null for a success. */
 type Reply = { readonly code: string | null; readonly marks: readonly string[] };
 
+const UNOPENED: EventDescription<unknown> = { sentence: () => 'cannot open its storage, and refuses every request', importance: 90 };
+
 /** Serves puts and reads until the server is stopped. */
 async function serveStorage(platform: Platform, storage: Storage): Promise<void> {
   const { clock, lifecycle, random } = platform;
@@ -95,7 +98,13 @@ async function serveStorage(platform: Platform, storage: Storage): Promise<void>
       break;
     } catch (error) {
       // Permanent damage needs an operator. The server keeps refusing requests.
-      if (!KelpieError.from(error).retriable) break;
+      const { retriable, code, message } = KelpieError.from(error);
+      if (!retriable) {
+        const event = { type: 'storage.unopened', code };
+        describeEvent(event, UNOPENED);
+        platform.tracer.emit(event, message);
+        break;
+      }
       await clock.sleep(pauseMicros(tries, random));
     }
   }

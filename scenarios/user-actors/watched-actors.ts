@@ -4,7 +4,7 @@
 import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
 import type { Json } from '../../src/kelpie/json.js';
 import type { Tracer } from '../../src/core/ports.js';
-import { keepStack } from '../../src/simulation/event-stacks.js';
+import { keepBeside } from '../../src/simulation/simulation-events.js';
 import { asJson, type CodeEvent } from './call-events.js';
 
 export const watchedActors = (types: readonly ActorType[], tracer: Tracer): readonly ActorType[] =>
@@ -17,7 +17,7 @@ function watched(actor: Actor<unknown>, tracer: Tracer): Actor<unknown> {
       return await code(watchedContext(ctx, emit));
     } catch (error) {
       const event: CodeEvent = { type: 'code.error', actor: ctx.actor.key, operation, error: textOf(error) };
-      if (error instanceof Error) keepStack(event, error.stack ?? '');
+      if (error instanceof Error) keepBeside(event, { stack: error.stack ?? '' });
       emit(event);
       throw error;
     }

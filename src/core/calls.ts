@@ -1,4 +1,5 @@
 /** Contract of the observer that tells a recorded run which line of the user's code is behind each thing that a program does. */
+import type { Micros, NodeId } from './ports.js';
 import type { StepKind } from './steps.js';
 
 /** It only observes, so a run has the same trace hash with and without it. */
@@ -9,9 +10,15 @@ export interface CallTracker {
   /** The running process schedules its own continuation, such as a timer or the completion of a disk operation. */
   scheduled(event: object): void;
   /** The kernel is about to run this event. */
-  runs(event: object): void;
+  runs(event: { readonly at: Micros }): void;
   /** The running process writes to a TCP connection. Both ends give it the same name. */
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void;
+  /** A process begins an operation of its disk. */
+  usesFile(node: NodeId, operation: string, path: string): void;
+  /** A Redis host reads or changes a key, or finds that it expired this long ago. */
+  usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void;
+  /** A Redis host has run the command of its latest event, or one of the commands of that script or transaction. */
+  ranCommand(words: readonly string[], reply: string, isInner: boolean): void;
   /**
    * The `file:line` of the step that is about to happen.
    * @param cause the index of the trace event that led to it.

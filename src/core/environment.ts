@@ -2,6 +2,7 @@
  * What programs find on a simulated machine besides its ports, such as the sockets and modules of Node. The simulator has none of it: a
  * scenario brings an environment, and without one the guard refuses these uses.
  */
+import type { CallTracker } from './calls.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
@@ -43,6 +44,8 @@ export interface RunningProcess {
   readonly ambient: Ambient;
   readonly tcp: TcpStack;
   readonly names: Names;
+  /** Only in recorded runs. */
+  readonly calls?: CallTracker | undefined;
   /**
    * Says that something may still happen, such as an open socket. Returns the function that takes it back.
    * @param resource its name in `process.getActiveResourcesInfo()`

@@ -77,3 +77,11 @@ export interface Hosts {
   /** `buggify` of the platform of the process whose code calls this. */
   buggify(point: string): boolean;
 }
+
+/** Messages that would arrive within this time wait until its end. Reports swap the order of two requests in this way. */
+export interface HeldLink {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly fromMicros: Micros;
+  readonly untilMicros: Micros;
+}

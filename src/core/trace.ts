@@ -4,6 +4,7 @@
  */
 import type { FormerTraceEventFields } from './former-fields.js';
 import type { Micros, NodeId, ProgramEvent, TraceValue } from './ports.js';
+import type { Observed } from './observed.js';
 import { hex } from './values.js';
 import { type EventDescriptions, type EventMeaning, meaningOf } from './event-descriptions.js';
 
@@ -93,6 +94,27 @@ const STEP_FAULTS: Readonly<Record<string, string>> = {
   'network/isolate': 'is isolated',
 };
 
+/** What a host does with a path, by the operation of the disk. */
+export const DISK_VERBS: Readonly<Record<string, string>> = {
+  open: 'opens',
+  read: 'reads',
+  write: 'writes to',
+  truncate: 'truncates',
+  sync: 'syncs',
+  rename: 'renames',
+  remove: 'removes',
+  'make-directory': 'creates the directory',
+  'sync-directory': 'syncs the directory',
+};
+
+const DISK_DAMAGE: Readonly<Record<string, (path: string, outcome: string) => string>> = {
+  crash: (_path, outcome) =>
+    outcome === 'keep' ? 'keeps its unsynced data' : outcome === 'lose' ? 'loses unsynced data' : 'loses unsynced data, or some of it',
+  rot: (path) => `has a flipped bit in ${path}`,
+  wipe: () => 'loses everything on its disk',
+  swap: () => 'gets the disk of another host',
+};
+
 export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   phase: ({ phase }) => PHASES[phase],
   boot: ({ reason }) => (reason === 'restart' ? 'starts again' : 'starts'),
@@ -112,7 +134,9 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   lose: ({ from, to, why }) => `the message from ${from} to ${to} is lost: ${why}`,
   connection: ({ to, port, outcome }) => `loses its connection to ${to}:${port}: ${outcome}`,
   disk: ({ operation, path, outcome, disk }) =>
-    `asks ${typeof disk === 'string' ? `the disk of ${disk}` : 'its disk'} for ${operation}${path === '' ? '' : ` ${path}`}${outcome === 'ok' ? '' : `: ${outcome}`}`,
+    typeof disk === 'string'
+      ? `${disk} ${DISK_DAMAGE[operation]?.(path, outcome) ?? `has a fault of its disk: ${operation}`}`
+      : `${DISK_VERBS[operation] ?? `does a ${operation} of`} ${path}${outcome === 'ok' ? '' : `: ${outcome}`}`,
   database: ({ operation, outcome, code }) =>
     outcome === 'committed'
       ? 'has committed its transaction'
@@ -149,6 +173,7 @@ export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> extends Fo
   words?: string;
   /** What the descriptions of the project say about it, if the run was recorded for a report. Neither hashed nor stored. */
   meaning?: EventMeaning | undefined;
+  observed?: Observed | undefined;
   /** What the program printed. Not part of the hash, because errors print paths of their machine. */
   readonly text?: string;
 }
@@ -181,7 +206,7 @@ export function canonical(value: unknown): string {
 
 /** One line of a stored trace. */
 export function encodeEvent(event: TraceEvent): string {
-  return canonical({ ...event, meaning: undefined });
+  return canonical({ ...event, meaning: undefined, observed: undefined });
 }
 
 /** A recorder that adds to each event what reports need to know of it. `sentences` are those of a scenario. */

@@ -8,6 +8,9 @@ import { hasPositions, originalOf } from './loader/source-positions.js';
 /** From a socket through a driver and an ORM to the user's call. */
 export const FRAMES_DEEP = 64;
 
+/** Each frame costs time, and these reach a direct call of the disk or the transport. */
+const FRAMES_NEAR = 16;
+
 /** The user's code, Node and this package, or else the name of another package. */
 export type Author = string;
 export const USER: Author = '(user)';
@@ -61,6 +64,8 @@ const isMappedBundle = (file: string): boolean => !SINGLE_MODULE.test(file) && h
 
 /** See `Step.site`. Frames of functions that only await are left out: which of them V8 finds depends on the version of Node. */
 export function callSite(): string {
-  const frame = framesBelow(callSite, FRAMES_DEEP).find((one) => !one.isAsync() && authorOf(one) === USER);
+  const isUsers = (one: NodeJS.CallSite): boolean => !one.isAsync() && authorOf(one) === USER;
+  const near = framesBelow(callSite, FRAMES_NEAR);
+  const frame = near.find(isUsers) ?? (near.length < FRAMES_NEAR ? undefined : framesBelow(callSite, FRAMES_DEEP).find(isUsers));
   return frame === undefined ? '' : positionOf(frame);
 }

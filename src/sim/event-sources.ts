@@ -1,8 +1,19 @@
-/** Lines of the user's code that are known before their event is emitted. They are no part of the event, because they name files. */
+/** What is known of an event before it is emitted, for recorded runs. It is no part of the event: it names files, or would change the hash. */
+import type { Observed } from '../core/observed.js';
 import type { ProgramEvent } from '../core/ports.js';
 
-const sources = new WeakMap<ProgramEvent, string>();
+export interface Kept {
+  /** The line of the user's code. */
+  readonly source?: string;
+  /** Of an error that the event reports. */
+  readonly stack?: string;
+  /** The index of the `send` event of a client, whose source the event of a server gets. */
+  readonly sent?: number | undefined;
+  readonly observed?: () => Observed;
+}
 
-export const keepSource = (event: ProgramEvent, line: string): void => void sources.set(event, line);
+const kept = new WeakMap<ProgramEvent, Kept>();
 
-export const keptSource = (event: ProgramEvent): string | undefined => sources.get(event);
+export const keepBeside = (event: ProgramEvent, facts: Kept): void => void kept.set(event, facts);
+
+export const keptBeside = (event: ProgramEvent): Kept => kept.get(event) ?? {};

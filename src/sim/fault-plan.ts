@@ -10,7 +10,7 @@ import type { Dormancy, FaultDraw, FaultReport } from '../core/run.js';
 import { describeStep, type Step } from '../core/steps.js';
 import type { Incarnation } from './host.js';
 import type { Kernel } from './kernel.js';
-import { keepSource } from './event-sources.js';
+import { keepBeside } from './event-sources.js';
 import { Steps } from './steps.js';
 import type { Held, Judge, Seam, SeamEvent, Seams, SeamVerdict, ServiceEvent, World } from '../core/seams.js';
 import { WakeUps, withHost } from './wake-ups.js';
@@ -225,6 +225,11 @@ export class FaultPlan implements Judge {
     return [...byId].map(([id, report]) => ({ id, ...report }));
   }
 
+  /** Whether the episode of such a fault is under way. */
+  actsOn(seam: Seam): boolean {
+    return this.#active.has(seam);
+  }
+
   active(seam: Seam): boolean {
     return (this.#active.size > 0 && this.#active.has(seam)) || this.#wakeUps?.watches(seam) === true;
   }
@@ -321,7 +326,7 @@ export class FaultPlan implements Judge {
     const targeted = instance.params === draw.params || nodes === undefined ? {} : { nodes };
     const place = at === undefined ? targeted : { step: describeStep(at.step) };
     const event = { type: 'fault', fault: fault.id, label: draw.label, action: 'begins', ...place } as const;
-    if (at?.step.source !== undefined) keepSource(event, at.step.source);
+    if (at?.step.source !== undefined) keepBeside(event, { source: at.step.source });
     this.#kernel.emit(at?.owner, event);
     if (this.#disabled.has(draw.label) || this.#disabled.has(fault.id)) return;
     if (fault.seam !== undefined) {

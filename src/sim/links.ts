@@ -1,5 +1,5 @@
 /** What a scenario has set by hand for the link from one host to another: a partition, held messages, latency and loss. */
-import type { LinkChange } from '../core/hosts.js';
+import type { HeldLink, LinkChange } from '../core/hosts.js';
 import type { Micros, NodeId, Random } from '../core/ports.js';
 import type { Host } from './host.js';
 
@@ -72,6 +72,12 @@ export class Links {
     const link = this.find(from, to) ?? new Link(this.#host, from, to);
     this.#links.set(`${from} ${to}`, link);
     link.change(change);
+  }
+
+  /** Call it at the start of the run. */
+  holdFor({ from, to, fromMicros, untilMicros }: HeldLink): void {
+    this.#host.after(fromMicros, undefined, 'hold', () => this.change(from, to, { isHolding: true }));
+    this.#host.after(untilMicros, undefined, 'release', () => this.change(from, to, { isHolding: false }));
   }
 
   changeAll(change: LinkChange): void {

@@ -291,6 +291,7 @@ export class Machine {
       ambient: this.ambient(process),
       tcp: tcp.attach(process),
       names,
+      calls: kernel.calls,
       hold: (resource) => process.hold(resource),
       poolMicros: () => loopOf(process)?.poolMicros(0) ?? 0,
       resources: () => [...process.resources].flatMap(([name, count]) => (name === '' ? [] : Array.from({ length: count }, () => name))),

@@ -2,6 +2,7 @@
 import type { CallTracker } from '../core/calls.js';
 import type { RunnableFault } from '../core/fault.js';
 import type { RunnableScenario } from '../core/scenario.js';
+import type { HeldLink } from '../core/hosts.js';
 import type { Micros } from '../core/ports.js';
 import type { Run, SpecReport, Violation } from '../core/run.js';
 import type { Step } from '../core/steps.js';
@@ -65,10 +66,11 @@ export interface SimulateOptions<Parts = unknown> extends Omit<Watching, 'wasTer
   readonly keepAlive?: (world: object) => void;
 }
 
-/** Only the runner passes this. */
+/** Only the runner passes these. */
 export interface Tracking {
   /** Follows the user's code across asynchronous calls, for the `source` of steps and events. */
   readonly calls?: CallTracker;
+  readonly heldLinks?: readonly HeldLink[] | undefined;
 }
 
 export interface Simulated {

@@ -7,6 +7,7 @@ import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
+import { crashOf, FailedStarts } from './crashes.js';
 import { checkBudget, checkInput } from './check-input.js';
 import type { UncaughtHandler } from '../core/environment.js';
 import { FaultPlan } from './fault-plan.js';
@@ -30,7 +31,6 @@ import { OutputHash } from '../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
 import { BuggifyPoints } from './buggify-points.js';
-import { textOf } from './error-text.js';
 
 /** How often convergence is checked after healing. */
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;
@@ -79,6 +79,7 @@ export class Simulation<Parts> {
   readonly #counts = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
   readonly #busyClients = new Set<NodeId>();
+  readonly #failedStarts = new FailedStarts();
   #phase: Phase = 'setup';
   #isCut = false;
   #verdict: { verdict: Verdict; reason: string } | undefined;
@@ -188,6 +189,7 @@ export class Simulation<Parts> {
 
   async run(): Promise<Simulated> {
     this.#kernel.after(0, undefined, 'set up', () => this.#setUp());
+    for (const link of this.#options.heldLinks ?? []) this.#network.links.holdFor(link);
     let ending: Ending;
     this.#rejections.install();
     try {
@@ -413,7 +415,7 @@ export class Simulation<Parts> {
         if (this.#options.record === true && !this.#files.has(path)) this.#files.set(path, digest());
       },
       crashed: (process, error) => this.#crash(process, error),
-      exited: (process, code) => this.#hosts.exited(process, machine, code),
+      exited: (process, code) => this.#exited(process, machine, code),
       ended: (process, how) => this.#hosts.ended(process, machine, how),
     });
     this.#machines.set(node, machine);
@@ -429,14 +431,25 @@ export class Simulation<Parts> {
       error = fromHandler;
     }
     if (!process.alive) return;
-    const text = textOf(error);
-    // Error messages of the engine differ between Node versions, and stacks name files of this machine. So they are reported but not
-    // hashed.
-    const stack = error instanceof Error ? (error.stack ?? '') : '';
-    this.#kernel.emit(process, { type: 'crash', error: error instanceof Error ? error.name : typeof error });
+    const { event, text, whole } = crashOf(error);
+    this.#kernel.emit(process, event, () => ({ error: text }));
     const machine = this.#machines.get(process.node);
-    if (machine !== undefined && this.#hosts.failed(process, machine)) return;
-    this.#decide('crash', `${process.node} crashed: ${text}${stack === '' ? '' : `\n${stack}`}`);
+    if (machine !== undefined && this.#hosts.failed(process, machine)) return this.#restarts(process, whole);
+    this.#decide('crash', `${process.node} crashed: ${whole}`);
+    this.#kernel.stop();
+  }
+
+  #exited(process: Process, machine: Machine, code: number): boolean {
+    const staysDown = this.#hosts.exited(process, machine, code);
+    if (!staysDown && code !== 0) this.#restarts(process, `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`);
+    return staysDown;
+  }
+
+  /** A program has failed, and its supervisor starts it again. */
+  #restarts(process: Process, why: string): void {
+    const reason = this.#plan.actsOn('disk') ? undefined : this.#failedStarts.add(process, why);
+    if (reason === undefined) return;
+    this.#decide('crash', reason);
     this.#kernel.stop();
   }
 

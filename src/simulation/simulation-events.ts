@@ -3,6 +3,8 @@ import type { TraceValue } from '../core/ports.js';
 import type { Sentences } from '../core/trace.js';
 import { describing, type EventDescriptions } from '../core/event-descriptions.js';
 
+export { keepBeside } from '../sim/event-sources.js';
+
 /** What hosts ask each other, for the trace. `request` counts the requests of their sender. */
 export type HostEvent =
   | { readonly type: 'request'; readonly to: string; readonly request: number; readonly body: TraceValue }

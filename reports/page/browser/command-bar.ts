@@ -2,15 +2,19 @@
 import type { PageFacts } from '../page-facts.js';
 import { button, element } from './dom.js';
 
-export function commandBar({ again, shrink }: PageFacts['commands']): HTMLElement {
-  const code = element('code', {}, again);
+/** A command with its button. */
+export function copyable(command: string): readonly HTMLElement[] {
+  const code = element('code', {}, command);
   const copy = button({}, () => void copyFrom(code, copy), 'copy');
+  return [code, copy];
+}
+
+export function commandBar({ again, shrink }: PageFacts['commands']): HTMLElement {
   return element(
     'div',
     { class: 'commands' },
     element('b', {}, 'Run it again'),
-    code,
-    copy,
+    ...copyable(again),
     shrink === undefined ? undefined : element('span', { class: 'smaller' }, 'find a smaller case: ', element('code', {}, shrink)),
   );
 }

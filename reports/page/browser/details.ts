@@ -3,6 +3,7 @@ import type { TraceValue } from '../../../src/core/ports.js';
 import { causesOf, effectsOf } from '../causes-shown.js';
 import type { EventTable, PageEvent } from '../event-table.js';
 import { seconds } from '../times.js';
+import { copyable } from './command-bar.js';
 import { button, element } from './dom.js';
 import { laneName } from './lanes.js';
 
@@ -13,9 +14,12 @@ const shown = (value: TraceValue): string => (typeof value === 'string' ? value 
 export class Details {
   readonly root: HTMLElement;
   readonly #events: EventTable;
+  readonly #again: string;
   readonly #onPick: (index: number) => void;
 
-  constructor(events: EventTable, onPick: (index: number) => void) {
+  /** @param again the command that repeats the run. */
+  constructor(events: EventTable, onPick: (index: number) => void, again: string) {
+    this.#again = again;
     this.#events = events;
     this.#onPick = onPick;
     this.root = element('section', { class: 'details', 'aria-label': 'Selected event', 'aria-live': 'polite' });
@@ -35,6 +39,7 @@ export class Details {
     this.root.replaceChildren(
       element('h2', {}, element('bdi', {}, laneName(host)), ' ', element('bdi', {}, words)),
       element('p', { class: 'code' }, `event ${index} · ${type} · ${seconds(at)} s${which}`),
+      element('p', { class: 'debug' }, 'Debug it: ', ...copyable(`${this.#again} --debug --at ${index}`)),
       element('table', { class: 'code' }, element('tbody', {}, ...fields)),
       ...this.#links('Because', 'cause', causesOf(this.#events, event, LINKS_MAX)),
       ...this.#links('Then', 'effect', effectsOf(this.#events, event, LINKS_MAX)),

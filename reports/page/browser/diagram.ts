@@ -1,6 +1,8 @@
 /** The space-time diagram: a lane for each host, time runs down, messages are arrows. Rows are text, and lines are drawn behind them. */
 import { arrowsBetween, causesOf } from '../causes-shown.js';
 import type { EventTable, PageEvent } from '../event-table.js';
+import { lanesOf, type Row } from '../story-rows.js';
+import { storyShapes } from './story-shapes.js';
 import type { PageFacts } from '../page-facts.js';
 import type { Span, SpanKind } from '../spans.js';
 import { roughly } from '../../../src/core/trace.js';
@@ -22,7 +24,7 @@ const STRIKES: ReadonlySet<string> = new Set(['kill', 'crash', 'pause', 'stop'])
 
 export class Diagram {
   readonly root: HTMLElement;
-  rows: readonly PageEvent[] = [];
+  rows: readonly Row[] = [];
   readonly #facts: PageFacts;
   readonly #events: EventTable;
   readonly #onPick: (index: number) => void;
@@ -35,9 +37,12 @@ export class Diagram {
     this.root = element('div', { class: 'diagram' });
   }
 
-  show(rows: readonly PageEvent[], picked: number | undefined): void {
+  /** @param lanes by default, the hosts of the rows. */
+  show(rows: readonly Row[], picked: number | undefined, lanes?: readonly string[]): void {
+    const lines = rows.flatMap(({ line }) => line ?? []);
     this.rows = rows;
-    this.#lanes = inOrder(rows.map(({ host }) => host));
+    this.#lanes = lanes ?? (lines.length > 0 ? lanesOf(lines) : inOrder(rows.map(({ host }) => host)));
+    this.root.classList.toggle('story', lines.length > 0 && this.#lanes.length > 1);
     const list = element('ol', { class: 'rows', 'aria-label': 'Events, the earliest first' });
     let before: PageEvent | undefined;
     for (const event of rows) {
@@ -116,11 +121,18 @@ export class Diagram {
     );
   }
 
-  #row(event: PageEvent): HTMLElement {
+  #row(event: Row): HTMLElement {
     const { last, isShown, witnesses } = this.#facts;
     const fails = event.index === last && isShown;
     const lane = this.#lanes.indexOf(event.host);
-    const label = element('button', { type: 'button', class: 'what' }, element('bdi', {}, event.words));
+    const { request, opens, source, notes = [], mark } = event.line ?? {};
+    const tag =
+      request === undefined
+        ? undefined
+        : element('b', { class: `request request${request % OWNERS}` }, `${opens === true ? 'request ' : ''}${request}`);
+    const label = element('button', { type: 'button', class: 'what' }, tag, element('bdi', {}, event.words));
+    if (source !== undefined) label.append(' ', element('small', {}, source));
+    label.append(...notes.map((note) => element('span', { class: 'note' }, element('bdi', {}, note))));
     if (fails) label.append(element('em', {}, ' — here it shows'));
     label.setAttribute(
       'aria-label',
@@ -134,8 +146,8 @@ export class Diagram {
       chance.append(element('span', {}, `${percent} %`));
       chance.style.setProperty('--share', `${Math.round(percent * 0.45)}%`);
     }
-    const contradicts = !fails && witnesses.includes(event.index);
-    const kind = contradicts ? ' witness' : STRIKES.has(event.type) ? ' strike' : event.host === '' ? ' world' : '';
+    const contradicts = !fails && (witnesses.includes(event.index) || mark === 'race');
+    const kind = contradicts ? ' witness' : STRIKES.has(event.type) || mark === 'fault' ? ' strike' : event.host === '' ? ' world' : '';
     const row = element(
       'li',
       { class: `row${fails ? ' fails' : ''}${kind}`, 'data-index': event.index },
@@ -166,7 +178,8 @@ export class Diagram {
     const places = new Places(this.rows, rows, heads, this.#lanes, bottom);
     svg.setAttribute('width', String(frame.width));
     svg.setAttribute('height', String(bottom));
-    svg.replaceChildren(...this.#spans(places), ...this.#arrows(places), ...this.#markers(places));
+    const bars = (this.#facts.story?.bars ?? []).filter((bar) => places.overlaps(bar));
+    svg.replaceChildren(...this.#spans(places), ...storyShapes(this.rows, bars, places), ...this.#arrows(places), ...this.#markers(places));
   }
 
   #spans(places: Places): readonly Node[] {
@@ -263,7 +276,7 @@ class Places {
     return after === 0 ? y - MARKER.y : (y + (this.#ys[after - 1] ?? y)) / 2;
   }
 
-  overlaps({ from, to }: Span): boolean {
+  overlaps({ from, to }: Pick<Span, 'from' | 'to'>): boolean {
     return from <= (this.#rows.at(-1)?.index ?? -1) && (to === -1 || to >= (this.#rows[0]?.index ?? 0));
   }
 }

@@ -9,10 +9,14 @@ import { Diagram } from './diagram.js';
 import { button, element } from './dom.js';
 import { historyDrawing } from './history-drawing.js';
 import { Log } from './log.js';
+import { rowsOf } from '../story-rows.js';
+import { SideBySide } from './side-by-side.js';
 import { Strip } from './strip.js';
 import { summary } from './summary.js';
 
 const LEVELS = ['Essentials', 'What else led there', 'Everything'] as const;
+const BESIDE = 'Beside a passing run';
+const BAR_NAMES = { transaction: 'transaction', 'lock-wait': 'waits for a lock' } as const;
 /** Rows of `Everything` before and after the selected event; the log has the others. */
 const AROUND = 120;
 /** Width in pixels up to which style.css puts everything into one column. */
@@ -27,6 +31,8 @@ export class FailureView {
   readonly #log: Log;
   readonly #levels: readonly HTMLButtonElement[];
   readonly #more = element('p', { class: 'more' });
+  readonly #scroller: HTMLElement;
+  readonly #beside: SideBySide | undefined;
   #level = 0;
   #picked: number | undefined;
 
@@ -36,14 +42,21 @@ export class FailureView {
     this.#page = page;
     this.#diagram = new Diagram(facts, events, pick);
     this.#strip = new Strip(facts, events, pick);
-    this.#details = new Details(events, pick);
+    this.#details = new Details(events, pick, facts.commands.again);
     this.#log = new Log(events, facts.last, pick, () => this.#filtered());
-    this.#levels = LEVELS.map((name, level) => button({}, () => this.setLevel(level), name));
+    const parting = facts.story?.parting;
+    this.#beside = parting && new SideBySide(page, parting, pick);
+    this.#levels = [...LEVELS, ...(parting === undefined ? [] : [BESIDE])].map((name, level) =>
+      button({}, () => this.setLevel(level), name),
+    );
     const owns = facts.spans.some(({ kind }) => kind === 'owns');
     const legend = element(
       'span',
       { class: 'legend' },
       'time runs down',
+      ...[...new Set(facts.story?.bars.map(({ kind }) => kind))].map((kind) =>
+        element('span', {}, element('i', { class: kind }), BAR_NAMES[kind]),
+      ),
       ...(owns
         ? [
             element(
@@ -59,12 +72,7 @@ export class FailureView {
         ? [element('span', {}, element('i', { class: 'waits' }), 'waits for an answer')]
         : []),
     );
-    const scroller = element(
-      'div',
-      { class: 'scroller', tabindex: 0, role: 'group', 'aria-label': 'Diagram' },
-      this.#diagram.root,
-      this.#more,
-    );
+    this.#scroller = element('div', { class: 'scroller', tabindex: 0, role: 'group', 'aria-label': 'Diagram' }, this.#diagram.root);
     const left = element(
       'section',
       { class: 'left', 'aria-label': 'What happened, host by host' },
@@ -74,7 +82,8 @@ export class FailureView {
         element('span', { class: 'levels', role: 'group', 'aria-label': 'How much is shown' }, ...this.#levels),
         legend,
       ),
-      scroller,
+      this.#scroller,
+      this.#more,
       this.#strip.root,
     );
     const right = element('div', { class: 'right' }, this.#details.root, this.#log.root);
@@ -100,14 +109,14 @@ export class FailureView {
 
   pick(index: number): void {
     this.#picked = index;
-    this.#details.show(index);
+    this.#details.show(Math.round(index));
     if (this.#level === 2 && !this.#diagram.rows.some((row) => row.index === index)) this.#draw();
     else this.#diagram.pick(index);
     this.#log.show(this.#diagram.rows, index);
   }
 
   setLevel(level: number): void {
-    this.#level = Math.min(Math.max(level, 0), LEVELS.length - 1);
+    this.#level = Math.min(Math.max(level, 0), this.#levels.length - 1);
     for (const [place, one] of this.#levels.entries()) one.setAttribute('aria-pressed', String(place === this.#level));
     this.#draw();
   }
@@ -143,11 +152,13 @@ export class FailureView {
     const taken = above + (isWide ? (this.root.querySelector<HTMLElement>('.commands')?.offsetHeight ?? 0) : 0);
     this.root.style.setProperty('--room', `${Math.max(360, window.innerHeight - taken)}px`);
     this.#diagram.draw();
+    if (this.#level === LEVELS.length) this.#beside?.draw();
     this.#strip.draw(this.#diagram.rows);
   }
 
   #rows(): readonly PageEvent[] {
     const { facts, events } = this.#page;
+    if (this.#level === 0 && facts.story !== undefined) return rowsOf(facts.story.lines, events);
     if (this.#level < 2) return events.all(this.#level === 0 ? facts.events : facts.related);
     const { found } = this.#log;
     const place = found.findIndex(({ index }) => index >= (this.#picked ?? facts.last));
@@ -156,6 +167,11 @@ export class FailureView {
   }
 
   #draw(): void {
+    const beside = this.#level === LEVELS.length ? this.#beside : undefined;
+    const shown = beside?.root ?? this.#diagram.root;
+    if (this.#scroller.firstChild !== shown) this.#scroller.replaceChildren(shown);
+    this.#more.hidden = beside !== undefined;
+    if (beside !== undefined) return beside.draw();
     const rows = this.#rows();
     this.#diagram.show(rows, this.#picked);
     this.#strip.draw(rows);

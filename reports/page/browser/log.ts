@@ -25,7 +25,7 @@ export class Log {
   readonly #events: EventTable;
   readonly #last: number;
   readonly #onPick: (index: number) => void;
-  readonly #search = element('input', { type: 'search', placeholder: 'Search ( / )', 'aria-label': 'Search the log' });
+  readonly #search = element('input', { type: 'search', placeholder: 'Search', title: 'Search (/)', 'aria-label': 'Search the log' });
   readonly #host = element('select', { 'aria-label': 'Host' });
   readonly #type = element('select', { 'aria-label': 'Type of event' });
   readonly #packets = element('input', { type: 'checkbox' });
@@ -94,15 +94,16 @@ export class Log {
     this.#lines.replaceChildren(...this.found.slice(first, first + count).map((event, place) => this.#line(event, first + place)));
   }
 
-  #line({ index, at, host, type }: PageEvent, place: number): HTMLElement {
+  #line({ index, at, host, type, words }: PageEvent, place: number): HTMLElement {
     const state = `${index === this.#picked ? ' picked' : ''}${this.#marked.has(index) ? ' marked' : ''}${index === this.#last ? ' fails' : ''}`;
     const fields = fieldsText(this.#events.fieldsOf(index));
     const line = button(
       { class: `line${state}`, tabindex: -1, title: `${type} ${fields}` },
       () => this.#onPick(index),
       element('i', {}, (at / 1_000_000).toFixed(6)),
-      ` ${laneName(host).padEnd(3)} ${type} `,
-      element('i', {}, element('bdi', {}, fields)),
+      ` ${laneName(host).padEnd(3)} `,
+      element('bdi', {}, words),
+      element('i', {}, ` ${type} `, element('bdi', {}, fields)),
     );
     line.style.top = `${place * LINE_HEIGHT}px`;
     return line;

@@ -10,6 +10,7 @@ const KEYS: readonly (readonly [string, string])[] = [
   ['←', 'its cause'],
   ['f', 'the failure'],
   ['1 2 3', 'how much is shown'],
+  ['4', 'beside a passing run'],
   ['/', 'search'],
   ['t', 'light or dark'],
   ['?', 'these keys'],
@@ -63,6 +64,7 @@ const ACTIONS: Readonly<Record<string, (shown: FailureView) => void>> = {
   '1': (shown) => shown.setLevel(0),
   '2': (shown) => shown.setLevel(1),
   '3': (shown) => shown.setLevel(2),
+  '4': (shown) => shown.setLevel(3),
   t: switchTheme,
   '?': () => keys.showModal(),
 };

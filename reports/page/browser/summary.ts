@@ -25,6 +25,9 @@ export function summary(facts: PageFacts, onPick: (index: number) => void): HTML
     );
   }
   if (faultsNeeded !== undefined) row('Faults', 'turn', faultsNeeded);
+  const waiting = facts.story?.waiting ?? [];
+  if (waiting.length > 0) row('At the end', 'turn', ...waiting.map((wait) => element('div', {}, element('bdi', {}, wait))));
+  for (const caveat of facts.caveats) row('Caveat', 'caveat', element('bdi', {}, caveat));
   return element(
     'header',
     { class: 'summary' },

@@ -12,7 +12,7 @@ import { expectedOf } from '../../runs/case-verdict.js';
 import { find } from '../../cases/catalogue.js';
 import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
-import { explainAlone, explainRun, WHEN_IN_STORM_MS } from '../likelihood/explain-run.js';
+import { Explainer, explainRun, WHEN_IN_STORM_MS } from '../explain/explain-run.js';
 import { necessities } from '../shrink/necessity.js';
 import { shrink } from '../shrink/shrink.js';
 import { specStateOf } from '../../spec-checking/spec-state.js';
@@ -138,7 +138,7 @@ async function explained(outcome: CaseOutcome, pool: CasePool | undefined, optio
     return explanation;
   }
   if (shrinkWorkers === undefined) return explain(outcome.run, outcome.trace);
-  return explainAlone(outcome, { workers: shrinkWorkers, ...runOptions(options) });
+  return new Explainer(outcome.run.case, runOptions(options)).explain(outcome);
 }
 
 /** Runs the case again with a trace. Adds its log to the case file, and writes its report. */

@@ -5,7 +5,7 @@ import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../..
 import { CASE_SCHEMA } from '../../cases/case-file.js';
 import { SEED_SCHEMA } from './plan.js';
 import type { DeterminismOutcome } from '../determinism/determinism.js';
-import { signatureOf } from '../../runs/signature.js';
+import { messageOf, signatureOf } from '../../runs/signature.js';
 import type { StepSightings } from './step-coverage.js';
 
 export interface SeedResult {
@@ -21,6 +21,8 @@ export interface SeedResult {
   readonly outputHash?: string | undefined;
   /** Null when the run passed. */
   readonly signature: string | null;
+  /** The signature with its numbers and ids. */
+  readonly message?: string | undefined;
   /** The first violated invariant. */
   readonly invariant: string | null;
   readonly drawn: readonly string[];
@@ -49,6 +51,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   traceHash: z.string(),
   outputHash: z.string().optional(),
   signature: z.string().nullable(),
+  message: z.string().optional(),
   invariant: z
     .string()
     .transform((id) => FORMER_INVARIANT_IDS.get(id) ?? id)
@@ -74,6 +77,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     traceHash: run.traceHash,
     ...(run.outputHash === undefined ? {} : { outputHash: run.outputHash }),
     signature: run.verdict === 'pass' ? null : signatureOf(run),
+    ...(run.verdict === 'pass' ? {} : { message: messageOf(run) }),
     invariant: run.violations[0]?.invariant ?? null,
     drawn: run.faults.map(({ id }) => id),
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
@@ -86,5 +90,12 @@ export function resultOf(run: Run, position: number): SeedResult {
 /** The result after a determinism check. A difference replaces the verdict of the first run. */
 export function afterCheck(result: SeedResult, outcome: DeterminismOutcome): SeedResult {
   if (outcome.kind === 'equal') return { ...result, twin: '' };
-  return { ...result, verdict: 'nondeterminism', signature: outcome.signature, invariant: null, twin: outcome.report };
+  return {
+    ...result,
+    verdict: 'nondeterminism',
+    signature: outcome.signature,
+    message: outcome.signature,
+    invariant: null,
+    twin: outcome.report,
+  };
 }

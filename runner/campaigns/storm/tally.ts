@@ -226,10 +226,11 @@ const smaller = (a: SeedResult, b: SeedResult): number =>
   Number(a.case !== undefined) - Number(b.case !== undefined) || a.events - b.events || a.position - b.position;
 
 function failureGroup({ count: all, first, smallest }: Group, commandOf: Session['commandOf']): FailureGroup {
-  const { scenario, signature, verdict, seed, events, traceHash } = smallest;
+  const { scenario, signature, message, verdict, seed, events, traceHash } = smallest;
   return {
     scenario,
     signature: signature ?? verdict,
+    ...(message === undefined ? {} : { message }),
     verdict,
     count: all,
     seeds: first.flatMap((result) => (result.case === undefined ? [result.seed] : [])),

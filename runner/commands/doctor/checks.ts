@@ -102,13 +102,13 @@ const CHECKS: readonly Check[] = [
   {
     id: 'drain',
     required: false,
-    purpose: 'draining microtasks in place, which makes runs about five times as fast',
+    purpose: 'running promise callbacks without a turn of the event loop, which makes runs about five times as fast',
     remedy: 'nothing to do; runs give the same results, only slower',
     look: async () => {
       // Its self-test works only in a macrotask.
       const drain = await new Promise((resolve) => setImmediate(() => resolve(inPlaceDrain())));
       if (drain === undefined) throw new Error('this Node.js does not drain microtasks on demand');
-      return 'in place';
+      return 'available';
     },
   },
   {
@@ -179,7 +179,7 @@ const CHECKS: readonly Check[] = [
   {
     id: 'chromium',
     required: false,
-    purpose: 'nothing in this version',
+    purpose: 'the tests of pages in a clone of kelpie-dst; its commands do not need it',
     remedy: 'apt install chromium (Debian)',
     look: (host) => firstOf(host, CHROMIUMS),
   },

@@ -1,7 +1,9 @@
 /** What a PostgreSQL host writes into the trace. No event of a client shows its statements, so reports need these. */
 import { describeEvent, type EventDescription } from '../../core/event-descriptions.js';
 import type { ProgramEvent, Tracer } from '../../core/ports.js';
-import { keepRequest } from '../../simulation/event-stacks.js';
+import { keepBeside } from '../../sim/event-sources.js';
+import { shortSql, tablesOf } from './sql-text.js';
+import type { Observed } from '../../core/observed.js';
 import type { Outcome, Statement } from './statements.js';
 
 /** Characters that an event keeps. */
@@ -48,16 +50,21 @@ function shownValue(value: Buffer | null): string | null {
   return cut(head.some((byte) => byte < '\t'.charCodeAt(0)) ? `\\x${head.toString('hex')}` : head.toString(), VALUE_MAX);
 }
 
-const shown = (values: readonly (Buffer | null)[]): Shown => values.slice(0, VALUES_MAX).map(shownValue);
+const shown = (values: readonly (Buffer | null)[], most = VALUES_MAX): Shown => values.slice(0, most).map(shownValue);
 const tuple = (values: Shown): string => `(${values.map((value) => value ?? 'null').join(', ')})`;
 const nameOf = ({ from, transaction }: Origin): string => (transaction === 0 ? from : `${from} in transaction ${transaction}`);
 
-function sentenceOf(event: StatementEvent): string {
-  const { body, values, result, rows, sqlstate } = event;
-  if (body === '' && sqlstate !== undefined) return `reports error ${sqlstate} to ${nameOf(event)}: ${result}`;
+/** Empty if the result only repeats the command, as for `BEGIN`. */
+function outcomeOf({ body, result, rows, sqlstate }: StatementEvent): string {
   const outcome = sqlstate === undefined ? [result, ...rows.map(tuple)].join(' ') : `error ${sqlstate}: ${result}`;
-  const isEcho = outcome.toLowerCase() === body.toLowerCase().split(/[ ;]/)[0];
-  return `runs a statement of ${nameOf(event)}: ${body}${values.length > 0 ? ` with ${tuple(values)}` : ''}${isEcho ? '' : ` -> ${outcome}`}`;
+  return outcome.toLowerCase() === body.toLowerCase().split(/[ ;]/)[0] ? '' : outcome;
+}
+
+function sentenceOf(event: StatementEvent): string {
+  const { body, values, result, sqlstate } = event;
+  if (body === '' && sqlstate !== undefined) return `reports error ${sqlstate} to ${nameOf(event)}: ${result}`;
+  const outcome = outcomeOf(event);
+  return `runs a statement of ${nameOf(event)}: ${body}${values.length > 0 ? ` with ${tuple(values)}` : ''}${outcome === '' ? '' : ` -> ${outcome}`}`;
 }
 
 const STATEMENT: EventDescription<StatementEvent> = { sentence: sentenceOf, importance: 48 };
@@ -83,18 +90,35 @@ export class ServerEvents {
       body: oneLine(sql),
       values: shown(values),
       result: cut(error?.message ?? tags.join('; '), SQL_MAX),
-      rows: firstRows.map(shown),
+      rows: firstRows.map((row) => shown(row)),
       ...(error === undefined ? {} : { sqlstate: error.code }),
     };
-    this.#emit(event, error === undefined ? STATEMENT : FAILED_STATEMENT, sent);
+    this.#emit(event, error === undefined ? STATEMENT : FAILED_STATEMENT, sent, () => ({
+      request: shortSql(sql, shown(values, Infinity)),
+      result: outcomeOf(event),
+      ...tablesOf(sql),
+    }));
   }
 
   waits(origin: Origin, statement: Statement | undefined, blockers: readonly Origin[]): void {
-    this.#emit<WaitEvent>({ type: 'postgres.wait', ...origin, body: oneLine(statement?.sql ?? ''), blockers }, WAIT, statement?.sent);
+    this.#emit<WaitEvent>(
+      { type: 'postgres.wait', ...origin, body: oneLine(statement?.sql ?? ''), blockers },
+      WAIT,
+      statement?.sent,
+      () => ({
+        request: shortSql(statement?.sql ?? '', shown(statement?.values ?? [], Infinity)),
+        reads: Object.values(tablesOf(statement?.sql ?? '')).flat(),
+      }),
+    );
   }
 
-  #emit<Event extends ProgramEvent>(event: Event, description: EventDescription<Event>, sent: number | undefined): void {
-    if (sent !== undefined) keepRequest(event, sent);
+  #emit<Event extends ProgramEvent>(
+    event: Event,
+    description: EventDescription<Event>,
+    sent: number | undefined,
+    observed: () => Observed,
+  ): void {
+    keepBeside(event, { sent, observed });
     describeEvent(event, description);
     this.#tracer.emit(event);
   }

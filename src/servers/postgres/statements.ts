@@ -38,7 +38,9 @@ export class Statements {
 
   /** The statement that the server works on, if any. */
   get current(): Statement | undefined {
-    return this.#pending[0];
+    const [first, second] = this.#pending;
+    // A lock may be taken while the statement is parsed, before it has its values.
+    return first?.type === 'P' && second?.type === 'B' ? second : first;
   }
 
   /** Returns the statement that the message starts, if any. */

@@ -1,4 +1,5 @@
 /** The keys of one database, with their values and expiry. */
+import type { CallTracker } from '../../core/calls.js';
 import { ReplyError } from './reply.js';
 import { SortedSet } from './sorted-set.js';
 import { Stream } from './stream.js';
@@ -69,6 +70,8 @@ export class Keyspace {
   readonly now: () => number;
   readonly #observer: KeyspaceObserver;
   #uses = 0;
+  /** Only in recorded runs. */
+  calls: CallTracker | undefined;
 
   constructor(now: () => number, observer: KeyspaceObserver) {
     this.now = now;
@@ -93,6 +96,7 @@ export class Keyspace {
 
   #find(key: string): Entry | undefined {
     const entry = this.#entries.get(key);
+    this.calls?.usesKey(key, 'read');
     if (entry?.expiresAt === undefined || entry.expiresAt > this.now()) return entry;
     this.delete(key, 'expired');
     return undefined;
@@ -157,6 +161,7 @@ export class Keyspace {
     const entry = this.#find(key);
     if (entry === undefined) this.#entries.set(key, { value, expiresAt, bytes: undefined, usedAt: ++this.#uses, uses: 1 });
     else Object.assign(entry, { value, expiresAt, bytes: undefined, usedAt: ++this.#uses });
+    this.calls?.usesKey(key, 'write');
     this.#observer.changed(key, expiresAt);
     if (entry === undefined) this.notify('new', key);
     this.notify(event, key);
@@ -169,6 +174,7 @@ export class Keyspace {
     this.#entries.delete(key);
     this.#observer.changed(key);
     const wasThere = entry.expiresAt === undefined || entry.expiresAt > this.now();
+    this.calls?.usesKey(key, wasThere ? 'write' : { expiredMicros: 1_000 * (this.now() - (entry.expiresAt ?? 0)) });
     if (!wasThere || event !== null) this.notify(wasThere ? (event ?? undefined) : 'expired', key);
     return wasThere;
   }

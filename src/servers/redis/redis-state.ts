@@ -84,6 +84,7 @@ export class RedisState {
         changed: noteChange,
         notify: (event, key) => this.#notify(index, event ?? this.event, key),
       });
+      db.calls = process.calls;
       this.#changed.set(db, changed);
       return db;
     });

@@ -63,3 +63,20 @@ export function encode(reply: Reply, protocol: Protocol): string {
   if ('entries' in reply) return entriesOf(reply.kind, reply.entries, protocol);
   return protocol === 2 ? '*-1\r\n' : '_\r\n';
 }
+
+const SHOWN_ITEMS_MAX = 8;
+
+/** A reply for reports, much as redis-cli writes it, on one line. */
+export function shownReply(reply: Reply): string {
+  if (reply === null) return 'nil';
+  if (typeof reply === 'string') return JSON.stringify(Buffer.from(reply, 'latin1').toString());
+  if (typeof reply !== 'object') return String(reply);
+  if (reply instanceof ReplyError) return `error ${reply.message}`;
+  if (isList(reply))
+    return `[${reply.slice(0, SHOWN_ITEMS_MAX).map(shownReply).join(', ')}${reply.length > SHOWN_ITEMS_MAX ? ', ...' : ''}]`;
+  if ('status' in reply) return reply.status;
+  if ('double' in reply) return formatDouble(reply.double);
+  if ('members' in reply) return shownReply(reply.members);
+  if ('push' in reply) return shownReply(reply.push);
+  return 'entries' in reply ? shownReply(reply.entries.flat()) : 'nil';
+}

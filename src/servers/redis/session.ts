@@ -4,7 +4,7 @@ import { type Call, type Command, type Commands, WAITING } from './command.js';
 import { CommandReader } from './command-reader.js';
 import { COMMANDS } from './commands/index.js';
 import type { Keyspace } from './keyspace.js';
-import { encode, NO_ARRAY, type Protocol, type Reply, ReplyError } from './reply.js';
+import { encode, NO_ARRAY, type Protocol, type Reply, ReplyError, shownReply } from './reply.js';
 import type { RedisState } from './redis-state.js';
 import { WatchedKeys } from './watched-keys.js';
 import type { Connection, Peer } from './connection.js';
@@ -222,6 +222,7 @@ export class Session implements Connection {
       this.#log(words);
       const before = this.state.replica?.progress.written;
       const reply = this.#run(words);
+      this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), false);
       if (this.state.replica?.progress.written !== before) this.written = this.state.replica?.progress.written ?? 0;
       if (reply !== WAITING) this.answer(reply);
       this.state.serveWaiting();
@@ -304,6 +305,7 @@ export class Session implements Connection {
     const plan = planned(words);
     if (this.#isOutOfMemory && NEED_MEMORY.has(plan.name)) return new ReplyError(OUT_OF_MEMORY);
     const reply = this.#runPlanned(plan, false);
+    this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), true);
     // A script that has begun to write may finish.
     this.#isOutOfMemory &&= !OTHER_WRITES.test(plan.name);
     return reply === WAITING ? null : reply;
@@ -354,6 +356,7 @@ export class Session implements Connection {
     const replies: Reply[] = [];
     for (const plan of queued) {
       const reply = this.#runPlanned(plan, false);
+      this.state.process.calls?.ranCommand(plan.words, reply === WAITING ? '' : shownReply(reply), true);
       if (reply !== WAITING) replies.push(reply);
     }
     return replies;

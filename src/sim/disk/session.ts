@@ -224,7 +224,8 @@ export class Session implements Disk {
 
   /** Only what changes the disk is a step. A crash before a read is the same as one before the next change. */
   #announce({ operation, path, mode }: Request): void {
-    const { steps } = this.device.host;
+    const { steps, calls } = this.device.host;
+    if (this.owner.alive) calls?.usesFile(this.owner.node, mode === 'read' ? 'read' : operation, path);
     if (steps === undefined || mode === 'read') return;
     if (CHANGES.has(operation) || TRACED.has(operation)) steps.before(this.owner, 'disk', operation, path);
   }

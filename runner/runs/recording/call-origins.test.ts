@@ -1,18 +1,18 @@
 /** The lines and requests of events and steps, behind pools, queues, timers and promises. */
 import { basename } from 'node:path';
 import { expect, test } from 'vitest';
-import { faults } from '../../faults/index.js';
-import { faultBefore } from '../../faults/step-actions.js';
-import type { Step } from '../../src/core/steps.js';
-import type { TraceEvent } from '../../src/core/trace.js';
-import { simulation } from '../../src/node/simulation.js';
-import { SCHEMA } from '../../src/servers/postgres/fixtures/clients.js';
-import { postgres } from '../../src/servers/postgres/server.js';
-import { redis } from '../../src/servers/redis/server.js';
-import { simulate } from '../../src/sim/simulate.js';
-import { plainCase } from '../../src/simulation/discovery.js';
-import type { SimulationProgram } from '../../src/simulation/sim.js';
-import { programs, recorded } from '../fixtures/recorded.js';
+import { faults } from '../../../faults/index.js';
+import { faultBefore } from '../../../faults/step-actions.js';
+import type { Step } from '../../../src/core/steps.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
+import { simulation } from '../../../src/node/simulation.js';
+import { SCHEMA } from '../../../src/servers/postgres/fixtures/clients.js';
+import { postgres } from '../../../src/servers/postgres/server.js';
+import { redis } from '../../../src/servers/redis/server.js';
+import { simulate } from '../../../src/sim/simulate.js';
+import { plainCase } from '../../../src/simulation/discovery.js';
+import type { SimulationProgram } from '../../../src/simulation/sim.js';
+import { programs, recorded } from '../../fixtures/recorded.js';
 
 const textOf = ({ body }: TraceEvent): string => ('body' in body ? String(body.body) : '');
 const lineOf = ({ source = '' }: Pick<TraceEvent, 'source'>): string => basename(source);

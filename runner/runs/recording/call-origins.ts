@@ -7,14 +7,14 @@
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { promiseHooks } from 'node:v8';
-import type { CallTracker } from '../../src/core/calls.js';
-import type { NodeId } from '../../src/core/ports.js';
-import type { StepKind } from '../../src/core/steps.js';
-import { type Author, authorOf, FRAMES_DEEP, PLATFORM, positionOf, USER } from '../../src/node/call-sites.js';
-import { enableWithoutPromises } from '../../src/sim/guard/escapes.js';
-import { framesBelow, running, unguarded } from '../../src/sim/guard/gate.js';
-import { headOf, topicOfBytes } from '../../src/sim/step-labels.js';
-import { stackHere, userLine } from './source-lines.js';
+import type { Awaiting } from '../../../src/core/observed.js';
+import type { Micros, NodeId } from '../../../src/core/ports.js';
+import type { StepKind } from '../../../src/core/steps.js';
+import { type Author, authorOf, FRAMES_DEEP, PLATFORM, positionOf, USER } from '../../../src/node/call-sites.js';
+import { enableWithoutPromises } from '../../../src/sim/guard/escapes.js';
+import { framesBelow, running, unguarded } from '../../../src/sim/guard/gate.js';
+import { headOf, topicOfBytes } from '../../../src/sim/step-labels.js';
+import { stackHere, userLine } from '../source-lines.js';
 
 /** A call into a package makes its first promise within a few frames. The later ones inherit the origin. */
 const FRAMES_SHALLOW = 8;
@@ -31,6 +31,17 @@ export interface Origin {
   readonly line: string | undefined;
   /** Index of the `handle` event. */
   readonly request: number | undefined;
+  readonly call?: UserCall | undefined;
+}
+
+/** Where and when the user's code ran, as a debugger needs it. */
+export interface UserCall {
+  /** Of the compiled code. Line and column count from 1. */
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+  /** The number of the kernel's event. */
+  readonly turn: number;
 }
 
 /** The latest write to a connection. */
@@ -58,7 +69,7 @@ interface Promised {
 
 const NONE: Context = {};
 
-export class CallOrigins implements CallTracker {
+export class CallOrigins {
   lastWrite: Write | undefined;
   /** By the index of its `send` event, and of the events that its arrival has caused at once. */
   readonly sent = new Map<number, Write>();
@@ -69,6 +80,12 @@ export class CallOrigins implements CallTracker {
   readonly #lines = new Map<string, string | undefined>();
   /** Who opened each connection. */
   readonly #openers = new Map<string, Origin | undefined>();
+  /** Pending reactions that the user's code has made, by `await` or `then`. */
+  readonly #awaited = new Map<object, Awaiting>();
+  /** Called whenever the user's code is seen to run at another line. */
+  onCall: ((origin: Origin) => void) | undefined;
+  now: Micros = 0;
+  turn = 0;
   #context = NONE;
   #shallowStacks = 0;
   #stop: (() => void) | undefined;
@@ -86,9 +103,15 @@ export class CallOrigins implements CallTracker {
     // Async hooks would give promises visible properties, and so change what a program prints.
     const stopPromises = promiseHooks.createHook({
       init: (promise, parent) => created(promise, parent === undefined ? 'new promise' : 'reaction'),
-      before: (promise) => this.#enter(promise),
+      before: (promise) => {
+        this.#awaited.delete(promise);
+        this.#enter(promise);
+      },
       after: leave,
-      settled: (promise) => void this.#promised.delete(promise),
+      settled: (promise) => {
+        this.#promised.delete(promise);
+        this.#awaited.delete(promise);
+      },
     }) as () => void;
     const callbacks = {
       init: (_id: number, kind: string, _trigger: number, resource: object) => (kind === 'PROMISE' ? undefined : created(resource, kind)),
@@ -112,7 +135,9 @@ export class CallOrigins implements CallTracker {
     this.#contexts.set(event, { origin: this.here() });
   }
 
-  runs(event: object): void {
+  runs(event: { readonly at: Micros }): void {
+    this.now = Math.max(this.now, event.at);
+    this.turn++;
     this.#context = this.#contexts.get(event) ?? NONE;
     this.lastWrite = undefined;
   }
@@ -152,6 +177,17 @@ export class CallOrigins implements CallTracker {
     return (kind === 'send' && this.lastWrite !== undefined ? this.lastWrite.origin : this.here())?.line;
   }
 
+  /** Where the user's code waits now, oldest first. */
+  awaiting(): readonly Awaiting[] {
+    return [...this.#awaited.values()];
+  }
+
+  /** The process of this host has ended. */
+  forget(node: NodeId): void {
+    for (const [promise, one] of this.#awaited) if (one.node === node) this.#awaited.delete(promise);
+    for (const [promise, { origin }] of this.#promised) if (origin.node === node) this.#promised.delete(promise);
+  }
+
   /** The origin of what the running process does now. */
   here(): Origin | undefined {
     return this.#originOf(framesBelow(CallOrigins.prototype.here, FRAMES_DEEP));
@@ -167,9 +203,15 @@ export class CallOrigins implements CallTracker {
     const origin = this.#originOf(frames);
     if (origin === undefined) return;
     this.#contexts.set(resource, kind === 'SimulatedSocket' ? { opener: origin } : { origin });
-    const maker = kind === 'new promise' ? frames.find((frame) => authorOf(frame) !== PLATFORM) : undefined;
-    if (maker !== undefined && authorOf(maker) !== USER)
-      this.#promised.set(resource, { origin, author: authorOf(maker), position: positionOf(maker) });
+    const maker = frames.find((frame) => authorOf(frame) !== PLATFORM);
+    if (maker === undefined) return;
+    const { node, line, request } = origin;
+    const author = authorOf(maker);
+    if (kind === 'new promise' && author !== USER) this.#promised.set(resource, { origin, author, position: positionOf(maker) });
+    // Below the hook are only frames of V8's own functions, such as `then`, which have no file.
+    const isDirect = frames.slice(1).find((frame) => Boolean(frame.getFileName())) === maker;
+    if (kind === 'reaction' && author === USER && isDirect && line !== undefined)
+      this.#awaited.set(resource, { node, source: line, sinceMicros: this.now, within: request });
   }
 
   /** The innermost line of the user on the stack stays the origin for the rest of the callback. */
@@ -179,8 +221,16 @@ export class CallOrigins implements CallTracker {
     const inherited = this.#context.origin?.node === node ? this.#context.origin : undefined;
     const frame = frames.find((one) => authorOf(one) === USER);
     const line = frame === undefined ? undefined : this.#lineOf(frame);
-    if (line === undefined || line === inherited?.line) return inherited;
-    const origin: Origin = { node, line, request: inherited?.request };
+    if (frame === undefined || line === undefined) return inherited;
+    if (line === inherited?.line && (frame.isAsync() || inherited.call?.turn === this.turn)) return inherited;
+    const call = {
+      file: frame.getFileName() ?? '',
+      line: frame.getLineNumber() ?? 1,
+      column: frame.getColumnNumber() ?? 1,
+      turn: this.turn,
+    };
+    const origin: Origin = { node, line, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
+    this.onCall?.(origin);
     this.#context = { ...this.#context, origin };
     return origin;
   }

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { masked } from './credentials.js';
+
+test.each([
+  ['postgres://app:s3cret@db/bank', 'postgres://app:***@db/bank'],
+  ['GET /a?access_token=abc.def&page=2', 'GET /a?access_token=***&page=2'],
+  ['GET /a?X-Amz-Signature=ff00&key=k1', 'GET /a?X-Amz-Signature=***&key=***'],
+  ['{"user":"ann","password":"x y"}', '{"user":"ann","password":"***"}'],
+  ['"POST /in {\\"apiKey\\":\\"abc\\"}"', '"POST /in {\\"apiKey\\":\\"***\\"}"'],
+  ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
+  ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
+])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));
+
+test.each(['http://db:5432/a@b', 'PUT /lock?token=17', '{"fencingToken":"a7"}', 'prints auth failed', 'set key value'])(
+  '%s stays',
+  (text) => expect(masked(text)).toBe(text),
+);

@@ -1,0 +1,20 @@
+/** Masks credentials in what a report shows of requests, URLs and output. It knows them by their names, so it misses unusual ones. */
+
+export const MASK = '***';
+
+const NAME = String.raw`[\w-]{0,30}(?:authorization|cookie|password|passwd|secret|(?<!(?:fencing|page|lock|lease)[_-]?)token|api[_-]?key|access[_-]?key|signature|credential|session[_-]?id)[\w-]{0,30}`;
+const SECRET_NAME = new RegExp(`^${NAME}$`, 'i');
+/** A counter that is called `token`, as a fencing token is, explains failures and is no secret. */
+const NO_COUNTER = String.raw`(?!\d{1,6}\b)`;
+const PLACES: readonly RegExp[] = [
+  /(\/\/[^\s/:@]*:)[^\s/@]+(?=@)/g,
+  new RegExp(String.raw`([?& ](?:${NAME})=|[?&](?:key|sig|auth)=)${NO_COUNTER}[^\s&"\\]+`, 'gi'),
+  new RegExp(String.raw`("${NAME}\\?": ?\\?")${NO_COUNTER}[^"\\]+`, 'gi'),
+  /(\b(?:Bearer|Basic) )[\w+/=.~-]{8,}/g,
+  // The body of a Redis command.
+  /((?:^|command of \S+: |"body":"|body=")(?:hello \d )?auth )[^"]+/gi,
+];
+
+export const isSecretName = (name: string): boolean => SECRET_NAME.test(name);
+
+export const masked = (text: string): string => PLACES.reduce((rest, place) => rest.replace(place, `$1${MASK}`), text);

@@ -1,0 +1,29 @@
+/** The lines of a story as rows of the diagram, and the order of their lanes. */
+import type { StoryLine } from '../story/story.js';
+import type { EventTable, PageEvent } from './event-table.js';
+
+export interface Row extends PageEvent {
+  readonly line?: StoryLine;
+}
+
+/** @param events absent for another run than that of the page. */
+export const rowsOf = (lines: readonly StoryLine[], events?: EventTable): readonly Row[] =>
+  lines.map((line) => {
+    const { index, at, host, words } = line;
+    const { type = '', incarnation = 0 } = events?.get(index) ?? {};
+    // The line has its own arrow, so it needs no cause.
+    return { index, at, host, words, type, incarnation, cause: -1, line };
+  });
+
+/** Callers stand left of the hosts that they call, so that no arrow crosses the text of its row. */
+export function lanesOf(lines: readonly StoryLine[]): readonly string[] {
+  const hosts = [...new Set(lines.flatMap(({ host, peer }) => (peer === undefined ? [host] : [peer, host])))];
+  const depths = new Map(hosts.map((host) => [host, 0]));
+  const calls = lines.filter(({ peer, host, direction }) => peer !== undefined && peer !== host && direction !== 'out');
+  // Hosts that call each other would move to the right for ever.
+  for (let round = 0; round < Math.min(hosts.length, 3); round++) {
+    for (const { peer = '', host } of calls) depths.set(host, Math.max(depths.get(host) ?? 0, (depths.get(peer) ?? 0) + 1));
+  }
+  const isCalling = (host: string): boolean => calls.some(({ peer }) => peer === host);
+  return hosts.sort((a, b) => (depths.get(a) ?? 0) - (depths.get(b) ?? 0) || Number(isCalling(a)) - Number(isCalling(b)));
+}

@@ -1,0 +1,243 @@
+/** A trace as the things that a user's system does: requests, statements, commands, files, output, and what faults do to hosts. */
+import type { Note } from '../../src/core/observed.js';
+import type { Micros, NodeId } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { plainWords, shownText } from '../plain-events.js';
+
+export type Kind =
+  | 'request'
+  | 'response'
+  /** A statement, a command, an operation on a file, or an expiry. */
+  | 'access'
+  | 'lock-wait'
+  | 'output'
+  /** A request or a connection has failed. */
+  | 'error'
+  /** A process throws, or exits with an error. */
+  | 'crash'
+  | 'fault'
+  /** A kill, a pause or a stop. */
+  | 'strike'
+  /** A restart, a resumption, or what a crash does to a disk. */
+  | 'aftermath'
+  | 'other';
+
+export interface Happening {
+  readonly index: number;
+  readonly at: Micros;
+  readonly host: NodeId;
+  readonly kind: Kind;
+  readonly words: string;
+  /** The event, or for a note the one before it. */
+  readonly event: TraceEvent;
+  readonly note?: Note;
+  readonly source?: string | undefined;
+  readonly peer?: NodeId | undefined;
+  /** The request on whose behalf it happens. */
+  readonly within?: Happening | undefined;
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+  /** Of a request: its text, its response, and the event at which that is sent or, between host functions, received. */
+  request?: string;
+  result?: string | undefined;
+  response?: Happening;
+}
+
+const NOTES_PER_EVENT_MAX = 1_024;
+const JSON_LENGTH_MAX = 120;
+const KINDS: Readonly<Record<string, Kind>> = {
+  log: 'output',
+  crash: 'crash',
+  kill: 'strike',
+  pause: 'strike',
+  stop: 'strike',
+  resume: 'aftermath',
+  connection: 'error',
+  service: 'error',
+  clock: 'other',
+  choice: 'other',
+};
+/** The simulator's own bookkeeping. */
+const SILENT: ReadonlySet<string> = new Set(['send', 'deliver', 'lose', 'phase', 'goal', 'request', 'answer']);
+
+export const fieldOf = ({ body }: TraceEvent, name: string): unknown => Reflect.get(body, name);
+const textOf = (event: TraceEvent, name: string): string => String(fieldOf(event, name));
+/** Requests over HTTP name a port. */
+export const hostIn = (event: TraceEvent, name: string): NodeId => textOf(event, name).replace(/:\d+$/, '');
+
+function json(value: unknown): string {
+  const text = JSON.stringify(value) ?? 'nothing';
+  return text.length <= JSON_LENGTH_MAX ? text : `${text.slice(0, JSON_LENGTH_MAX)}...`;
+}
+
+/** What a client's `request` event asks for. */
+export const requestText = (event: TraceEvent): string => {
+  const body = fieldOf(event, 'body');
+  return shownText(event.observed?.request ?? (typeof body === 'string' && /^[A-Z]+ \//.test(body) ? body : json(body)));
+};
+
+/** Only what belongs to the user's system names a line. */
+const sourceOf = ({ source }: TraceEvent): string | undefined => (source?.startsWith('kelpie-dst/') === true ? undefined : source);
+
+function kindOf(event: TraceEvent): Kind | undefined {
+  const { type } = event.body;
+  if (SILENT.has(type)) return undefined;
+  if (type === 'boot') return fieldOf(event, 'reason') === 'restart' ? 'aftermath' : undefined;
+  if (type === 'exit') return (fieldOf(event, 'code') ?? 0) === 0 ? undefined : 'crash';
+  if (type === 'fault') return fieldOf(event, 'action') === 'begins' ? 'fault' : undefined;
+  if (type === 'disk')
+    return event.node === '' ? 'aftermath' : ['ok', 'ENOENT', 'EEXIST'].includes(textOf(event, 'outcome')) ? undefined : 'error';
+  if (type === 'postgres.wait') return 'lock-wait';
+  return Object.hasOwn(KINDS, type) ? KINDS[type] : 'other';
+}
+
+export class Happenings {
+  readonly all: Happening[] = [];
+  readonly trace: readonly TraceEvent[];
+  /** The `request` events that have neither a response nor an error, by their client and number. */
+  readonly unanswered = new Map<string, TraceEvent>();
+  readonly #byIndex = new Map<number, Happening>();
+  /** By the index of the client's `request` event. */
+  readonly #handled = new Map<number, Happening>();
+
+  constructor(trace: readonly TraceEvent[]) {
+    this.trace = trace;
+    for (const event of trace) {
+      const notes = (event.observed?.notes ?? []).slice(0, NOTES_PER_EVENT_MAX - 1);
+      // A key expires before the command that finds that out.
+      const isEarlier = ({ kind, at }: Note): boolean => kind === 'expiry' && at <= event.at;
+      for (const note of notes.filter(isEarlier)) this.#addNote(event, note, -1);
+      this.#addEvent(event);
+      for (const [nth, note] of notes.entries()) if (!isEarlier(note)) this.#addNote(event, note, nth + 1);
+    }
+  }
+
+  at(index: number | undefined): Happening | undefined {
+    return index === undefined ? undefined : this.#byIndex.get(index);
+  }
+
+  /** What the server made of a client's `request` event, if it got that far. */
+  handledOf(request: TraceEvent): Happening | undefined {
+    return this.#handled.get(request.index);
+  }
+
+  #add(event: TraceEvent, kind: Kind, more: Partial<Happening> = {}): Happening {
+    const { index, at, node, observed } = event;
+    const happening: Happening = {
+      index,
+      at,
+      host: node,
+      kind,
+      words: more.words ?? plainWords(event),
+      event,
+      source: sourceOf(event),
+      within: kind === 'strike' ? undefined : this.at(event.within),
+      reads: observed?.reads ?? [],
+      writes: observed?.writes ?? [],
+      ...more,
+    };
+    this.all.push(happening);
+    this.#byIndex.set(happening.index, happening);
+    return happening;
+  }
+
+  #addNote(event: TraceEvent, note: Note, nth: number): void {
+    const { at, node, words, source, reads = [], writes = [] } = note;
+    const index = event.index + nth / NOTES_PER_EVENT_MAX;
+    this.#add(event, 'access', {
+      index,
+      at,
+      host: node,
+      words: shownText(words),
+      note,
+      source,
+      within: this.at(note.within),
+      reads,
+      writes,
+    });
+  }
+
+  #addEvent(event: TraceEvent): void {
+    const { node, body, observed } = event;
+    const key = `${node} ${textOf(event, 'request')}`;
+    if (body.type === 'request') this.unanswered.set(key, event);
+    else if (body.type === 'answer' || body.type === 'request.failed') this.#settle(event, key);
+    else if (body.type === 'handle') this.#addHandled(event);
+    else if (body.type === 'send' && observed?.result !== undefined) {
+      const request = this.at(observed.partner);
+      const words = shownText(`responds to ${hostIn(event, 'to')}: ${observed.result}`);
+      const response = this.#add(event, 'response', { words, peer: hostIn(event, 'to'), within: request });
+      if (request !== undefined) request.response = response;
+    } else this.#addPlain(event);
+  }
+
+  #addPlain(event: TraceEvent): void {
+    const kind = kindOf(event);
+    if (event.body.type === 'kill' || event.body.type === 'crash' || event.body.type === 'exit')
+      for (const [key, request] of this.unanswered) if (request.node === event.node) this.unanswered.delete(key);
+    if (kind === undefined) return;
+    const disk = fieldOf(event, 'disk');
+    if (typeof disk === 'string') this.#add(event, kind, { host: disk, words: plainWords(event).replace(`${disk} `, '') });
+    else this.#add(event, kind, kind === 'lock-wait' ? { peer: hostIn(event, 'from') } : {});
+  }
+
+  #addHandled(event: TraceEvent): void {
+    const { node, observed } = event;
+    const peer = hostIn(event, 'from');
+    const isHttp = observed?.headers !== undefined;
+    if (!isHttp && observed?.request !== undefined) return void this.#add(event, 'access', { peer, result: observed.result });
+    const asked = isHttp ? this.trace[observed.partner ?? -1] : this.unanswered.get(`${peer} ${textOf(event, 'request')}`);
+    const request = requestText(event);
+    const handled = this.#add(event, 'request', {
+      words: `handles ${request} from ${peer}`,
+      request,
+      result: observed?.result === undefined ? undefined : shownText(observed.result),
+      peer,
+      source: asked === undefined ? undefined : sourceOf(asked),
+      within: this.at(asked?.within),
+      // Nothing says what a request to a host function does.
+      ...(isHttp ? {} : { reads: [`URL ${node}`], writes: [`URL ${node}`] }),
+    });
+    if (asked !== undefined) this.#handled.set(asked.index, handled);
+  }
+
+  #settle(event: TraceEvent, key: string): void {
+    const asked = this.unanswered.get(key);
+    this.unanswered.delete(key);
+    if (asked === undefined) return;
+    const handled = this.handledOf(asked);
+    if (event.body.type === 'request.failed') {
+      const words = `gets no response from ${hostIn(event, 'to')} to ${requestText(asked)}: ${shownText(textOf(event, 'code'))}`;
+      this.#add(event, 'error', { words, source: sourceOf(asked), within: handled ?? this.at(asked.within) });
+    } else if (handled !== undefined && handled.event.observed?.headers === undefined) {
+      handled.result = shownText(json(fieldOf(event, 'body')));
+      const words = `gets the response of ${handled.host}: ${handled.result}`;
+      handled.response = this.#add(event, 'response', { words, peer: handled.host, within: handled, source: handled.source });
+    }
+  }
+}
+
+/** The outermost request that it belongs to, which may be itself. */
+export function rootOf(happening: Happening): Happening | undefined {
+  let root = happening.kind === 'request' ? happening : undefined;
+  for (let one = happening.within; one !== undefined; one = one.within) root = one;
+  return root;
+}
+
+/** The host whose program does it. */
+export const doerOf = ({ kind, host, peer }: Happening): NodeId => (kind === 'response' || peer === undefined ? host : peer);
+
+export const dataOf = ({ reads, writes }: Happening): readonly string[] => [...reads, ...writes];
+
+/** Equal for the same thing in two runs. Transactions are numbered in the order of their beginning, which may differ. */
+export const shapeOf = ({ host, words, kind, result }: Happening): string =>
+  `${host} ${words.replace(/ in transaction \d+/g, '')}${kind === 'request' ? ` -> ${result}` : ''}`;
+
+/** Equal for repetitions with other ids, counts and times. */
+export const patternOf = (happening: Happening): string => shapeOf(happening).replace(/[\w-]*\d[\w.-]*/g, '#');
+
+/** One of each pattern, in the order of the run. */
+export function distinct(some: readonly Happening[], which: 'first' | 'last'): readonly Happening[] {
+  const kept = new Map((which === 'last' ? some : some.toReversed()).map((one) => [patternOf(one), one]));
+  return [...kept.values()].sort((a, b) => a.index - b.index);
+}

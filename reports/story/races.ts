@@ -1,0 +1,50 @@
+/** Finds where one piece of work reads data, another one changes it, and the first then writes by what it has read. */
+import { doerOf, type Happening, rootOf } from './happenings.js';
+
+export interface Race {
+  readonly data: string;
+  readonly read: Happening;
+  /** The write or expiry in between. */
+  readonly other: Happening;
+  readonly write: Happening;
+}
+
+/** A request, or else the host that does it on its own. The expiry of a key is nobody's. */
+export function actorOf(happening: Happening): Happening | string {
+  if (happening.note?.kind === 'expiry') return '';
+  const outer = happening.within === undefined ? undefined : rootOf(happening);
+  return outer ?? doerOf(happening);
+}
+
+/** The numbers and strings after WHERE, which usually say which row is meant. */
+const rowsOf = ({ words, event }: Happening): readonly string[] =>
+  'pid' in event.body ? (/ where (.*?)(?: -> |$)/i.exec(words)?.[1]?.match(/'[^']*'|\b\d+\b/g) ?? []) : [];
+
+function mayConflict(one: Happening, other: Happening): boolean {
+  const [ours, theirs] = [rowsOf(one), rowsOf(other)];
+  return ours.length === 0 || theirs.length === 0 || ours.some((row) => theirs.includes(row));
+}
+
+/** Writes that are looked at for each read. */
+const WRITES_MAX = 50;
+
+/** In the order of their last writes. A write that has failed changes nothing. */
+export function racesOn(data: string, happenings: readonly Happening[]): readonly Race[] {
+  const races: Race[] = [];
+  const latestReads = new Map<Happening | string, Happening>();
+  const writes: Happening[] = [];
+  for (const one of happenings) {
+    const actor = actorOf(one);
+    if (one.writes.includes(data) && one.note?.kind !== 'sync') {
+      const read = latestReads.get(actor);
+      const isBetween = (other: Happening): boolean =>
+        read !== undefined && other.index > read.index && actorOf(other) !== actor && mayConflict(read, other);
+      const other = writes.slice(-WRITES_MAX).find(isBetween);
+      if (read !== undefined && other !== undefined) races.push({ data, read, other, write: one });
+      if (one.result?.startsWith('error') !== true) writes.push(one);
+      latestReads.delete(actor);
+    }
+    if (one.reads.includes(data) && one.kind !== 'lock-wait') latestReads.set(actor, one);
+  }
+  return races;
+}

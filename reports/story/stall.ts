@@ -1,0 +1,121 @@
+/** For a run that got stuck: who waits for what and since when, and the last progress. */
+import type { Micros } from '../../src/core/ports.js';
+import { type Run, WITHOUT_FAULTS } from '../../src/core/run.js';
+import { roughly } from '../../src/core/trace.js';
+import { counted } from '../text.js';
+import { doerOf, fieldOf, type Happening, type Happenings, hostIn, patternOf, requestText } from './happenings.js';
+import type { Transaction } from './in-flight.js';
+
+const WAITS_MAX = 8;
+const REPEATED_MAX = 3;
+/** So often in the last half of the wait, something is a loop. */
+const LOOP_MIN = 3;
+/** Shorter waits are the normal work of a host. */
+const WAIT_MICROS_MIN: Micros = 1_000_000;
+
+export const isStall = ({ verdict, violations: [violation], pending, waiting }: Run): boolean =>
+  waiting !== undefined ||
+  (violation === undefined ? verdict !== 'crash' && pending.length > 0 : violation.expected.endsWith(WITHOUT_FAULTS));
+
+export interface Loops {
+  /** The latest turn of each thing that goes on repeating, with how often it came since the last progress. */
+  readonly turns: ReadonlyMap<Happening, number>;
+  readonly patterns: ReadonlySet<string>;
+  /** What happened before only repetitions followed, latest last. */
+  readonly progress: readonly Happening[];
+}
+
+export function loopsOf(all: readonly Happening[], endMicros: Micros): Loops {
+  const counts = new Map<string, number>();
+  const isWork = ({ kind, host }: Happening): boolean => kind !== 'fault' && kind !== 'other' && host !== 'test';
+  const work = all.filter(isWork);
+  for (const one of work) if (one.at > endMicros / 2) counts.set(patternOf(one), (counts.get(patternOf(one)) ?? 0) + 1);
+  const patterns = new Set([...counts].filter(([, count]) => count >= LOOP_MIN).map(([pattern]) => pattern));
+  const progress = work.filter((one) => !patterns.has(patternOf(one)));
+  const latest = new Map<string, readonly [Happening, number]>();
+  for (const one of work) {
+    const pattern = patternOf(one);
+    if (patterns.has(pattern) && one.index > (progress.at(-1)?.index ?? -1))
+      latest.set(pattern, [one, (latest.get(pattern)?.[1] ?? 0) + 1]);
+  }
+  return { turns: new Map(latest.values()), patterns, progress };
+}
+
+const SUBSCRIBES = /^(?:listen|[ps]?subscribe) \S+/i;
+
+interface LostSubscription {
+  readonly subscribed: Happening;
+  /** What ended its connection. */
+  readonly lost: Happening;
+}
+
+/** LISTEN and SUBSCRIBE end with their connection. These were not sent again, although their process still runs. One for each host. */
+export function lostSubscriptions(all: readonly Happening[]): readonly LostSubscription[] {
+  const latest = new Map<string, Happening>();
+  for (const one of all) {
+    const [command] = (one.kind === 'access' && one.note === undefined && SUBSCRIBES.exec(one.event.observed?.request ?? '')) || [];
+    if (command !== undefined) latest.set(`${one.peer} ${command.replace(/[\w-]*\d[\w-]*/g, '#')}`, one);
+  }
+  const lostOnes = [...latest.values()].flatMap((subscribed) => {
+    const later = all.filter(({ index, note }) => index > subscribed.index && note === undefined);
+    const ends = (one: Happening, host: string | undefined): boolean =>
+      one.host === host && ['kill', 'crash', 'exit'].includes(one.event.body.type);
+    const isTerminated = ({ event }: Happening): boolean =>
+      fieldOf(event, 'pid') === fieldOf(subscribed.event, 'pid') && String(fieldOf(event, 'sqlstate')).startsWith('57P');
+    const lost = later.find((one) => ends(one, subscribed.host) || isTerminated(one));
+    return lost === undefined || later.some((one) => ends(one, subscribed.peer)) ? [] : [{ subscribed, lost }];
+  });
+  return lostOnes.filter((one) => lostOnes.find(({ subscribed }) => subscribed.peer === one.subscribed.peer) === one);
+}
+
+const place = (source: string | undefined): string => (source === undefined ? '' : `  (${source})`);
+
+export function waitingOf(happenings: Happenings, bars: readonly Transaction[], loops: Loops, run: Run): readonly string[] {
+  const { simMicros: endMicros, waiting: onConnections = [] } = run;
+  const { all, trace, unanswered } = happenings;
+  const since = (at: Micros): string => `since ${(at / 1_000_000).toFixed(4)} s, for ${roughly(endMicros - at)}`;
+  const isLong = (at: Micros): boolean => endMicros - at >= Math.min(WAIT_MICROS_MIN, endMicros / 2);
+  const waits: { readonly text: string; readonly source: string | undefined }[] = [];
+  for (const request of [...unanswered.values()].filter(({ at }) => isLong(at))) {
+    const handled = happenings.handledOf(request);
+    const state =
+      handled === undefined
+        ? 'which never handled it'
+        : handled.response === undefined
+          ? 'which has not responded'
+          : 'whose response got lost';
+    const text = `${request.node} waits for the response to ${requestText(request)} from ${hostIn(request, 'to')}, ${state}, ${since(request.at)}`;
+    waits.push({ text, source: request.source });
+  }
+  for (const { kind, host, title, statements, database } of bars.filter(({ to }) => to === -1)) {
+    const last = statements.at(-1);
+    if (last === undefined || !isLong(last.at)) continue;
+    const text =
+      kind === 'lock-wait'
+        ? `${database} ${title}`
+        : `${host} keeps ${title} open; its last statement was ${last.words.replace(/^.*?: /, '')}`;
+    waits.push({ text: `${text}, ${since(last.at)}`, source: last.source });
+  }
+  for (const { subscribed, lost } of lostSubscriptions(all)) {
+    const text = `${subscribed.peer} has lost its connection with ${subscribed.event.observed?.request}, and has not sent that again ${since(lost.at)}`;
+    waits.push({ text, source: subscribed.source });
+  }
+  const named = new Set(waits.map(({ source }) => source));
+  const seen = new Set<string>();
+  for (const { node, source, sinceMicros } of trace.at(-1)?.observed?.awaiting ?? []) {
+    if (node === 'test' || named.has(source) || seen.has(`${node} ${source}`) || !isLong(sinceMicros)) continue;
+    seen.add(`${node} ${source}`);
+    const sent = all.findLast((one) => one.source === source && doerOf(one) === node && one.at >= sinceMicros && one.peer !== undefined);
+    const what = sent === undefined ? '' : `; it last sent ${sent.host}: ${sent.words.replace(/^.*?: /, '')}`;
+    waits.push({ text: `${node} awaits a promise ${since(sinceMicros)}${what}`, source });
+  }
+  const repeated = [...loops.turns].sort(([, a], [, b]) => b - a).slice(0, REPEATED_MAX);
+  const last = loops.progress.at(-1);
+  return [
+    ...onConnections,
+    ...waits.slice(0, WAITS_MAX).map(({ text, source }) => text + place(source)),
+    ...(waits.length > WAITS_MAX ? [`and ${counted(waits.length - WAITS_MAX, 'more wait')}`] : []),
+    ...(last === undefined ? [] : [`${repeated.length === 0 ? 'nothing happens' : 'only repetitions happen'} ${since(last.at)}`]),
+    ...repeated.map(([one, count]) => `  ${counted(count, 'time')}: ${one.host} ${one.words}${place(one.source)}`),
+  ];
+}

@@ -1,0 +1,159 @@
+/** Puts the chosen happenings of a failure into lines, and compares the run with one that passes. */
+import type { Run } from '../../src/core/run.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { counted } from '../text.js';
+import { dataOf, distinct, doerOf, type Happening, Happenings, patternOf, shapeOf } from './happenings.js';
+import { inFlightNotes } from './in-flight.js';
+import { isTrouble, Selection } from './selection.js';
+import { waitingOf } from './stall.js';
+import type { Parting, Story, StoryLine } from './story.js';
+
+const PARTING_LINES_MAX = 4;
+
+export interface PassingRun {
+  /** See `Parting.change`. */
+  readonly change: string;
+  readonly trace: readonly TraceEvent[];
+  /** All later times differ a little, and so do the numbers that follow from them. */
+  readonly isRetimed?: boolean;
+}
+
+/** What reruns of the case have shown. */
+export interface Reruns {
+  /** Labels of the faults that the failure needs. */
+  readonly needed?: readonly string[] | undefined;
+  readonly passing?: PassingRun | undefined;
+}
+
+/** A simulation whose failure no description of its own explains. Those with subjects or witnesses are told by `explain.ts`. */
+export const hasStory = ({ case: run, violations: [violation] }: Run, trace: readonly TraceEvent[]): boolean =>
+  trace.length > 0 &&
+  'hosts' in run.workload &&
+  (violation === undefined || trace[violation.event]?.body.type === 'check.failed') &&
+  !trace.some(({ meaning }) => meaning?.subject !== undefined);
+
+function lineOf(one: Happening, isInline: boolean): StoryLine {
+  const { index, at, host, kind, words, source, peer, result } = one;
+  const hasResult = kind === 'request' && isInline;
+  const isOut = kind === 'response' && one.event.body.type === 'send';
+  const direction = peer === undefined ? undefined : isOut ? 'out' : hasResult || kind === 'access' ? 'both' : 'in';
+  return { index, at, host, source, peer, direction, words: hasResult ? `${words} -> ${result ?? 'no response'}` : words };
+}
+
+function linesOf(selection: Selection): readonly StoryLine[] {
+  const { happenings, failure, hits } = selection;
+  const chosen = selection.chosen();
+  const isEcho = (one: Happening): boolean => one.kind === 'response' && one.within !== undefined;
+  const parents = new Set(chosen.flatMap((one) => (isEcho(one) ? [] : (one.within ?? []))));
+  for (const { inFlight } of hits) for (const request of inFlight.requests) if (chosen.includes(request)) parents.add(request);
+  const numbers = new Map(chosen.filter((one) => parents.has(one)).map((one, nth) => [one, nth + 1]));
+  // Most requests show their response in their own line.
+  const interrupted = new Set(hits.flatMap(({ inFlight }) => inFlight.requests));
+  const isApart = (one: Happening): boolean => parents.has(one) && (interrupted.has(one) || one.result?.startsWith('5') === true);
+  const responses = chosen
+    .filter(isApart)
+    .flatMap(({ response }) => (response !== undefined && response.index < (failure?.index ?? Infinity) ? [response] : []));
+  const shown = [...new Set([...chosen.filter((one) => !isEcho(one)), ...responses])].sort((a, b) => a.index - b.index);
+  const nameOf = (request: Happening): string =>
+    numbers.has(request) ? `request ${numbers.get(request)}` : `${request.request} from ${request.peer}`;
+  const races = selection.mainRaces.filter(({ read, other, write }) => [read, other, write].every((one) => shown.includes(one)));
+  const repeats = (one: Happening): number =>
+    happenings.all.filter((other) => other.kind === 'crash' && shapeOf(other) === shapeOf(one)).length;
+  return shown.map((one): StoryLine => {
+    const hit = hits.find(({ line }) => line === one);
+    const race = races.find(({ write }) => write === one);
+    const notes = [
+      ...(hit === undefined ? [] : inFlightNotes(hit.inFlight, hit.strike, happenings.all, nameOf)),
+      ...(race === undefined
+        ? []
+        : [raceNote(race.data, race.read, race.other, one.within === undefined ? doerOf(one) : nameOf(one.within))]),
+      ...(selection.needless.includes(one) ? ['the run also fails without this'] : []),
+      ...(one.kind === 'crash' && repeats(one) > 1 ? [`this happens ${counted(repeats(one), 'time')} in the run`] : []),
+    ];
+    const isRace = races.some(({ read, other, write }) => [read, other, write].includes(one));
+    return {
+      ...lineOf(one, !isApart(one)),
+      request: numbers.get(one) ?? (one.within === undefined ? undefined : numbers.get(one.within)),
+      opens: numbers.has(one) || undefined,
+      mark: one === failure ? 'failure' : hit !== undefined ? 'fault' : isRace ? 'race' : undefined,
+      notes: notes.length === 0 ? undefined : notes,
+    };
+  });
+}
+
+function raceNote(data: string, read: Happening, other: Happening, who: string): string {
+  if (read.kind === 'request') return `${doerOf(other)} got in between this request of ${who} and its previous one, ${read.request}`;
+  const what = `${who} read ${data.replace(/^file [^:]*:/, 'file ')}`;
+  const change =
+    other.note?.kind === 'expiry'
+      ? 'the key has expired'
+      : `${other.within === undefined ? doerOf(other) : 'another request'} has written to it`;
+  return `since ${what}, ${change}`;
+}
+
+const isWork = ({ kind }: Happening): boolean => kind !== 'fault' && kind !== 'other';
+/** A request looks the same until its response. */
+const stepOf = (one: Happening): string => (one.kind === 'request' ? `${one.host} ${one.words}` : shapeOf(one));
+
+function commonLength(ours: readonly Happening[], theirs: readonly Happening[], keyOf: (one: Happening) => string): number {
+  const first = ours.findIndex((one, nth) => theirs[nth] === undefined || keyOf(one) !== keyOf(theirs[nth]));
+  return first === -1 ? ours.length : first;
+}
+
+/** Compares only what concerns the failure: other work shifts with every change. */
+function partingOf(selection: Selection, { change, isRetimed }: PassingRun, passing: Happenings): Parting | undefined {
+  const { data, hits, loops, failure } = selection;
+  const hosts = new Set(hits.map(({ strike }) => strike.host));
+  const requests = new Set(hits.flatMap(({ inFlight }) => inFlight.requests.map(stepOf)));
+  const concerns = (one: Happening): boolean => {
+    if (!isWork(one) || one.note?.kind === 'sync' || loops?.patterns.has(patternOf(one)) === true) return false;
+    if (dataOf(one).some((name) => data.includes(name)) || (one.within !== undefined && requests.has(stepOf(one.within)))) return true;
+    if (one.kind === 'strike' || one.kind === 'crash') return hosts.has(one.host);
+    if (loops !== undefined) return one.writes.length > 0 || one.kind === 'output' || one.kind === 'request' || one.kind === 'lock-wait';
+    const isHit = hosts.has('') || hosts.has(doerOf(one)) || hosts.has(one.host);
+    return (data.length === 0 || requests.size === 0) && isHit && (one.writes.length > 0 || one.kind === 'output' || one.kind === 'error');
+  };
+  const ours = selection.happenings.all.filter((one) => one === failure || concerns(one));
+  const theirs = passing.all.filter(concerns);
+  const common = commonLength(ours, theirs, isRetimed === true ? patternOf : stepOf);
+  const stuckAt = Math.max(
+    0,
+    ...hits.map(({ strike }) => strike.at),
+    ours.findLast((one) => one.kind === 'output' && !isTrouble(one))?.at ?? 0,
+  );
+  const next = (some: readonly Happening[], others: readonly Happening[]): readonly StoryLine[] => {
+    const rest = some.slice(common);
+    if (loops === undefined) return rest.slice(0, PARTING_LINES_MAX).map((one) => lineOf(one, true));
+    // What a stuck run lacks may come long after the runs have parted.
+    const shared = new Set(
+      others
+        .slice(common)
+        .filter((one) => some === ours || one.at > stuckAt)
+        .map(patternOf),
+    );
+    const own = distinct(rest, 'first').filter((one) => !shared.has(patternOf(one)));
+    const ends = own.length <= PARTING_LINES_MAX + 1 ? own : [...own.slice(0, 2), ...own.slice(1 - PARTING_LINES_MAX)];
+    return ends.map((one) => lineOf(one, true));
+  };
+  if (common === ours.length) return undefined;
+  return { change, isOnlyDifferences: loops !== undefined, failing: next(ours, theirs), passing: next(theirs, ours) };
+}
+
+export function tell(run: Run, trace: readonly TraceEvent[], { needed, passing }: Reruns = {}): Story {
+  const passes = passing === undefined ? undefined : new Happenings(passing.trace);
+  const work = passes === undefined ? [] : new Happenings(trace).all.filter(isWork);
+  const partsAt = work[commonLength(work, passes?.all.filter(isWork) ?? [], (one) => `${one.at} ${stepOf(one)}`)]?.index;
+  const selection = new Selection(run, trace, { needed, partsAt });
+  const { happenings, bars, loops } = selection;
+  const parting = passing === undefined || passes === undefined ? undefined : partingOf(selection, passing, passes);
+  const lines = linesOf(selection);
+  const shown = new Set(lines.map(({ index }) => index));
+  return {
+    lines,
+    bars: bars
+      .filter(({ statements }) => statements.some(({ index }) => shown.has(index)))
+      .map(({ kind, host, from, to, title }) => ({ kind, host, from, to, title })),
+    waiting: loops === undefined ? [] : waitingOf(happenings, bars, loops, run),
+    ...(parting === undefined ? {} : { parting }),
+  };
+}

@@ -1,0 +1,28 @@
+/** Explains the failure of a simulation: which faults it needs, and where it parts from a passing run. */
+import { explain } from '../../../reports/explain.js';
+import type { Explanation } from '../../../reports/explanation.js';
+import type { Simulated } from '../../../src/sim/simulate-options.js';
+import { nearestPass } from './nearest-pass.js';
+import { neededFaults, suspectsOf } from './needed-faults.js';
+import type { Budgeted } from './reruns.js';
+
+export async function explainByReruns({ run, trace }: Pick<Simulated, 'run' | 'trace'>, runs: Budgeted): Promise<Explanation> {
+  const suspects = suspectsOf(run, trace);
+  const needed = await neededFaults(run, suspects, runs);
+  const passing = await nearestPass(
+    run,
+    trace,
+    suspects.filter(({ label }) => needed?.labels.includes(label) !== false),
+    runs,
+  );
+  const undone = [
+    ...(needed?.isSmallest === true ? [] : ['the smallest set of faults']),
+    ...(passing === undefined || (passing.change === 'without faults' && suspects.length > 1) ? ['the nearest passing run'] : []),
+  ];
+  const outOfBudget = `The ${runs.budgetMs / 1_000} s of CPU time for explaining ran out before finding ${undone.join(' and ')}. A smaller case needs less.`;
+  return {
+    ...explain(run, trace, { needed: needed?.labels, passing }),
+    ...(needed === undefined || suspects.length === 0 ? {} : { neededFaults: needed, failsWithoutFaults: needed.labels.length === 0 }),
+    ...(runs.hasRunOut && undone.length > 0 ? { outOfBudget } : {}),
+  };
+}

@@ -1,0 +1,95 @@
+/** Explains a recorded failure: the events that led there, which faults it needs, and on request when it became inevitable. */
+import { availableParallelism } from 'node:os';
+import type { Case } from '../../../src/core/run.js';
+import { BUILT_IN_URL } from '../../cases/built-in.js';
+import { explain } from '../../../reports/explain.js';
+import type { Explanation, Likelihood } from '../../../reports/explanation.js';
+import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
+import { verdictOf } from '../../runs/case-verdict.js';
+import type { CaseOutcome } from '../../runs/run-case.js';
+import { faultImpacts } from '../shrink/fault-impacts.js';
+import { likelihoodOf } from '../likelihood/likelihood.js';
+import { hasStory } from '../../../reports/story/tell.js';
+import { explainByReruns } from './explain-by-reruns.js';
+import { neededFaults, suspectsOf } from './needed-faults.js';
+import { Budgeted } from './reruns.js';
+
+/** How long `--when` may take, and how long for all failures together that a storm saves. */
+export const WHEN_MS = 120_000;
+export const WHEN_IN_STORM_MS = 20_000;
+
+export interface ExplainOptions {
+  /** Wall time for finding out when the failure became inevitable; not asked when absent. */
+  readonly whenMs?: number | undefined;
+  /** Tries the run without each kind of fault, however long that takes. */
+  readonly wantsEffects?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** Runs the case many times on the threads of the pool. A run that hung or took its worker down is not repeated. */
+export async function explainRun(
+  outcome: CaseOutcome,
+  pool: CasePool,
+  { whenMs, signal, wantsEffects }: ExplainOptions,
+): Promise<Explanation> {
+  const { run, trace, completed } = outcome;
+  if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
+  const runs = new Budgeted((variation, isRecorded) => pool.rerun(run.case, variation, isRecorded));
+  const isTold = run.verdict !== 'pass' && hasStory(run, trace);
+  const explanation = isTold ? await explainByReruns(outcome, runs) : explain(run, trace);
+  // One run for each kind of fault is too slow for large programs, unless the user asks for it.
+  const isAffordable = !isTold || wantsEffects === true || runs.affords(run.faults.filter(({ fired }) => fired > 0).length + 2);
+  const impacts = isAffordable ? await faultImpacts(run, pool) : {};
+  const isOpen =
+    !isTold && impacts.failsWithoutFaults === false && impacts.faultEffects?.every(({ effect }) => effect !== 'verdict') === true;
+  const needed =
+    isOpen && run.verdict !== 'pass'
+      ? await neededFaults(run, suspectsOf(run, trace), new Budgeted((variation) => pool.rerun(run.case, variation, false)))
+      : undefined;
+  const likelihood =
+    whenMs === undefined
+      ? undefined
+      : await likelihoodOf(run, trace, verdictOf(run), pool, { wallMs: whenMs, ...(signal === undefined ? {} : { signal }) });
+  return { ...withTurningPoint(explanation, likelihood), ...impacts, ...(needed && { neededFaults: needed }) };
+}
+
+/** Records and explains the failure of one case, with threads of its own. */
+export class Explainer {
+  readonly #pool: CasePool;
+  readonly #options: ExplainOptions;
+  readonly #isSimulation: boolean;
+
+  constructor({ workload }: Case, pool: Omit<CasePoolOptions, 'workers'>, options: Omit<ExplainOptions, 'signal'> = {}) {
+    this.#isSimulation = 'hosts' in workload && pool.catalogueUrl.href !== BUILT_IN_URL.href;
+    // Each thread would load the user's programs, which takes longer than the few runs that follow.
+    const isSerial = this.#isSimulation && options.whenMs === undefined && options.wantsEffects !== true;
+    this.#pool = new CasePool({ ...pool, workers: isSerial ? 1 : availableParallelism() });
+    this.#options = { ...options, ...(pool.signal && { signal: pool.signal }) };
+  }
+
+  record(run: Case): Promise<CaseOutcome> {
+    return this.#isSimulation ? this.#pool.recordHere(run) : this.#pool.record(run);
+  }
+
+  /** Call it last: it ends the threads. */
+  async explain(outcome: CaseOutcome): Promise<Explanation> {
+    try {
+      return await explainRun(outcome, this.#pool, this.#options);
+    } finally {
+      await this.end();
+    }
+  }
+
+  end(): Promise<void> {
+    return this.#pool.end();
+  }
+}
+
+/** Shows the event at which the failure became likely, too. */
+function withTurningPoint(explanation: Explanation, likelihood: Likelihood | undefined): Explanation {
+  if (likelihood === undefined) return explanation;
+  const turn = likelihood.turningPoint?.event;
+  const inOrder = (events: readonly number[]): readonly number[] =>
+    turn === undefined ? events : [...new Set([...events, turn])].sort((a, b) => a - b);
+  return { ...explanation, events: inOrder(explanation.events), related: inOrder(explanation.related), likelihood };
+}

@@ -1,0 +1,230 @@
+/** What the report of a failure says about small systems, each with one known cause. */
+import { expect, test } from 'vitest';
+import { faults } from '../../../faults/index.js';
+import { faultBefore, type StepAction } from '../../../faults/step-actions.js';
+import { faultsSentence } from '../../../reports/explanation-text.js';
+import { logsText } from '../../../reports/logs.js';
+import { plainLog } from '../../../reports/plain-log.js';
+import type { FaultDraw } from '../../../src/core/run.js';
+import type { Step } from '../../../src/core/steps.js';
+import { simulation } from '../../../src/node/simulation.js';
+import { SCHEMA } from '../../../src/servers/postgres/fixtures/clients.js';
+import { postgres } from '../../../src/servers/postgres/server.js';
+import { redis } from '../../../src/servers/redis/server.js';
+import { simulate } from '../../../src/sim/simulate.js';
+import { plainCase } from '../../../src/simulation/discovery.js';
+import type { HostContext, SimulationProgram } from '../../../src/simulation/sim.js';
+import { draw } from '../../cases/draw.js';
+import { programs } from '../../fixtures/recorded.js';
+import { verdictOf } from '../../runs/case-verdict.js';
+import { prepareHere, runHere } from '../../testing/run-here.js';
+import { explainByReruns } from './explain-by-reruns.js';
+import { Budgeted } from './reruns.js';
+
+type Placed = readonly (readonly [host: string, operation: string, action: StepAction])[];
+
+/** Runs the program with faults before the first steps that contain these words. Paths in the text are cut to their file names. */
+async function report(program: SimulationProgram, placed: Placed = [], budgetMs = Infinity) {
+  const scenario = simulation('story', program);
+  await prepareHere(scenario);
+  const plain = plainCase(scenario);
+  const base = {
+    ...plain,
+    chaosMicros: 30_000_000,
+    workload: draw(0, scenario, { faults }).workload,
+    limits: { ...plain.limits, simMicros: 1e9 },
+  };
+  const drawn: FaultDraw[] = [];
+  for (const [host, operation, action] of placed) {
+    const steps: Step[] = [];
+    await simulate({ ...base, faults: drawn }, { scenario, faults, onStep: (step) => steps.push(step) });
+    const step = steps.find((one) => one.host === host && one.step.split(' > ')[1]?.includes(operation));
+    if (step === undefined) throw new Error(`${host} has no step ${operation}`);
+    drawn.push(faultBefore(step, { action, durationMicros: 1_000 }, drawn.length + 1));
+  }
+  const failing = { ...base, faults: drawn };
+  const { run, trace } = await runHere(failing, { scenario, faults, record: true });
+  const runs = new Budgeted(async (variation, record) => {
+    const again = await runHere(failing, { scenario, faults, record, ...variation });
+    return { verdict: verdictOf(again.run), trace: again.trace };
+  }, budgetMs);
+  const explanation = await explainByReruns({ run, trace }, runs);
+  const text = plainLog(run, trace, { explanation })
+    .join('\n')
+    .replace(/\S*project\//g, (path) => (path.startsWith('(') ? '(' : ''))
+    .replace(/ +/g, ' ');
+  const [story = '', failingSide = '', passingSide = ''] = text.split(/\nIt passes|\nand the passing one/);
+  return { run, trace, explanation, story, failingSide, passingSide };
+}
+
+const COUNTER = `let value = '0';
+  require('http').createServer((request, response) => {
+    if (request.method === 'GET') return response.end(value);
+    request.on('data', (body) => (value = String(body))).on('end', () => response.writeHead(201).end('{"password":"hunter22"}'));
+  }).listen(80);`;
+
+const lostUpdate =
+  (server: string): SimulationProgram =>
+  async (sim) => {
+    await sim.host('server', server).listening();
+    const read = async (): Promise<number> => Number(await (await fetch('http://server/count?api_key=abcdef123')).text());
+    const headers = { authorization: 'Bearer abcdef123456' };
+    const add = async () => fetch('http://server/count', { method: 'PUT', headers, body: String((await read()) + 1) });
+    const together = (host: HostContext) => host.sleep(1_000 - sim.now()).then(add);
+    await Promise.all(['ann', 'ben'].map((name) => sim.host(name, together).finished));
+    sim.assert((await sim.host('reader', read).finished) === 2, 'an increment is lost');
+  };
+
+test('a lost update over HTTP shows both reads with their bodies, and the run with the other order', async () => {
+  const { story, failingSide, passingSide, trace } = await report(lostUpdate(programs({ 'counter.js': COUNTER })('counter.js')));
+  expect(story.match(/handles GET \/count\?api_key=\*\*\* from (?:ann|ben) -> 200 0/g)).toHaveLength(2);
+  expect(story.match(/handles PUT \/count 1 from \w+ -> 201 \{"password":"\*\*\*"\}/g)).toHaveLength(2);
+  expect(story).toContain('got in between this request of');
+  expect(failingSide).toMatch(/^ if GET \S+ from \w+ reaches server .* later/);
+  expect(passingSide).toContain('handles PUT /count 2');
+  expect(story + failingSide + passingSide).not.toMatch(/abcdef123|hunter22/);
+  expect(trace.map(({ observed }) => observed?.headers?.['authorization']).filter(Boolean)).toEqual(['***', '***']);
+});
+
+test('an explanation says when its budget has run out, and still tells the run', async () => {
+  const { explanation, story } = await report(lostUpdate(programs({ 'counter.js': COUNTER })('counter.js')), [], -1);
+  expect(explanation.outOfBudget).toMatch(/ran out before finding the nearest passing run/);
+  expect(explanation.story?.parting).toBeUndefined();
+  expect(story).toContain('handles PUT');
+});
+
+const BANK = `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
+  require('http').createServer(async (request, response) => {
+    await pool.query('update t set v = v - $1 where k = 1', [5]);
+    await pool.query('update t as second set v = v + $1 where k = 2', [5]);
+    response.end();
+  }).listen(80);`;
+
+test('a kill shows the interrupted request with its statements, and only the fault that is needed', async () => {
+  const bank = programs({ 'bank.js': BANK })('bank.js');
+  const { story, passingSide, explanation } = await report(
+    async (sim) => {
+      const db = sim.host('db', postgres({ schema: SCHEMA }));
+      await db.ready;
+      await sim.host('bank', bank, { restart: 'always' }).listening();
+      await sim.host('client', () => fetch('http://bank/transfer', { method: 'POST' }).catch(() => undefined)).finished;
+      sim.assert(db.query<{ sum: string }>('select sum(v)::text from t')[0]?.sum === '30', 'money is lost');
+    },
+    [
+      ['bank', 'receive POST', 'pause'],
+      ['bank', 'send update t as', 'kill'],
+    ],
+  );
+  expect(faultsSentence(explanation)).toBe('it needs crash/kill on bank, but not the other one');
+  expect(story).toContain('request 1: handles POST /transfer from client');
+  expect(story).toContain('[1] runs for bank: update t set v = v - 5 where k = 1 -> UPDATE 1 (bank.js:3)');
+  expect(story).toMatch(/is killed .* \(bank\.js:4\)\n - in flight: request 1, after 1 statement; 1 write outside of a transaction/);
+  expect(passingSide).toContain('set v = v + 5 where k = 2');
+});
+
+test('a deadlock of the application shows who waits for whom, with bars for the transaction and the wait', async () => {
+  const file = programs({
+    'app.js': `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
+      pool.connect().then(async (client) => {
+        await client.query('begin');
+        await client.query('update t set v = 1 where k = 1');
+        await pool.query('update t set v = 2 where k = 1');
+      });`,
+  });
+  const { story, explanation } = await report(async (sim) => {
+    await sim.host('db', postgres({ schema: SCHEMA })).ready;
+    await sim.host('app', file('app.js')).finished;
+  });
+  expect(story).toMatch(/app keeps transaction 1 open; its last statement was update t set v = 1 .* since \d.* \(app\.js:4\)/);
+  expect(story).toMatch(/db makes app wait for app in transaction 1: update t set v = 2 .* since \d.* \(app\.js:5\)/);
+  expect(explanation.story?.bars.map(({ kind, to }) => `${kind} ${to}`)).toEqual(['transaction -1', 'lock-wait -1']);
+});
+
+test('a key that expires between two commands of a request', async () => {
+  const file = programs({
+    'app.js': `const redis = new (require('ioredis'))({ host: 'cache', password: 'hunter22' });
+      (async () => {
+        await redis.set('left', 3, 'PX', 50);
+        await redis.get('left');
+        await new Promise((resolve) => setTimeout(resolve, 60));
+        await redis.decr('left');
+        process.exit((await redis.pttl('left')) === -1 ? 0 : 1);
+      })();`,
+  });
+  const { story, trace } = await report(async (sim) => {
+    await sim.host('cache', redis()).listening();
+    sim.assert((await sim.host('app', file('app.js')).finished) !== 0, 'the key has no TTL');
+  });
+  expect(story).toMatch(
+    /get left -> "3" \(app\.js:4\)\n.* the key left expires\n.* decr left -> -1 \(app\.js:6\)\n - since app read key left, the key has expired/,
+  );
+  expect(trace.map(({ observed }) => observed?.request).join()).toMatch(/auth \*\*\*/i);
+});
+
+test('a power loss names the writes that were not synced, and not those that were', async () => {
+  const file = programs({
+    'app.js': `const fs = require('fs');
+      console.log(fs.existsSync('state') ? fs.readFileSync('state', 'utf8') : 'nothing');
+      fs.writeFileSync('safe', 'yes', { flush: true });
+      fs.writeFileSync('state', 'saved');
+      setInterval(() => undefined, 100);`,
+  });
+  const { story, trace } = await report(
+    async (sim) => {
+      const app = sim.host('app', file('app.js'));
+      await sim.sleep(1_000);
+      sim.assert(
+        app.logs.slice(1).every((line) => line === 'saved'),
+        'the state is lost',
+      );
+    },
+    [['app', 'timer', 'power-loss']],
+  );
+  expect(story).toMatch(/loses power .*\n - not synced: writes to app\/state \(app\.js:4\)\n.* app loses unsynced data\n/);
+  expect(logsText(trace)).toMatch(/\d\.\d{6} s {2}app {2}nothing\n.* -- is killed: power loss.*\n.* -- starts again\n.* app {2}nothing\n$/);
+});
+
+test('a stall names the line that waits, the last progress and the errors of a restarted host', async () => {
+  const file = programs({
+    'worker.js': `setInterval(() => console.log('alive'), 1000);
+      (async () => {
+        console.log('job 1 done');
+        await new Promise(() => undefined);
+      })();`,
+    'flaky.js': "setTimeout(() => { throw new Error('no configuration'); }, 10);",
+  });
+  const { story } = await report(async (sim) => {
+    const worker = sim.host('worker', file('worker.js'));
+    sim.host('flaky', file('flaky.js'), { restart: 'always' });
+    await sim.eventually('two jobs are done', () => worker.logs.includes('job 2 done'), { withinMs: 10_000 });
+  });
+  expect(story).toContain('worker prints job 1 done (worker.js:3)');
+  expect(story).toMatch(/flaky throws Error: no configuration \(flaky\.js:1\)\n - this happens \d+ times/);
+  expect(story).toMatch(/worker awaits a promise since 0\.\d+ s, for \d+ s \(worker\.js:4\)/);
+  expect(story).toMatch(/\d+ times: worker prints alive/);
+});
+
+test.each([
+  ["throw new Error('no configuration')", /^app failed at each of its last 20 starts: Error: no configuration\n/],
+  [
+    "console.error('no configuration'); process.exit(2)",
+    /^app failed at each of its last 20 starts: exit code 2, after printing "no configuration"/,
+  ],
+])('a program that fails at every start ends the run: %s', async (source, reason) => {
+  const app = programs({ 'app.js': source })('app.js');
+  const { run } = await report((sim) => sim.host('app', app, { restart: 'always' }).listening());
+  expect(run.verdict).toBe('crash');
+  expect(run.reason).toMatch(reason);
+});
+
+test('a program that fails until its database is there goes on restarting', async () => {
+  const app = programs({ 'app.js': "require('net').connect(6379, 'cache', () => process.exit(0))" })('app.js');
+  const { run, trace } = await report(async (sim) => {
+    const { finished } = sim.host('app', app, { restart: 'on-failure' });
+    await sim.sleep(50_000);
+    sim.host('cache', redis());
+    await finished;
+  });
+  expect(trace.filter(({ body }) => body.type === 'crash').length).toBeGreaterThan(20);
+  expect(run.verdict).toBe('pass');
+});

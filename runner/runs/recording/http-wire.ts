@@ -1,0 +1,126 @@
+/** Reads HTTP from what a recorded run sends, so that every client and server has its bodies in a report. A message always begins a write. */
+import { isSecretName, MASK } from '../../../reports/credentials.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
+import { headOf } from '../../../src/sim/step-labels.js';
+import type { Write } from './call-origins.js';
+import { cut, observe } from './observe.js';
+
+/** Bytes of a message that are kept. */
+const KEPT_MAX = 8_192;
+const BODY_MAX = 120;
+const REQUEST_LINE = /^([A-Z]{3,7}) (\S+) HTTP\/1\.[01]\r\n/;
+/** Informational responses, except that of an upgrade, are followed by another one. */
+const STATUS_LINE = /^HTTP\/1\.[01] (101|[2-5]\d\d)/;
+const READING: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
+
+interface Exchange {
+  request: string;
+  response?: string;
+  /** The client's `request` event. */
+  readonly asked: TraceEvent | undefined;
+  handled?: TraceEvent;
+  /** The first `send` event of the response. */
+  responded?: TraceEvent;
+}
+
+function withoutChunks(body: string): string {
+  let [rest, whole] = [body, ''];
+  for (let head = /^([\da-f]+).*\r\n/i.exec(rest); head !== null; head = /^([\da-f]+).*\r\n/i.exec(rest)) {
+    const end = head[0].length + Number.parseInt(head[1] ?? '', 16);
+    whole += rest.slice(head[0].length, end);
+    rest = rest.slice(end + 2);
+  }
+  return whole;
+}
+
+function parsed(message: string): { readonly headers: Readonly<Record<string, string>>; readonly body: string } {
+  const end = message.includes('\r\n\r\n') ? message.indexOf('\r\n\r\n') : message.length;
+  const headers = Object.fromEntries(
+    [...message.slice(0, end).matchAll(/\r\n([^:\r]+): *([^\r]*)/g)].map(([, name = '', value = '']) => [
+      name.toLowerCase(),
+      isSecretName(name) ? MASK : value,
+    ]),
+  );
+  const raw = message.slice(end + 4);
+  const text = Buffer.from(headers['transfer-encoding'] === 'chunked' ? withoutChunks(raw) : raw, 'latin1').toString();
+  if (headers['content-encoding'] !== undefined) return { headers, body: `(${headers['content-encoding']})` };
+  if (text.slice(0, BODY_MAX).includes('\0') || text.slice(0, BODY_MAX).includes('\ufffd')) return { headers, body: '(binary)' };
+  // The error page of express, without its stack.
+  const shown = /<pre>(.*?)(?:<br>|<\/pre>)/.exec(text)?.[1] ?? text;
+  return { headers, body: cut(shown.replace(/\s+/g, ' ').trim(), BODY_MAX) };
+}
+
+const keyOf = ({ node, body }: TraceEvent): string => `${node} ${Reflect.get(body, 'request')}`;
+
+export class HttpWire {
+  /** By connection, oldest first. */
+  readonly #exchanges = new Map<string, Exchange[]>();
+  /** `request` events of which nothing has been sent yet. */
+  #unsent: TraceEvent[] = [];
+  readonly #open = new Map<string, TraceEvent>();
+  /** By their `request` events. */
+  readonly #answers = new Map<TraceEvent, TraceEvent>();
+  #lastWrite: Write | undefined;
+
+  asks(event: TraceEvent): void {
+    this.#open.set(keyOf(event), event);
+    this.#unsent.push(event);
+  }
+
+  /** A request has its response, or has failed. */
+  ends(event: TraceEvent): void {
+    const asked = this.#open.get(keyOf(event));
+    this.#open.delete(keyOf(event));
+    this.#unsent = this.#unsent.filter((one) => one !== asked);
+    if (asked !== undefined && event.body.type === 'answer') this.#answers.set(asked, event);
+  }
+
+  /** The network may split a write into several events. */
+  sends(event: TraceEvent, write: Write): void {
+    if (write === this.#lastWrite) return;
+    this.#lastWrite = write;
+    const text = headOf(write.bytes, KEPT_MAX);
+    const exchanges = this.#exchanges.get(write.connection) ?? [];
+    if (write.isServer) return this.#responds(event, exchanges, text);
+    const [, method, path] = REQUEST_LINE.exec(text) ?? [];
+    const last = exchanges.at(-1);
+    if (method !== undefined) {
+      const isSame = ({ node, incarnation, body }: TraceEvent): boolean =>
+        node === event.node && incarnation === event.incarnation && `${Reflect.get(body, 'body')} `.startsWith(`${method} ${path} `);
+      const asked = this.#unsent.find(isSame);
+      this.#unsent = this.#unsent.filter((one) => one !== asked);
+      exchanges.push({ request: text, asked });
+      this.#exchanges.set(write.connection, exchanges);
+    } else if (last !== undefined && last.response === undefined && last.request.length < KEPT_MAX) last.request += text;
+  }
+
+  handles(event: TraceEvent, { connection }: Write): void {
+    const exchange = this.#exchanges.get(connection)?.find(({ handled, responded }) => (handled ?? responded) === undefined);
+    if (exchange !== undefined) exchange.handled = event;
+  }
+
+  /** Adds to the events of each exchange what was sent in the end. */
+  describe(): void {
+    for (const { request, response, asked, handled, responded } of [...this.#exchanges.values()].flat()) {
+      const [, method = '', path = ''] = REQUEST_LINE.exec(request) ?? [];
+      const [sent, received] = [parsed(request), parsed(response ?? '')];
+      const texts = {
+        request: `${method} ${path} ${sent.body}`.trim(),
+        ...(response === undefined ? {} : { result: `${STATUS_LINE.exec(response)?.[1]} ${received.body}`.trim() }),
+      };
+      const url = [`URL ${handled?.node}${path.split('?')[0]}`];
+      for (const event of [asked, asked && this.#answers.get(asked)]) if (event !== undefined) observe(event, texts);
+      if (responded !== undefined) observe(responded, { ...texts, headers: received.headers, partner: handled?.index });
+      if (handled !== undefined)
+        observe(handled, { ...texts, headers: sent.headers, partner: asked?.index, [READING.has(method) ? 'reads' : 'writes']: url });
+    }
+  }
+
+  #responds(event: TraceEvent, exchanges: readonly Exchange[], text: string): void {
+    const begins = STATUS_LINE.test(text);
+    const exchange = begins ? exchanges.find((one) => one.response === undefined) : exchanges.findLast((one) => one.response !== undefined);
+    if (exchange === undefined || (exchange.response?.length ?? 0) >= KEPT_MAX) return;
+    exchange.response = (exchange.response ?? '') + text;
+    exchange.responded ??= event;
+  }
+}

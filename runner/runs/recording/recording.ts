@@ -1,0 +1,181 @@
+/**
+ * What a run that is recorded for a report adds to its events: their lines in the user's code, their requests, what they say in their protocol,
+ * and the data that they touch.
+ */
+import type { CallTracker } from '../../../src/core/calls.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import type { Note } from '../../../src/core/observed.js';
+import type { Micros, NodeId } from '../../../src/core/ports.js';
+import type { Scenario } from '../../../src/core/scenario.js';
+import type { StepKind } from '../../../src/core/steps.js';
+import { DISK_VERBS, toEach, type TraceEvent } from '../../../src/core/trace.js';
+import { running } from '../../../src/sim/guard/gate.js';
+import { keptBeside } from '../../../src/sim/event-sources.js';
+import type { SimulateOptions, Tracking } from '../../../src/sim/simulate-options.js';
+import { type Described, describerOf } from '../describer.js';
+import { emittingLine } from '../source-lines.js';
+import { CallOrigins, type Origin } from './call-origins.js';
+import { HttpWire } from './http-wire.js';
+import { observe } from './observe.js';
+import { RedisCommand } from './redis-command.js';
+
+/** The world does these to a process, whatever code of it ran last. */
+const WITHOUT_ORIGIN: ReadonlySet<string> = new Set(['boot', 'exit', 'stop', 'pause', 'resume', 'clock', 'connection', 'handle']);
+const ENDS: ReadonlySet<string> = new Set(['kill', 'crash', 'exit']);
+const FILE_NOTES: Readonly<Record<string, Note['kind']>> = {
+  read: 'read',
+  write: 'unsynced',
+  truncate: 'unsynced',
+  rename: 'unsynced',
+  remove: 'unsynced',
+  sync: 'sync',
+  'sync-directory': 'sync',
+};
+/** These change a directory, so a sync of their file does not make them durable. */
+const OF_NAMES: ReadonlySet<string> = new Set(['rename', 'remove', 'sync-directory']);
+const NOTES_MAX = 50_000;
+
+export class Recording implements CallTracker {
+  readonly origins = new CallOrigins();
+  /** Called with each event that has a line in the user's code. */
+  onPlaced: ((event: TraceEvent, origin: Origin) => void) | undefined;
+  /** Called before each event of the kernel, with its number. */
+  onTurn: ((turn: number) => void) | undefined;
+  readonly #http = new HttpWire();
+  readonly #down = new Set<NodeId>();
+  #last: TraceEvent | undefined;
+  #command: { readonly event: TraceEvent; readonly uses: RedisCommand } | undefined;
+  /** Those of the last event. */
+  #notes: Note[] = [];
+  #noted = 0;
+
+  begin(): void {
+    this.origins.begin();
+  }
+
+  end(): void {
+    this.origins.end();
+    this.#http.describe();
+    if (this.#last !== undefined) observe(this.#last, { awaiting: this.origins.awaiting().filter(({ node }) => !this.#down.has(node)) });
+  }
+
+  scheduled(event: object): void {
+    this.origins.scheduled(event);
+  }
+
+  runs(event: { readonly at: Micros }): void {
+    this.#command = undefined;
+    this.origins.runs(event);
+    this.onTurn?.(this.origins.turn);
+  }
+
+  writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
+    this.origins.writes(connection, isServer, bytes);
+  }
+
+  sourceOfStep(kind: StepKind, cause: number): string | undefined {
+    return this.origins.sourceOfStep(kind, cause);
+  }
+
+  usesFile(node: NodeId, operation: string, path: string): void {
+    const kind = FILE_NOTES[operation];
+    const words = `${DISK_VERBS[operation]} ${path}`;
+    const last = this.#notes.at(-1);
+    // Files are read and written in parts.
+    if (kind === undefined || (last?.words === words && last.node === node) || this.#noted >= NOTES_MAX) return;
+    const origin = this.origins.here();
+    // Packages read their own files, and a Redis host keeps its keys in one.
+    if (origin?.line === undefined || path.includes('node_modules/')) return;
+    const names = [
+      ...(operation === 'sync-directory' ? [] : [`file ${node}:${path}`]),
+      ...(OF_NAMES.has(operation) ? [`names ${node}`] : []),
+    ];
+    const access = kind === 'read' ? { reads: names } : { writes: names };
+    this.#note({ at: this.origins.now, node, kind, words, source: origin.line, within: origin.request, ...access });
+  }
+
+  usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void {
+    if (typeof use === 'string') return this.#command?.uses.uses(key, use === 'write');
+    const [at, node] = [this.origins.now - use.expiredMicros, running()?.node ?? ''];
+    this.#note({ at, node, kind: 'expiry', words: `the key ${key} expires`, writes: [`key ${key}`] });
+  }
+
+  ranCommand(words: readonly string[], reply: string, isInner: boolean): void {
+    if (isInner) return this.#command?.uses.ranInside(words);
+    if (this.#command !== undefined) observe(this.#command.event, this.#command.uses.ended(words, reply));
+    this.#command = undefined;
+  }
+
+  record(event: TraceEvent): void {
+    const { node, body } = event;
+    [this.#last, this.#notes] = [event, []];
+    if (node === '' || body.type === 'deliver') return;
+    if (body.type === 'send') return this.#recordSend(event);
+    if (body.type === 'kill' || body.type === 'pause')
+      observe(event, { awaiting: this.origins.awaiting().filter((one) => one.node === node) });
+    this.#recordSource(event);
+    // The code of a killed process goes on to its next `await`, so a start forgets once more.
+    if (ENDS.has(body.type) || body.type === 'boot') this.origins.forget(node);
+    if (ENDS.has(body.type)) this.#down.add(node);
+    if (body.type === 'boot') this.#down.delete(node);
+    if (body.type === 'request') this.#http.asks(event);
+    if (body.type === 'answer' || body.type === 'request.failed') this.#http.ends(event);
+  }
+
+  #recordSend(event: TraceEvent): void {
+    const write = 'port' in event.body ? this.origins.lastWrite : undefined;
+    if (write === undefined) return;
+    this.origins.sent.set(event.index, write);
+    this.#http.sends(event, write);
+    this.#place(event, write.origin?.line, write.origin);
+  }
+
+  #recordSource(event: TraceEvent): void {
+    const { node, body, index } = event;
+    const { origins } = this;
+    const kept = keptBeside(body);
+    if (kept.observed !== undefined) observe(event, kept.observed());
+    // The cause of a statement or a command is the write that brought it, or an earlier event that this write caused.
+    const arrived = origins.sent.get(kept.sent ?? event.cause);
+    if (arrived !== undefined) origins.sent.set(index, arrived);
+    const isCommand = body.type === 'handle' && kept.observed === undefined && arrived !== undefined && !origins.isParsingHttp;
+    if (isCommand) {
+      this.#command = { event, uses: new RedisCommand() };
+      // This stays if the server dies before it has a reply.
+      observe(event, this.#command.uses.ended(String(Reflect.get(body, 'body')).split(' '), 'no reply'));
+    }
+    if (isCommand || kept.observed !== undefined) return this.#place(event, arrived?.origin?.line, arrived?.origin);
+    const origin = WITHOUT_ORIGIN.has(body.type) ? undefined : origins.here();
+    this.#place(event, kept.source ?? emittingLine(event) ?? (body.type === 'fault' ? undefined : origin?.line), origin);
+    if (body.type !== 'handle') return;
+    if (arrived !== undefined && origins.isParsingHttp) this.#http.handles(event, arrived);
+    origins.handles(node, index);
+  }
+
+  #place(event: TraceEvent, line: string | undefined, origin: Origin | undefined): void {
+    if (line !== undefined) event.source = line;
+    if (origin?.request !== undefined) event.within = origin.request;
+    if (origin !== undefined) this.onPlaced?.(event, origin);
+  }
+
+  #note(note: Note): void {
+    if (this.#last === undefined || this.#noted++ >= NOTES_MAX) return;
+    if (this.#notes.push(note) === 1) observe(this.#last, { notes: this.#notes });
+  }
+}
+
+function recordPlainly(event: TraceEvent): void {
+  const { node, body } = event;
+  const line = node === '' || body.type === 'deliver' || body.type === 'send' ? undefined : emittingLine(event);
+  if (line !== undefined) event.source = line;
+}
+
+/** Options for one run. Only scenarios that run Node programs have a `Recording`. */
+export function recordingOf(
+  scenario: Described & Pick<Scenario, 'environment'>,
+  { events }: Pick<Catalogue, 'events'> = {},
+): Required<Pick<SimulateOptions, 'recorder'>> & Tracking & { readonly calls?: Recording } {
+  const calls = scenario.environment === undefined ? undefined : new Recording();
+  const record = calls === undefined ? recordPlainly : (event: TraceEvent): void => calls.record(event);
+  return { recorder: toEach([describerOf(scenario, events), record]), ...(calls && { calls }) };
+}

@@ -1,0 +1,42 @@
+/** What a recorded run knows about an event besides its body: what it says in its protocol, and which data it touches. Neither hashed nor stored. */
+import type { Micros, NodeId } from './ports.js';
+
+/** Names of data, such as `table accounts`, `key limit:ann` or `file bank:deposits`. */
+export interface Access {
+  readonly reads?: readonly string[];
+  readonly writes?: readonly string[];
+}
+
+/** Something that is no event of the trace: an operation on a file, or the expiry of a key. */
+export interface Note extends Access {
+  readonly at: Micros;
+  readonly node: NodeId;
+  /** `unsynced` changes a file or a name, and `sync` makes the changes of the same data durable. */
+  readonly kind: 'read' | 'unsynced' | 'sync' | 'expiry';
+  readonly words: string;
+  readonly source?: string | undefined;
+  readonly within?: number | undefined;
+}
+
+/** The user's code awaits a promise. */
+export interface Awaiting {
+  readonly node: NodeId;
+  readonly source: string;
+  readonly sinceMicros: Micros;
+  readonly within?: number | undefined;
+}
+
+export interface Observed extends Access {
+  /** The request, statement or command, such as `POST /transfer {"amount":1}`. */
+  readonly request?: string;
+  /** Its response, such as `500 {"error":"locked"}`. */
+  readonly result?: string;
+  /** Of the request and the response, with credentials masked. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** For an HTTP `handle` event, the index of the client's `request` event. For the `send` of a response, that of its `handle` event. */
+  readonly partner?: number | undefined;
+  /** What happened after this event and before the next one. */
+  readonly notes?: readonly Note[];
+  /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */
+  readonly awaiting?: readonly Awaiting[];
+}
