@@ -3,6 +3,7 @@ import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
 import type tls from 'node:tls';
+import { promisify } from 'node:util';
 import { Attached } from '../core/attached.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { NOT_PROVIDED } from '../sim/guard.js';
@@ -18,8 +19,8 @@ import { FIGURES } from './process/machine-figures.js';
 import { peerOf } from './net/addresses.js';
 import { Dns } from './net/names.js';
 import { listen } from './net/servers.js';
-import { secureConnect, simulateTls } from './net/tls.js';
-import { connectHttp2, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
+import { secureConnect, simulateTls, wrapSecurely } from './net/tls.js';
+import { connectHttp2, connectHttp2Promised, createHttp2Server, isHttp2Server, performServerHandshake } from './http/http2.js';
 import { runProgram } from './program.js';
 import { refusalOf, refuse } from './refusals.js';
 import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSocketTimeout } from './net/sockets.js';
@@ -153,6 +154,7 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   ...each(['tls.createServer', 'https.createServer'], (own, call) => simulateTls(original(own, call) as tls.Server)),
   ...each(['http2.createServer', 'http2.createSecureServer'], createHttp2Server),
   'http2.connect': connectHttp2,
+  [`http2.connect.${String(promisify.custom)}`]: (_own, { args }) => connectHttp2Promised(args),
   'http2.performServerHandshake': performServerHandshake,
   ...Object.fromEntries(
     (Object.entries(CONNECT_DEFAULTS) as [keyof ConnectDefaults, string][]).flatMap(([option, name]): [string, Provided][] => [
@@ -172,6 +174,7 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
       ({ process }, call) => make(call, (what) => refuse(process, what)),
     ]),
   ),
+  'tls.TLSSocket': (_own, call) => wrapSecurely(call),
   'tls.connect': (_own, { args }) => secureConnect(args),
   'http.request': request(({ http: agent }) => agent),
   'http.get': request(({ http: agent }) => agent),

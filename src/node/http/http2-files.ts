@@ -1,11 +1,11 @@
 /** `respondWithFile` and `respondWithFD` of http2, from the simulated disk. Node's own methods read real files in native code. */
 import type fs from 'node:fs';
 import http2 from 'node:http2';
-import { pipeline } from 'node:stream';
 import { override } from '../net/internals.js';
 
 type Options = http2.ServerStreamFileResponseOptionsWithError;
 
+const { NGHTTP2_INTERNAL_ERROR } = http2.constants;
 const NO_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
 
 const errorWith = (code: string, message: string): Error => Object.assign(new Error(message), { code });
@@ -18,8 +18,7 @@ export function sendFilesFrom(files: () => typeof fs, stream: http2.ServerHttp2S
     if (NO_BODY.has(status)) throw errorWith('ERR_HTTP2_PAYLOAD_FORBIDDEN', `Responses with ${status} status must not have a payload`);
     const isPath = typeof file !== 'number';
     const fail = (error: Error): void => void (options.onError === undefined ? stream.destroy(error) : options.onError(error));
-    const described = (error: Error | null, stats: fs.Stats): void => {
-      if (error !== null) return fail(error);
+    const described = (fd: number, stats: fs.Stats): void => {
       if (stats.isDirectory()) return fail(errorWith('ERR_HTTP2_SEND_FILE', 'Directories cannot be sent'));
       const headers = { ...given };
       const range = { offset: options.offset ?? 0, length: options.length ?? -1 };
@@ -29,12 +28,18 @@ export function sendFilesFrom(files: () => typeof fs, stream: http2.ServerHttp2S
       const length = range.length < 0 ? left : Math.min(left, range.length);
       stream.respond(isPath ? { ...headers, 'content-length': length } : headers, { waitForTrailers: options.waitForTrailers === true });
       if (length === 0 || stream.writableEnded) return void stream.end();
-      const part = { start: range.offset, end: range.offset + length - 1 };
-      const content = isPath ? files().createReadStream(file, part) : files().createReadStream('', { ...part, fd: file, autoClose: false });
-      pipeline(content, stream, () => undefined);
+      const content = files().createReadStream('', { fd, start: range.offset, end: range.offset + length - 1, autoClose: false });
+      content.on('error', () => stream.close(NGHTTP2_INTERNAL_ERROR)).pipe(stream);
     };
-    if (isPath) files().stat(file, described);
-    else files().fstat(file, described);
+    if (!isPath)
+      return files().fstat(file, (error, stats) => (error === null ? described(file, stats) : stream.close(NGHTTP2_INTERNAL_ERROR)));
+    files().open(file, 'r', (error, fd) => {
+      if (error !== null) return fail(error);
+      const close = (): void => files().close(fd, () => undefined);
+      if (stream.destroyed) return close();
+      stream.once('close', close);
+      files().fstat(fd, (failure, stats) => (failure === null ? described(fd, stats) : fail(failure)));
+    });
   };
   override(stream, 'respondWithFile', send);
   override(stream, 'respondWithFD', (fd: number | { readonly fd: number }, headers?: http2.OutgoingHttpHeaders, options?: Options) =>

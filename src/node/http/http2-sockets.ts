@@ -3,6 +3,7 @@ import type net from 'node:net';
 import { binding, errorNumber, inside, keyOf, override } from '../net/internals.js';
 import { handleOf, SocketHandle } from '../net/socket-handle.js';
 import { NEW_HANDLE } from '../net/sockets.js';
+import { withTicksBetweenFrames } from './http2-turns.js';
 
 interface JsStream {
   onread: unknown;
@@ -38,7 +39,7 @@ export function makeNative<Socket extends object>(given: Socket): Socket {
       return 0;
     },
   });
-  handle.consumer = { data: (bytes) => native.readBuffer(bytes), ended: () => native.emitEOF() };
+  handle.consumer = { data: (bytes) => withTicksBetweenFrames(() => native.readBuffer(bytes)), ended: () => native.emitEOF() };
   inside(socket)._handle = native;
   socket.once(NEW_HANDLE, () => makeNative(socket));
   return given;

@@ -10,6 +10,7 @@ import { enableWithoutPromises, excuse } from '../../sim/guard/escapes.js';
 import { running, unguarded } from '../../sim/guard/gate.js';
 import { keyOf, override } from '../net/internals.js';
 import { afterRun } from '../previous-run.js';
+import { type InPlaceDrain, inPlaceDrain } from '../../sim/drain.js';
 
 const PING_BYTES = 8;
 
@@ -82,6 +83,22 @@ const natives = new Attached<object, Natives>();
 /** By async id, for the current run. */
 const owners = new Map<number, Natives>();
 
+/** Defined while native code parses what has arrived. `depth` counts its calls into JavaScript that are running. */
+let reading: { depth: number; readonly drain: InPlaceDrain | undefined } | undefined;
+
+/**
+ * Node runs ticks and microtasks after each frame that it reports, so a program sees `response` before the stream ends. It leaves that out if the
+ * bytes come from JavaScript, as they do here.
+ */
+export function withTicksBetweenFrames(read: () => void): void {
+  reading = { depth: 0, drain: inPlaceDrain() };
+  try {
+    read();
+  } finally {
+    reading = undefined;
+  }
+}
+
 const hook = createHook({
   init(id: number, kind: string, _trigger: number, resource: object) {
     if (!(kind.startsWith('HTTP2') || kind === 'WRITEWRAP' || kind === 'SHUTDOWNWRAP' || kind === 'JSSTREAM')) return;
@@ -91,13 +108,23 @@ const hook = createHook({
     owners.set(id, owner);
     if (kind !== 'JSSTREAM') owner.add(kind, resource);
   },
-  before: (id: number) => owners.get(id)?.enter?.(),
+  before(id: number) {
+    const owner = owners.get(id);
+    owner?.enter?.();
+    if (owner !== undefined && reading !== undefined) reading.depth++;
+  },
+  after(id: number) {
+    if (reading === undefined || !owners.has(id)) return;
+    if (reading.depth === 1) reading.drain?.();
+    reading.depth--;
+  },
   trackPromises: false,
 } as Parameters<typeof createHook>[0]);
 
 function stopWatching(): void {
   hook.disable();
   owners.clear();
+  reading = undefined;
 }
 
 /** Call it before the process makes a session. */

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { certificate, testBothWays } from '../fixtures/both-ways.js';
 import { codeOf, resultOf } from '../fixtures/result-of.js';
@@ -90,8 +91,8 @@ testBothWays({
     const server = http2.createServer();
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;
-    await once(server.close(), 'close');
-    return codeOf(once(http2.connect(`http://127.0.0.1:${port}`), 'connect'));
+    await new Promise((resolve) => server.close(resolve));
+    return codeOf(promisify(http2.connect)(`http://127.0.0.1:${port}`));
   },
 });
 

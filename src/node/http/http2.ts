@@ -1,7 +1,7 @@
 /** Node's own http2 between simulated hosts: its sockets, its `date` header, and the events of its requests. */
 import { errorMonitor } from 'node:events';
 import type fs from 'node:fs';
-import type http2 from 'node:http2';
+import http2 from 'node:http2';
 import net from 'node:net';
 import tls from 'node:tls';
 import { Attached } from '../../core/attached.js';
@@ -139,3 +139,12 @@ export function connectHttp2({ process, log }: Http2Host, { original, receiver, 
   logRequests(log, session, url.host ?? url.hostname ?? 'localhost');
   return session;
 }
+
+/** `util.promisify(http2.connect)`. Node's own version would not pass the guard. */
+export const connectHttp2Promised = ([authority, options]: readonly unknown[]): Promise<http2.ClientHttp2Session> =>
+  new Promise((resolve, reject) => {
+    const session = http2.connect(authority as string, options as object | undefined, () =>
+      resolve(session.removeListener('error', reject)),
+    );
+    session.once('error', reject);
+  });

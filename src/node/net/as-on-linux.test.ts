@@ -9,13 +9,11 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import { expect, test } from 'vitest';
-import { draw } from '../../../runner/cases/draw.js';
-import { prepareHere, runHere } from '../../../runner/testing/run-here.js';
+import { programs, recorded } from '../../../runner/fixtures/recorded.js';
+import { redis } from '../../servers/redis/server.js';
 import type { SimulationOptions } from '../../simulation/sim.js';
 import { certificate, testBothWays } from '../fixtures/both-ways.js';
 import { codeOf, resultOf } from '../fixtures/result-of.js';
-import { simulation } from '../simulation.js';
-import { faults } from '../../../faults/index.js';
 
 const HOST = '127.0.0.1';
 /** Longer than anything takes on a loopback interface. */
@@ -165,6 +163,20 @@ testBothWays({
       return seen;
     });
   },
+  'TLS begins in the middle of a connection': () => {
+    const server = net.createServer((plain) => {
+      plain.write('!');
+      const socket = new tls.TLSSocket(plain, { isServer: true, ...identity });
+      socket.once('secure', () => socket.pipe(socket));
+    });
+    return withPort(server, async (port) => {
+      let clear = '';
+      const socket = net.connect(port, HOST).on('data', (part) => (clear += String(part)));
+      await once(socket, 'data');
+      const secure = tls.connect({ socket, rejectUnauthorized: false }, () => secure.end('secret'));
+      return [await text(secure), clear];
+    });
+  },
   'TLS agrees on a protocol and a name': () => {
     const server = tls.createServer({ ...identity, ALPNProtocols: ['b', 'a'] });
     return withPort(server, async (port) => {
@@ -253,16 +265,25 @@ test('a new connection does not wait for the retransmission of an old one', asyn
   expect(await afterSilence(14_000, act)).toBe('no error after 15 s');
 });
 
-test('a run that ends with a waiting request names its connection', async () => {
-  const scenario = simulation('stuck', async (sim) => {
-    await sim.host('server', () => void net.createServer().listen(80)).listening();
-    await sim.host('client', () => fetch('http://server/')).finished;
+test('a run that ends with waiting requests names their connections and lines', async () => {
+  const file = programs({
+    'web.js': `\n fetch('http://server/');`,
+    'cache.js': `const client = new (require('ioredis'))({ host: 'redis' });
+      setTimeout(async () => {
+        await client.get('a');
+      }, 2_000);`,
   });
-  await prepareHere(scenario);
-  const { run } = await runHere(draw(1, scenario, { faults }), { scenario, faults });
-  expect([run.verdict, run.waiting]).toEqual([
-    'liveness',
-    [expect.stringMatching(/^client has waited \d+ s for server:80, and it has sent nothing; /)],
+  const { run } = await recorded(async (sim) => {
+    sim.host('server', () => void net.createServer().listen(80));
+    sim.host('redis', redis());
+    const clients = ['web', 'cache'].map((name) => sim.host(name, file(`${name}.js`)).finished);
+    await sim.sleep(1_000);
+    sim.partition('cache', 'redis');
+    await Promise.all(clients);
+  });
+  expect(run.waiting).toEqual([
+    expect.stringMatching(/^web has waited \d+ s for server:80, and it has sent nothing; .*web.js:2$/),
+    expect.stringMatching(/^cache has waited \d+ s for redis:6379, and the network loses what is sent to it; .*cache.js:3$/),
   ]);
 });
 

@@ -7,6 +7,8 @@ import tls from 'node:tls';
 import type { TlsHello } from '../../core/tcp.js';
 import { changedInNode, normalized, symbolOf } from './internals.js';
 import { handleOf } from './socket-handle.js';
+import type { Call } from '../../core/ambient.js';
+import { NOT_PROVIDED } from '../../sim/guard.js';
 
 const SUITE = { name: 'TLS_AES_256_GCM_SHA384', standardName: 'TLS_AES_256_GCM_SHA384', version: 'TLSv1.3' } as const;
 const HTTP2_PREFACE = 'PRI * HTTP/2.0';
@@ -49,6 +51,23 @@ function makeSecure(socket: net.Socket): tls.TLSSocket {
   }) as unknown as tls.TLSSocket;
 }
 
+/** Whatever read from a socket before TLS gets nothing more, as when Node wraps it. */
+function takenOver(socket: net.Socket): net.Socket {
+  socket.unpipe().removeAllListeners('data').removeAllListeners('readable');
+  // A later listener for `data` lets it flow again.
+  return Object.assign(socket, { readableFlowing: null });
+}
+
+/** `new tls.TLSSocket(socket)`, with which protocols such as SMTP begin TLS in the middle of a connection. */
+export function wrapSecurely({ args: [given], newTarget, original }: Call): unknown {
+  if (newTarget !== original || !(given instanceof net.Socket) || handleOf(given) === undefined) return NOT_PROVIDED;
+  const socket = makeSecure(takenOver(given));
+  globalThis.process.nextTick(() =>
+    Object.assign(socket, { authorized: true, _secureEstablished: true, alpnProtocol: false }).emit('secure'),
+  );
+  return socket;
+}
+
 /** Node takes a list, or bytes with the length of each name before it. */
 function protocolsOf(given: unknown): readonly string[] {
   if (Array.isArray(given)) return given.map(String);
@@ -70,7 +89,7 @@ interface ConnectOptions extends tls.ConnectionOptions {
 export function secureConnect(args: readonly unknown[]): net.Socket {
   const [first, callback] = normalized<ConnectOptions>(args);
   const options: ConnectOptions = { ...first, ...(args.slice(1, 3).find((one) => typeof one === 'object') as object | undefined) };
-  const socket = makeSecure(options.socket ?? net.connect(options as net.NetConnectOpts));
+  const socket = makeSecure(options.socket === undefined ? net.connect(options as net.NetConnectOpts) : takenOver(options.socket));
   const { servername, host, port, path } = options;
   const protocols = protocolsOf(options.ALPNProtocols);
   const cutOff = (): void => {
@@ -88,6 +107,7 @@ export function secureConnect(args: readonly unknown[]): net.Socket {
     });
     socket.removeListener('end', cutOff);
     socket.emit('secureConnect');
+    socket.emit('secure');
   };
   const begin = (): void => {
     const handle = handleOf(socket);

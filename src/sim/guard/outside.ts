@@ -213,6 +213,7 @@ export const outsideSections: readonly Section[] = [
   rules('http.OutgoingMessage.prototype', () => classPrototype('http', 'OutgoingMessage'), {
     _storeHeader: provided('http.OutgoingMessage._storeHeader'),
   }),
+  rules('tls', () => builtin('tls'), { TLSSocket: provided('tls.TLSSocket') }),
   rules('http', () => builtin('http'), { globalAgent: provided('http.globalAgent', true) }),
   rules('https', () => builtin('https'), { globalAgent: provided('https.globalAgent', true) }),
   methods('dgram', 'Socket', ['bind', 'connect', 'send'], NETWORK),

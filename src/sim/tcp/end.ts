@@ -254,6 +254,11 @@ export class End implements TcpConnection, OutboxOwner, Probed {
     this.#tcp.link.carry({ from: this.local.node, to: this.remote.node, bytes: 0, arrived, dropped: () => undefined });
   }
 
+  giveUp(): void {
+    this.#abort();
+    this.#report('timeout');
+  }
+
   /** A packet from the machine of the peer that is not sent again. */
   #respond(arrived: () => void): void {
     this.#tcp.link.carry({ from: this.remote.node, to: this.local.node, bytes: 0, arrived, dropped: () => undefined });

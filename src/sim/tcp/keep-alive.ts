@@ -8,7 +8,8 @@ export interface Probed {
   /** While data waits to be sent or acknowledged, retransmission watches the connection instead. */
   isSending(): boolean;
   probe(): void;
-  timedOut(): void;
+  /** No probe got a response. */
+  giveUp(): void;
 }
 
 export class KeepAliveTimer {
@@ -43,7 +44,7 @@ export class KeepAliveTimer {
       const { idleMicros, intervalMicros, probes } = settings;
       const left = this.#end.isSending() ? idleMicros : this.#heardAt + idleMicros - this.#wire.host.now();
       if (left > 0) return this.#look(settings, left);
-      if (this.#unanswered++ >= probes) return this.#end.timedOut();
+      if (this.#unanswered++ >= probes) return this.#end.giveUp();
       this.#look(settings, intervalMicros);
       this.#end.probe();
     });

@@ -280,6 +280,18 @@ describe('a peer', () => {
     expect(ear.events).toEqual(['connected', 'reset']);
   });
 
+  it('learns after a partition that keep-alive has given the connection up', async () => {
+    const { kernel, network, boot } = worldOf();
+    const { ears } = listen(boot('server'));
+    const connection = boot('client').stack.connect(FROM, at(80), new Ear());
+    await kernel.run();
+    connection.keepAlive({ idleMicros: 1_000_000, intervalMicros: 1_000_000, probes: 10 });
+    network.links.change('client', 'server', { isCut: true });
+    kernel.after(20_000_000, undefined, 'heal', () => network.links.changeAll({ isCut: false }));
+    await kernel.run();
+    expect(ears[0]?.events).toEqual(['reset']);
+  });
+
   it('times out behind a partition', async () => {
     const world = worldOf();
     const server = world.boot('server');

@@ -118,7 +118,7 @@ export class SimTcp implements Stacks {
       .sort((one, other) => one.since - other.since)
       .slice(0, WAITS_SHOWN)
       .map(({ end: { owner, remote, silence }, since, line }) => {
-        const remedy = line === undefined ? 'the request has no timeout that ends the wait' : `no timeout ends the wait of ${line}`;
+        const remedy = `no timeout has ended the request${line === undefined ? '' : ` of ${line}`}`;
         return `${owner.node} has waited ${Math.floor((now - since) / 1_000_000)} s for ${remote.node}:${remote.port}, and ${silence}; ${remedy}`;
       });
   }
