@@ -10,6 +10,8 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
     "only programs of Node can be started, with fork, spawn, execFile or exec, and without a shell's syntax; replace the module that calls it with the option 'modules'",
   ],
   [/^the flag /, "leave it out of the option 'execArgv' or the arguments"],
+  [/^a child process of another/, "leave out the options 'uid' and 'gid'"],
+  [/^Worker\./, 'figures of the real engine differ between runs; leave the call out in tests'],
   [/^send of a socket/, 'let each worker of node:cluster listen on the port itself'],
   [/ in the option stdio$/, "use 'pipe', 'inherit' or 'ignore' for the three standard streams, and 'ipc' for messages"],
   [/^the signal /, 'pause the host with its handle instead'],

@@ -2,7 +2,7 @@
 import nodes from 'node:child_process';
 import { promisify } from 'node:util';
 import { pathOf } from '../fs/arguments.js';
-import { wrongValue } from '../fs/errors.js';
+import { stateError } from '../fs/errors.js';
 import { NODE_PATH } from '../process/own-process.js';
 import { refusalOf } from '../refusals.js';
 import { type ChildOptions, ChildProcess } from './child.js';
@@ -48,7 +48,7 @@ export function forked(
   const { stdio: given = options.silent === true ? 'pipe' : 'inherit' } = options;
   const stdio = typeof given === 'string' ? [given, given, given, 'ipc'] : given;
   if (!stdio.includes('ipc')) {
-    throw Object.assign(wrongValue('options.stdio', stdio, "must have an entry 'ipc'"), { code: 'ERR_CHILD_PROCESS_IPC_REQUIRED' });
+    throw stateError('ERR_CHILD_PROCESS_IPC_REQUIRED', "Forked processes must have an IPC channel, missing value 'ipc' in options.stdio");
   }
   const isEval = (word: string | undefined): boolean => word === '-e' || word === '--eval';
   const inherited = own.object.execArgv.filter((word, index, all) => !isEval(word) && !isEval(all[index - 1]));

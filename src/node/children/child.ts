@@ -5,6 +5,7 @@ import { posix } from 'node:path';
 import { Writable } from 'node:stream';
 import { inspect } from 'node:util';
 import type { ChildKind } from '../../core/environment.js';
+import { USER } from '../../sim/disk/attributes.js';
 import { pathOf } from '../fs/arguments.js';
 import { AbortError } from '../fs/errors.js';
 import { NODE_PATH, type OwnProcess, signalNamed } from '../process/own-process.js';
@@ -21,6 +22,8 @@ export interface ChildOptions {
   readonly stdio?: string | readonly unknown[] | undefined;
   readonly serialization?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  readonly uid?: number | undefined;
+  readonly gid?: number | undefined;
   readonly timeout?: number | undefined;
   readonly killSignal?: string | number | undefined;
 }
@@ -65,7 +68,7 @@ function stdioOf({ running, object }: OwnProcess, given: readonly unknown[]): re
 }
 
 /** An error that ends a child is a matter of its parent, as in Node. The run says so, since it may be the bug that a test looks for. */
-export function noteFailure({ running }: OwnProcess, error: unknown): void {
+function noteFailure({ running }: OwnProcess, error: unknown): void {
   const what = error instanceof Error ? `${error.name}: ${error.message.split('\n')[0]}` : inspect(error);
   running.caveat({
     id: `child-failed/${running.platform.node}`,
@@ -103,6 +106,7 @@ export class ChildProcess extends EventEmitter {
     const given = typeof options.stdio === 'string' ? Array<string>(3).fill(options.stdio) : (options.stdio ?? []);
     const [stdin, stdout, stderr] = stdioOf(own, given);
     const directory = posix.resolve(launch.surroundings.directory, pathOf(options.cwd ?? '.', 'options.cwd'));
+    if ((options.uid ?? USER) !== USER || (options.gid ?? USER) !== USER) throw refusalOf(running, 'a child process of another user');
     const commandLine = commandLineOf(running, words);
     const [script, args] = scriptOf(commandLine, directory) ?? [];
     if (script === undefined || args === undefined) throw refusalOf(running, 'node without a script');

@@ -97,6 +97,8 @@ test.each([
   ["require('child_process').execSync('node child.cjs')", 'child_process.execSync', 'with fork, spawn, execFile or exec'],
   ["fork('./child.cjs', { execArgv: ['--frozen-intrinsics'] })", 'the flag --frozen-intrinsics of node', 'leave it out'],
   ["fork('./child.cjs').send('take', new (require('net').Socket)())", 'send of a socket', 'node:cluster'],
+  ["fork('./child.cjs', { uid: 0 })", 'a child process of another user', "leave out the options 'uid'"],
+  ["new Worker('./child.cjs').getHeapSnapshot()", 'Worker.getHeapSnapshot', 'leave the call out'],
   ['Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)', 'Atomics.wait', 'use Atomics.waitAsync'],
   [
     "const workerData = new Int32Array(new SharedArrayBuffer(4)); new Worker('./child.cjs', { workerData }); Atomics.wait(workerData, 0, 0, 500)",

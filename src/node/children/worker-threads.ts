@@ -8,7 +8,7 @@ import { pathOf } from '../fs/arguments.js';
 import { typeError, wrongType } from '../fs/errors.js';
 import type { OwnProcess } from '../process/own-process.js';
 import { Input } from '../process/standard-streams.js';
-import { refusalOf } from '../refusals.js';
+import { refuse } from '../refusals.js';
 import { pipeTo, sinkTo } from './child.js';
 import { commandLineOf } from './command-line.js';
 import { type Family, Hold, Line, type Script } from './family.js';
@@ -41,9 +41,11 @@ interface Thread {
 /** By default, idle workers of piscina and tinypool block in `Atomics.wait`. With this they wait for a message instead. */
 const WITHOUT_BLOCKING = { PISCINA_DISABLE_ATOMICS: '1' } as const;
 
+const MEASUREMENTS = ['cpuUsage', 'getHeapSnapshot', 'getHeapStatistics', 'startCpuProfile', 'startHeapProfile'] as const;
+
 function mainOf({ running, launch }: OwnProcess, given: unknown, isCode: boolean): Script['main'] {
   if (isCode) return { source: String(given), name: '[worker eval]' };
-  if (given instanceof URL && given.protocol === 'data:') throw refusalOf(running, 'import of a data URL');
+  if (given instanceof URL && given.protocol === 'data:') refuse(running, 'import of a data URL');
   const path = pathOf(given, 'filename');
   if (/^\.{0,2}\//.test(path)) return { path: posix.resolve(launch.surroundings.directory, path) };
   const message = `The worker script or module filename must be an absolute path or a relative path starting with './' or '../'. Received "${path}"`;
@@ -76,6 +78,9 @@ class SimulatedWorker extends EventEmitter {
     this.resourceLimits = resourceLimits;
     this.stdin = options.stdin === true ? pipeTo(() => this.#thread.launch.stdin, down) : null;
     [this.stdout, this.stderr] = [new Input(running).unref(), new Input(running).unref()];
+    const refused = (name: string) => (): never => refuse(running, `Worker.${name}`);
+    const performance = { eventLoopUtilization: refused('performance.eventLoopUtilization') };
+    Object.assign(this, Object.fromEntries(MEASUREMENTS.map((name) => [name, refused(name)])), { performance });
     const failures: unknown[] = [];
     this.#thread = family.start(
       'thread',

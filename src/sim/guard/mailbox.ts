@@ -5,6 +5,9 @@ import { running } from './gate.js';
 /** Most items that wait. */
 const ITEMS_MAX = 1_000_000;
 
+/** Items that a thread posts to itself take no time at first. Later ones do, so that a loop of messages lets timers fire. */
+const FREE_ITEMS = 1_000;
+
 interface Receiver<T> {
   readonly ambient: Ambient;
   readonly receive: (item: T) => void;
@@ -14,6 +17,7 @@ export class Mailbox<T> {
   /** With the sender's monotonic time, which is ahead of the receiver's while the sender computes. */
   #items: { readonly item: T; readonly sentAt: number }[] = [];
   #taken = 0;
+  #posted = 0;
   #receiver: Receiver<T> | undefined;
 
   post(item: T): void {
@@ -57,6 +61,7 @@ export class Mailbox<T> {
       const item = this.#receiver === receiver ? this.take() : undefined;
       if (item !== undefined) receiver?.receive(item);
     };
-    receiver?.ambient.after(micros, deliver, running() === receiver.ambient && micros === 0 ? undefined : 'pipe');
+    const isFree = ++this.#posted <= FREE_ITEMS && micros === 0 && running() === receiver?.ambient;
+    receiver?.ambient.after(micros, deliver, isFree ? undefined : 'pipe');
   }
 }
