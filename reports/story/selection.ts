@@ -119,6 +119,8 @@ export class Selection {
       inFlight: inFlightAt(index, strike.host === '' ? undefined : strike.host, happenings, this.bars),
     });
     const hits: Hit[] = [];
+    // A shrunk case has only faults that matter.
+    const areFew = this.#all.filter(({ kind }) => kind === 'fault').length <= 2;
     const struck = new Set<Happening | undefined>();
     for (const strike of this.#all.filter(({ kind }) => kind === 'strike')) {
       const cause = happenings.at(strike.event.cause);
@@ -130,7 +132,7 @@ export class Selection {
       hits.push(hitOf(label !== undefined && cause?.host === strike.host ? cause : strike, strike));
     }
     for (const fault of this.#all.filter((one) => one.kind === 'fault' && !struck.has(one))) {
-      if (!(needed?.includes(labelOf(fault) ?? '') ?? fault.host !== '')) continue;
+      if (!(needed?.includes(labelOf(fault) ?? '') ?? (fault.host !== '' || areFew))) continue;
       hits.push(hitOf(fault, fault, fault.host === '' && needed?.length === 1 ? Math.max(partsAt ?? 0, fault.index) : fault.index));
     }
     return hits.sort((a, b) => a.line.index - b.line.index).slice(-STRIKES_MAX);
