@@ -295,6 +295,11 @@ export class Selection {
     this.#weigh(this.#all.filter(({ kind, host }) => kind === 'other' && host !== '').slice(-PARTS_MAX), WEIGHT.context);
     if (this.loops === undefined) return;
     const working = this.#working();
+    const waits = new Map((this.happenings.trace.at(-1)?.observed?.awaiting ?? []).toReversed().map((one) => [one.node, one.sinceMicros]));
+    for (const [node, sinceMicros] of [...waits].slice(0, STRIKES_MAX)) {
+      const sent = working.filter((one) => one.at >= sinceMicros && one.peer === node && dataOf(one).length > 0);
+      this.#weigh(sent.slice(-LATEST_MAX), WEIGHT.progress);
+    }
     this.#weigh(
       lostSubscriptions(this.#all).map(({ subscribed }) => subscribed),
       WEIGHT.progress,
