@@ -12,7 +12,7 @@ export const clockFor = (lastMicros: number): ((micros: number) => string) =>
 export const hostName = (host: string): string => (host === '' ? 'world' : host);
 
 /** The words of a line, with the request that it belongs to. */
-export const wordsOf = ({ words, request, opens }: StoryLine): string =>
+const wordsOf = ({ words, request, opens }: StoryLine): string =>
   request === undefined ? words : opens === true ? `request ${request}: ${words}` : `  [${request}] ${words}`;
 
 /** @param isNumbered whether lines end with the index of their event, which `--at` takes. */

@@ -35,7 +35,7 @@ export function nameOf({ id, params, before }: FaultDraw): string {
 }
 
 /** The labels of the others. */
-export const allBut = (kept: readonly FaultDraw[], run: Run): readonly string[] =>
+const allBut = (kept: readonly FaultDraw[], run: Run): readonly string[] =>
   run.case.faults.filter((fault) => !kept.includes(fault)).map(({ label }) => label);
 
 /** Undefined if there was no time to leave any fault out. */
