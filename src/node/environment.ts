@@ -138,7 +138,7 @@ const fetched: Provided = async ({ web, log }, { args }) => {
 const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(Object.entries(FIGURES).map(([api, figure]): [string, Provided] => [api, ({ process }) => figure(process)])),
   'net.Socket.connect': (own, call) => connect(own, call, own.connectDefaults),
-  'net.Socket.setTimeout': (_own, { receiver, args }) => setSocketTimeout(receiver as net.Socket, args),
+  'net.Socket.setTimeout': (_own, call) => setSocketTimeout(call),
   'net.Server.listen': (own, call) => listen(own, call, () => serves(own, call.receiver as net.Server)),
   ...each(
     [

@@ -142,6 +142,10 @@ testBothWays({
       return codeOf(once(socket, 'close'));
     });
   },
+  'a wrong callback of setTimeout is rejected': async () => {
+    const socket = new net.Socket().setTimeout(1_000);
+    return codeOf(sleep(0).then(() => socket.setTimeout(1, 'late' as never))).finally(() => socket.destroy());
+  },
   'a full server drops connections': () => {
     const server = Object.assign(net.createServer(), { maxConnections: 1 });
     return withPort(server, async (port) => {

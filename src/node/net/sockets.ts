@@ -55,11 +55,13 @@ export function connect(host: SocketHost, call: Call, defaults: ConnectDefaults)
 export const NEW_HANDLE = 'kelpie-dst.handle';
 
 /** The timer of a socket is simulated. Node's own one is not, whatever the global functions do. */
-export function setSocketTimeout(socket: net.Socket, args: readonly unknown[]): unknown {
+export function setSocketTimeout({ original, receiver, args }: Call): unknown {
+  const socket = receiver as net.Socket;
   const [millis, callback] = args;
   // Node itself rejects invalid arguments.
   if (typeof millis !== 'number' || !(millis >= 0) || !Number.isFinite(millis)) return NOT_PROVIDED;
-  if (callback !== undefined && typeof callback !== 'function') return NOT_PROVIDED;
+  // With a delay, it would first start a timer of its own.
+  if (callback !== undefined && typeof callback !== 'function') return original.call(socket, 0, callback);
   if (socket.destroyed) return socket;
   const own = inside(socket);
   const listener = callback as (() => void) | undefined;

@@ -29,7 +29,7 @@ test('the handle reads and writes, wakes clients, and its writes survive a resta
     await server.listening();
     const later = [server.command('HGETALL', 'user'), server.command('GET', 'stock'), server.command('BLPOP', 'jobs', 0)];
     server.command('SELECT', 1);
-    return [early, seen, later, server.command('DBSIZE'), messageOf(() => server.command('GET'))];
+    return [early, seen, later, server.command('DBSIZE'), ...['GET', 'MULTI'].map((name) => messageOf(() => server.command(name)))];
   });
   expect(result).toEqual([
     "Redis on 'redis' is not running; await its listening() first",
@@ -37,5 +37,6 @@ test('the handle reads and writes, wakes clients, and its writes survive a resta
     [['name', 'Zoë'], '5', null],
     0,
     "ERR wrong number of arguments for 'get' command",
+    'command() has no connection for MULTI; use a client on a host, or EVAL',
   ]);
 });

@@ -24,6 +24,8 @@ export interface RedisMethods {
   failover(): void;
 }
 
+const NEEDS_CONNECTION = /^(?:multi|watch|p?subscribe)$/i;
+
 /** The server keeps one byte in each character. */
 const wordOf = (value: string | number | Uint8Array): string =>
   Buffer.from(typeof value === 'number' ? String(value) : value).toString('latin1');
@@ -58,6 +60,7 @@ export function redisMethods(handle: HostHandle<unknown>, hasReplica: boolean, r
       if (typeof name !== 'string' || !args.every(isWord)) {
         throw new UsageError("command() takes a name and strings, numbers or buffers: command('SET', 'stock', 5)");
       }
+      if (NEEDS_CONNECTION.test(name)) throw new UsageError(`command() has no connection for ${name}; use a client on a host, or EVAL`);
       const state = running();
       if (state === undefined) throw new NotReadyError(`Redis on '${host}' is not running; await its listening() first`);
       const session = Session.direct(state);
