@@ -5,21 +5,22 @@ import { counted } from './text.js';
 
 export const junit: StormReporter = {
   id: 'junit',
-  report(storm) {
-    const cases = [...scenarioCases(storm), coverageCase(storm)];
-    const failures = cases.filter(({ failure }) => failure !== undefined).length;
-    const seconds = (storm.wallMs / 1_000).toFixed(3);
-    return [
-      '<?xml version="1.0" encoding="UTF-8"?>',
-      '<testsuites>',
-      `  <testsuite name="kelpie-dst storm" tests="${cases.length}" failures="${failures}" errors="0" skipped="0" time="${seconds}">`,
-      ...cases.flatMap(caseLines),
-      '  </testsuite>',
-      '</testsuites>',
-      '',
-    ].join('\n');
-  },
+  report: (storm) => junitSuite('storm', [...scenarioCases(storm), coverageCase(storm)], storm.wallMs),
 };
+
+export function junitSuite(command: string, cases: readonly TestCase[], wallMs: number): string {
+  const failures = cases.filter(({ failure }) => failure !== undefined).length;
+  const seconds = (wallMs / 1_000).toFixed(3);
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    '<testsuites>',
+    `  <testsuite name="kelpie-dst ${command}" tests="${cases.length}" failures="${failures}" errors="0" skipped="0" time="${seconds}">`,
+    ...cases.flatMap((one) => caseLines(command, one)),
+    '  </testsuite>',
+    '</testsuites>',
+    '',
+  ].join('\n');
+}
 
 interface TestCase {
   readonly name: string;
@@ -52,8 +53,8 @@ function coverageCase({ coverage, inert, withoutEffect, neverReached }: StormRep
   return { name: 'every fault fires and every coverage goal is reached', failure };
 }
 
-function caseLines({ name, failure }: TestCase): string[] {
-  const head = `    <testcase classname="storm" name="${escaped(name)}"`;
+function caseLines(command: string, { name, failure }: TestCase): string[] {
+  const head = `    <testcase classname="${command}" name="${escaped(name)}"`;
   if (failure === undefined) return [`${head}/>`];
   return [`${head}>`, `      <failure message="${escaped(failure.message)}">${escaped(failure.text)}</failure>`, '    </testcase>'];
 }

@@ -19,6 +19,7 @@ const SIMULATION = 'src/simulation/';
 const REAL = 'src/real/';
 const NODE = 'src/node/';
 const SERVERS = 'src/servers/';
+const RACES = 'src/races/';
 const FAULTS = 'faults/';
 const REPORTS = 'reports/';
 const KELPIE_EVENTS = 'src/kelpie/events/';
@@ -27,7 +28,7 @@ const INVARIANTS = 'invariants/';
 const SPECS = 'specs/';
 const SCENARIOS = 'scenarios/';
 const RUNNER = 'runner/';
-const FRAMEWORK = [CHECKERS, SIM, SIMULATION, REAL, NODE, SERVERS, FAULTS, REPORTS];
+const FRAMEWORK = [CHECKERS, SIM, SIMULATION, REAL, NODE, SERVERS, RACES, FAULTS, REPORTS];
 const ALL_OF_KELPIE = [KELPIE, INVARIANTS, SPECS, SCENARIOS];
 const EVERYTHING = [...FRAMEWORK, ...ALL_OF_KELPIE, RUNNER];
 
@@ -44,6 +45,7 @@ export const LAYERS: readonly Layer[] = [
   { path: REAL, imports: [DATABASE_CLIENT] },
   { path: NODE, imports: [SIM, SIMULATION] },
   { path: SERVERS, imports: [SIM, SIMULATION, NODE] },
+  { path: RACES, imports: [SIM, SIMULATION, REAL, NODE, SERVERS] },
   { path: KELPIE_EVENTS, imports: [], isPure: true },
   { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true },
   { path: 'src/kelpie/hosting/', imports: [KELPIE, REAL] },

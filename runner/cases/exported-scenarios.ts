@@ -3,6 +3,8 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { OwnModules } from '../../src/node/loader/own-modules.js';
 import { isObject } from '../../src/core/values.js';
 import { type Config, CONFIG_OPTIONS } from './config.js';
+import { isRaces } from '../../src/races/definition.js';
+import { racesScenario } from '../../src/races/scenario.js';
 
 const isScenario = (value: unknown): value is Scenario => isObject(value) && 'client' in value && 'budget' in value && 'draw' in value;
 /** Modules export other objects with a field such as `events` too. */
@@ -11,8 +13,11 @@ const hasOnlyOptions = (value: object): boolean =>
 export const isConfig = (value: unknown): value is Config =>
   isObject(value) && !isScenario(value) && ('scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
 
-export const scenariosIn = (exported: readonly unknown[]): readonly Scenario[] =>
-  [...new Set([...exported, ...exported.filter(isConfig).flatMap((config) => config.scenarios ?? [])])].filter(isScenario);
+/** @param file the module with these exports */
+export const scenariosIn = (exported: readonly unknown[], file: string): readonly Scenario[] => [
+  ...[...new Set([...exported, ...exported.filter(isConfig).flatMap((config) => config.scenarios ?? [])])].filter(isScenario),
+  ...[...new Set(exported)].filter(isRaces).map((definition) => racesScenario(definition, file) as Scenario),
+];
 
 /** A scenario whose function can be taken from another evaluation of its module. */
 interface OfFunction extends Scenario {
@@ -26,7 +31,7 @@ const isOfFunction = (scenario: Scenario): scenario is OfFunction =>
 export function withOwnModules(simulation: Scenario, modules: OwnModules): Scenario {
   if (!isOfFunction(simulation)) return simulation;
   const program = async (...given: readonly unknown[]): Promise<unknown> => {
-    const found = scenariosIn(Object.values(await modules.exports())).find(({ id }) => id === simulation.id);
+    const found = scenariosIn(Object.values(await modules.exports()), modules.path).find(({ id }) => id === simulation.id);
     if (found === undefined || !isOfFunction(found)) throw new Error(`the module exports simulation '${simulation.id}' only sometimes`);
     return found.parts.program(...given);
   };

@@ -21,6 +21,7 @@ interface Drawn {
 
 /** The field of the case with its problem; undefined when everything is right. */
 export function wrongInWorkload(run: Case, scenario: Scenario): string | undefined {
+  if (scenario.wrongInWorkload !== undefined) return scenario.wrongInWorkload(run.workload);
   const drawn = drawnBy(scenario);
   const { operations, ...rest } = run.workload;
   const wrong =

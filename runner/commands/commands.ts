@@ -14,6 +14,11 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     describe: 'Write a first simulation, its test, a config and a CI workflow into a project',
     load: async () => (await import('./init.js')).initCommand,
   },
+  races: {
+    command: 'races <file>',
+    describe: 'Find races and partial writes in a service, without assertions',
+    load: async () => (await import('./races.js')).racesCommand,
+  },
   run: {
     command: 'run',
     describe: 'Run one seed of a scenario under faults',

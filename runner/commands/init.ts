@@ -6,7 +6,7 @@ import { unwritten } from '../files/write-whole.js';
 import { printText } from '../output/print.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import type { Command } from './command.js';
-import { pathWord, shellCommand } from '../../reports/shell-command.js';
+import { pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { CONFIG_NAMES } from '../cases/config-file.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { repositoryOf, workflowOf } from './init-workflow.js';
@@ -24,6 +24,9 @@ export default simulation('no increment is lost', async (sim) => {
 
 const TEST = `import { simTest } from 'kelpie-dst/vitest';
 import counter from './counter.sim.js';
+import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
+import { once } from './flags.js';
+import { firstRaces } from './init-races.js';
 
 simTest(counter, { seeds: 100 });
 `;
@@ -40,16 +43,39 @@ interface Manifest {
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
 
-export const initCommand: Command<{ folder: string }> = {
-  flags: {},
+const INIT_FLAGS = {
+  races: {
+    type: 'string',
+    requiresArg: true,
+    describe: "Write only a description for 'races', of the service with this entry module",
+    coerce: once('races'),
+  },
+} as const;
+
+export const initCommand: Command<{ folder: string; races: string | undefined }> = {
+  flags: INIT_FLAGS,
   builder: (yargs) =>
     yargs
-      .positional('folder', { type: 'string', default: '.', describe: 'Folder of the project, which has its package.json' })
-      .example('$0 init', 'in the project itself'),
-  handler: ({ folder }) => {
-    printText(init(folder));
+      .positional('folder', { type: 'string', default: '.', describe: 'Directory of the project, which has its package.json' })
+      .options(INIT_FLAGS)
+      .example('$0 init', 'in the project itself')
+      .example('$0 init --races ./server.ts', 'to look for races in a service'),
+  handler: ({ folder, races }) => {
+    printText(races === undefined ? init(folder) : initRaces(folder, races));
   },
 };
+
+function initRaces(directory: string, entry: string): string {
+  const { dependencies, devDependencies } = manifestOf(directory);
+  const packages = Object.keys({ ...dependencies, ...devDependencies });
+  const { path, text, needsPglite } = firstRaces(resolve(directory), entry, packages);
+  const commands = [
+    ...(resolve(directory) === process.cwd() ? [] : [shellCommand(['cd', pathWord(directory)])]),
+    ...(needsPglite && !packages.includes('@electric-sql/pglite') ? [INSTALL] : []),
+    toolCommand('races', `./${path}`),
+  ];
+  return `  ${write(join(directory, path), text)}  ${path}\n\nComplete its requests, and try it:\n${commands.map((one) => `  ${one}\n`).join('')}`;
+}
 
 function init(folder: string): string {
   const { dependencies, devDependencies } = manifestOf(folder);

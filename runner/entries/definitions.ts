@@ -62,6 +62,8 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   draw: true,
   small: true,
   prepare: true,
+  prepareCase: true,
+  wrongInWorkload: true,
   faults: true,
   network: true,
   events: true,

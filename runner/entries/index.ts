@@ -46,6 +46,10 @@ export type {
 export { RequestError } from '../../src/simulation/sim.js';
 export { check } from './check.js';
 export type { CheckOptions } from '../testing/check.js';
+export { checkRaces } from './check-races.js';
+export type { CheckRacesOptions } from '../testing/check-races.js';
+export { defineRaces, type RaceHost, type RaceRequest, type RaceResponse, type RacesDefinition } from '../../src/races/definition.js';
+export type { RaceFinding, RacesReport } from '../../reports/races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export type { RedisMethods, RedisValue } from '../../src/servers/redis/handle.js';

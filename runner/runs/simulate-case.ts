@@ -71,6 +71,7 @@ export async function simulateCase(
   if (scenario === undefined) return `there is no scenario '${run.scenario}'`;
   const bug = catalogue.bugs.find(({ id }) => id === run.bug);
   if (run.bug !== undefined && bug === undefined) return `there is no known bug '${run.bug}'`;
+  await scenario.prepareCase?.(run, watching.onProgress === undefined ? {} : { onProgress: watching.onProgress });
   const modules = catalogue.specified?.get(scenario.id);
   const all: readonly (Tracker | LateTracker)[] =
     judged && modules?.length !== 0 ? (own ?? (await trackersOf(catalogue.mappings ?? []))) : [];

@@ -1,7 +1,7 @@
 /** The contract of the catalogue. A scenario says which system runs, what its clients do, and which invariants must hold. */
 import type { Invariant } from './invariant.js';
 import type { Micros, NodeId, Platform, ProgramEvent, Random, TraceValue } from './ports.js';
-import type { NetworkShape, Operation, Profile, Workload } from './run.js';
+import type { Case, NetworkShape, Operation, Profile, Workload } from './run.js';
 import type { Environment } from './environment.js';
 import type { Budget, Capability } from './seams.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
@@ -156,6 +156,10 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   small?(): SmallCase;
   /** Called once, before the first case is drawn. */
   prepare?(watching?: Watching): Promise<void>;
+  /** Called before each run of a case by a command, for work that needs runs of its own. */
+  prepareCase?(run: Case, watching: Watching): Promise<void>;
+  /** What is wrong with the workload of a saved case. Without this, it must look like the workloads that seeds generate. */
+  wrongInWorkload?(workload: Workload): string | undefined;
   /** Which faults a seed draws unless a flag says so; `swarm` when left out. */
   readonly faults?: Profile | readonly string[];
   /** Settings of the network that no seed draws. */

@@ -34,7 +34,7 @@ export const LATENCY_MICROS: Micros = 500;
 const CHAOS_MICROS: Micros = 3_600_000_000;
 
 /** A case without faults, in which every message takes the same time. */
-export const plainCase = ({ id, convergenceMicros }: Scenario): Case => ({
+export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'convergenceMicros'>): Case => ({
   version: 1,
   seed: 0,
   scenario: id,

@@ -7,7 +7,7 @@ import type { HostProgram, ServerProgram, Sim } from './sim.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import type { HostHandle, HostOptions, Hosts, HostStart, RestartPolicy } from '../core/hosts.js';
 
-const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = {
+export const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = {
   env: true,
   args: true,
   stdin: true,

@@ -2,37 +2,41 @@
 import cliProgress from 'cli-progress';
 
 export interface ProgressView {
-  update(runs: number, failed: number): void;
+  /** @param total if it has grown */
+  update(runs: number, failed: number, total?: number): void;
   end(): void;
 }
 
 /** Rare enough for the log of a CI job. */
 const LINE_EVERY_MS = 10_000;
 
-export function progressView(total: number, done: number, stream: NodeJS.WriteStream, quiet: boolean): ProgressView {
-  if (stream.isTTY) return bar(total, done, stream);
-  return quiet ? { update: () => {}, end: () => {} } : lines(total, done, stream);
+export function progressView(total: number, done: number, stream: NodeJS.WriteStream, quiet: boolean, unit = 'runs'): ProgressView {
+  if (stream.isTTY) return bar(total, done, stream, unit);
+  return quiet ? { update: () => {}, end: () => {} } : lines(total, done, stream, unit);
 }
 
-function bar(total: number, done: number, stream: NodeJS.WriteStream): ProgressView {
-  const format = '{bar} {value}/{total} runs  {rate}/s  {failed} failed  {eta_formatted} left';
+function bar(total: number, done: number, stream: NodeJS.WriteStream, unit: string): ProgressView {
+  const format = `{bar} {value}/{total} ${unit}  {rate}/s  {failed} failed  {eta_formatted} left`;
   const view = new cliProgress.SingleBar({ format, stream, clearOnComplete: true, hideCursor: true }, cliProgress.Presets.shades_classic);
   const rate = rateSince(done);
   view.start(total, done, { failed: 0, rate: '0.0' });
   return {
-    update: (runs, failed) => view.update(runs, { failed, rate: rate(runs) }),
+    update(runs, failed, now = total) {
+      view.setTotal(now);
+      view.update(runs, { failed, rate: rate(runs) });
+    },
     end: () => view.stop(),
   };
 }
 
-function lines(total: number, done: number, stream: NodeJS.WriteStream): ProgressView {
+function lines(total: number, done: number, stream: NodeJS.WriteStream, unit: string): ProgressView {
   const rate = rateSince(done);
   let lastMs = performance.now();
   return {
-    update(runs, failed) {
+    update(runs, failed, now = total) {
       if (performance.now() - lastMs < LINE_EVERY_MS) return;
       lastMs = performance.now();
-      stream.write(`${runs} of ${total} runs, ${rate(runs)} per second, ${failed} failed\n`);
+      stream.write(`${runs} of ${now} ${unit}, ${rate(runs)} per second, ${failed} failed\n`);
     },
     end: () => {},
   };

@@ -231,6 +231,14 @@ export class Tree {
     return directory;
   }
 
+  /** The files that programs have made or changed, with their paths from the root. */
+  *writtenFiles(directory = this.root, path = ''): Generator<readonly [path: string, content: Uint8Array]> {
+    for (const [name, inode] of directory.entries) {
+      if (inode.kind === 'directory') yield* this.writtenFiles(inode, `${path}/${name}`);
+      else if (!this.#shipped.has(inode)) yield [`${path}/${name}`, inode.read(0, inode.length)];
+    }
+  }
+
   /** Puts a read-only layer under a directory, unless it has one. */
   mount(path: string, lower: LowerDirectory): void {
     this.install(path).layer ??= this.#layerOf(lower);

@@ -1,0 +1,71 @@
+/** The result of `kelpie-dst races`, as plain data. */
+import type { Caveat } from '../src/core/run.js';
+
+/** A statement, command, call or change of a file. */
+export interface RaceStep {
+  /** Empty for what the simulator does. */
+  readonly request: string;
+  readonly text: string;
+  /** `file:line` in the user's code. */
+  readonly source?: string;
+}
+
+export interface RaceFinding {
+  /** Its kind and its first request, such as `lost-update/withdraw`. */
+  readonly id: string;
+  readonly level: 'error' | 'warning';
+  readonly kind: string;
+  /** The first is the one whose code has the gap. */
+  readonly requests: readonly string[];
+  /** What was done, and what is wrong. */
+  readonly how: string;
+  readonly steps: readonly RaceStep[];
+  /** The serial outcomes and the wrong one, each with what sets it apart. */
+  readonly outcomes: readonly {
+    readonly label: string;
+    readonly isWrong: boolean;
+    readonly statuses: readonly string[];
+    readonly facts: readonly string[];
+  }[];
+  readonly remedy: string;
+  /** Trials with this cause, and their further requests. */
+  readonly count: number;
+  readonly alsoWith: readonly string[];
+  /** The case file, and the command that replays it. */
+  readonly saved?: string;
+  readonly reproduce?: string;
+  /** The user's reason, if the finding is accepted. */
+  readonly accepted?: string;
+}
+
+export interface Tried {
+  readonly requests: number;
+  readonly pairs: number;
+  readonly interleavings: number;
+  /** Among the interleavings. */
+  readonly onTwoInstances: number;
+  /** Requests that were raced at the edge of a limit. */
+  readonly limits: number;
+  readonly crashPoints: number;
+  readonly lostResponses: number;
+  readonly triples: number;
+  /** Including the serial ones. */
+  readonly runs: number;
+}
+
+export interface RacesReport {
+  readonly file: string;
+  readonly seed: number;
+  /** `unknown`: no error so far, but it was stopped, or no request has anything to race for. */
+  readonly verdict: 'pass' | 'violation' | 'unknown';
+  readonly findings: readonly RaceFinding[];
+  readonly tried: Tried;
+  readonly notTried: readonly string[];
+  /** Parts of the state that are ignored, or differ even between equal serial runs. */
+  readonly notCompared: readonly string[];
+  readonly notes: readonly string[];
+  readonly caveats: readonly Caveat[];
+  /** Where findings can be accepted. */
+  readonly acceptedFile: string;
+  readonly wallMs: number;
+}

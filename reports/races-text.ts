@@ -1,0 +1,155 @@
+/** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
+import { Chalk } from 'chalk';
+import { junitSuite } from './junit.js';
+import type { RaceFinding, RaceStep, RacesReport } from './races-report.js';
+import { counted, folded, printable, printableLines } from './text.js';
+
+const STEPS_MAX = 14;
+const STEP_LENGTH_MAX = 120;
+const PART_LENGTH_MAX = 32;
+const LIST_MAX = 8;
+const WIDTH = 130;
+const ROUTINE = /^(?:begin|start transaction|set|show)\b(?![^;]*\bisolation level (?:repeatable|serializable))/i;
+const ONLY_READS = /^select\b/i;
+
+const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length - 3)}...`);
+
+/** Keeps some of the statement, its values and its result. An ORM lists every column, which hides the table and the condition. */
+function shortened(text: string): string {
+  if (text.length <= STEP_LENGTH_MAX) return text;
+  const [, statement = text, values = '', result = ''] = /^(.*?)( with \(.*?\))?( -> .*)?$/.exec(text) ?? [];
+  const brief = statement.replace(/^(select\s+(?:distinct\s+)?)[^()]{40,}?(\s+from\s)/i, '$1...$2').replace(/\s+returning\s.*/i, '');
+  const end = cut(values, PART_LENGTH_MAX) + cut(result.replace(/^( -> (?:INSERT 0|DELETE) \d+).*/, '$1'), PART_LENGTH_MAX);
+  return cut(brief, STEP_LENGTH_MAX - end.length) + end;
+}
+
+/** Of many steps, keeps the writes and what lies next to a change of request. */
+function shownSteps(all: readonly RaceStep[]): readonly RaceStep[] {
+  const steps = all.filter(({ text }) => !ROUTINE.test(text));
+  const isAtChange = (at: number): boolean =>
+    [at - 1, at + 1].some((other) => steps[other] !== undefined && steps[other].request !== steps[at]?.request);
+  const rank = ({ text }: RaceStep, at: number): number => (isAtChange(at) ? 0 : ONLY_READS.test(text) ? 2 : 1);
+  const kept = new Set(
+    steps
+      .map((step, at) => ({ step, rank: rank(step, at) }))
+      .sort((a, b) => a.rank - b.rank)
+      .slice(0, STEPS_MAX)
+      .map(({ step }) => step),
+  );
+  const left = steps.length - kept.size;
+  return [
+    ...steps.filter((step) => kept.has(step)),
+    ...(left === 0 ? [] : [{ request: '', text: `(${counted(left, 'more step')} in the replay)` }]),
+  ];
+}
+
+const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...new Set(requests)].join(' with ')}`;
+
+export function findingText(finding: RaceFinding, colour: boolean): string {
+  const paint = new Chalk({ level: colour ? 1 : 0 });
+  const { level, how, outcomes, remedy, reproduce } = finding;
+  const steps = shownSteps(finding.steps);
+  const widthOf = (texts: readonly string[]): number => Math.max(0, ...texts.map((text) => printable(text).length));
+  const nameWidth = widthOf(steps.map(({ request }) => request));
+  const [labelWidth, statusWidth] = [
+    widthOf(outcomes.map(({ label }) => label)),
+    widthOf(outcomes.map(({ statuses }) => statuses.join(', '))),
+  ];
+  const stepLines = steps.map(
+    ({ request, text, source }) =>
+      `    ${printable(request).padEnd(nameWidth)}  ${printable(shortened(text))}${source === undefined ? '' : paint.dim(`  (${printable(source)})`)}`,
+  );
+  const outcomeLines = outcomes.flatMap(({ label, isWrong, statuses, facts }) => {
+    const head = `${printable(label).padEnd(labelWidth)}  ${statuses.join(', ').padEnd(statusWidth)}`;
+    const lines = (facts.length === 0 ? [''] : facts).map((fact, at) =>
+      `    ${at === 0 ? head : ' '.repeat(head.length)}  ${printable(fact)}`.trimEnd(),
+    );
+    return isWrong ? lines.map((line) => paint.red(line)) : lines;
+  });
+  return [
+    `${(level === 'error' ? paint.red : paint.yellow).bold(level)}: ${paint.bold(printable(titleOf(finding)))}`,
+    ...printableLines(how)
+      .split('\n')
+      .flatMap((line) => folded(line, WIDTH))
+      .map((line) => `  ${line}`),
+    ...[stepLines, outcomeLines].flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
+    '',
+    ...folded(`Usual remedy: ${remedy}`, WIDTH).map((line) => `  ${line}`),
+    ...(reproduce === undefined ? [] : [`  ${printable(reproduce)}`]),
+    '\n',
+  ].join('\n');
+}
+
+function listed(label: string, items: readonly string[]): readonly string[] {
+  const shown =
+    items.length <= LIST_MAX + 1 ? items : [...items.slice(0, LIST_MAX), `and ${items.length - LIST_MAX} more; --json lists all`];
+  return shown.map((item, at) => `  ${(at === 0 ? label : '').padEnd(13)} ${printable(item)}`);
+}
+
+export function summaryText({
+  findings,
+  tried,
+  notTried,
+  notCompared,
+  notes,
+  caveats,
+  acceptedFile,
+  verdict,
+  wallMs,
+}: RacesReport): string {
+  const open = findings.filter(({ accepted }) => accepted === undefined);
+  const errors = open.filter(({ level }) => level === 'error').length;
+  const counts = [
+    counted(errors, 'error'),
+    counted(open.length - errors, 'warning'),
+    ...(open.length < findings.length ? [`${findings.length - open.length} accepted`] : []),
+  ];
+  const some = (count: number, name: string): readonly string[] => (count === 0 ? [] : [counted(count, name)]);
+  const work = [
+    counted(tried.pairs, 'pair'),
+    `${counted(tried.interleavings, 'interleaving')}${tried.onTwoInstances === 0 ? '' : ` (${tried.onTwoInstances} on two instances)`}`,
+    counted(tried.crashPoints, 'crash point'),
+    ...some(tried.lostResponses, 'lost response'),
+    ...some(tried.limits, 'limit'),
+    ...some(tried.triples, 'triple'),
+  ];
+  const lineOf = ({ id, level, alsoWith }: RaceFinding): string =>
+    `  ${level.padEnd(13)} ${printable(`${id}${alsoWith.length === 0 ? '' : `, also with ${alsoWith.join(', ')}`}`)}`;
+  return [
+    `${counts.join(', ')} in ${counted(tried.requests, 'request')}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
+    ...open.map(lineOf),
+    ...listed('tried', [work.join(', ')]),
+    ...listed('not tried', notTried),
+    ...listed('not compared', notCompared.length === 0 ? [] : folded(notCompared.join(', '), WIDTH - 16)),
+    ...listed('note', notes),
+    ...listed(
+      'caveat',
+      caveats.map(({ text }) => text),
+    ),
+    ...listed('took', [`${(wallMs / 1_000).toFixed(1)} s for ${counted(tried.runs, 'run')}`]),
+    ...(open.length === 0
+      ? []
+      : [
+          '',
+          `To accept a finding, add its id and a reason to ${printable(acceptedFile)}: { ${printable(JSON.stringify(open.at(-1)?.id))}: "why" }`,
+        ]),
+    '',
+  ].join('\n');
+}
+
+/** A failing test for each error, and one test for the search as a whole. */
+export function racesJunit(report: RacesReport): string {
+  const { findings, verdict, notTried, wallMs } = report;
+  const cases = findings.map((finding) => ({
+    name: finding.id,
+    failure:
+      finding.level === 'error' && finding.accepted === undefined
+        ? { message: titleOf(finding), text: findingText(finding, false) }
+        : undefined,
+  }));
+  const whole = {
+    name: `${report.file} is searched for races`,
+    failure: verdict === 'unknown' ? { message: 'no result', text: notTried.join('\n') } : undefined,
+  };
+  return junitSuite('races', [...cases, whole], wallMs);
+}

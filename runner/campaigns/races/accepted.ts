@@ -1,0 +1,23 @@
+/** Findings that the user has accepted: a JSON file beside the description, with a reason for each id. */
+import { existsSync } from 'node:fs';
+import { UsageError } from '../../../src/core/usage-error.js';
+import { isObject, messageOf } from '../../../src/core/values.js';
+import { parseJson, readText } from '../../../src/real/text-file.js';
+
+export const acceptedPathOf = (file: string): string => `${file.replace(/\.[cm]?[jt]s$/, '')}.accepted.json`;
+
+/** Throws UsageError for a file with another form, and for an entry without a reason. */
+export async function readAccepted(path: string): Promise<ReadonlyMap<string, string>> {
+  if (!existsSync(path)) return new Map();
+  const form = 'write it as { "lost-update/withdraw": "why this is acceptable" }';
+  const content = await readText(path)
+    .then(parseJson)
+    .catch((error: unknown) => {
+      throw new UsageError(`'${path}' is not JSON (${messageOf(error)}); ${form}`);
+    });
+  if (!isObject(content) || Array.isArray(content)) throw new UsageError(`'${path}' is no object; ${form}`);
+  const entries = Object.entries(content) as [string, unknown][];
+  const [bare] = entries.find(([, reason]) => typeof reason !== 'string' || reason.trim() === '') ?? [];
+  if (bare !== undefined) throw new UsageError(`'${path}' accepts '${bare}' without a reason; ${form}`);
+  return new Map(entries as [string, string][]);
+}

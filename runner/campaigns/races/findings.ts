@@ -1,0 +1,160 @@
+/**
+ * Groups suspicions by their cause. A race is attributed to the request whose code has the gap. Two suspicions have one
+ * cause if they have the same route, are both races or both interruptions, and concern the same data.
+ */
+import type { RaceFinding } from '../../../reports/races-report.js';
+import type { Comparer } from '../../../src/races/comparer.js';
+import { compare } from '../../../src/races/comparison.js';
+import { type Objection, PROBLEMS } from '../../../src/races/judge.js';
+import type { Observed } from '../../../src/races/scenario.js';
+import type { Experiment } from './experiments.js';
+import { type Diagnosis, diagnose, KINDS } from './kinds.js';
+import type { Profile } from './profile.js';
+import type { Recorded } from './races-worker.js';
+
+export interface Suspicion {
+  readonly experiment: Experiment;
+  readonly observed: Observed;
+  /** Undefined if the run did not come to its end. */
+  readonly objection: Objection | undefined;
+}
+
+/** A finding before it is saved. Its `count` and `alsoWith` still grow. */
+export interface Found {
+  readonly finding: Omit<RaceFinding, 'count' | 'alsoWith'> & { count: number; readonly alsoWith: string[] };
+  readonly recorded: Recorded | undefined;
+}
+
+interface Cause extends Diagnosis {
+  readonly level: RaceFinding['level'];
+  readonly isRace: boolean;
+  /** The routes that may have the bug. */
+  readonly routes: readonly string[];
+}
+
+const MESSAGE_LENGTH_MAX = 70;
+
+function causeOf({ experiment, observed, objection }: Suspicion, comparer: Comparer): Cause {
+  const { trial, profiles } = experiment;
+  const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined;
+  const diagnosis: Diagnosis =
+    objection === undefined
+      ? { kind: observed.run.verdict === 'crash' ? 'crash' : 'no response', culprit: profiles[0] as Profile, sources: [] }
+      : diagnose(experiment, objection, comparer);
+  return {
+    ...diagnosis,
+    level: objection === undefined ? 'error' : PROBLEMS[objection.problem].level,
+    isRace: trial.kind === 'concurrent',
+    routes: (isAttributed && diagnosis.kind !== 'race' ? [diagnosis.culprit] : profiles).map(({ route }) => route),
+  };
+}
+
+function explains(known: Cause, cause: Cause): boolean {
+  const isAlike = known.kind === cause.kind;
+  if (!known.routes.some((route) => cause.routes.includes(route))) return false;
+  // Writes without a transaction also show as races.
+  if (known.kind === 'partial write' && ['race', 'visible intermediate state', 'read after the write'].includes(cause.kind)) return true;
+  if (known.isRace !== cause.isRace) return isAlike;
+  if (cause.level === 'warning')
+    return isAlike || known.level === 'error' || (known.kind !== 'unhandled conflict' && cause.kind !== 'unhandled conflict');
+  if (known.level === 'warning' || (!isAlike && [known.kind, cause.kind].includes('crash'))) return false;
+  return (
+    isAlike || known.sources.length === 0 || cause.sources.length === 0 || known.sources.some((source) => cause.sources.includes(source))
+  );
+}
+
+function howOf({ experiment: { trial, profiles }, observed, objection }: Suspicion): string {
+  const [first, ...others] = trial.sent;
+  const shown = (signature: string): string => {
+    const text = profiles[0]?.result.messages.find((one) => one.signature === signature)?.text ?? signature;
+    return `\`${text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`}\``;
+  };
+  const names = others.map(({ name }) => (name === first?.name ? `another ${name}` : name)).join(' and ');
+  const race =
+    first?.holdAt === undefined
+      ? `${first?.name} ran together with ${names}`
+      : `${first.name} was held before ${shown(first.holdAt.signature)} while ${names} ran`;
+  const lost =
+    trial.kind === 'lose' && trial.lostAt !== undefined ? `lost the response to ${shown(trial.lostAt.signature)}` : 'lost its client';
+  const start =
+    trial.kind === 'concurrent'
+      ? `${race}${trial.instances === 2 ? ' on a second instance' : ''}`
+      : `${first?.name} ${trial.kind === 'kill' ? 'was killed halfway' : lost}`;
+  const edge = trial.before.length === 0 ? '' : `After ${trial.before.length} earlier ${trial.before.length === 1 ? 'one' : 'ones'}, `;
+  const { reason = observed.run.pending.join('; ') } = observed.run;
+  return `${edge}${start}. ${objection === undefined ? reason.split('\n').slice(0, 3).join('\n') : `${trial.kind === 'concurrent' ? 'They' : 'It'} ${PROBLEMS[objection.problem].says}.`}`;
+}
+
+export class Findings {
+  readonly all: Found[] = [];
+  readonly #causes = new Map<Found, Cause>();
+  /** Warnings wait for the end, since an error may explain them. */
+  readonly #waiting: Suspicion[] = [];
+
+  /** False for a warning, which is kept for `warnings`, and for an error with a known cause, which is counted there. */
+  isNewError(suspicion: Suspicion, comparer: Comparer): boolean {
+    if (causeOf(suspicion, comparer).level === 'error') return this.isDue(suspicion, comparer);
+    this.#waiting.push(suspicion);
+    return false;
+  }
+
+  /** Those that name one request come first, and explain the others. */
+  warnings(): readonly Suspicion[] {
+    const rank = ({ experiment: { trial }, objection }: Suspicion): number =>
+      2 * Number(trial.sent.length > 2 || (trial.kind === 'concurrent' && trial.sent[0]?.holdAt === undefined)) +
+      Number(objection?.problem === 'bodies');
+    return this.#waiting.splice(0).sort((a, b) => rank(a) - rank(b));
+  }
+
+  /** Whether it needs a finding of its own. Otherwise it is counted with the one that explains it. */
+  isDue(suspicion: Suspicion, comparer: Comparer): boolean {
+    const cause = causeOf(suspicion, comparer);
+    const [{ finding } = {}] = [...this.#causes].find(([, known]) => explains(known, cause)) ?? [];
+    if (finding === undefined) return true;
+    finding.count++;
+    const { sent } = suspicion.experiment.trial;
+    // A third request may be a bystander.
+    for (const { name } of sent.length > 2 ? [] : sent)
+      if (![...finding.requests, ...finding.alsoWith].includes(name)) finding.alsoWith.push(name);
+    return false;
+  }
+
+  add(suspicion: Suspicion, recorded: Recorded, comparer: Comparer): Found {
+    const { experiment, objection } = suspicion;
+    const cause = causeOf(suspicion, comparer);
+    const found = this.#add(cause, recorded, {
+      requests: [cause.culprit, ...experiment.profiles.toSpliced(experiment.profiles.indexOf(cause.culprit), 1)].map(({ name }) => name),
+      how: howOf(suspicion),
+      steps: recorded.steps,
+      outcomes: objection === undefined ? [] : compare(experiment.trial, objection, comparer),
+    });
+    this.#causes.set(found, cause);
+    return found;
+  }
+
+  /** A request with an idempotency key whose serial repetition has an effect. */
+  repeated({ name }: Profile): Found {
+    const how = `${name} was sent again with the same key, as after a lost response. It had its effect twice.`;
+    return this.#add({ level: 'error', kind: 'repeated despite its idempotency key' }, undefined, {
+      requests: [name],
+      how,
+      steps: [],
+      outcomes: [],
+    });
+  }
+
+  #add(
+    { level, kind }: Pick<Cause, 'level' | 'kind'>,
+    recorded: Recorded | undefined,
+    rest: Pick<RaceFinding, 'requests' | 'how' | 'steps' | 'outcomes'>,
+  ): Found {
+    const name = `${kind.replaceAll(' ', '-')}/${rest.requests[0]}`;
+    const nth = this.all.filter(({ finding }) => finding.id.replace(/#\d+$/, '') === name).length + 1;
+    const found = {
+      finding: { id: nth === 1 ? name : `${name}#${nth}`, level, kind, ...rest, remedy: KINDS[kind], count: 1, alsoWith: [] },
+      recorded,
+    };
+    this.all.push(found);
+    return found;
+  }
+}

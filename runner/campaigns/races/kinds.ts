@@ -1,0 +1,126 @@
+/** Names the kind of bug behind an objection, from what the held request reads before the hold and writes after it. */
+import type { Comparer } from '../../../src/races/comparer.js';
+import type { Objection } from '../../../src/races/judge.js';
+import type { Fact } from '../../../src/races/plan.js';
+import { kindOf } from '../../../src/races/sources.js';
+import type { Experiment } from './experiments.js';
+import { joined, type Profile } from './profile.js';
+
+/** With the usual remedy of each. */
+export const KINDS = {
+  'lost update':
+    'Compute the new value in the store (set n = n + $1, INCRBY), lock the row when it is read (select ... for update), or write only if a version is unchanged.',
+  'check then insert':
+    'Add a unique index and handle its violation, or use insert ... on conflict. A check before the insert cannot see a concurrent one.',
+  'check then update':
+    'Put the condition into the update (update ... where stock > 0) and check the row count, or lock the row when it is read (select ... for update).',
+  'write skew':
+    'Add a unique or exclusion constraint, lock a row that both requests need, or use serializable isolation and retry on SQLSTATE 40001.',
+  'repeated call': 'Send an idempotency key that is the same for every attempt, or claim the work in the database before the call.',
+  'missing call': 'Record the call in the same transaction as the data, and send it from there until it succeeds (an outbox).',
+  'stale cache':
+    'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
+  'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
+  race: 'Make the steps of the first request atomic with a transaction or a lock.',
+  'partial write': 'Put all writes of the request into one transaction. Take an idempotency key in that same transaction.',
+  'work lost after the response': 'Store the work, or a job for it, before the response is sent.',
+  'no response': 'Look for a lock that is never released, or a request that takes a second connection from the pool while it holds one.',
+  crash: 'Handle the error. One request should not end the process.',
+  'repeated despite its idempotency key':
+    'Store the key under a unique index in the same transaction as the work, and respond with the stored result.',
+  'overwritten value':
+    'Write only if there is no value yet (coalesce, SET NX, insert ... on conflict do nothing), and respond with what is stored.',
+  'inconsistent read': 'Read everything in one statement, or in one transaction with repeatable read.',
+  'visible intermediate state': 'Put all writes of the first request into one transaction.',
+  'read after the write':
+    'This is harmless if the value is only displayed. If it must be unique, take it from the write itself (returning).',
+  'unhandled conflict':
+    'Retry the transaction, or respond with 409, when the database reports a deadlock, a serialization failure or a duplicate key.',
+  'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
+} as const;
+
+export type Kind = keyof typeof KINDS;
+
+export interface Diagnosis {
+  readonly kind: Kind;
+  /** The request whose code has the gap. */
+  readonly culprit: Profile;
+  /** Where the state differs from the nearest serial one. */
+  readonly sources: readonly string[];
+}
+
+const LOCKS_OR_ENDS = /\bfor\s+(?:no key\s+)?update\b|^(?:commit|rollback)\b/i;
+
+const countIn = (facts: readonly Fact[], source: string): number => facts.filter(([one]) => one === source).length;
+
+/** The kind if the gap is in `held`, which has sent so many messages before `other` writes. `race` if it has read nothing that matters. */
+function ofGap(
+  held: Profile,
+  other: Profile,
+  sent: number | undefined,
+  { outcome, expected }: Objection,
+  sources: readonly string[],
+): Kind {
+  const serial = expected.flatMap(({ outcomes }) => outcomes);
+  const hasMore = (source: string): boolean => serial.every(({ state }) => countIn(outcome.state, source) > countIn(state, source));
+  const stored = sources.filter((source) => ['table', 'redis'].includes(kindOf(source)));
+  if (sources.some((source) => kindOf(source) === 'call' && hasMore(source))) return 'repeated call';
+  const usesRedis = held.touches.some(({ message }) => message.protocol === 'redis');
+  if (stored.length === 0 && sources.length > 0)
+    return sources.every((one) => kindOf(one) === 'read') && usesRedis ? 'stale cache' : 'race in the app';
+  const checks = held.touches
+    .slice(0, sent)
+    .filter(({ message: { isWrite, text } }) => (isWrite ? /\bselect\b/i.test(text) : !LOCKS_OR_ENDS.test(text)));
+  const contested = [...joined(checks).reads].filter((source) => other.writes.has(source));
+  if (contested.length === 0) return held.touches.length === 0 ? 'race in the app' : 'race';
+  const written = contested.filter((source) => held.writes.has(source));
+  const passes = (results: typeof outcome.results): number => results.filter(({ status }) => status < 400).length;
+  const passedCheck = serial.every(({ results }) => passes(outcome.results) > passes(results));
+  const isInserted = written.some((source) => stored.includes(source) && hasMore(source));
+  const hasSnapshot = held.touches.some(({ message }) => /repeatable read/i.test(message.text));
+  if (written.length === 0 || (hasSnapshot && (isInserted || passedCheck))) return 'write skew';
+  if (isInserted) return 'check then insert';
+  return passedCheck ? 'check then update' : 'lost update';
+}
+
+/** The gap is in the held request, unless that only holds a lock while the other reads too early. */
+function ofRace({ trial, profiles }: Experiment, objection: Objection, sources: readonly string[]): Pick<Diagnosis, 'kind' | 'culprit'> {
+  const [held, other] = profiles as readonly [Profile, Profile];
+  const { holdAt } = trial.sent[0] ?? {};
+  const at = held.touches.findIndex(({ message }) => message.signature === holdAt?.signature && message.occurrence === holdAt.occurrence);
+  const kind = ofGap(held, other, at === -1 ? undefined : at + 1, objection, sources);
+  const reverse = kind === 'race' ? ofGap(other, held, undefined, objection, sources) : 'race';
+  return reverse === 'race' ? { kind, culprit: held } : { kind: reverse, culprit: other };
+}
+
+export function diagnose(experiment: Experiment, objection: Objection, comparer: Comparer): Diagnosis {
+  const { problem, outcome, expected } = objection;
+  const { journals } = comparer.rules;
+  const isRace = experiment.trial.kind === 'concurrent';
+  const differences = expected.flatMap(({ outcomes }) =>
+    outcomes.map(({ state }) => comparer.differing(outcome.state, state).filter((one) => isRace || !journals.includes(one))),
+  );
+  const [sources = []] = differences.toSorted((a, b) => a.length - b.length);
+  const [held, ...others] = experiment.profiles as readonly [Profile, ...Profile[]];
+  if (problem === 'state' || problem === 'status') return { ...ofRace(experiment, objection, sources), sources };
+  const calls = sources.filter((source) => kindOf(source) === 'call');
+  const [once] = expected[0]?.outcomes ?? [];
+  const hasMoreCalls = calls.some((source) => countIn(outcome.state, source) > countIn(once?.state ?? [], source));
+  const ofCalls: Kind = hasMoreCalls ? 'repeated call' : 'missing call';
+  const kinds: Readonly<Record<typeof problem, () => Kind>> = {
+    'no-response': () => 'no response',
+    'half-done': () => 'partial write',
+    'lost-after-response': () => 'work lost after the response',
+    retry: () => (calls.length > 0 ? ofCalls : 'partial write'),
+    body: () =>
+      held.writes.size === 0
+        ? 'inconsistent read'
+        : others.every(({ writes }) => writes.size === 0)
+          ? 'visible intermediate state'
+          : 'overwritten value',
+    bodies: () => 'read after the write',
+    rejected: () => 'unhandled conflict',
+    'repaired-by-retry': () => 'half done until retried',
+  };
+  return { kind: kinds[problem](), culprit: held, sources };
+}

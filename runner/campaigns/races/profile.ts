@@ -1,0 +1,114 @@
+/** What a request does when it is sent alone, and so which other requests it can meet, and at which of its steps. */
+import type { AppStep, Message, RequestFacts, Result } from '../../../src/races/plan.js';
+import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
+import { keySource, kindOf } from '../../../src/races/sources.js';
+
+/** Resources besides tables, keys and other hosts. `ANY` is what a statement touches that names no table, such as a call of a function. */
+export const [MEMORY, FILES] = ['(memory)', '(files)'];
+const ANY = '(any)';
+const WRITTEN_TABLE =
+  /\b(?:insert\s+into|delete\s+from|merge\s+into|truncate(?:\s+table)?|(?<!\b(?:for|key|do)\s)update)\s+(?:only\s+)?(?:"?\w+"?\.)?"?(\w+)/gi;
+const READS_A_RELATION = /\bfrom\b|^\s*(?:call|execute|select\s+[\w."]+\s*\()/i;
+
+export interface Access {
+  readonly reads: ReadonlySet<string>;
+  readonly writes: ReadonlySet<string>;
+}
+
+export interface Touch extends Access {
+  readonly message: Message;
+}
+
+export interface Profile extends Access, RequestFacts {
+  readonly result: Result;
+  readonly touches: readonly Touch[];
+  readonly steps: readonly AppStep[];
+  /** Whether a second one has an effect again. */
+  readonly isRepeated: boolean;
+}
+
+export interface Seen {
+  readonly request: RequestFacts;
+  readonly result: Result;
+  readonly steps: readonly AppStep[];
+  /** The sources of the state that it changes. */
+  readonly changed: readonly string[];
+  readonly isRepeated: boolean;
+}
+
+export const joined = (all: readonly Access[]): Access => ({
+  reads: new Set(all.flatMap(({ reads }) => [...reads])),
+  writes: new Set(all.flatMap(({ writes }) => [...writes])),
+});
+
+function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: readonly string[]): Access {
+  if (protocol !== 'sql') {
+    const own = new Set(protocol === 'redis' ? keys.map(keySource) : [`host ${peer}`]);
+    return { reads: own, writes: isWrite ? own : new Set() };
+  }
+  const named = (words: readonly string[]): readonly string[] => {
+    const lower = new Set(words.map((word) => word.toLowerCase()));
+    return tables.filter((table) => lower.has(table.slice(table.lastIndexOf('/') + 1).toLowerCase()));
+  };
+  const reads = named(text.match(/\w+/g) ?? []);
+  const writes = named([...text.matchAll(WRITTEN_TABLE)].map(([, name = '']) => name));
+  return {
+    reads: new Set(reads.length === 0 && READS_A_RELATION.test(text) ? [ANY] : reads),
+    writes: new Set(isWrite && writes.length === 0 ? [ANY] : writes),
+  };
+}
+
+export function profileOf({ request, result, steps, changed, isRepeated }: Seen, tables: readonly string[]): Profile {
+  const direct = result.messages.map((message): Touch => ({ message, ...accessOf(message, tables) }));
+  const named = joined(direct).writes;
+  // Triggers, functions and scripts write what no message names.
+  const hidden = changed.filter((source) => ['table', 'redis'].includes(kindOf(source)) && !named.has(source));
+  const touches: Touch[] = [];
+  let transaction: Touch[] = [];
+  for (const touch of direct) {
+    const mayHide = touch.writes.size > 0 || touch.reads.has(ANY);
+    const own = SQL_ENDS_TRANSACTION.test(touch.message.text)
+      ? joined(transaction)
+      : { ...touch, writes: new Set([...touch.writes, ...(mayHide ? hidden : [])]) };
+    touches.push({ ...own, message: touch.message });
+    transaction = /^(?:begin|start)\b/i.test(touch.message.text) ? [] : [...transaction, touches.at(-1) as Touch];
+  }
+  const { reads, writes } = joined(touches);
+  const hasFiles = steps.some(({ kind }) => kind === 'disk');
+  const isStored = writes.size > 0 || hasFiles || hidden.length > 0;
+  const hasOwnState = !touches.some(({ message }) => message.protocol === 'sql' || message.protocol === 'redis');
+  const waits = steps.slice(0, steps.findLastIndex(({ kind }) => kind !== 'timer') + 1).some(({ kind }) => kind === 'timer');
+  const mayWrite = !isReadMethod(request.method) || changed.length > 0;
+  const inMemory = hasOwnState || waits || (mayWrite && !isStored && changed.length > 0) ? [MEMORY] : [];
+  return {
+    ...request,
+    result,
+    touches,
+    steps,
+    isRepeated,
+    // Reading a file is no step, so a request without a store may read any.
+    reads: new Set([...reads, ...inMemory, ...(hasOwnState ? [FILES] : [])]),
+    writes: new Set([...writes, ...hidden, ...(mayWrite ? inMemory : []), ...(hasFiles ? [FILES] : [])]),
+  };
+}
+
+const overlaps = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean =>
+  a.size > 0 && b.size > 0 && (a.has(ANY) || b.has(ANY) || [...a].some((one) => b.has(one)));
+
+/** Whether one writes what the other reads or writes. */
+export const conflict = (a: Access, b: Access): boolean =>
+  overlaps(a.writes, b.writes) || overlaps(a.writes, b.reads) || overlaps(a.reads, b.writes);
+
+/** The messages of `held` before which `other` can make a difference: it conflicts with something before and with something after. */
+export function holdPoints(held: Profile, other: Profile): readonly Message[] {
+  const steps = held.touches.filter(({ message }) => message.isStep);
+  // Then it is not known when the request uses what.
+  const isOpaque = [MEMORY, FILES].some((resource) => held.reads.has(resource) || held.writes.has(resource));
+  return steps
+    .filter(
+      ({ message }, at) =>
+        isOpaque ||
+        (conflict(joined(steps.slice(at)), other) && (conflict(joined(steps.slice(0, at)), other) || message.protocol !== 'sql')),
+    )
+    .map(({ message }) => message);
+}

@@ -1,0 +1,238 @@
+/** Learns a service from serial runs: what it does in the background, what it generates, and what each request reads and writes. */
+import { UsageError } from '../../../src/core/usage-error.js';
+import { Comparer } from '../../../src/races/comparer.js';
+import { serialOf } from '../../../src/races/judge.js';
+import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Rules, Survey, Trial } from '../../../src/races/plan.js';
+import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
+import type { Observed } from '../../../src/races/scenario.js';
+import { fileSource, keySource, kindOf, readSource } from '../../../src/races/sources.js';
+import { differingPaths, withLearned } from '../../../src/races/volatile.js';
+import { type Profile, profileOf } from './profile.js';
+import type { Runs } from './runs.js';
+
+const SETTLE_MS = 1_500;
+/** Polling that is rarer than this is not waited for. */
+const PERIOD_MS_MAX = 11_000;
+/** Seeds of each request twice in turn, from which generated values are learned at first. */
+const FIRST_SAMPLES = 3;
+const READS_MAX = 30;
+const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
+const NAMES_JOURNAL = /audit|(?:^|[_/])(?:logs?|attempts?)$/i;
+const LOG_FILES: readonly string[] = ['file *.log', 'file */log/*', 'file */logs/*'];
+const BODY_LENGTH_MAX = 300;
+
+export interface Study {
+  readonly habits: Habits;
+  readonly rules: Rules;
+  /** Of the requests that can be used. */
+  readonly profiles: readonly Profile[];
+  readonly instances: 1 | 2;
+  readonly notTried: readonly string[];
+}
+
+interface Alone {
+  readonly request: RequestFacts;
+  readonly result: Result;
+  readonly state: readonly Fact[];
+  readonly steps: readonly AppStep[];
+  readonly output: readonly string[];
+}
+
+const withOutput = (message: string, output: readonly string[]): UsageError =>
+  new UsageError(
+    [message, output.length === 0 ? 'The app has printed nothing.' : 'The app has printed:', ...output.map((line) => `  ${line}`)].join(
+      '\n',
+    ),
+  );
+
+/** Throws UsageError for a run that did not come to its end. */
+function observationOf({ observation, mistake, run, output }: Observed, during: string): Observation {
+  if (observation !== undefined && run.verdict === 'pass') return observation;
+  const reason = run.reason ?? run.violations[0]?.seen ?? run.pending.join('; ');
+  throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, output);
+}
+
+function backgroundOf({ messages, durationMs, options }: Survey): Pick<Habits, 'background' | 'settleMs'> {
+  const counts = new Map<string, number>();
+  for (const { signature, text } of messages) if (!SQL_ENDS_TRANSACTION.test(text)) counts.set(signature, (counts.get(signature) ?? 0) + 1);
+  const repeated = [...counts].filter(([, count]) => count > 1);
+  const periods = repeated.map(([, count]) => durationMs / count).filter((ms) => ms <= PERIOD_MS_MAX);
+  return {
+    background: repeated.map(([signature]) => signature).sort(),
+    settleMs: options.settleMs ?? Math.max(SETTLE_MS, Math.ceil(1.25 * Math.max(0, ...periods))),
+  };
+}
+
+/** What changes again and again without any request cannot be compared. */
+function restlessIn({ states: [first = [], second = [], third = []] }: Survey): Pick<Rules, 'volatile' | 'ignored'> {
+  const count = (facts: readonly Fact[], source: string): number => facts.filter(([one]) => one === source).length;
+  const later = new Set(differingPaths(second, third));
+  const grows = (source: string): boolean => count(first, source) < count(second, source) && count(second, source) < count(third, source);
+  return {
+    volatile: differingPaths(first, second).filter((path) => later.has(path)),
+    ignored: [...new Set(third.map(([source]) => source))].filter(grows),
+  };
+}
+
+const isSuccess = ({ status }: Pick<Result, 'status'>): boolean => status > 0 && status < 400;
+
+function failureText({ request, result: { status, body } }: Alone): string {
+  const text = typeof body === 'string' ? body : JSON.stringify(body);
+  return `${request.name} (${request.route}) ${status === 0 ? 'gets no response:' : `gets ${status}`} ${text.replace(/\s+/g, ' ').slice(0, BODY_LENGTH_MAX)}`;
+}
+
+class Studying {
+  readonly #runs: Runs;
+  readonly #seed: number;
+  habits: Habits = { background: [], settleMs: 100, allowsPrompt: true, reads: [], counters: [], transient: [] };
+
+  constructor(runs: Runs, seed: number) {
+    this.#runs = runs;
+    this.#seed = seed;
+  }
+
+  run(trial: Trial, nth = 0): Promise<Observed> {
+    return this.#runs.observe({ trial, habits: this.habits }, this.#seed + nth);
+  }
+
+  async serial(names: readonly string[], nth = 0): Promise<Observation> {
+    return observationOf(
+      await this.run(serialOf(names), nth),
+      names.length === 0 ? 'after its setup' : `when it gets ${names.join(' and then ')}`,
+    );
+  }
+
+  async alone(request: RequestFacts): Promise<Alone> {
+    const { results, state } = await this.serial([request.name]);
+    const { steps, output } = await this.run(serialOf([request.name]));
+    return { request, result: results[0] as Result, state, steps, output };
+  }
+}
+
+/** Throws UsageError if the service does not start, or one of the user's own requests fails alone. @param only names of requests; all if empty */
+export async function study(runs: Runs, seed: number, only: readonly string[]): Promise<Study> {
+  const studying = new Studying(runs, seed);
+  const idle = await studying.run({ kind: 'idle', before: [], sent: [], instances: 1 });
+  const survey = observationOf(idle, 'without any request').survey as Survey;
+  const notTried = [...survey.unusable];
+  const unknown = only.find((name) => !survey.requests.some((one) => one.name === name));
+  if (unknown !== undefined)
+    throw new UsageError(`--only: there is no request '${unknown}'; choose from ${survey.requests.map(({ name }) => name).join(', ')}`);
+  const wanted = survey.requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
+  studying.habits = { ...studying.habits, ...backgroundOf(survey) };
+
+  const [{ state: plainBase }, ...first] = await Promise.all([studying.serial([]), ...wanted.map((one) => studying.alone(one))]);
+  const mayBeRead = ({ request, result }: Alone): boolean => request.method === 'GET' && (isSuccess(result) || result.status === 404);
+  const failing = first.filter((one) => !isSuccess(one.result) && !mayBeRead(one));
+  refuse(failing, notTried);
+  const working = first.filter((one) => !failing.includes(one));
+  const restless = restlessIn(survey);
+  const plain = new Comparer({
+    ...restless,
+    names: [],
+    journals: [],
+    ignored: [...restless.ignored, ...LOG_FILES, ...survey.options.ignore],
+  });
+  const isJournal = (source: string): boolean => kindOf(source) !== 'table' || NAMES_JOURNAL.test(source);
+  const reads = working.filter(
+    (one) => mayBeRead(one) && plain.differing(plainBase, one.state).every((source) => isJournal(source) && kindOf(source) !== 'call'),
+  );
+  if (reads.length > READS_MAX)
+    notTried.push(`as state, the responses to ${reads.length - READS_MAX} GET requests after the first ${READS_MAX}`);
+  const messages = working.flatMap(({ result }) => result.messages);
+  const kept = new Set([plainBase, ...working.map(({ state }) => state)].flat().map(([source]) => source));
+  const touched = [
+    ...messages.flatMap(({ keys, isWrite }) => (isWrite ? keys.map(keySource) : [])),
+    ...working.flatMap(({ steps }) => steps.flatMap(({ kind, object }) => (kind === 'disk' ? [fileSource(`/${object}`)] : []))),
+  ];
+  studying.habits = {
+    ...studying.habits,
+    allowsPrompt: working.every(({ result, steps }) => isDoneAtResponse(result, steps)),
+    reads: reads.slice(0, READS_MAX).map(({ request }) => request.name),
+    counters: [
+      ...new Set(messages.flatMap(({ text, keys }) => (text.startsWith('incr ') ? keys.filter((key) => GIVES_IDS.test(key)) : []))),
+    ].sort(),
+    transient: [...new Set(touched)].filter((source) => !kept.has(source)).sort(),
+  };
+
+  const repeated = (names: readonly string[]): Promise<Observation[]> =>
+    Promise.all(Array.from({ length: FIRST_SAMPLES }, (_, nth) => studying.serial(names, nth)));
+  const [bases, all, twice] = await Promise.all([
+    repeated([]),
+    Promise.all(working.map(({ request }) => studying.alone(request))),
+    Promise.all(working.map(({ request: { name } }) => repeated([name, name]))),
+  ]);
+  // A GET may find nothing until another request has made it.
+  const succeedsLater = ({ request }: Alone): boolean =>
+    all.some(({ state }) => state.some(([source, value]) => source === readSource(request.name) && isSuccess(value as { status: number })));
+  const neverFound = all.filter((one) => !isSuccess(one.result) && !succeedsLater(one));
+  if (only.length === 0) refuse(neverFound, notTried);
+  const usable = all.filter((one) => !neverFound.includes(one));
+  if (usable.length === 0)
+    throw new UsageError(["the description has no request that can be used; add some to 'requests'", ...notTried].join('\n  '));
+
+  const learned = withLearned(plain.rules, [bases, ...twice]);
+  const comparer = new Comparer(learned);
+  const base = bases[0]?.state ?? [];
+  const changes = all.map(({ request, state, result }, at) => {
+    const { results, state: afterTwo } = twice[at]?.[0] ?? { results: [], state };
+    return {
+      request,
+      result,
+      first: comparer.differing(base, state),
+      second: comparer.differing(state, afterTwo),
+      again: results[1] as Result,
+    };
+  });
+  const stored = (sources: readonly string[]): readonly string[] => sources.filter((source) => kindOf(source) !== 'read');
+  const ofReads = changes.filter(({ request }) => studying.habits.reads.includes(request.name));
+  // Whether a cache has an entry does not matter. A stale one shows in the reads.
+  const caches = ofReads.flatMap((one) => stored(one.first).filter((source) => !one.second.includes(source)));
+  const routes = new Set(changes.map(({ request }) => request.route));
+  const journals = [
+    ...changes.flatMap(({ again, second }) => (again.status >= 400 ? stored(second) : [])),
+    ...ofReads.flatMap(({ second }) => stored(second)),
+    ...survey.tables.filter((table) => NAMES_JOURNAL.test(table)),
+    // Such as the counter of a rate limit.
+    ...(routes.size < 3
+      ? []
+      : stored(changes[0]?.first ?? []).filter(
+          (source) => kindOf(source) === 'redis' && changes.every((one) => one.first.includes(source)),
+        )),
+  ];
+  const rules = { ...learned, journals: [...new Set(journals)].sort(), ignored: [...new Set([...learned.ignored, ...caches])] };
+  const timers = new Set(
+    idle.steps
+      .flatMap(({ kind, object }) => (kind === 'timer' || kind === 'disk' ? [object] : []))
+      .filter((one, at, seen) => seen.indexOf(one) !== at),
+  );
+  const profiles = usable
+    .filter(({ request }) => only.length === 0 || only.includes(request.name) || isReadMethod(request.method))
+    .map(({ request, result, steps }) => {
+      const { first: changed = [], second = [], again = result } = changes.find((one) => one.request === request) ?? {};
+      const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
+      const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
+      return profileOf({ request, result, steps: own, changed, isRepeated }, survey.tables);
+    });
+  return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried };
+}
+
+function isDoneAtResponse({ messages, durationMs }: Result, steps: readonly AppStep[]): boolean {
+  const response = steps.findLastIndex(({ kind }) => kind === 'response');
+  return (
+    messages.every(({ atMs, isStep }) => !isStep || atMs <= durationMs) && !steps.slice(response + 1).some(({ kind }) => kind === 'disk')
+  );
+}
+
+/** A request of a file is left out. One that the user has written is a mistake. */
+function refuse(failing: readonly Alone[], notTried: string[]): void {
+  notTried.push(...failing.filter(({ request }) => request.isImported).map((one) => `${failureText(one)} when it is sent alone`));
+  const own = failing.filter(({ request }) => !request.isImported);
+  if (own.length === 0) return;
+  const lines = [
+    `${own.length === 1 ? 'a request fails' : 'requests fail'} when sent alone after the setup:`,
+    ...own.map((one) => `  ${failureText(one)}`),
+    "Correct the request, or send what it needs in 'setUp'.",
+  ];
+  throw withOutput(lines.join('\n'), own[0]?.output ?? []);
+}

@@ -1,0 +1,130 @@
+/** What a user writes for `kelpie-dst races`: a service, and requests to it. There is no assertion. */
+import type { ProgramOptions } from '../core/environment.js';
+import type { HostHandle, HostOptions } from '../core/hosts.js';
+import { checkOptions, type OptionNames } from '../core/options.js';
+import { UsageError } from '../core/usage-error.js';
+import { isObject } from '../core/values.js';
+import { fileOfCaller } from '../node/loader/entry-file.js';
+import { PROGRAM_OPTIONS } from '../simulation/host-starter.js';
+import type { HostProgram } from '../simulation/sim.js';
+
+export type RaceHeaders = Readonly<Record<string, string>>;
+
+/** A body that is no string, bytes or `URLSearchParams` is sent as JSON. */
+export type RaceRequest = readonly [method: string, path: string, body?: unknown, headers?: RaceHeaders];
+
+export interface RaceResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+  /** Parsed if it is JSON, and otherwise a string. */
+  // oxlint-disable-next-line typescript/no-explicit-any -- as `Response.json()`, so that a setup can read it without casts
+  readonly body: any;
+}
+
+/** A server such as `postgres()`, a function, or an entry module. With options, it is the field `program`. */
+export type RaceHost = string | HostProgram<unknown> | ({ readonly program: string | HostProgram<unknown> } & HostOptions & ProgramOptions);
+
+/** A value, or a function of what `setUp` has returned. */
+type FromSetup<Setup, T> = T | ((setup: Setup) => T);
+
+/** Paths are relative to the file. The options of a program, such as `env` and `ports`, are those of the app. */
+export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
+  /** The entry module of the service. */
+  readonly app: string;
+  /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens. */
+  readonly url?: string;
+  /** The other hosts, by name. They start before the app. */
+  readonly hosts?: Readonly<Record<string, RaceHost>>;
+  /** Prepares the data that the requests need: a list of requests, or a function that sends them. */
+  readonly setUp?:
+    | readonly RaceRequest[]
+    | ((
+        send: (request: RaceRequest) => Promise<RaceResponse>,
+        hosts: Readonly<Record<string, HostHandle<unknown>>>,
+      ) => Setup | Promise<Setup>);
+  /** The requests that race, by name. Each must succeed alone. The responses to those with GET also count as state. */
+  readonly requests?: FromSetup<Setup, Readonly<Record<string, RaceRequest>>>;
+  /** An OpenAPI or Swagger document in JSON or YAML, whose examples become requests. */
+  readonly openapi?: string;
+  /** A HAR file, whose requests to the service become requests. */
+  readonly har?: string;
+  /** Headers of every request after the setup. They replace those of an OpenAPI document or a HAR file. */
+  readonly headers?: FromSetup<Setup, RaceHeaders>;
+  /** Values of OpenAPI parameters by name, in place of their examples. */
+  readonly parameters?: FromSetup<Setup, Readonly<Record<string, string | number>>>;
+  /** State that is not compared: a table, `table.column`, or another name as reports print it. `*` matches anything. */
+  readonly ignore?: readonly string[];
+  /** 1 for a service that never runs twice at the same time; 2 by default. */
+  readonly instances?: 1 | 2;
+  /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
+  readonly settleMs?: number;
+}
+
+const OPTIONS: OptionNames<RacesDefinition> = {
+  ...PROGRAM_OPTIONS,
+  app: true,
+  url: true,
+  hosts: true,
+  setUp: true,
+  requests: true,
+  openapi: true,
+  har: true,
+  headers: true,
+  parameters: true,
+  ignore: true,
+  instances: true,
+  settleMs: true,
+};
+
+const REQUEST_EXAMPLE = "['POST', '/orders', { sku: 'mug' }]";
+const declared = new WeakMap<object, string>();
+
+/** Whether an export is meant as a definition, even if it has mistakes. */
+export const isRaces = (value: unknown): value is RacesDefinition =>
+  isObject(value) && ['app', 'requests', 'openapi', 'har', 'setUp'].filter((name) => name in value).length >= 2;
+
+/** Throws UsageError. */
+export function checkRequest(owner: string, request: unknown): RaceRequest {
+  const [method, path, , headers = {}] = Array.isArray(request) ? (request as unknown[]) : [];
+  if (typeof method === 'string' && /^[a-z]+$/i.test(method) && typeof path === 'string' && path.startsWith('/') && isObject(headers))
+    return request as RaceRequest;
+  throw new UsageError(`${owner} must look like ${REQUEST_EXAMPLE}, with headers as a fourth item, not ${JSON.stringify(request)}`);
+}
+
+/** Throws UsageError. */
+export function checkDefinition(definition: RacesDefinition): void {
+  checkOptions('the description of races', definition, OPTIONS);
+  const { app, url, hosts = {}, setUp = [], requests, openapi, har, ignore = [], instances = 2, settleMs = 1 } = definition;
+  const need = (isRight: boolean, name: keyof RacesDefinition, wanted: string): void => {
+    if (!isRight) throw new UsageError(`the description of races: '${name}' must be ${wanted}, not ${JSON.stringify(definition[name])}`);
+  };
+  need(typeof app === 'string', 'app', "the path of the service's entry module");
+  need(url === undefined || (/^https?:/.test(url) && URL.canParse(url)), 'url', "like 'http://app:3000'");
+  need(isObject(hosts) && !Array.isArray(hosts), 'hosts', 'like { db: postgres() }');
+  need(Array.isArray(setUp) || typeof setUp === 'function', 'setUp', 'a list of requests or a function');
+  const hasRequests = typeof requests === 'function' || (isObject(requests) && !Array.isArray(requests));
+  need(hasRequests || (requests === undefined && (openapi ?? har) !== undefined), 'requests', `like { order: ${REQUEST_EXAMPLE} }`);
+  for (const name of ['openapi', 'har'] as const) need(typeof (definition[name] ?? '') === 'string', name, 'the path of a file');
+  need(Array.isArray(ignore) && ignore.every((name) => typeof name === 'string'), 'ignore', "like ['audit', 'users.last_seen']");
+  need([1, 2].includes(instances), 'instances', '1 or 2');
+  need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
+}
+
+/**
+ * Describes a service for `kelpie-dst races`. Returns its argument, with types. Throws UsageError for a wrong option.
+ * @example
+ * export default defineRaces({
+ *   app: './server.js',
+ *   hosts: { db: postgres() },
+ *   requests: { order: ['POST', '/orders', { sku: 'mug' }] },
+ * });
+ */
+export function defineRaces<Setup = undefined>(definition: RacesDefinition<Setup>): RacesDefinition<Setup> {
+  checkDefinition(definition as RacesDefinition);
+  const file = fileOfCaller(defineRaces);
+  if (file !== undefined) declared.set(definition, file);
+  return definition;
+}
+
+/** The file that has called `defineRaces`. */
+export const fileOfRaces = (definition: object): string | undefined => declared.get(definition);

@@ -1,0 +1,98 @@
+/** The requests of a HAR 1.2 file, as browsers and proxies export it. */
+import { UsageError } from '../../core/usage-error.js';
+import type { RaceRequest } from '../definition.js';
+import { isReadMethod } from '../protocols.js';
+import { structured } from '../sources.js';
+import { type Fields, fieldsOf, type Imported, listOf, stringOf } from './document.js';
+
+/** They describe the recorded connection, or would make the service respond with 304 or compressed. */
+const OF_THE_RECORDING =
+  /^(?::|sec-|proxy-)|^(?:host|connection|keep-alive|content-length|transfer-encoding|te|accept-encoding|if-none-match|if-modified-since)$/i;
+const ASSET = /\.(?:m?js|css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|html?|wasm)$/i;
+const ASSET_TYPES = /^(?:script|stylesheet|image|font|media|manifest|preflight)$/;
+
+interface Entry {
+  readonly method: string;
+  readonly url: URL;
+  readonly request: Fields;
+  readonly isAsset: boolean;
+}
+
+/** The origin with the port of the service, or else the one that got the most requests that write. */
+function originOf(entries: readonly Entry[], service: URL): string | undefined {
+  const scoreOf = (origin: string): number =>
+    entries
+      .filter(({ url, isAsset }) => url.origin === origin && !isAsset)
+      .reduce(
+        (sum, { url, method }) =>
+          sum + (url.port === service.port ? 1e6 : 0) + (url.hostname === 'localhost' ? 1e3 : 0) + (isReadMethod(method) ? 1 : 3),
+        0,
+      );
+  return [...new Set(entries.map(({ url }) => url.origin))].sort((a, b) => scoreOf(b) - scoreOf(a))[0];
+}
+
+/** The request, or why there is none. */
+function requestOf({ method, url, request }: Entry): RaceRequest | string {
+  const headers: Record<string, string> = {};
+  for (const { name, value } of listOf(request['headers']).map(fieldsOf)) {
+    const [key, text] = [stringOf(name).toLowerCase(), stringOf(value)];
+    if (key !== '' && !OF_THE_RECORDING.test(key))
+      headers[key] = Object.hasOwn(headers, key) ? `${headers[key]}${key === 'cookie' ? '; ' : ', '}${text}` : text;
+  }
+  if (headers['upgrade'] !== undefined || url.protocol.startsWith('ws')) return 'it opens a WebSocket';
+  const { text, params, mimeType, encoding } = fieldsOf(request['postData']);
+  const type = headers['content-type'] ?? stringOf(mimeType);
+  const fields = listOf(params).map(fieldsOf);
+  if (type.startsWith('multipart/') && (stringOf(text) === '' || /filename="[^"]*"(?:\r\n.+)*\r\n\r\n\r\n--/.test(stringOf(text))))
+    return 'the content of its upload was not recorded';
+  if (request['postData'] === undefined && Number(request['bodySize']) > 0) return 'its body was not recorded';
+  const form =
+    fields.length === 0
+      ? undefined
+      : new URLSearchParams(fields.map(({ name, value }): [string, string] => [stringOf(name), stringOf(value)]));
+  const recorded = stringOf(text);
+  const body = recorded === '' ? form : encoding === 'base64' ? Buffer.from(recorded, 'base64') : recorded;
+  // Parsed only to tell GraphQL operations apart: other JSON may have numbers that parsing would change.
+  const parsed = typeof body === 'string' && /^\s*\{\s*"(?:query|operationName)"/.test(body) ? structured(body) : body;
+  return [
+    method,
+    url.pathname + url.search,
+    parsed,
+    { ...headers, ...(body === undefined || type === '' ? {} : { 'content-type': type }) },
+  ];
+}
+
+/** Throws UsageError for a file that is no HAR. */
+export function harRequests(file: string, document: unknown, service: URL): Imported {
+  const { entries: given } = fieldsOf(fieldsOf(document)['log']);
+  if (!Array.isArray(given))
+    throw new UsageError(`'${file}' is no HAR file, since it has no log.entries; export it from the network panel of a browser`);
+  const entries = given.map(fieldsOf).flatMap((entry): readonly Entry[] => {
+    const request = fieldsOf(entry['request']);
+    const [method, address] = [stringOf(request['method']).toUpperCase(), stringOf(request['url'])];
+    if (!/^(?:http|ws)s?:/.test(address) || !URL.canParse(address) || !/^[A-Z]+$/.test(method)) return [];
+    const url = new URL(address);
+    const isAsset =
+      method === 'OPTIONS' || (method === 'GET' && ASSET.test(url.pathname)) || ASSET_TYPES.test(stringOf(entry['_resourceType']));
+    return [{ method, url, request, isAsset }];
+  });
+  const origin = originOf(entries, service);
+  const isOwn = ({ url }: Entry): boolean => url.origin.replace(/^ws/, 'http') === origin;
+  const others = new Set(entries.filter((entry) => !entry.isAsset && !isOwn(entry)).map(({ url }) => url.origin));
+  const assets = entries.filter(({ isAsset }) => isAsset).length + given.length - entries.length;
+  const unusable = [
+    ...(others.size === 0 ? [] : [`${file}: requests to other origins than ${origin}: ${[...others].join(', ')}`]),
+    ...(assets === 0 ? [] : [`${file}: ${assets} of its entries, which are static files, preflights or no HTTP requests`]),
+  ];
+  const distinct = new Map<string, readonly [string, RaceRequest]>();
+  for (const entry of entries.filter((one) => !one.isAsset && isOwn(one))) {
+    const [name, request] = [`${entry.method} ${entry.url.pathname}`, requestOf(entry)];
+    if (typeof request === 'string') unusable.push(`${file}: ${name}: ${request}`);
+    else
+      distinct.set(
+        JSON.stringify([...request.slice(0, 2), entry.request['postData'], request[3]?.['authorization'], request[3]?.['cookie']]),
+        [name, request],
+      );
+  }
+  return { requests: [...distinct.values()], unusable };
+}

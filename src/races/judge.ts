@@ -1,0 +1,200 @@
+/** Judges the outcome of a concurrent or interrupted trial by the outcomes of serial ones. */
+import { canonical } from '../core/trace.js';
+import type { Comparer } from './comparer.js';
+import type { Fact, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
+import { kindOf, responseSource } from './sources.js';
+
+/** By these a service says: somebody else was faster, try again. */
+const CONFLICT_STATUSES: readonly number[] = [409, 412, 423, 429, 503];
+
+export const PROBLEMS = {
+  state: { level: 'error', says: 'left a state that no serial order leaves' },
+  status: { level: 'error', says: 'got statuses that no serial order gets' },
+  'no-response': { level: 'error', says: 'got no response' },
+  'half-done': { level: 'error', says: 'left a state that is neither done nor not done' },
+  'lost-after-response': { level: 'error', says: 'was acknowledged, and its work was lost' },
+  retry: { level: 'error', says: 'was retried, and is then done neither once nor twice' },
+  body: { level: 'warning', says: 'got a body that fits no serial order' },
+  bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one' },
+  rejected: { level: 'warning', says: 'failed without an effect, with a status that does not ask for a retry' },
+  'repaired-by-retry': { level: 'warning', says: 'stays half done until it is retried' },
+} as const;
+
+export type Problem = keyof typeof PROBLEMS;
+
+export interface Baseline {
+  readonly serial: Serial;
+  /** With different seeds. */
+  readonly outcomes: readonly Outcome[];
+}
+
+export interface Objection {
+  readonly problem: Problem;
+  /** The outcome that is wrong: that of the trial, or of its retry. */
+  readonly outcome: Outcome;
+  /** What it was compared with. */
+  readonly expected: readonly Baseline[];
+}
+
+function orders<T>(items: readonly T[]): readonly (readonly T[])[] {
+  if (items.length <= 1) return [items];
+  return items.flatMap((first, at) => orders(items.toSpliced(at, 1)).map((rest) => [first, ...rest]));
+}
+
+const subsets = <T>(items: readonly T[]): readonly (readonly T[])[] =>
+  Array.from({ length: 2 ** items.length }, (_, mask) => items.filter((_item, at) => (mask >> at) % 2 === 1));
+
+const distinct = (serials: readonly Serial[]): readonly Serial[] => [...new Map(serials.map((one) => [canonical(one), one])).values()];
+
+export const serialOf = (names: readonly string[], before: readonly string[] = []): Serial => ({
+  kind: 'serial',
+  before,
+  sent: names.map((name) => ({ name })),
+  instances: 1,
+});
+
+/** The serial trials whose outcomes a trial may have. `all` begins with `usual`. Most outcomes equal one of these, which saves running the others. */
+export function baselinesOf(
+  { kind, before, sent, instances }: Trial,
+  allowsPrompt: boolean,
+): { usual: readonly Serial[]; all: readonly Serial[] } {
+  const plain = (some: readonly Sent[]): Serial =>
+    serialOf(
+      some.map(({ name }) => name),
+      before,
+    );
+  if (kind !== 'concurrent') {
+    const usual = [[], sent, [...sent, ...sent]].map(plain);
+    // A restart may lose memory without any fault of the request.
+    const restarted = usual.flatMap((one) =>
+      [0, 1].filter((count) => count <= one.sent.length).map((restartAfter) => ({ ...one, restartAfter })),
+    );
+    return { usual, all: [...usual, ...(kind === 'kill' ? restarted : [])] };
+  }
+  const placed = (some: readonly Sent[]): Serial => ({
+    ...plain(some),
+    instances,
+    sent: some.map(({ name, isSecond }) => ({ name, ...(isSecond && { isSecond }) })),
+  });
+  const usual = distinct([sent.toReversed(), ...orders(sent)].map(plain));
+  // Two tokens of the same second are equal.
+  const prompt = allowsPrompt ? orders(sent).map((order): Serial => ({ ...placed(order), isPrompt: true })) : [];
+  return { usual, all: distinct([...usual, ...prompt, ...subsets(sent).flatMap(orders).map(placed)]) };
+}
+
+/** The serial trials that a saved case is compared with, each with its number of seeds. Two show what a changed service generates. */
+export function samplesOfCase(trial: Trial, allowsPrompt: boolean): readonly (readonly [serial: Serial, seeds: number])[] {
+  const { usual, all } = baselinesOf(trial, allowsPrompt);
+  return all.map((serial, at) => [serial, at < usual.length ? 2 : 1]);
+}
+
+const namesOf = (some: readonly { readonly name: string }[]): string =>
+  some
+    .map(({ name }) => name)
+    .sort()
+    .join('\n');
+const statusFacts = (results: readonly Result[]): readonly Fact[] => results.map(({ name, status }) => [`status ${name}`, status]);
+const withBody = ({ name, body }: Result): Fact => [responseSource(name), body];
+const without = (facts: readonly Fact[], isLeftOut: (source: string) => boolean): readonly Fact[] =>
+  facts.filter(([source]) => !isLeftOut(source));
+
+class Judge {
+  readonly #comparer: Comparer;
+  readonly #baselines: readonly Baseline[];
+
+  constructor(comparer: Comparer, baselines: readonly Baseline[]) {
+    this.#comparer = comparer;
+    this.#baselines = baselines;
+  }
+
+  concurrent(outcome: Outcome): Objection | undefined {
+    const { results, state } = outcome;
+    const expected = this.#of(results);
+    const object = (problem: Problem): Objection => ({ problem, outcome, expected });
+    const strictly = this.#bodies(results, state, []);
+    if (strictly !== 'other') return strictly === 'equal' ? undefined : object(strictly);
+    // A rejected request counts as never sent, if it has left nothing behind.
+    const rejections = subsets(results.filter(({ status }) => status >= 400))
+      .slice(1)
+      .flatMap((rejected) => {
+        const bodies = this.#bodies(
+          results.filter((one) => !rejected.includes(one)),
+          state,
+          this.#comparer.rules.journals,
+        );
+        if (bodies === 'other') return [];
+        const isConflict = rejected.every(({ status }) => CONFLICT_STATUSES.includes(status));
+        return [isConflict ? bodies : 'rejected'] as const;
+      });
+    if (rejections.includes('equal')) return undefined;
+    const [mildest] = rejections.filter((one) => one !== 'equal');
+    if (mildest !== undefined) return object(mildest);
+    if (results.some(({ status }) => status === 0)) return object('no-response');
+    return object(this.#any(results, (other) => this.#comparer.isEqual(state, other.state)) ? 'status' : 'state');
+  }
+
+  interrupted({ retry, ...first }: Observation): Objection | undefined {
+    const { results } = first;
+    const [once, twice] = [results, [...results, ...results]];
+    const { journals } = this.#comparer.rules;
+    const is = (state: readonly Fact[], done: readonly Result[], isLeftOut: (source: string) => boolean = () => false): boolean =>
+      this.#any(done, (other) => this.#fits(without(state, isLeftOut), without(other.state, isLeftOut), journals, [], []));
+    // No service can make a call and a commit atomic. The retry shows whether it copes.
+    const isCall = (source: string): boolean => kindOf(source) === 'call';
+    const [isUndone, isDone] = [is(first.state, [], isCall), is(first.state, once, isCall)];
+    const isRepaired = retry !== undefined && is(retry.state, once);
+    const expected = [...this.#of([]), ...this.#of(once)];
+    const isAcknowledged = results.some(({ status }) => status >= 200 && status < 400);
+    if (!isDone && isUndone && isAcknowledged) return { problem: 'lost-after-response', outcome: first, expected };
+    if (!isDone && !isUndone)
+      return { problem: isRepaired && !isAcknowledged ? 'repaired-by-retry' : 'half-done', outcome: first, expected };
+    if (retry === undefined || isRepaired || is(retry.state, twice)) return undefined;
+    return { problem: 'retry', outcome: retry, expected: [...this.#of(once), ...this.#of(twice)] };
+  }
+
+  #of(results: readonly Result[]): readonly Baseline[] {
+    return this.#baselines.filter(({ serial }) => namesOf(serial.sent) === namesOf(results));
+  }
+
+  #any(results: readonly Result[], fits: (other: Outcome) => boolean): boolean {
+    return this.#of(results).some(({ outcomes }) => outcomes.some(fits));
+  }
+
+  /** Whether states are equal, each together with further facts. Where journals differ, reads may too, since they can show a journal. */
+  #fits(
+    state: readonly Fact[],
+    other: readonly Fact[],
+    journals: readonly string[],
+    own: readonly Fact[],
+    others: readonly Fact[],
+  ): boolean {
+    const hasAttempts = journals.length > 0 && this.#comparer.differing(state, other).some((source) => journals.includes(source));
+    const isLeftOut = (source: string): boolean => hasAttempts && (journals.includes(source) || kindOf(source) === 'read');
+    return this.#comparer.isEqual([...without(state, isLeftOut), ...own], [...without(other, isLeftOut), ...others]);
+  }
+
+  /** How well the bodies fit the serial outcomes that have this state and these statuses. `other` if there is none. */
+  #bodies(results: readonly Result[], state: readonly Fact[], journals: readonly string[]): 'equal' | 'bodies' | 'body' | 'other' {
+    const fitsWith = (own: readonly Result[], choices: (other: Outcome) => readonly (readonly Result[])[]): boolean =>
+      this.#any(results, (other) =>
+        choices(other).some((chosen) =>
+          this.#fits(
+            state,
+            other.state,
+            journals,
+            [...statusFacts(results), ...own.map(withBody)],
+            [...statusFacts(other.results), ...chosen.map(withBody)],
+          ),
+        ),
+      );
+    if (fitsWith(results, (other) => [other.results])) return 'equal';
+    if (!fitsWith([], () => [[]])) return 'other';
+    return results.every((result) => fitsWith([result], (other) => other.results.map((one) => [one]))) ? 'bodies' : 'body';
+  }
+}
+
+/** Undefined if the outcome is acceptable. */
+export function judge(trial: Trial, observation: Observation, baselines: readonly Baseline[], comparer: Comparer): Objection | undefined {
+  const own = new Judge(comparer, baselines);
+  return trial.kind === 'concurrent' ? own.concurrent(observation) : own.interrupted(observation);
+}

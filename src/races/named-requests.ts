@@ -1,0 +1,66 @@
+/** The requests of a definition after its setup: its own, and those of an OpenAPI document or a HAR file. */
+import { resolve } from 'node:path';
+import { UsageError } from '../core/usage-error.js';
+import { isObject } from '../core/values.js';
+import { checkRequest, type RaceHeaders, type RaceRequest, type RacesDefinition } from './definition.js';
+import { readDocument } from './imported/document.js';
+import { harRequests } from './imported/har.js';
+import { openApiRequests } from './imported/openapi.js';
+import type { RequestFacts } from './plan.js';
+import { patternOf } from './sources.js';
+import { IDEMPOTENCY_KEY } from './stores.js';
+
+export interface NamedRequests {
+  readonly requests: ReadonlyMap<string, RaceRequest>;
+  readonly facts: readonly RequestFacts[];
+  readonly unusable: readonly string[];
+}
+
+const inLowerCase = (headers: RaceHeaders = {}): RaceHeaders =>
+  Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
+
+/** Throws UsageError. */
+export function requestsOf(definition: RacesDefinition, setup: unknown, directory: string, url: URL): NamedRequests {
+  const valueOf = <T extends object>(option: string, given: T | ((setup: unknown) => T) | undefined): Partial<T> => {
+    const value: unknown = typeof given === 'function' ? given(setup) : (given ?? {});
+    if (!isObject(value) || value instanceof Promise) throw new UsageError(`'${option}' must return an object, as in (setup) => ({ ... })`);
+    return value;
+  };
+  const { openapi, har } = definition;
+  const common = inLowerCase(valueOf('headers', definition.headers) as RaceHeaders);
+  const imported = [
+    ...(openapi === undefined
+      ? []
+      : [openApiRequests(openapi, readDocument(resolve(directory, openapi)), valueOf('parameters', definition.parameters))]),
+    ...(har === undefined ? [] : [harRequests(har, readDocument(resolve(directory, har)), url)]),
+  ];
+  const requests = new Map<string, RaceRequest>();
+  const facts: RequestFacts[] = [];
+  const add = (name: string, [method, path, body, headers]: RaceRequest, isImported: boolean): void => {
+    const all = isImported ? { ...inLowerCase(headers), ...common } : { ...common, ...inLowerCase(headers) };
+    requests.set(name, [method, path, body, all]);
+    const route = `${method.toUpperCase()} ${patternOf(path.split('?')[0] ?? '')}`;
+    // GraphQL and RPC have one path for everything.
+    const operation = isObject(body) && 'query' in body ? /\{\s*(\w+)/.exec(String(body.query))?.[1] : undefined;
+    const hasIdempotencyKey = Object.keys(all).some((header) => IDEMPOTENCY_KEY.test(header));
+    facts.push({
+      name,
+      method: method.toUpperCase(),
+      route: operation === undefined ? route : `${route} ${operation}`,
+      hasIdempotencyKey,
+      isImported,
+    });
+  };
+  for (const [name, request] of Object.entries(valueOf('requests', definition.requests)))
+    add(name, checkRequest(`the request '${name}'`, request), false);
+  const own = new Set(requests.keys());
+  // The path of the URL comes before every request, and an imported path has it already.
+  const base = url.pathname.replace(/\/$/, '');
+  for (const [given, [method, path, ...rest]] of imported.flatMap((one) => one.requests)) {
+    if (own.has(given)) continue;
+    let name = given;
+    for (let nth = 2; requests.has(name); nth++) name = `${given} (${nth})`;
+    add(name, [method, path.startsWith(`${base}/`) ? path.slice(base.length) : path, ...rest], true);
+  }
+  return { requests, facts, unusable: imported.flatMap(({ unusable }) => unusable) };
+}

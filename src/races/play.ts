@@ -1,0 +1,155 @@
+/** Plays one trial against the running service. */
+import type { ProgramEvent, Random, Tracer } from '../core/ports.js';
+import type { JsonValue } from '../simulation/sim.js';
+import type { RacesDefinition } from './definition.js';
+import type { Fact, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
+import { type Service, sleep } from './service.js';
+import { LOOK_MS, type Tap } from './tap.js';
+
+/** Long enough to see twice what a service does every 30 s. */
+const IDLE_MS = 64_000;
+/** Runs differ by a random wait, so that whatever depends on the time shows as volatile. */
+const SHIFT_MS_MAX = 2_000;
+/** After a response, while another request is held. */
+const AFTERMATH_MS = 20;
+
+export type RacesEvent =
+  | { readonly type: 'races.send'; readonly name: string; readonly isRetry: boolean }
+  | { readonly type: 'races.hold'; readonly name: string; readonly message: string }
+  | { readonly type: 'races.release' }
+  | { readonly type: 'races.end' };
+
+export interface Stage {
+  readonly definition: RacesDefinition;
+  readonly service: Service;
+  readonly tap: Tap;
+  readonly tracer: Tracer;
+  readonly random: Random;
+  /** Called when the requests of the trial begin, and when their work has ended. */
+  readonly onRacing: (isRacing: boolean) => void;
+}
+
+interface Started {
+  readonly result: Promise<Result>;
+  isDone(): boolean;
+  disconnect(): void;
+}
+
+const emit = ({ tracer }: Stage, event: RacesEvent & ProgramEvent): void => tracer.emit(event);
+
+function start(stage: Stage, sent: Sent, aim?: Parameters<Tap['begin']>[0], isRetry = false): Started {
+  emit(stage, { type: 'races.send', name: sent.name, isRetry });
+  const [messages, begunMs] = [stage.tap.begin(aim), performance.now()];
+  const exchange = stage.service.send(sent);
+  let isDone = false;
+  const result = exchange.response.then(({ status, body }): Result => {
+    isDone = true;
+    return { name: sent.name, status, body: body as JsonValue, durationMs: performance.now() - begunMs, messages };
+  });
+  return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };
+}
+
+async function until(condition: () => boolean, limitMs = Number.POSITIVE_INFINITY): Promise<void> {
+  const begunMs = performance.now();
+  // Slower and slower, because a request may wait for minutes.
+  while (!condition() && performance.now() - begunMs < limitMs)
+    await sleep(Math.max(LOOK_MS, Math.floor((performance.now() - begunMs) / 20)));
+}
+
+async function outcomeOf(stage: Stage, results: readonly Result[]): Promise<Outcome> {
+  await stage.service.settle();
+  stage.onRacing(false);
+  emit(stage, { type: 'races.end' });
+  return { results, state: await stage.service.state() };
+}
+
+async function serial(stage: Stage, { sent, restartAfter, isPrompt, endsAtChange }: Serial): Promise<Observation> {
+  const results: Result[] = [];
+  for (const one of sent) {
+    if (results.length > 0 && isPrompt !== true) await stage.service.settle();
+    if (results.length === restartAfter) await stage.service.restart();
+    results.push(await start(stage, one).result);
+    if (endsAtChange === true && results[0]?.status !== results.at(-1)?.status) break;
+  }
+  if (results.length === restartAfter) {
+    await stage.service.settle();
+    await stage.service.restart();
+  }
+  return outcomeOf(stage, results);
+}
+
+async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): Promise<Observation> {
+  const { tap } = stage;
+  const all: Started[] = [];
+  let isHolding = false;
+  for (const one of sent) {
+    const { name, holdAt, afterMs = 0 } = one;
+    if (afterMs > 0) await sleep(afterMs);
+    const started = start(stage, one, holdAt === undefined ? undefined : { at: holdAt, action: 'hold' });
+    all.push(started);
+    if (holdAt === undefined && !isHolding) continue;
+    // The message may follow the response.
+    await until(() => tap.isHit || (holdAt === undefined && started.isDone()), holdMs);
+    if (tap.isHit) emit(stage, { type: 'races.hold', name, message: holdAt?.signature ?? '' });
+    else if (started.isDone()) await sleep(AFTERMATH_MS);
+    isHolding ||= tap.isHit;
+  }
+  const isBlockedInApp = isHolding && all.at(-1)?.isDone() === false && (tap.isQueued || !tap.isWaitingForServer);
+  if (isHolding) emit(stage, { type: 'races.release' });
+  tap.release();
+  return { ...(await outcomeOf(stage, await Promise.all(all.map(({ result }) => result)))), isBlockedInApp };
+}
+
+async function interrupted(stage: Stage, { kind, sent: [sent], lostAt }: Extract<Trial, { kind: 'kill' | 'lose' }>): Promise<Observation> {
+  const { service, tap } = stage;
+  if (sent === undefined) throw new Error('the trial has no request');
+  const started = start(stage, sent, lostAt === undefined ? undefined : { at: lostAt, action: 'lose' });
+  if (kind === 'lose' && lostAt === undefined) {
+    const begunMs = tap.activeAtMs;
+    await until(() => started.isDone() || tap.activeAtMs > begunMs);
+    started.disconnect();
+  }
+  const result = await started.result;
+  await service.settle();
+  if (kind === 'kill') await service.recover();
+  const first = await outcomeOf(stage, [result]);
+  return { ...first, retry: await outcomeOf(stage, [await start(stage, sent, undefined, true).result]) };
+}
+
+async function idle({ service, tap, definition: { ignore = [], instances = 2, settleMs } }: Stage): Promise<Observation> {
+  const states: (readonly Fact[])[] = [await service.state()];
+  const messages = [];
+  for (let half = 0; half < 2; half++) {
+    const seen = tap.begin();
+    await sleep(IDLE_MS / 2);
+    messages.push(...seen);
+    states.push(await service.state());
+  }
+  const { facts: requests, unusable } = service.named;
+  const survey = {
+    requests,
+    unusable,
+    tables: service.tables,
+    states,
+    messages,
+    durationMs: IDLE_MS,
+    options: { ignore, instances, settleMs },
+  };
+  return { results: [], state: [], survey };
+}
+
+/** Throws UsageError if the service does not start, or its setup fails. */
+export async function play(stage: Stage, trial: Trial): Promise<Observation> {
+  const { service, random } = stage;
+  await sleep(random.int(4 * SHIFT_MS_MAX));
+  await service.start(trial.instances);
+  for (const name of trial.before) {
+    await service.send({ name }).response;
+    await service.settle();
+  }
+  await sleep(random.int(SHIFT_MS_MAX));
+  stage.onRacing(true);
+  if (trial.kind === 'idle') return idle(stage);
+  if (trial.kind === 'serial') return serial(stage, trial);
+  return trial.kind === 'concurrent' ? concurrent(stage, trial.sent, trial.holdMs) : interrupted(stage, trial);
+}

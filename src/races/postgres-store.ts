@@ -1,0 +1,77 @@
+/** Reads the rows of a PostgreSQL host as facts. */
+import { identifier } from '../servers/postgres/direct-session.js';
+import type { PostgresMethods } from '../servers/postgres/server.js';
+import type { JsonValue } from '../simulation/sim.js';
+import type { Fact } from './plan.js';
+import { FIRST_RANGE, RANGE, RANGES, type Store } from './stores.js';
+
+/** Of a larger table, only the rows that were written after the setup are read. The others are counted. */
+const ROWS_READ_MAX = 200;
+const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
+const TABLES = `select n.nspname as schema, c.relname as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
+const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
+  where seqincrement > 0 and seqmax >= ${FIRST_RANGE + 300 * RANGE} and seqmin < ${FIRST_RANGE} order by 1`;
+
+/** What a database has after the setup. To query the catalog takes a third of a run, so one run does it for all. */
+export interface Layout {
+  readonly database: string;
+  readonly tables: readonly { readonly source: string; readonly path: string; readonly isLarge: boolean }[];
+  /** As literals of SQL. */
+  readonly sequences: readonly string[];
+}
+
+function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
+  return server.query<{ name: string }>(DATABASES).flatMap(({ name: database }, nth) => {
+    const query = <Row>(sql: string): Row[] => server.query<Row>(sql, [], { database });
+    const tables = query<{ schema: string; name: string }>(TABLES).map(({ schema, name }) => {
+      const path = `${identifier(schema)}.${identifier(name)}`;
+      const source = `${prefix}${nth === 0 ? '' : `${database}/`}${schema === 'public' ? '' : `${schema}/`}${name}`;
+      return { source, path, isLarge: query(`select from ${path} offset ${ROWS_READ_MAX} limit 1`).length > 0 };
+    });
+    return tables.length === 0
+      ? []
+      : [{ database, tables, sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal) }];
+  });
+}
+
+/** @param since a transaction that ends the setup */
+function rowsOf({ path, isLarge }: Layout['tables'][number], since: number): string {
+  if (!isLarge) return `(select json_agg(t.*) from ${path} t)`;
+  const isNew = `t.xmin::text::bigint > ${since}`;
+  const others = `select json_build_object('other rows', count(*)) from ${path} t where not ${isNew}`;
+  return `(select json_agg(r) from (select to_json(t.*) as r from ${path} t where ${isNew} union all ${others}) u)`;
+}
+
+/**
+ * @param prefix of its tables, where a service has several servers
+ * @param known by the name of the host. The first run fills it in.
+ */
+export function postgresStore(
+  server: PostgresMethods & { readonly name: string },
+  prefix: string,
+  known: Map<string, readonly Layout[]>,
+): Store {
+  const dumps: (readonly [layout: Layout, sql: string])[] = [];
+  return {
+    get tables() {
+      return dumps.flatMap(([{ tables }]) => tables.map(({ source }) => source));
+    },
+    prepare() {
+      const layouts = known.get(server.name) ?? layoutsOf(server, prefix);
+      known.set(server.name, layouts);
+      let ranges = 0;
+      for (const layout of layouts) {
+        const spread = layout.sequences.map((name) => `select setval(${name}, ${FIRST_RANGE + RANGE * (++ranges % RANGES)});`);
+        const sql = `${spread.join('')} select txid_current() % 4294967296 as since`;
+        const [{ since = 0 } = {}] = server.query<{ since?: number }>(sql, [], { database: layout.database });
+        dumps.push([layout, `select to_json(array[${layout.tables.map((table) => rowsOf(table, since)).join()}]) as rows`]);
+      }
+    },
+    facts: () =>
+      dumps.flatMap(([{ database, tables }, sql]) => {
+        const [dump] = server.query<{ rows: readonly (readonly JsonValue[] | null)[] }>(sql, [], { database });
+        return tables.flatMap(({ source }, at) => (dump?.rows[at] ?? []).map((row): Fact => [source, row]));
+      }),
+  };
+}

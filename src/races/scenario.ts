@@ -1,0 +1,212 @@
+/** A definition as a scenario. The plan of a run is in the workload of its case, so every command that takes a case can replay a finding. */
+import { dirname } from 'node:path';
+import type { Environment } from '../core/environment.js';
+import { describing } from '../core/event-descriptions.js';
+import type { HostHandle } from '../core/hosts.js';
+import type { Platform } from '../core/ports.js';
+import type { Case, FaultDraw, Workload } from '../core/run.js';
+import type { Scenario, Stage } from '../core/scenario.js';
+import type { Step } from '../core/steps.js';
+import { canonical, type Sentences } from '../core/trace.js';
+import { UsageError } from '../core/usage-error.js';
+import { messageOf } from '../core/values.js';
+import type { Watching } from '../core/watching.js';
+import { nodeEnvironment } from '../node/environment.js';
+import { simulation } from '../node/simulation.js';
+import type { Simulated, SimulateOptions } from '../sim/simulate-options.js';
+import { simulate } from '../sim/simulate.js';
+import { plainCase } from '../simulation/discovery.js';
+import { hostStarter } from '../simulation/host-starter.js';
+import { Checks } from '../simulation/running-checks.js';
+import { Comparer } from './comparer.js';
+import { objectionText } from './comparison.js';
+import { checkDefinition, type RacesDefinition } from './definition.js';
+import { type Baseline, judge, samplesOfCase, serialOf } from './judge.js';
+import { type AppStep, type Observation, PLAN, type Plan } from './plan.js';
+import { play, type RacesEvent } from './play.js';
+import { Service } from './service.js';
+import { Tap } from './tap.js';
+import { withLearned } from './volatile.js';
+import type { Layout } from './postgres-store.js';
+
+const ID = 'races';
+const TIMEOUT_MS = 3_600_000;
+const OUTPUT_LINES_MAX = 20;
+
+const SENTENCES: Sentences<RacesEvent> = {
+  'races.send': ({ name, isRetry }) => `${isRetry ? 'retries' : 'sends'} the request ${name}`,
+  'races.hold': ({ name, message }) => `holds ${name} back before: ${message}`,
+  'races.release': () => 'releases what it has held back',
+  'races.end': () => 'reads the state',
+};
+
+export interface Observed extends Simulated {
+  /** Undefined if the run has failed before its end. */
+  readonly observation: Observation | undefined;
+  /** Why the description is wrong or the service did not start. */
+  readonly mistake: string | undefined;
+  readonly steps: readonly AppStep[];
+  /** The last lines that the app has printed. */
+  readonly output: readonly string[];
+}
+
+/** Taken from the module again for each run, so that the fakes in it have no state from the run before. */
+interface Parts {
+  readonly program: () => RacesDefinition | Promise<RacesDefinition>;
+}
+
+export interface RacesScenario extends Scenario<Parts> {
+  /** Runs a case without judging it. */
+  observe(run: Case, options: Pick<SimulateOptions, 'faults' | 'keepAlive'> & Watching): Promise<Observed>;
+  /** Saves `prepareCase` the serial runs of this case. */
+  assume(run: Case, baselines: readonly Baseline[]): void;
+}
+
+export const isRacesScenario = (scenario: Scenario): scenario is RacesScenario => 'observe' in scenario;
+
+export function caseOf(plan: Plan, seed: number, faults: readonly FaultDraw[] = []): Case {
+  const plain = plainCase({ id: ID, convergenceMicros: TIMEOUT_MS * 1_000 });
+  const hosts = faults.flatMap(({ before }) => before?.host ?? []);
+  return {
+    ...plain,
+    seed,
+    faults,
+    workload: { ...plain.workload, nodes: hosts.length, hosts, plan: JSON.parse(JSON.stringify(plan)) as never },
+  };
+}
+
+const planOf = (workload: Workload): Plan => workload['plan'] as Plan;
+
+/** What the run in this thread has so far. */
+interface Current {
+  tap?: Tap;
+  apps: HostHandle<number>[];
+  isRacing: boolean;
+  observation?: Observation;
+  mistake?: string;
+}
+
+/** @param sinceMicros when the app got the request */
+function stepOf(
+  { operation: { kind, peer, object }, host, step, occurrence, atMicros }: Step,
+  tap: Tap,
+  sinceMicros: number,
+): AppStep | undefined {
+  const common = { address: { host, step, occurrence }, atMs: (atMicros - sinceMicros) / 1_000 };
+  if (kind === 'disk' || kind === 'timer') return { ...common, kind, object };
+  if (kind !== 'send') return undefined;
+  if (tap.sending !== undefined) return { ...common, kind: 'message', object: tap.sending.signature };
+  return peer === 'test' ? { ...common, kind: 'response', object } : undefined;
+}
+
+/** @param file with the definition */
+export function racesScenario(definition: RacesDefinition, file: string): RacesScenario {
+  checkDefinition(definition);
+  const base = simulation(ID, { timeoutMs: TIMEOUT_MS }, () => undefined);
+  let current: Current = { apps: [], isRacing: false };
+  let known: { readonly key: string; readonly baselines: readonly Baseline[] } | undefined;
+  const layouts = new Map<string, readonly Layout[]>();
+  let hasLayouts = false;
+  const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['plan']]);
+  const environment: Environment = {
+    ...nodeEnvironment,
+    attach(process) {
+      if (process.node !== 'test') current.tap?.attach(process);
+      return nodeEnvironment.attach(process);
+    },
+  };
+
+  async function client(platform: Platform, stage: Stage<Parts>): Promise<void> {
+    const { trial, habits, rules } = planOf(stage.workload);
+    const tap = new Tap(habits.background, () => platform.clock.monotonicMicros() / 1_000);
+    const own: Current = { tap, apps: [], isRacing: false };
+    current = own;
+    try {
+      const fresh = await stage.parts.program();
+      const service = new Service(fresh, {
+        host: hostStarter(stage.hosts, environment),
+        tap,
+        directory: dirname(file),
+        habits,
+        layouts,
+        apps: own.apps,
+      });
+      const onRacing = (isRacing: boolean): void => void (own.isRacing = isRacing);
+      own.observation = await play(
+        { definition: fresh, service, tap, tracer: platform.tracer, random: platform.random.fork('races'), onRacing },
+        trial,
+      );
+    } catch (error) {
+      own.mistake = messageOf(error);
+      throw error;
+    }
+    if (rules === undefined) return;
+    if (known === undefined) throw new Error('the serial runs of this case are missing; it must be run by a command');
+    const comparer = new Comparer(
+      withLearned(
+        rules,
+        known.baselines.map(({ outcomes }) => outcomes),
+      ),
+    );
+    const objection = judge(trial, own.observation, known.baselines, comparer);
+    if (objection !== undefined) new Checks(platform, stage).assert(false, objectionText(trial, objection, comparer));
+  }
+
+  /** In a run of its own, so that the trace of no other run depends on which came first in the thread. */
+  async function learnLayouts(run: Case, watching: Watching): Promise<void> {
+    const { habits } = planOf(run.workload);
+    if (!hasLayouts)
+      await simulate(caseOf({ trial: serialOf([]), habits: { ...habits, reads: [] } }, 0), { ...watching, scenario, faults: [] });
+    hasLayouts = true;
+  }
+
+  const scenario: RacesScenario = {
+    ...(base as Scenario),
+    parts: { program: () => definition },
+    declaredIn: file,
+    environment,
+    events: describing(SENTENCES, (type) => (type === 'races.end' ? 20 : 60)),
+    client,
+    serve: base.serve as never,
+    prepare: () => Promise.resolve(),
+    draw() {
+      throw new UsageError("the file describes races and has no seeds; run it with 'kelpie-dst races FILE'");
+    },
+    wrongInWorkload(workload) {
+      const [issue] = PLAN.safeParse(workload['plan']).error?.issues ?? [];
+      return issue === undefined ? undefined : `workload.plan.${issue.path.join('.')}: ${issue.message}`;
+    },
+    async observe(run, options) {
+      await learnLayouts(run, options);
+      const steps: AppStep[] = [];
+      let receivedMicros: number | undefined;
+      current = { apps: [], isRacing: false };
+      const onStep = (step: Step): void => {
+        if (!current.isRacing || current.tap?.apps[0] !== step.host) return;
+        if (step.operation.kind === 'receive' && step.operation.peer === 'test') receivedMicros ??= step.atMicros;
+        const own = stepOf(step, current.tap, receivedMicros ?? step.atMicros);
+        if (own !== undefined) steps.push(own);
+      };
+      const simulated = await simulate(run, { ...options, scenario, onStep });
+      const { observation, mistake, apps } = current;
+      return { ...simulated, observation, mistake, steps, output: apps.flatMap(({ logs }) => logs).slice(-OUTPUT_LINES_MAX) };
+    },
+    assume(run, baselines) {
+      known = { key: keyOf(run), baselines };
+    },
+    async prepareCase(run, watching) {
+      const { trial, habits, rules } = planOf(run.workload);
+      await learnLayouts(run, watching);
+      if (rules === undefined || known?.key === keyOf(run)) return;
+      const baselines: Baseline[] = [];
+      for (const [serial, samples] of samplesOfCase(trial, habits.allowsPrompt)) {
+        const runs: Observed[] = [];
+        for (let nth = 0; nth < samples; nth++)
+          runs.push(await scenario.observe(caseOf({ trial: serial, habits }, Number(run.seed) + nth), { ...watching, faults: [] }));
+        baselines.push({ serial, outcomes: runs.flatMap(({ observation }) => observation ?? []) });
+      }
+      scenario.assume(run, baselines);
+    },
+  };
+  return scenario;
+}

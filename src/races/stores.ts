@@ -1,0 +1,101 @@
+/** Reads the state of a service as facts: keys, files and calls. Nothing here goes through the network or meets a fault. */
+import { createHash } from 'node:crypto';
+import { isUtf8 } from 'node:buffer';
+import type { RunningProcess } from '../core/environment.js';
+import type { RedisMethods, RedisValue } from '../servers/redis/handle.js';
+import type { Session } from '../sim/disk/session.js';
+import type { JsonValue } from '../simulation/sim.js';
+import type { Fact, Habits } from './plan.js';
+import { type Call, isReadMethod } from './protocols.js';
+import { callSource, fileSource, keySource, partsOf, structured } from './sources.js';
+
+/** Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. */
+export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
+export const SPREAD_ID = /\b[789]\d\d00\d{4}\b/;
+/** A service that fetches an access token twice has done no harm. */
+const FETCHES_TOKEN = /\/(?:oauth\d?|token)\b/;
+export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
+
+export interface Store {
+  /** Called after the setup. */
+  prepare(habits: Habits): void;
+  facts(): readonly Fact[];
+  /** Skips the time until the locks of a killed process have expired. */
+  expire?(transient: readonly string[]): void;
+  readonly tables?: readonly string[];
+}
+
+const pairsOf = (flat: readonly RedisValue[]): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(flat.flatMap((field, at) => (at % 2 === 0 ? [[String(field), structured(String(flat[at + 1]))]] : [])));
+
+export function redisStore({ command }: RedisMethods): Store {
+  type List = readonly RedisValue[];
+  const counters = new Set<string>();
+  const items = (...words: [string, ...(string | number)[]]): readonly unknown[] =>
+    command<List>(...words).map((item) => structured(String(item)));
+  const readers: Readonly<Record<string, (key: string) => unknown>> = {
+    string: (key) => structured(String(command('GET', key))),
+    hash: (key) => pairsOf(command<List>('HGETALL', key)),
+    list: (key) => items('LRANGE', key, 0, -1),
+    set: (key) => items('SMEMBERS', key),
+    zset: (key) =>
+      Object.entries(pairsOf(command<List>('ZRANGE', key, 0, -1, 'WITHSCORES'))).map(([member, score]) => ({
+        member: structured(member),
+        score,
+      })),
+    stream: (key) => command<readonly (readonly [string, List])[]>('XRANGE', key, '-', '+').map(([, fields]) => pairsOf(fields)),
+  };
+  /** Calls the function with each key, while its database is selected. */
+  function eachKey<T>(read: (key: string) => T): readonly T[] {
+    const databases = [...command<string>('INFO', 'keyspace').matchAll(/^db(\d+):/gm)].map(([, number]) => Number(number));
+    const found = databases.flatMap(
+      (database) => (command('SELECT', database), command<readonly string[]>('KEYS', '*').toSorted().map(read)),
+    );
+    command('SELECT', 0);
+    return found;
+  }
+  return {
+    prepare(habits) {
+      for (const [nth, key] of habits.counters.entries()) {
+        counters.add(key);
+        command('SET', key, FIRST_RANGE + RANGE * (RANGES + (nth % 20)));
+      }
+    },
+    facts: () =>
+      eachKey((key): readonly Fact[] => {
+        if (counters.has(key)) return [];
+        const value = readers[command<string>('TYPE', key)]?.(key) ?? null;
+        return [[keySource(key), { key: partsOf(key), value, expires: command<number>('PTTL', key) >= 0 } as JsonValue]];
+      }).flat(),
+    expire: (transient) =>
+      void eachKey((key) => transient.includes(keySource(key)) && command<number>('PTTL', key) >= 0 && command('DEL', key)),
+  };
+}
+
+function contentOf(bytes: Uint8Array): unknown {
+  if (!isUtf8(bytes)) return createHash('sha256').update(bytes).digest('base64url');
+  const text = Buffer.from(bytes).toString();
+  const whole = structured(text);
+  return whole === text && text.includes('\n') ? text.split('\n').map((line) => structured(line)) : whole;
+}
+
+/** The files that the app has written. */
+export const fileFacts = ({ platform }: RunningProcess): readonly Fact[] =>
+  [...(platform.disk as Session).device.tree.writtenFiles()].map(([path, bytes]) => [
+    fileSource(path),
+    { path: partsOf(path), content: contentOf(bytes) } as JsonValue,
+  ]);
+
+/** Calls that change something elsewhere. Those with the same idempotency key count once. */
+export function callFacts(calls: readonly (readonly [peer: string, call: Call])[]): readonly Fact[] {
+  const keys = new Set<string>();
+  return calls.flatMap(([peer, { method, path, headers, body }]): readonly Fact[] => {
+    if (isReadMethod(method) || FETCHES_TOKEN.test(path)) return [];
+    const key = [...headers].find(([name]) => IDEMPOTENCY_KEY.test(name))?.[1];
+    // To repeat a PUT or a DELETE changes nothing.
+    const identity = key === undefined && /^(?:POST|PATCH)$/.test(method) ? undefined : `${method} ${peer}${path} ${key ?? body}`;
+    if (identity !== undefined && keys.has(identity)) return [];
+    if (identity !== undefined) keys.add(identity);
+    return [[callSource(method, peer, path), { path: partsOf(path), body: structured(body, headers.get('content-type')) } as JsonValue]];
+  });
+}

@@ -1,0 +1,164 @@
+/**
+ * Sits between the programs of a service and their outgoing connections. It notes what they send, holds a chosen message back, or loses its
+ * response. A held message delays only its own connection, as a slow network would.
+ */
+import type { RunningProcess } from '../core/environment.js';
+import type { TcpConnection, TcpHandler } from '../core/tcp.js';
+import type { Message, MessageName } from './plan.js';
+import { type Begun, type Call, callsIn, READERS, SQL_ENDS_TRANSACTION } from './protocols.js';
+
+/** A held connection looks for its release by a timer of its own process, so that the trace keeps the line and request of the message. */
+export const LOOK_MS = 2;
+
+interface Aim {
+  readonly at: MessageName;
+  readonly action: 'hold' | 'lose';
+}
+
+export class Tap {
+  /** The hosts of the app, the first instance first. */
+  readonly apps: string[] = [];
+  readonly protocols = new Map<string, 'sql' | 'redis'>();
+  /** The latest main process of each instance. */
+  readonly processes = new Map<string, RunningProcess>();
+  /** The first port on which the app has listened. */
+  port: number | undefined;
+  /** When a program has last sent something that is no background work. */
+  activeAtMs = 0;
+  /** The message that is being handed to the network at this moment. */
+  sending: Message | undefined;
+  /** Whether the aim since `begin` was met. */
+  isHit = false;
+  /** Whether a message since `begin` waits behind a held one. */
+  isQueued = false;
+  /** Whether a connection that was used since `begin` waits for its server. */
+  readonly #waiting = new Set<TcpConnection>();
+  readonly #background: ReadonlySet<string>;
+  readonly #nowMs: () => number;
+  readonly #written: { readonly peer: string; readonly chunks: Uint8Array[] }[] = [];
+  #messages: Message[] = [];
+  #begunMs = 0;
+  #aim: Aim | undefined;
+  #isReleased = false;
+
+  constructor(background: readonly string[], nowMs: () => number) {
+    this.#background = new Set(background);
+    this.#nowMs = nowMs;
+  }
+
+  get isWaitingForServer(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /** A request is sent now. Returns the list to which the messages of the app are added until the next call. */
+  begin(aim?: Aim): readonly Message[] {
+    this.#messages = [];
+    this.#waiting.clear();
+    [this.#aim, this.isHit, this.isQueued] = [aim, false, false];
+    this.#begunMs = this.activeAtMs = this.#nowMs();
+    return this.#messages;
+  }
+
+  release(): void {
+    [this.#isReleased, this.#aim] = [true, undefined];
+  }
+
+  /** The HTTP requests that programs have sent to other hosts than the app. */
+  calls(): readonly (readonly [peer: string, call: Call])[] {
+    return this.#written.flatMap(({ peer, chunks }) => [...callsIn(Buffer.concat(chunks))].map((call) => [peer, call] as const));
+  }
+
+  /** Call it before the process uses the network. */
+  attach(process: RunningProcess): void {
+    const { tcp, node } = process;
+    if (this.apps.includes(node)) this.processes.set(node, process);
+    const [connect, listen] = [tcp.connect.bind(tcp), tcp.listen.bind(tcp)];
+    tcp.connect = (...args) => {
+      const connection = connect(...args);
+      if (!this.apps.includes(connection.remote.node)) this.#watch(process, connection, args.at(-1) as TcpHandler);
+      return connection;
+    };
+    tcp.listen = (...args) => {
+      const listener = listen(...args);
+      if (node === this.apps[0] && typeof listener.port === 'number') this.port ??= listener.port;
+      return listener;
+    };
+  }
+
+  #watch(process: RunningProcess, connection: TcpConnection, handler: TcpHandler): void {
+    const peer = connection.remote.node;
+    const protocol = this.protocols.get(peer) ?? 'other';
+    const read = READERS[protocol](peer);
+    const chunks: Uint8Array[] = [];
+    if (protocol === 'other') this.#written.push({ peer, chunks });
+    const [send, end, data] = [connection.send.bind(connection), connection.end.bind(connection), handler.data.bind(handler)];
+    let held: (() => void)[] | undefined;
+    let [hasRead, isLosing, isBackground] = [false, false, false];
+
+    const flushOnRelease = (): void => {
+      if (!this.#isReleased) return void process.ambient.after(LOOK_MS * 1_000, flushOnRelease);
+      const queued = held ?? [];
+      held = undefined;
+      this.activeAtMs = this.#nowMs();
+      for (const work of queued) work();
+    };
+    const isForeground = (begun: Begun): boolean => {
+      // The end of a transaction belongs to whatever ran in it.
+      if (!begun.isStep) return !this.#background.has(begun.signature) || /^(?:begin|start)\b/i.test(begun.text);
+      if (!SQL_ENDS_TRANSACTION.test(begun.text)) isBackground = this.#background.has(begun.signature);
+      return !isBackground;
+    };
+
+    connection.send = (bytes, done) => {
+      const begun = read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), hasRead).filter(isForeground);
+      hasRead = false;
+      if (begun.some(({ isStep }) => isStep)) this.activeAtMs = this.#nowMs();
+      const step = this.apps.includes(process.node) ? this.#note(begun) : undefined;
+      const action = this.#actionAt(step);
+      if (step !== undefined && held !== undefined) this.isQueued = true;
+      else if (step !== undefined) this.#waiting.add(connection);
+      isLosing ||= action === 'lose';
+      if (action === 'hold' && held === undefined) {
+        held = [];
+        flushOnRelease();
+      }
+      const pass = (then: typeof done): void => {
+        this.sending = step;
+        send(bytes, then);
+        this.sending = undefined;
+        // A fault may have killed the process before the write.
+        if (protocol === 'other' && process.isAlive()) chunks.push(bytes);
+      };
+      if (held === undefined) return pass(done);
+      held.push(() => pass(() => undefined));
+      done();
+    };
+    connection.end = () => void (held?.push(end) ?? end());
+    handler.data = (bytes) => {
+      hasRead = true;
+      this.#waiting.delete(connection);
+      if (!isLosing) return data(bytes);
+      connection.reset();
+      handler.failed('reset');
+    };
+  }
+
+  /** Returns the step among the messages of one write. */
+  #note(begun: readonly Begun[]): Message | undefined {
+    let step: Message | undefined;
+    for (const one of begun) {
+      const occurrence = (this.#messages.findLast(({ signature }) => signature === one.signature)?.occurrence ?? 0) + 1;
+      const message = { ...one, isStep: one.isStep && step === undefined, occurrence, atMs: this.#nowMs() - this.#begunMs };
+      if (message.isStep) step = message;
+      this.#messages.push(message);
+    }
+    return step;
+  }
+
+  #actionAt(step: Message | undefined): Aim['action'] | undefined {
+    const aim = this.#aim;
+    if (aim === undefined || step?.signature !== aim.at.signature || step.occurrence !== aim.at.occurrence) return undefined;
+    this.isHit = true;
+    return aim.action;
+  }
+}
