@@ -20,7 +20,7 @@ const SWEEPS = [
   'docs/readme.command.test.ts',
   'examples/{bookings,meter,orders,tickets}/*.test.ts',
   'faults/fault-effects.test.ts',
-  'runner/campaigns/{crash-points,explore,guided,shared-storm,shrink,storm}/*.command.test.ts',
+  'runner/campaigns/{crash-points,explore,guided,races,shared-storm,shrink,storm}/*.command.test.ts',
   'runner/cases/{buggify,config.command}.test.ts',
   'runner/commands/{bare-machine,bugs,check-history,cli,interrupt,node-programs,own-system,spec-both-ways}.command.test.ts',
   'runner/compatibility/{dec4951,flags,stored}.command.test.ts',

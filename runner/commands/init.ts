@@ -9,6 +9,9 @@ import type { Command } from './command.js';
 import { pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { CONFIG_NAMES } from '../cases/config-file.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
+import { once } from './flags.js';
+import { firstRaces } from './init-races.js';
 import { repositoryOf, workflowOf } from './init-workflow.js';
 
 const SIMULATION = `import { type HostContext, simulation } from 'kelpie-dst';
@@ -24,9 +27,6 @@ export default simulation('no increment is lost', async (sim) => {
 
 const TEST = `import { simTest } from 'kelpie-dst/vitest';
 import counter from './counter.sim.js';
-import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
-import { once } from './flags.js';
-import { firstRaces } from './init-races.js';
 
 simTest(counter, { seeds: 100 });
 `;

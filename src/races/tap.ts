@@ -7,7 +7,7 @@ import type { TcpConnection, TcpHandler } from '../core/tcp.js';
 import type { Message, MessageName } from './plan.js';
 import { type Begun, type Call, callsIn, READERS, SQL_ENDS_TRANSACTION } from './protocols.js';
 
-/** A held connection looks for its release by a timer of its own process, so that the trace keeps the line and request of the message. */
+/** A held message looks for its release by a timer of its own, so that the trace keeps its line and its request. */
 export const LOOK_MS = 2;
 
 interface Aim {
@@ -92,15 +92,15 @@ export class Tap {
     const chunks: Uint8Array[] = [];
     if (protocol === 'other') this.#written.push({ peer, chunks });
     const [send, end, data] = [connection.send.bind(connection), connection.end.bind(connection), handler.data.bind(handler)];
-    let held: (() => void)[] | undefined;
+    /** The writes of each message that waits. */
+    const held: (() => void)[][] = [];
     let [hasRead, isLosing, isBackground] = [false, false, false];
 
-    const flushOnRelease = (): void => {
-      if (!this.#isReleased) return void process.ambient.after(LOOK_MS * 1_000, flushOnRelease);
-      const queued = held ?? [];
-      held = undefined;
+    const flushOnRelease = (writes: readonly (() => void)[]): void => {
+      if (!this.#isReleased || held[0] !== writes) return void process.ambient.after(LOOK_MS * 1_000, () => flushOnRelease(writes));
+      held.shift();
       this.activeAtMs = this.#nowMs();
-      for (const work of queued) work();
+      for (const write of writes) write();
     };
     const isForeground = (begun: Begun): boolean => {
       // The end of a transaction belongs to whatever ran in it.
@@ -115,12 +115,13 @@ export class Tap {
       if (begun.some(({ isStep }) => isStep)) this.activeAtMs = this.#nowMs();
       const step = this.apps.includes(process.node) ? this.#note(begun) : undefined;
       const action = this.#actionAt(step);
-      if (step !== undefined && held !== undefined) this.isQueued = true;
+      if (step !== undefined && held.length > 0) this.isQueued = true;
       else if (step !== undefined) this.#waiting.add(connection);
       isLosing ||= action === 'lose';
-      if (action === 'hold' && held === undefined) {
-        held = [];
-        flushOnRelease();
+      if (action === 'hold' || (step !== undefined && held.length > 0)) {
+        const writes: (() => void)[] = [];
+        held.push(writes);
+        process.ambient.after(LOOK_MS * 1_000, () => flushOnRelease(writes));
       }
       const pass = (then: typeof done): void => {
         this.sending = step;
@@ -129,11 +130,11 @@ export class Tap {
         // A fault may have killed the process before the write.
         if (protocol === 'other' && process.isAlive()) chunks.push(bytes);
       };
-      if (held === undefined) return pass(done);
-      held.push(() => pass(() => undefined));
+      if (held.length === 0) return pass(done);
+      held.at(-1)?.push(() => pass(() => undefined));
       done();
     };
-    connection.end = () => void (held?.push(end) ?? end());
+    connection.end = () => void (held.at(-1)?.push(end) ?? end());
     handler.data = (bytes) => {
       hasRead = true;
       this.#waiting.delete(connection);

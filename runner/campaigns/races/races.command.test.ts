@@ -1,0 +1,173 @@
+/** `races` in a user's project, on a service whose state is in Redis, files, memory and an outside service. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const DESK = `import http from 'node:http';
+import { defineRaces, redis } from 'kelpie-dst';
+export default defineRaces({
+  app: './desk.js',
+  env: { BUGS: process.env.BUGS ?? '' },
+  hosts: { redis: redis(), bank: () => void http.createServer((request, response) => request.resume().on('end', () => response.end())).listen(80) },
+  requests: {
+    like: ['POST', '/likes'],
+    take: ['POST', '/stock'],
+    pay: ['POST', '/pay', { order: 'a7', cents: 500 }],
+    note: ['POST', '/notes', { text: 'hello' }],
+    book: ['POST', '/seats', { guest: 'ann' }],
+    seats: ['GET', '/seats'],
+    job: ['POST', '/jobs'],
+  },
+});`;
+
+const project = new UserProject({
+  'service/desk.js': readFileSync(join(import.meta.dirname, 'fixtures', 'desk.js'), 'utf8'),
+  'service/desk.races.js': DESK,
+  'small.js': `import http from 'node:http';
+    let count = 0;
+    http.createServer(async (request, response) => {
+      if (request.url === '/fails') { console.log('no such thing'); return response.writeHead(500).end('sorry'); }
+      if (request.method === 'GET') return response.end(String(count));
+      const seen = count;
+      await new Promise((resolve) => setTimeout(resolve, 5));
+      count = seen + 1;
+      response.end();
+    }).listen(80);`,
+});
+afterAll(() => project.remove());
+
+function races(flags: string, env = '') {
+  const { code, output } = project.shell(`${env} npx kelpie-dst races ${flags} --json`);
+  expect(output).toMatch(/^\{/);
+  return { code, ...JSON.parse(output) };
+}
+const describing = (fields: string) => project.write({ 'small.races.js': `export default { app: './small.js', ${fields} };` });
+const COUNTS = "requests: { add: ['POST', '/'], count: ['GET', '/'] }";
+
+describe('a service with bugs', () => {
+  let report: ReturnType<typeof races>;
+  beforeAll(() => void (report = races('service/desk.races.js', 'BUGS=1')), 600_000);
+  const finding = (id: string) => report.findings.find((one: { id: string }) => one.id === id);
+
+  test('has one finding for each, of its kind', () => {
+    const ids = ['lost-update/like', 'lost-update/take', 'repeated-call/pay', 'race-in-the-app/book', 'race-in-the-app/note'];
+    expect(report.findings.map(({ id }: { id: string }) => id)).toEqual(ids);
+    expect(report.code).toBe(1);
+    expect(finding('lost-update/take').how).toContain('on a second instance');
+    expect(project.read('.kelpie-dst/races/junit.xml')).toContain('tests="6" failures="5"');
+  });
+
+  test('shows the commands in their order with their lines, and the serial outcome', () => {
+    const { steps, outcomes } = finding('lost-update/like');
+    expect(steps.map(({ request, text }: Record<string, string>) => `${request} ${text.slice(0, 3).toLowerCase()}`)).toEqual([
+      'like get',
+      'like #2 get',
+      'like set',
+      'like #2 set',
+    ]);
+    expect(steps[0].source).toMatch(/^service\/desk\.js:\d+$/);
+    expect(outcomes.map(({ facts }: { facts: string[] }) => facts[0])).toEqual([
+      expect.stringContaining('value="2"'),
+      expect.stringContaining('value="1"'),
+    ]);
+  });
+
+  test('has cases that replay, and are gone after the fix', () => {
+    const { reproduce } = finding('repeated-call/pay');
+    expect(project.shell(`BUGS=1 ${reproduce} --html page.html`)).toMatchObject({ code: 1, output: expect.stringContaining('reproduced') });
+    expect(project.read('page.html')).toContain('bank');
+    expect(project.shell(reproduce)).toMatchObject({ code: 0, output: expect.stringContaining('gone') });
+  });
+});
+
+test('the correct service has no finding, whatever it generates and polls', () => {
+  const { code, findings, tried, notCompared } = races('service/desk.races.js --seed 5');
+  expect({ code, findings }).toEqual({ code: 0, findings: [] });
+  expect(tried.crashPoints).toBeGreaterThan(10);
+  expect(notCompared).toContain('redis heartbeat.value');
+});
+
+describe('a small description', () => {
+  test('gives the same report with any number of workers', () => {
+    describing(COUNTS);
+    const [one, two] = [1, 2].map((workers) => ({ ...races(`small.races.js --workers ${workers}`), wallMs: 0 }));
+    expect(one.findings).toMatchObject([{ id: 'race-in-the-app/add' }]);
+    expect(two).toEqual(one);
+  });
+
+  test('stays quiet about a finding that is accepted with a reason', () => {
+    describing(COUNTS);
+    project.write({ 'small.races.accepted.json': '{ "race-in-the-app/add": " " }' });
+    expect(project.shell('npx kelpie-dst races small.races.js')).toMatchObject({
+      code: 2,
+      output: expect.stringContaining('without a reason'),
+    });
+    project.write({ 'small.races.accepted.json': '{ "race-in-the-app/add": "only a statistic", "race/old": "fixed" }' });
+    const { code, output } = project.shell('npx kelpie-dst races small.races.js; code=$?; rm small.races.accepted.json; exit $code');
+    expect(output).toMatch(/^0 errors, 0 warnings, 1 accepted[\s\S]*accepts race\/old, which was not found/);
+    expect(code).toBe(0);
+  });
+
+  test('takes its requests from a HAR file, and names what fails alone', () => {
+    const entries = [
+      ['POST', '/'],
+      ['GET', '/'],
+      ['POST', '/fails'],
+    ].map(([method, path]) => ({ request: { method, url: `http://localhost:5173${path}` } }));
+    project.write({ 'session.har': `\uFEFF${JSON.stringify({ log: { entries } })}` });
+    describing("har: './session.har'");
+    expect(races('small.races.js')).toMatchObject({
+      code: 1,
+      findings: [{ requests: ['POST /', 'POST /'] }],
+      notTried: expect.arrayContaining([expect.stringMatching(/\/fails.* 500/)]),
+    });
+  });
+
+  test('runs from a test', () => {
+    describing(COUNTS);
+    project.write({
+      'small.test.js':
+        "import test from 'node:test'; import { checkRaces } from 'kelpie-dst'; test('races', () => checkRaces('./small.races.js', { triples: 0 }));",
+    });
+    expect(project.shell('node --test small.test.js')).toMatchObject({
+      code: 1,
+      output: expect.stringContaining('race in the app in add'),
+    });
+  });
+
+  test('without a request that writes has no result', () => {
+    describing("requests: { count: ['GET', '/'] }");
+    expect(races('small.races.js')).toMatchObject({ code: 3, verdict: 'unknown' });
+  });
+
+  test.each([
+    ["requests: { bad: ['POST', '/fails'] }", /bad \(POST \/fails\) gets 500 sorry[\s\S]*no such thing/],
+    [`setUp: [['POST', '/fails']], ${COUNTS}`, /setUp has failed[\s\S]*POST \/fails -> 500[\s\S]*no such thing/],
+    [`url: 'http://app:81', ${COUNTS}`, /does not listen on port 81, but on 80/],
+    [`app: './broken.js', ${COUNTS}`, /no configuration[\s\S]*starting up/],
+    ["requests: { add: 'POST /' }", /the request 'add' must look like/],
+    [`host: {}, ${COUNTS}`, /'host'.*hosts/],
+    ["openapi: './small.js'", /small\.js' (?:is no OpenAPI document|cannot be read)/],
+  ])('with a mistake is a usage error: %s', (fields, message) => {
+    project.write({ 'broken.js': "console.log('starting up'); throw new Error('no configuration');" });
+    describing(fields);
+    expect(project.shell('npx kelpie-dst races small.races.js')).toEqual({ code: 2, output: expect.stringMatching(message) });
+  });
+
+  test('is no scenario for a storm', () => {
+    describing(COUNTS);
+    expect(project.shell('npx kelpie-dst storm --scenario ./small.races.js')).toEqual({
+      code: 2,
+      output: expect.stringContaining('kelpie-dst races'),
+    });
+  });
+});
+
+test('init --races writes a description from the routes and packages of a project', () => {
+  project.write({ 'package.json': '{ "type": "module", "dependencies": { "ioredis": "*" } }' });
+  expect(project.shell('npx kelpie-dst init --races service/desk.js').output).toContain('npx kelpie-dst races ./desk.races.js');
+  expect(project.read('desk.races.js')).toContain("'POST /likes': ['POST', '/likes', {}],");
+  project.write({ 'desk.races.js': project.read('desk.races.js').replace(/.*\/pay.*/, '') });
+  expect(races("desk.races.js --only 'POST /likes'")).toMatchObject({ code: 0, tried: { pairs: 1 } });
+});

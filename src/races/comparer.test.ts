@@ -1,0 +1,95 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { Comparer } from './comparer.js';
+import type { Fact } from './plan.js';
+
+const NONE = { volatile: [], names: [], journals: [], ignored: [] };
+const plain = new Comparer(NONE);
+const IDS = [701_000_001, 701_000_002, 701_000_003, 701_000_004];
+
+const permutations = <T>(items: readonly T[]): T[][] =>
+  items.length === 0 ? [[]] : items.flatMap((first, at) => permutations(items.toSpliced(at, 1)).map((rest) => [first, ...rest]));
+
+test('two bags are equal exactly if some renaming of their ids makes them so', () => {
+  const row = fc.tuple(fc.constantFrom('a', 'b'), fc.constantFrom(...IDS), fc.constantFrom(...IDS, null), fc.nat(1));
+  const bag = fc.array(row, { minLength: 3, maxLength: 3 });
+  type Rows = readonly (readonly [string, number, number | null, number])[];
+  const factsOf = (rows: Rows): Fact[] => rows.map(([table, id, parent, size]) => [table, { id, link: parent && `/to/${parent}`, size }]);
+  const renamed = (rows: Rows, ids: number[]): Rows =>
+    rows.map(([table, id, parent, size]) => [table, ids[IDS.indexOf(id)] ?? 0, ids[IDS.indexOf(parent ?? 0)] ?? null, size]);
+  const textOf = (rows: Rows) => rows.map(String).sort().join(' ');
+  const seen = new Set<boolean>();
+  fc.assert(
+    fc.property(bag, bag, (left, other) => {
+      // The same rows with other ids.
+      const right: Rows = left.map(([table, , parent, size], at) => [
+        table,
+        other[at]?.[1] ?? 0,
+        parent && (other[at]?.[2] ?? parent),
+        size,
+      ]);
+      const isRenaming = permutations(IDS).some((ids) => textOf(renamed(left, ids)) === textOf(right));
+      seen.add(isRenaming);
+      expect(plain.isEqual(factsOf(left), factsOf(right.toReversed()))).toBe(isRenaming);
+    }),
+    { seed: 1, numRuns: 1_500 },
+  );
+  expect(seen.size).toBe(2);
+});
+
+const TOKENS = { ...NONE, volatile: ['a.token', 'b.token'] };
+test.each<[string, boolean, Fact[], Fact[], object?]>([
+  ['times', true, [['a', { at: '2026-01-01T00:00:01.5Z' }]], [['a', { at: '2026-01-01T00:00:09Z' }]]],
+  ['a time and null', false, [['a', { at: '2026-01-01T00:00:01Z' }]], [['a', { at: null }]]],
+  ['arrays in another order', true, [['a', [1, 2]]], [['a', [2, 1]]]],
+  [
+    'a row once and twice',
+    false,
+    [['a', 1]],
+    [
+      ['a', 1],
+      ['a', 1],
+    ],
+  ],
+  ['ids of different sequences', false, [['a', 701_000_001]], [['a', 702_000_001]]],
+  ['generated keys', true, [['a', { k3f9x0a1b2c3d4: 1 }]], [['a', { z8y7x6w5v4u3t2: 1 }]]],
+  [
+    'masked values',
+    true,
+    [
+      ['a', { token: 'x' }],
+      ['b', { token: 'x' }],
+    ],
+    [
+      ['a', { token: 'y' }],
+      ['b', { token: 'z' }],
+    ],
+    TOKENS,
+  ],
+  [
+    'names that no longer agree',
+    false,
+    [
+      ['a', { token: 'x' }],
+      ['b', { token: 'x' }],
+    ],
+    [
+      ['a', { token: 'y' }],
+      ['b', { token: 'z' }],
+    ],
+    { ...TOKENS, names: TOKENS.volatile },
+  ],
+  [
+    'an ignored column and table',
+    true,
+    [
+      ['a', { seen: 1 }],
+      ['audit', 1],
+    ],
+    [['a', { seen: 2 }]],
+    { ignored: ['a.seen', 'aud*'] },
+  ],
+  ['a table whose name only begins like an ignored one', false, [['audits', 1]], [], { ignored: ['audit'] }],
+])('%s: equal is %s', (_name, isEqual, left, right, rules = {}) =>
+  expect(new Comparer({ ...NONE, ...rules }).isEqual(left, right)).toBe(isEqual),
+);
