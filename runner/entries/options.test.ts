@@ -415,10 +415,30 @@ const settled = async (call: () => unknown): Promise<unknown> => {
 };
 const namesIn = (message: unknown): string[] => (/Its options are (.*)/.exec(String(message))?.[1] ?? String(message)).split(', ').sort();
 
+/** Their options show only in a whole search, so the test of the command uses each. */
+const OF_RACES: Readonly<Record<string, (options: never) => unknown>> = {
+  defineRaces: library.defineRaces,
+  checkRaces: (options) => library.checkRaces('./none.races.js', options),
+};
+
+test.each(Object.entries(OF_RACES))('%s rejects an unknown option, and each of its own options is used by a test', async (_name, call) => {
+  const ofPrograms = namesIn(await outcomeOf((sim) => sim.host('a', './none.js', { none: 1 } as never)));
+  const own = namesIn(await settled(() => call({ none: 1 } as never))).filter((option) => !ofPrograms.includes(option));
+  const tests = readFileSync('runner/campaigns/races/races.command.test.ts', 'utf8');
+  expect(own.length).toBeGreaterThan(3);
+  expect(own.filter((option) => !new RegExp(`\\b${option}\\b`).test(tests))).toEqual([]);
+});
+
 test('every exported function is covered here', () => {
   const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
   const functions = exported.filter(([name, value]) => typeof value === 'function' && /^[a-z]/.test(name)).map(([name]) => name);
-  const covered = [...Object.keys(SUBJECTS), ...DEFINITIONS.map(([name]) => name), ...WITH_NODE_SETTINGS, 'simTest'];
+  const covered = [
+    ...Object.keys(SUBJECTS),
+    ...DEFINITIONS.map(([name]) => name),
+    ...WITH_NODE_SETTINGS,
+    'simTest',
+    ...Object.keys(OF_RACES),
+  ];
   expect(functions.filter((name) => ![...covered, ...WITHOUT_OPTIONS].includes(name))).toEqual([]);
 });
 

@@ -48,6 +48,8 @@ const HABITS = z.strictObject({
   settleMs: z.number().min(0),
   /** Whether all work of a request precedes its response. Only then do two requests without a pause run one after the other. */
   allowsPrompt: z.boolean(),
+  /** Whether runs start from a snapshot of the setup, where one can be taken. */
+  usesSnapshot: z.boolean(),
   /** The requests whose responses are state. */
   reads: NAMES,
   /** Redis keys that give out ids. */
@@ -136,7 +138,12 @@ export interface Survey {
   readonly states: readonly (readonly Fact[])[];
   readonly messages: readonly Message[];
   readonly durationMs: number;
-  readonly options: { readonly ignore: readonly string[]; readonly instances: 1 | 2; readonly settleMs: number | undefined };
+  readonly options: {
+    readonly ignore: readonly string[];
+    readonly instances: 1 | 2;
+    readonly settleMs: number | undefined;
+    readonly hasSetup: boolean;
+  };
 }
 
 export interface Observation extends Outcome {

@@ -25,6 +25,8 @@ export interface Stage {
   readonly tap: Tap;
   readonly tracer: Tracer;
   readonly random: Random;
+  /** The service starts no earlier. */
+  readonly earliestMs: number;
   /** Called when the requests of the trial begin, and when their work has ended. */
   readonly onRacing: (isRacing: boolean) => void;
 }
@@ -116,7 +118,7 @@ async function interrupted(stage: Stage, { kind, sent: [sent], lostAt }: Extract
   return { ...first, retry: await outcomeOf(stage, [await start(stage, sent, undefined, true).result]) };
 }
 
-async function idle({ service, tap, definition: { ignore = [], instances = 2, settleMs } }: Stage): Promise<Observation> {
+async function idle({ service, tap, definition: { ignore = [], instances = 2, settleMs, setUp = [] } }: Stage): Promise<Observation> {
   const states: (readonly Fact[])[] = [await service.state()];
   const messages = [];
   for (let half = 0; half < 2; half++) {
@@ -133,7 +135,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
     states,
     messages,
     durationMs: IDLE_MS,
-    options: { ignore, instances, settleMs },
+    options: { ignore, instances, settleMs, hasSetup: typeof setUp === 'function' || setUp.length > 0 },
   };
   return { results: [], state: [], survey };
 }
@@ -141,7 +143,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
 /** Throws UsageError if the service does not start, or its setup fails. */
 export async function play(stage: Stage, trial: Trial): Promise<Observation> {
   const { service, random } = stage;
-  await sleep(random.int(4 * SHIFT_MS_MAX));
+  await sleep(Math.ceil(stage.earliestMs) + random.int(4 * SHIFT_MS_MAX));
   await service.start(trial.instances);
   for (const name of trial.before) {
     await service.send({ name }).response;

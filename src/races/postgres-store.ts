@@ -4,9 +4,11 @@ import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact } from './plan.js';
 import { FIRST_RANGE, RANGE, RANGES, type Store } from './stores.js';
+import { postgresSnapshot } from './snapshot.js';
 
 /** Of a larger table, only the rows that were written after the setup are read. The others are counted. */
 const ROWS_READ_MAX = 200;
+const NOW = 'select txid_current() % 4294967296 as since';
 const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
 const TABLES = `select n.nspname as schema, c.relname as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
@@ -57,13 +59,17 @@ export function postgresStore(
     get tables() {
       return dumps.flatMap(([{ tables }]) => tables.map(({ source }) => source));
     },
+    beginSnapshot() {
+      const [{ since = 0 } = {}] = server.query<{ since?: number }>(NOW);
+      return () => postgresSnapshot(server, known.get(server.name) ?? [], since);
+    },
     prepare() {
       const layouts = known.get(server.name) ?? layoutsOf(server, prefix);
       known.set(server.name, layouts);
       let ranges = 0;
       for (const layout of layouts) {
         const spread = layout.sequences.map((name) => `select setval(${name}, ${FIRST_RANGE + RANGE * (++ranges % RANGES)});`);
-        const sql = `${spread.join('')} select txid_current() % 4294967296 as since`;
+        const sql = spread.join('') + NOW;
         const [{ since = 0 } = {}] = server.query<{ since?: number }>(sql, [], { database: layout.database });
         dumps.push([layout, `select to_json(array[${layout.tables.map((table) => rowsOf(table, since)).join()}]) as rows`]);
       }

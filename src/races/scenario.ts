@@ -24,13 +24,16 @@ import { checkDefinition, type RacesDefinition } from './definition.js';
 import { type Baseline, judge, samplesOfCase, serialOf } from './judge.js';
 import { type AppStep, type Observation, PLAN, type Plan } from './plan.js';
 import { play, type RacesEvent } from './play.js';
-import { Service } from './service.js';
+import { Service, type Surroundings } from './service.js';
 import { Tap } from './tap.js';
 import { withLearned } from './volatile.js';
 import type { Layout } from './postgres-store.js';
+import type { Snapshot } from './snapshot.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 3_600_000;
+/** No trial has it. A run with the seed of its snapshot would generate the same ids again. */
+const SETUP_SEED = Number.MAX_SAFE_INTEGER;
 const OUTPUT_LINES_MAX = 20;
 
 const SENTENCES: Sentences<RacesEvent> = {
@@ -107,6 +110,8 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   let known: { readonly key: string; readonly baselines: readonly Baseline[] } | undefined;
   const layouts = new Map<string, readonly Layout[]>();
   let hasLayouts = false;
+  /** `value` is undefined if the setup allows none, and a function while it is being taken. */
+  let snapshot: { readonly key: string; value: Surroundings['snapshot'] } | undefined;
   const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['plan']]);
   const environment: Environment = {
     ...nodeEnvironment,
@@ -123,17 +128,20 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     current = own;
     try {
       const fresh = await stage.parts.program();
+      const start = habits.usesSnapshot ? snapshot?.value : undefined;
+      const earliestMs = typeof start === 'object' ? start.atMs : 0;
       const service = new Service(fresh, {
         host: hostStarter(stage.hosts, environment),
         tap,
         directory: dirname(file),
         habits,
         layouts,
+        snapshot: start,
         apps: own.apps,
       });
       const onRacing = (isRacing: boolean): void => void (own.isRacing = isRacing);
       own.observation = await play(
-        { definition: fresh, service, tap, tracer: platform.tracer, random: platform.random.fork('races'), onRacing },
+        { definition: fresh, service, tap, tracer: platform.tracer, random: platform.random.fork('races'), earliestMs, onRacing },
         trial,
       );
     } catch (error) {
@@ -152,12 +160,23 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     if (objection !== undefined) new Checks(platform, stage).assert(false, objectionText(trial, objection, comparer));
   }
 
-  /** In a run of its own, so that the trace of no other run depends on which came first in the thread. */
-  async function learnLayouts(run: Case, watching: Watching): Promise<void> {
+  /** Learns the layouts and takes the snapshot in runs of their own, so that no other trace depends on which run came first in the thread. */
+  async function prepare(run: Case, watching: Watching): Promise<void> {
     const { habits } = planOf(run.workload);
-    if (!hasLayouts)
-      await simulate(caseOf({ trial: serialOf([]), habits: { ...habits, reads: [] } }, 0), { ...watching, scenario, faults: [] });
+    const setUp = (usesSnapshot: boolean): Promise<unknown> =>
+      simulate(caseOf({ trial: serialOf([]), habits: { ...habits, reads: [], counters: [], usesSnapshot } }, SETUP_SEED), {
+        ...watching,
+        scenario,
+        faults: [],
+      });
+    if (!hasLayouts) await setUp(false);
     hasLayouts = true;
+    const key = canonical([habits.background, habits.settleMs]);
+    if (!habits.usesSnapshot || snapshot?.key === key) return;
+    let taken: Snapshot | undefined;
+    snapshot = { key, value: (one) => void (taken = one) };
+    await setUp(true);
+    snapshot.value = taken;
   }
 
   const scenario: RacesScenario = {
@@ -177,7 +196,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       return issue === undefined ? undefined : `workload.plan.${issue.path.join('.')}: ${issue.message}`;
     },
     async observe(run, options) {
-      await learnLayouts(run, options);
+      await prepare(run, options);
       const steps: AppStep[] = [];
       let receivedMicros: number | undefined;
       current = { apps: [], isRacing: false };
@@ -196,7 +215,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     },
     async prepareCase(run, watching) {
       const { trial, habits, rules } = planOf(run.workload);
-      await learnLayouts(run, watching);
+      await prepare(run, watching);
       if (rules === undefined || known?.key === keyOf(run)) return;
       const baselines: Baseline[] = [];
       for (const [serial, samples] of samplesOfCase(trial, habits.allowsPrompt)) {

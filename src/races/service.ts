@@ -1,5 +1,6 @@
 /** The running service of one run: starts its hosts, sets it up, sends it named requests and reads its state. */
 import { isAbsolute, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
 import { UsageError } from '../core/usage-error.js';
@@ -12,16 +13,19 @@ import { type Exchange, send } from './client.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from './definition.js';
 import { type NamedRequests, requestsOf } from './named-requests.js';
 import type { Fact, Habits, Sent } from './plan.js';
-import { readSource } from './sources.js';
+import { LOG_FILES, readSource } from './sources.js';
 import { callFacts, fileFacts, redisStore, type Store } from './stores.js';
 import type { Tap } from './tap.js';
 import { type Layout, postgresStore } from './postgres-store.js';
+import { restore, type Snapshot } from './snapshot.js';
+import { matcherOf } from './comparer.js';
 
 const START_TIMEOUT_MS = 120_000;
 /** A service that never falls silent is read after so many times `settleMs`. */
 const SETTLES_MAX = 20;
 /** Between two requests of the setup. */
 const SETUP_SETTLE_MS = 50;
+const isLog = matcherOf(LOG_FILES);
 const LOCAL = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])$/;
 
 export interface Surroundings {
@@ -31,6 +35,8 @@ export interface Surroundings {
   readonly directory: string;
   readonly habits: Habits;
   readonly layouts: Map<string, readonly Layout[]>;
+  /** Replaces the setup, or takes the snapshot that the setup leaves. */
+  readonly snapshot: Snapshot | ((snapshot: Snapshot) => void) | undefined;
   /** Takes the handles of the app's instances. */
   readonly apps: HostHandle<number>[];
 }
@@ -40,7 +46,8 @@ export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTim
 export class Service {
   readonly #definition: RacesDefinition;
   readonly #in: Surroundings;
-  readonly #stores: Store[] = [];
+  /** By the name of the host. */
+  readonly #stores = new Map<string, Store>();
   readonly #handles: Record<string, HostHandle<unknown>> = {};
   readonly #urls: URL[] = [];
   #named: NamedRequests = { requests: new Map(), facts: [], unusable: [] };
@@ -55,18 +62,24 @@ export class Service {
   }
 
   get tables(): readonly string[] {
-    return this.#stores.flatMap(({ tables = [] }) => tables);
+    return [...this.#stores.values()].flatMap(({ tables = [] }) => tables);
   }
 
   /** Throws UsageError if it does not start, or the setup fails. */
   async start(instances: number): Promise<void> {
+    const { snapshot, directory, habits } = this.#in;
     await this.#startOthers();
     // In turn, because an app may migrate its database when it starts.
     for (let instance = 1; instance <= instances; instance++) await this.#startApp(instance);
     await this.settle();
-    this.#named = requestsOf(this.#definition, await this.#setUp(), this.#in.directory, this.#urls[0] as URL);
+    if (typeof snapshot === 'object') for (const [name, restoring] of snapshot.servers) restore(this.#handles[name] as object, restoring);
+    const setup =
+      typeof snapshot === 'object'
+        ? structuredClone(snapshot.setup)
+        : await (snapshot === undefined ? this.#setUp() : this.#setUpFor(snapshot));
+    this.#named = requestsOf(this.#definition, setup, directory, this.#urls[0] as URL);
     await this.settle();
-    for (const store of this.#stores) store.prepare(this.#in.habits);
+    for (const store of this.#stores.values()) store.prepare(habits);
   }
 
   send({ name, isSecond }: Sent): Exchange {
@@ -89,7 +102,7 @@ export class Service {
   async recover(): Promise<void> {
     await this.#listening(this.#in.apps[0] as HostHandle<number>, this.#urls[0]?.port);
     await this.settle();
-    for (const store of this.#stores) store.expire?.(this.#in.habits.transient);
+    for (const store of this.#stores.values()) store.expire?.(this.#in.habits.transient);
   }
 
   async restart(): Promise<void> {
@@ -101,7 +114,7 @@ export class Service {
   async state(): Promise<readonly Fact[]> {
     const { tap, habits } = this.#in;
     const files = [...tap.processes.values()].flatMap(fileFacts).filter(([source]) => !habits.transient.includes(source));
-    const facts = [...this.#stores.flatMap((store) => store.facts()), ...files, ...callFacts(tap.calls())];
+    const facts = [...[...this.#stores.values()].flatMap((store) => store.facts()), ...files, ...callFacts(tap.calls())];
     // Last, since they may fill caches.
     tap.begin();
     for (const name of habits.reads) {
@@ -135,7 +148,8 @@ export class Service {
       const isPostgres = 'query' in handle;
       if (!isPostgres && !('command' in handle)) continue;
       const prefix = [...tap.protocols.values()].includes('sql') ? `${name}/` : '';
-      this.#stores.push(
+      this.#stores.set(
+        name,
         isPostgres
           ? postgresStore(handle as HostHandle<unknown> & PostgresMethods, prefix, this.#in.layouts)
           : redisStore(handle as unknown as RedisMethods),
@@ -171,6 +185,23 @@ export class Service {
       );
     });
     await Promise.race([app.listening(port === undefined ? undefined : Number(port) || 80), late]).finally(() => clearTimeout(timer));
+  }
+
+  /** Takes a snapshot, unless the setup leaves something that none can hold. */
+  async #setUpFor(take: (snapshot: Snapshot) => void): Promise<unknown> {
+    const { tap } = this.#in;
+    const elsewhere = (): string =>
+      JSON.stringify([callFacts(tap.calls()), [...tap.processes.values()].flatMap(fileFacts).filter(([source]) => !isLog(source))]);
+    const [before, ends] = [elsewhere(), [...this.#stores].map(([name, store]) => [name, store.beginSnapshot()] as const)];
+    const setup = await this.#setUp();
+    await this.settle();
+    const servers = ends.flatMap(([name, end]) =>
+      [end()].flatMap((restoring) => (restoring === undefined ? [] : [[name, restoring] as const])),
+    );
+    const isPlain = setup === undefined || isDeepStrictEqual(JSON.parse(JSON.stringify(setup)), setup);
+    if (isPlain && ends.length > 0 && servers.length === ends.length && elsewhere() === before)
+      take({ setup, servers: new Map(servers), atMs: tap.nowMs() });
+    return setup;
   }
 
   async #setUp(): Promise<unknown> {

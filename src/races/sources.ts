@@ -10,6 +10,8 @@ export const callSource = (method: string, host: string, path: string): string =
 export const readSource = (name: string): string => `read ${name}`;
 export const responseSource = (name: string): string => `response ${name}`;
 
+export const LOG_FILES: readonly string[] = ['file *.log', 'file */log/*', 'file */logs/*'];
+
 export type SourceKind = 'table' | 'redis' | 'file' | 'call' | 'read' | 'response';
 
 export const kindOf = (source: string): SourceKind =>

@@ -8,6 +8,7 @@ import type { JsonValue } from '../simulation/sim.js';
 import type { Fact, Habits } from './plan.js';
 import { type Call, isReadMethod } from './protocols.js';
 import { callSource, fileSource, keySource, partsOf, structured } from './sources.js';
+import { redisSnapshot, type Restoring } from './snapshot.js';
 
 /** Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. */
 export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
@@ -20,6 +21,8 @@ export interface Store {
   /** Called after the setup. */
   prepare(habits: Habits): void;
   facts(): readonly Fact[];
+  /** Called before the setup. Returns the function that takes a snapshot after it, if it can. */
+  beginSnapshot(): () => Restoring | undefined;
   /** Skips the time until the locks of a killed process have expired. */
   expire?(transient: readonly string[]): void;
   readonly tables?: readonly string[];
@@ -46,15 +49,19 @@ export function redisStore({ command }: RedisMethods): Store {
     stream: (key) => command<readonly (readonly [string, List])[]>('XRANGE', key, '-', '+').map(([, fields]) => pairsOf(fields)),
   };
   /** Calls the function with each key, while its database is selected. */
-  function eachKey<T>(read: (key: string) => T): readonly T[] {
+  function eachKey<T>(read: (key: string, database: number) => T): readonly T[] {
     const databases = [...command<string>('INFO', 'keyspace').matchAll(/^db(\d+):/gm)].map(([, number]) => Number(number));
-    const found = databases.flatMap(
-      (database) => (command('SELECT', database), command<readonly string[]>('KEYS', '*').toSorted().map(read)),
-    );
+    const found = databases.flatMap((database) => {
+      command('SELECT', database);
+      return command<readonly string[]>('KEYS', '*')
+        .toSorted()
+        .map((key) => read(key, database));
+    });
     command('SELECT', 0);
     return found;
   }
   return {
+    beginSnapshot: () => () => redisSnapshot({ command } as RedisMethods, eachKey),
     prepare(habits) {
       for (const [nth, key] of habits.counters.entries()) {
         counters.add(key);

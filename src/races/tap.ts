@@ -34,7 +34,7 @@ export class Tap {
   /** Whether a connection that was used since `begin` waits for its server. */
   readonly #waiting = new Set<TcpConnection>();
   readonly #background: ReadonlySet<string>;
-  readonly #nowMs: () => number;
+  readonly nowMs: () => number;
   readonly #written: { readonly peer: string; readonly chunks: Uint8Array[] }[] = [];
   #messages: Message[] = [];
   #begunMs = 0;
@@ -43,7 +43,7 @@ export class Tap {
 
   constructor(background: readonly string[], nowMs: () => number) {
     this.#background = new Set(background);
-    this.#nowMs = nowMs;
+    this.nowMs = nowMs;
   }
 
   get isWaitingForServer(): boolean {
@@ -55,7 +55,7 @@ export class Tap {
     this.#messages = [];
     this.#waiting.clear();
     [this.#aim, this.isHit, this.isQueued] = [aim, false, false];
-    this.#begunMs = this.activeAtMs = this.#nowMs();
+    this.#begunMs = this.activeAtMs = this.nowMs();
     return this.#messages;
   }
 
@@ -99,7 +99,7 @@ export class Tap {
     const flushOnRelease = (writes: readonly (() => void)[]): void => {
       if (!this.#isReleased || held[0] !== writes) return void process.ambient.after(LOOK_MS * 1_000, () => flushOnRelease(writes));
       held.shift();
-      this.activeAtMs = this.#nowMs();
+      this.activeAtMs = this.nowMs();
       for (const write of writes) write();
     };
     const isForeground = (begun: Begun): boolean => {
@@ -112,7 +112,7 @@ export class Tap {
     connection.send = (bytes, done) => {
       const begun = read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), hasRead).filter(isForeground);
       hasRead = false;
-      if (begun.some(({ isStep }) => isStep)) this.activeAtMs = this.#nowMs();
+      if (begun.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
       const step = this.apps.includes(process.node) ? this.#note(begun) : undefined;
       const action = this.#actionAt(step);
       if (step !== undefined && held.length > 0) this.isQueued = true;
@@ -149,7 +149,7 @@ export class Tap {
     let step: Message | undefined;
     for (const one of begun) {
       const occurrence = (this.#messages.findLast(({ signature }) => signature === one.signature)?.occurrence ?? 0) + 1;
-      const message = { ...one, isStep: one.isStep && step === undefined, occurrence, atMs: this.#nowMs() - this.#begunMs };
+      const message = { ...one, isStep: one.isStep && step === undefined, occurrence, atMs: this.nowMs() - this.#begunMs };
       if (message.isStep) step = message;
       this.#messages.push(message);
     }

@@ -28,6 +28,7 @@ const project = new UserProject({
     let count = 0;
     http.createServer(async (request, response) => {
       if (request.url === '/fails') { console.log('no such thing'); return response.writeHead(500).end('sorry'); }
+      if (request.url === '/secret' && request.headers.authorization !== 'ann') return response.writeHead(401).end();
       if (request.method === 'GET') return response.end(String(count));
       const seen = count;
       await new Promise((resolve) => setTimeout(resolve, 5));
@@ -124,11 +125,25 @@ describe('a small description', () => {
     });
   });
 
+  test('takes its requests from an OpenAPI document, with parameters and headers', () => {
+    const post = { operationId: 'add', parameters: [{ name: 'name', in: 'path', example: 'fails' }] };
+    project.write({ 'api.json': JSON.stringify({ openapi: '3.0.0', paths: { '/{name}': { post }, '/': { get: {} } } }) });
+    describing("openapi: './api.json', parameters: { name: 'secret' }");
+    expect(races('small.races.js')).toMatchObject({ code: 3, notTried: expect.arrayContaining([expect.stringMatching(/^add .* 401/)]) });
+    describing("openapi: './api.json', parameters: { name: 'secret' }, setUp: () => 'ann', headers: (user) => ({ Authorization: user })");
+    expect(races('small.races.js').findings).toMatchObject([{ id: 'race-in-the-app/add' }]);
+  });
+
+  test('may ignore state, and have one instance', () => {
+    describing(`${COUNTS}, ignore: ['read count', 'response count'], instances: 1, settleMs: 100`);
+    expect(races('small.races.js')).toMatchObject({ code: 0, findings: [], tried: { onTwoInstances: 0 } });
+  });
+
   test('runs from a test', () => {
     describing(COUNTS);
     project.write({
       'small.test.js':
-        "import test from 'node:test'; import { checkRaces } from 'kelpie-dst'; test('races', () => checkRaces('./small.races.js', { triples: 0 }));",
+        "import test from 'node:test'; import { checkRaces } from 'kelpie-dst'; test('races', () => checkRaces('./small.races.js', { triples: 0, only: ['add'], seed: 3, workers: 1 }));",
     });
     expect(project.shell('node --test small.test.js')).toMatchObject({
       code: 1,
@@ -162,6 +177,40 @@ describe('a small description', () => {
       output: expect.stringContaining('kelpie-dst races'),
     });
   });
+});
+
+test('a setup runs once, unless the app keeps its result in memory', () => {
+  project.write({
+    'rooms.js': `import express from 'express';
+      import pg from 'pg';
+      const pool = new pg.Pool({ host: 'db', user: 'postgres' });
+      let isOpen = !process.env.IN_MEMORY;
+      express()
+        .post('/rooms', async (_, response) => {
+          isOpen = true;
+          response.json((await pool.query("insert into rooms (tags) values ('{a}') returning id, code")).rows[0]);
+        })
+        .post('/rooms/:id/:code', async ({ params }, response) => {
+          const { rowCount } = await pool.query('insert into bookings select id from rooms where id = $1 and code = $2 and not exists (select from bookings)', [params.id, params.code]);
+          response.status(!isOpen ? 403 : rowCount === 1 ? 200 : 422).end();
+        })
+        .listen(80);`,
+    'rooms.races.js': `import { postgres } from 'kelpie-dst';
+      const schema = \`create table rooms (id int generated always as identity primary key, code uuid default gen_random_uuid(), tags text[], twice int generated always as (id * 2) stored);
+        create table bookings (room int references rooms)\`;
+      export default {
+        app: './rooms.js', env: { IN_MEMORY: process.env.IN_MEMORY ?? '' }, hosts: { db: postgres({ schema }) },
+        setUp: async (send) => (await send(['POST', '/rooms'])).body,
+        requests: ({ id, code }) => ({ book: ['POST', \`/rooms/\${id}/\${code}\`] }),
+      };`,
+  });
+  for (const env of ['', 'IN_MEMORY=1']) {
+    const { findings } = races('rooms.races.js --triples 0', env);
+    // The race lies within one statement.
+    expect(findings).toMatchObject([{ id: 'check-then-insert/book' }]);
+    expect(project.read(findings[0].saved).includes('insert into rooms')).toBe(env !== '');
+    expect(project.shell(`${env} ${findings[0].reproduce}`).output).toContain('reproduced');
+  }
 });
 
 test('init --races writes a description from the routes and packages of a project', () => {

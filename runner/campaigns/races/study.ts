@@ -5,7 +5,7 @@ import { serialOf } from '../../../src/races/judge.js';
 import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Rules, Survey, Trial } from '../../../src/races/plan.js';
 import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
 import type { Observed } from '../../../src/races/scenario.js';
-import { fileSource, keySource, kindOf, readSource } from '../../../src/races/sources.js';
+import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
 import { differingPaths, withLearned } from '../../../src/races/volatile.js';
 import { type Profile, profileOf } from './profile.js';
 import type { Runs } from './runs.js';
@@ -18,7 +18,7 @@ const FIRST_SAMPLES = 3;
 const READS_MAX = 30;
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
 const NAMES_JOURNAL = /audit|(?:^|[_/])(?:logs?|attempts?)$/i;
-const LOG_FILES: readonly string[] = ['file *.log', 'file */log/*', 'file */logs/*'];
+const REASON_LINES_MAX = 10;
 const BODY_LENGTH_MAX = 300;
 
 export interface Study {
@@ -48,7 +48,12 @@ const withOutput = (message: string, output: readonly string[]): UsageError =>
 /** Throws UsageError for a run that did not come to its end. */
 function observationOf({ observation, mistake, run, output }: Observed, during: string): Observation {
   if (observation !== undefined && run.verdict === 'pass') return observation;
-  const reason = run.reason ?? run.violations[0]?.seen ?? run.pending.join('; ');
+  // A reason has its message twice, the second time with a stack.
+  const lines = [...new Set((run.reason ?? run.violations[0]?.seen ?? run.pending.join('; ')).split('\n'))];
+  const reason = lines
+    .filter((line, at) => at === 0 || !lines[0]?.endsWith(line))
+    .slice(0, REASON_LINES_MAX)
+    .join('\n');
   throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, output);
 }
 
@@ -84,7 +89,7 @@ function failureText({ request, result: { status, body } }: Alone): string {
 class Studying {
   readonly #runs: Runs;
   readonly #seed: number;
-  habits: Habits = { background: [], settleMs: 100, allowsPrompt: true, reads: [], counters: [], transient: [] };
+  habits: Habits = { background: [], settleMs: 100, allowsPrompt: true, usesSnapshot: false, reads: [], counters: [], transient: [] };
 
   constructor(runs: Runs, seed: number) {
     this.#runs = runs;
@@ -100,6 +105,16 @@ class Studying {
       await this.run(serialOf(names), nth),
       names.length === 0 ? 'after its setup' : `when it gets ${names.join(' and then ')}`,
     );
+  }
+
+  /** Starts runs from a snapshot if every request then does what it does after the whole setup. */
+  async trySnapshot(all: readonly Alone[]): Promise<void> {
+    const courseOf = (result: Result | undefined): string =>
+      JSON.stringify([result?.status, result?.messages.flatMap(({ isStep, signature }) => (isStep ? [signature] : []))]);
+    this.habits = { ...this.habits, usesSnapshot: true };
+    const again = await Promise.all(all.map(({ request }) => this.run(serialOf([request.name]))));
+    const usesSnapshot = all.every(({ result }, at) => courseOf(again[at]?.observation?.results[0]) === courseOf(result));
+    this.habits = { ...this.habits, usesSnapshot };
   }
 
   async alone(request: RequestFacts): Promise<Alone> {
@@ -154,6 +169,8 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     ].sort(),
     transient: [...new Set(touched)].filter((source) => !kept.has(source)).sort(),
   };
+
+  if (survey.options.hasSetup) await studying.trySnapshot(working);
 
   const repeated = (names: readonly string[]): Promise<Observation[]> =>
     Promise.all(Array.from({ length: FIRST_SAMPLES }, (_, nth) => studying.serial(names, nth)));
