@@ -1,7 +1,11 @@
 /** One group for each spec, with the events that its invariants read. */
 import { groupOf } from './group.js';
 
-/** A write-ahead log keeps what it has acknowledged, and replays what has not ended. */
+/**
+ * A write-ahead log keeps what it has acknowledged, and replays what has not ended.
+ * @example
+ * simulation('my system', { invariants: [wal] }, program);
+ */
 export const wal = groupOf({
   name: 'wal',
   module: 'KelpieWAL',
@@ -20,7 +24,11 @@ export const wal = groupOf({
   ],
 });
 
-/** The state and the keys of an actor change together, and a rollback restores them. */
+/**
+ * The state and the keys of an actor change together, and a rollback restores them.
+ * @example
+ * simulation('my system', { invariants: [actorState] }, program);
+ */
 export const actorState = groupOf({
   name: 'actorState',
   module: 'KelpieActorState',
@@ -43,7 +51,11 @@ export const actorState = groupOf({
   ],
 });
 
-/** One holder at a time works under a lock, and fencing tokens keep out the former ones. */
+/**
+ * One holder at a time works under a lock, and fencing tokens keep out the former ones.
+ * @example
+ * simulation('my system', { invariants: [singleActivation] }, program);
+ */
 export const singleActivation = groupOf({
   name: 'singleActivation',
   module: 'KelpieSingleActivation',
@@ -62,7 +74,11 @@ export const singleActivation = groupOf({
   ],
 });
 
-/** An actor serves calls only between its activation and its deactivation. */
+/**
+ * An actor serves calls only between its activation and its deactivation.
+ * @example
+ * simulation('my system', { invariants: [actorLifecycle] }, program);
+ */
 export const actorLifecycle = groupOf({
   name: 'actorLifecycle',
   module: 'KelpieActorLifecycle',
@@ -84,7 +100,11 @@ export const actorLifecycle = groupOf({
   ],
 });
 
-/** Requests with idempotency keys take effect once, and later reads see them. */
+/**
+ * Requests with idempotency keys take effect once, and later reads see them.
+ * @example
+ * simulation('my system', { invariants: [agentService] }, program);
+ */
 export const agentService = groupOf({
   name: 'agentService',
   module: 'KelpieAgentService',
@@ -106,7 +126,11 @@ export const agentService = groupOf({
   ],
 });
 
-/** Checkpoints become visible in one step, and are numbered without gaps. */
+/**
+ * Checkpoints become visible in one step, and are numbered without gaps.
+ * @example
+ * simulation('my system', { invariants: [checkpoint] }, program);
+ */
 export const checkpoint = groupOf({
   name: 'checkpoint',
   module: 'KelpieCheckpoint',
@@ -114,7 +138,11 @@ export const checkpoint = groupOf({
   others: ['checkpoint.damaged', 'journal.unusable', 'wal.recover'],
 });
 
-/** A cluster has one primary in each term. */
+/**
+ * A cluster has one primary in each term.
+ * @example
+ * simulation('my system', { invariants: [clusterMembership] }, program);
+ */
 export const clusterMembership = groupOf({
   name: 'clusterMembership',
   module: 'KelpieClusterMembership',
@@ -122,7 +150,11 @@ export const clusterMembership = groupOf({
   others: ['failover.done', 'failover.plan', 'lease.renew', 'primary.stepdown', 'primary.takeover', 'primary.view'],
 });
 
-/** Optimistic transactions read from a snapshot, and commit atomically. */
+/**
+ * Optimistic transactions read from a snapshot, and commit atomically.
+ * @example
+ * simulation('my system', { invariants: [fdbTransaction] }, program);
+ */
 export const fdbTransaction = groupOf({
   name: 'fdbTransaction',
   module: 'KelpieFDBTransaction',
@@ -143,7 +175,11 @@ export const fdbTransaction = groupOf({
   ],
 });
 
-/** Only the holder of a lease renews it and serves under it. */
+/**
+ * Only the holder of a lease renews it and serves under it.
+ * @example
+ * simulation('my system', { invariants: [lease] }, program);
+ */
 export const lease = groupOf({
   name: 'lease',
   module: 'KelpieLease',
@@ -160,7 +196,11 @@ export const lease = groupOf({
   ],
 });
 
-/** An actor moves to another node with its state, or stays. */
+/**
+ * An actor moves to another node with its state, or stays.
+ * @example
+ * simulation('my system', { invariants: [migration] }, program);
+ */
 export const migration = groupOf({
   name: 'migration',
   module: 'KelpieMigration',
@@ -185,7 +225,11 @@ export const migration = groupOf({
   ],
 });
 
-/** Nodes stay within their capacity, and the registry knows their actors. */
+/**
+ * Nodes stay within their capacity, and the registry knows their actors.
+ * @example
+ * simulation('my system', { invariants: [registry] }, program);
+ */
 export const registry = groupOf({
   name: 'registry',
   module: 'KelpieRegistry',
@@ -204,7 +248,11 @@ export const registry = groupOf({
   ],
 });
 
-/** A durable timer fires once, unless it is cancelled. */
+/**
+ * A durable timer fires once, unless it is cancelled.
+ * @example
+ * simulation('my system', { invariants: [reminders] }, program);
+ */
 export const reminders = groupOf({
   name: 'reminders',
   module: 'KelpieReminders',
@@ -212,7 +260,11 @@ export const reminders = groupOf({
   others: ['commit.conflict', 'commit.done', 'commit.fenced', 'commit.resolved', 'commit.start', 'lease.renew', 'rollback'],
 });
 
-/** A sandbox changes its state and its configuration in whole steps. */
+/**
+ * A sandbox changes its state and its configuration in whole steps.
+ * @example
+ * simulation('my system', { invariants: [sandbox] }, program);
+ */
 export const sandbox = groupOf({
   name: 'sandbox',
   module: 'KelpieSandbox',

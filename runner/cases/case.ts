@@ -8,7 +8,11 @@ import type { Micros } from '../../src/core/ports.js';
 import type { Case, Profile, Run } from '../../src/core/run.js';
 import type { Expected } from '../runs/case-verdict.js';
 
-/** The strategies that a seed may draw, and that a caller may ask for. */
+/**
+ * The strategies that a seed may draw, and that a caller may ask for.
+ * @example
+ * const cases = DRAWN_STRATEGIES.map((strategy) => draw(1, scenario, { strategy }));
+ */
 export const DRAWN_STRATEGIES = ['random', 'pct', 'pos'] as const;
 export type DrawnStrategy = (typeof DRAWN_STRATEGIES)[number];
 

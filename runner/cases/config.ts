@@ -38,7 +38,11 @@ export const CONFIG_OPTIONS: OptionNames<Config> = {
   events: true,
 };
 
-/** The config of a project, with its type checked. Throws UsageError for an unknown option. */
+/**
+ * The config of a project, with its type checked. Throws UsageError for an unknown option.
+ * @example
+ * export default defineConfig({ scenarios: ['./sim/bank.sim.ts'] });
+ */
 export function defineConfig(config: Config): Config {
   checkOptions('defineConfig', config, CONFIG_OPTIONS);
   return config;

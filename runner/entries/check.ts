@@ -10,6 +10,8 @@ import { commandOf, runnerWords } from '../testing/runner-command.js';
 /**
  * Runs many seeds of a simulation, as `simTest` does, and rejects with the report of the first that fails. KELPIE_SEED runs one seed,
  * KELPIE_SEEDS another number of them. Options replace those of the simulation. Rejects with UsageError for a wrong option.
+ * @example
+ * test('no deposit is lost', () => check(scenario, { seeds: 200 }));
  */
 export async function check(simulation: Scenario, options: CheckOptions = {}): Promise<void> {
   const file = fileOfCaller(check) ?? simulation?.declaredIn ?? join(process.cwd(), 'test');

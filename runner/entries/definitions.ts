@@ -115,6 +115,8 @@ const DRIFT_PPM_MAX = 500;
 /**
  * Defines a scenario. `Parts` are the parts of the program under test, which a known bug may replace. By default there are one server and
  * one client without drawn operations, faults may take down one server at a time, and everything must converge within a minute.
+ * @example
+ * const sleeper = defineScenario({ id: 'sleeper', client: ({ clock }) => clock.sleep(1_000_000) });
  */
 export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>): Scenario<Parts> => {
   checkFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, runsKelpie: true, name: true });
@@ -138,13 +140,37 @@ export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>
   });
 };
 
-/** Defines an invariant, checked event by event. `Body` is the union of the events that its checker reads. */
+/**
+ * Defines an invariant, checked event by event. `Body` is the union of the events that its checker reads.
+ * @example
+ * const neverOversold = defineInvariant({
+ *   id: 'never-oversold',
+ *   statement: 'no server reports that it has oversold',
+ *   kind: 'always',
+ *   eventTypes: ['oversold'],
+ *   start: () => ({ observe: ({ at, node, index }) => ({ expected: 'no such event', seen: 'one', atMicros: at, nodes: [node], event: index }) }),
+ * });
+ */
 export const defineInvariant = <Body extends ProgramEvent = ProgramEvent | WorldEvent>(invariant: AcceptedInvariant<Body>): Invariant => {
   checkFields('defineInvariant', invariant, INVARIANT_FIELDS, { promise: true, hears: true });
   return currentInvariant(invariant);
 };
 
-/** Defines a fault that answers at a seam. */
+/**
+ * Defines a fault that answers at a seam.
+ * @example
+ * const deaf = defineFault({
+ *   id: 'network/deaf',
+ *   summary: 'messages to n1 are dropped',
+ *   needs: ['network'],
+ *   core: false,
+ *   seam: 'packet',
+ *   draw: (_random, { chaosMicros }) => ({ startMicros: 0, durationMicros: chaosMicros }),
+ *   shrink: () => [],
+ *   check: () => undefined,
+ *   judge: ({ to }) => (to === 'n1' ? { kind: 'drop' } : undefined),
+ * });
+ */
 export function defineFault<S extends Seam, Params extends FaultParams>(fault: JudgingFault<S, Params> & FormerFaultFields<Params>): Fault;
 /** Defines a fault that acts on the world when its episode begins. */
 export function defineFault<Params extends FaultParams>(fault: StrikingFault<Params> & FormerFaultFields<Params>): Fault;

@@ -13,6 +13,8 @@ export type { ClientOperation, SimulatedClient } from '../../scenarios/user-acto
 /**
  * A simulation that every command takes, and `simTest`: a cluster runs the actors, clients call them, and all of Kelpie's invariants are
  * checked. Throws UsageError for options that would make a run pass without doing anything.
+ * @example
+ * export default kelpieSimulation('counts', { actors: [Counter], operations: { add: ({ actor }) => actor(Counter, 'c1').add() } });
  */
 export function kelpieSimulation<Notes = undefined>(name: string, options: ActorSimulationOptions<Notes>): ActorSimulation {
   const definedIn = fileOfCaller(kelpieSimulation);

@@ -48,6 +48,10 @@ export type { Client, ConnectOptions, NodeOptions, RunningNode };
 /**
  * Opens a client of a cluster. It connects to a node with its first call. Close it when the program ends. Errors: `invalid-argument` for a
  * wrong address or setting.
+ * @example
+ * const own = await connect({ nodes: { n1: { host: '127.0.0.1', port: 7000 } } });
+ * await own.actor(Counter, 'c1').add();
+ * await own.close();
  */
 export async function connect(options: ConnectOptions): Promise<Client> {
   const { connectFromHere } = await import('../../src/kelpie/hosting/connect.js');
@@ -57,6 +61,15 @@ export async function connect(options: ConnectOptions): Promise<Client> {
 /**
  * Runs a node in this process, with the settings of `kelpie-node`. Resolves when it serves. Errors: ConfigError, which names every wrong
  * setting; PortError and DatabaseError for what cannot be opened.
+ * @example
+ * const settings = {
+ *   node: 'n1',
+ *   listen: { host: '127.0.0.1', port: 7000 },
+ *   dataDirectory: './data',
+ *   database: { kind: 'embedded', directory: './store' },
+ * } as const;
+ * const node = await startNode({ ...settings, actors: [Counter] });
+ * await node.stop();
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const { startHere } = await withOptionalPackages('a node', () => import('../../src/kelpie/hosting/start-node.js'));

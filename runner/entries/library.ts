@@ -24,7 +24,11 @@ import type { Watching } from '../../src/core/watching.js';
 
 export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from './definitions.js';
 
-/** Every fault of the catalogue. */
+/**
+ * Every fault of the catalogue.
+ * @example
+ * const diskFaults = faults.filter(({ id }) => id.startsWith('disk/'));
+ */
 export const faults: readonly Fault[] = allFaults.map(withFormerNames);
 
 const DRAW_OPTIONS: OptionNames<DrawOptions> = { faults: true, profile: true, only: true, strategy: true, chaosMicros: true, bug: true };
@@ -69,7 +73,11 @@ function drawnWith(run: Case, options: object): Readonly<Record<string, true>> {
   return Object.fromEntries(Object.entries(fulfilled).filter((entry): entry is [string, true] => entry[1]));
 }
 
-/** Expands a seed into a case. Throws UsageError for options that do not fit the scenario. */
+/**
+ * Expands a seed into a case. Throws UsageError for options that do not fit the scenario.
+ * @example
+ * const calmCase = draw(7, scenario, { profile: 'calm' });
+ */
 export const draw = (
   seed: Seed,
   scenario: DrawableScenario & FormerScenarioFields,
@@ -91,6 +99,8 @@ export const draw = (
 /**
  * Runs a case. Errors of the program under test are not thrown, they become the verdict. A program that never returns is ended, with
  * verdict `hang`. Throws UsageError for a case that contradicts its scenario.
+ * @example
+ * const { run, trace } = await simulate(draw(7, scenario), { scenario, record: true });
  */
 export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Promise<Simulated> {
   checkOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });

@@ -14,13 +14,32 @@ export type RealHost = HostContext & Pick<RealPlatform, 'stopped' | 'close'>;
 /**
  * Opens the ports of this machine: TCP, files, and the database that the settings name. Close the platform when the program ends. Throws
  * ConfigError for wrong settings.
+ * @example
+ * const settings = {
+ *   node: 'n1',
+ *   listen: { host: '127.0.0.1', port: 7000 },
+ *   dataDirectory: './data',
+ *   database: { kind: 'embedded', directory: './store' },
+ * } as const;
+ * const real = await realPlatform(settings);
+ * await real.close();
  */
 export async function realPlatform(settings: NodeSettings, logs?: DestinationStream): Promise<RealPlatform> {
   const { realPlatform: open } = await withOptionalPackages('a real node', () => import('../../src/real/platform.js'));
   return open(checkNodeConfig('settings', settings), { logs });
 }
 
-/** Opens the ports for a program that was written for `sim.host`. `peers` in the settings has the addresses of the other hosts. */
+/**
+ * Opens the ports for a program that was written for `sim.host`. `peers` in the settings has the addresses of the other hosts.
+ * @example
+ * const settings = {
+ *   node: 'n1',
+ *   listen: { host: '127.0.0.1', port: 7000 },
+ *   dataDirectory: './data',
+ *   database: { kind: 'embedded', directory: './store' },
+ * } as const;
+ * (await realHost(settings)).handle(() => 'done');
+ */
 export async function realHost(settings: NodeSettings, logs?: DestinationStream): Promise<RealHost> {
   const platform = await realPlatform(settings, logs);
   const names = [settings.node, ...Object.keys(settings.peers ?? {})];

@@ -32,6 +32,8 @@ const namesOf = ({ name, suite }: Task): readonly string[] => [...(suite === und
 /**
  * One test that runs many seeds of a simulation. KELPIE_SEED runs one seed, KELPIE_SEEDS another number of them. Options replace those of the
  * scenario. Throws UsageError for a wrong option, and for a wrong value of these variables.
+ * @example
+ * simTest(scenario, { seeds: 200, faults: 'swarm' });
  */
 export function simTest(scenario: Scenario, options?: SimTestOptions): void;
 export function simTest(name: string, program: SimulationProgram): void;

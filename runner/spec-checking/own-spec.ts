@@ -67,6 +67,8 @@ export interface LoadedSpec {
  * Reads a spec and explores its states, which are kept in the cache of the user. Invariants are not checked: `spec check` does that. Model
  * values become strings, so `Grant(c1)` is `{ action: 'Grant', args: ['c1'] }`. Rejects with UsageError when a file is missing, when the
  * spec cannot be explored, and when the mapping hides an action that it does not have.
+ * @example
+ * const spec = await loadSpec({ module: './Lock.tla', mapping });
  */
 export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options: SpecOptions<Body>): Promise<LoadedSpec> {
   const complete = mappingOf('loadSpec', options);

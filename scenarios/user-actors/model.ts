@@ -49,6 +49,8 @@ const SHOWN_MAX = 3;
 /**
  * A model of what clients see of an actor. It knows calls only: state that an actor changes in hooks such as `onActivate` must not show in the
  * answers that it describes.
+ * @example
+ * const model = actorModel(Counter, { initial: () => 0, operations: { add: (count) => ({ state: count + 1, answer: count + 1 }) } });
  */
 export const actorModel = <Type extends CallableActor, State>({ namespace }: Type, options: ActorModelOptions<Type, State>): ActorModel => {
   checkOptions('actorModel', options, OPTIONS);

@@ -7,6 +7,11 @@ import type { Episode } from './run.js';
 import type { Budget, Capability, Held, Seam, SeamEvent, Seams, SeamVerdict, World } from './seams.js';
 import type { Step, StepContext } from './steps.js';
 
+/**
+ * The first part of the id of every fault.
+ * @example
+ * const byFamily = FAMILIES.map((family) => faults.filter(({ id }) => id.startsWith(`${family}/`)));
+ */
 export const FAMILIES = ['network', 'disk', 'crash', 'clock', 'schedule', 'database', 'resource', 'service', 'sandbox', 'cluster'] as const;
 export type Family = (typeof FAMILIES)[number];
 

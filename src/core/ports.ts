@@ -49,7 +49,11 @@ export interface Random {
   fork(label: string): Random;
 }
 
-/** Longest message that a transport accepts, in bytes. */
+/**
+ * Longest message that a transport accepts, in bytes.
+ * @example
+ * if (bytes.length <= MESSAGE_BYTES_MAX) host.transport.send('server', bytes);
+ */
 export const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Called with each complete message whose checksum matches. The handler owns the bytes. */
@@ -117,7 +121,11 @@ export interface DiskFile {
 
 export type PortErrorCode = DiskErrorCode | 'too-large' | 'closed' | 'in-use' | 'invalid-argument' | 'cancelled' | 'unavailable';
 
-/** A failure of a port, with a code that programs may switch on. */
+/**
+ * A failure of a port, with a code that programs may switch on.
+ * @example
+ * if (error instanceof PortError && error.code === 'ENOSPC') console.log('the disk is full');
+ */
 export class PortError extends Error {
   override readonly name = 'PortError';
   constructor(
@@ -128,7 +136,11 @@ export class PortError extends Error {
   }
 }
 
-/** Reads `length` bytes, or up to the end of the file, and repeats short reads. */
+/**
+ * Reads `length` bytes, or up to the end of the file, and repeats short reads.
+ * @example
+ * const content = await readFully(file, 0, await file.size());
+ */
 export async function readFully(file: DiskFile, offset: number, length: number): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let got = 0;
@@ -148,7 +160,12 @@ export async function readFully(file: DiskFile, offset: number, length: number):
   return whole;
 }
 
-/** Writes all bytes, and repeats short writes. A write that makes no progress is EIO. */
+/**
+ * Writes all bytes, and repeats short writes. A write that makes no progress is EIO.
+ * @example
+ * await writeFully(file, 0, bytes);
+ * await file.sync();
+ */
 export async function writeFully(file: DiskFile, offset: number, bytes: Uint8Array): Promise<void> {
   let done = 0;
   while (done < bytes.length) {
@@ -168,6 +185,11 @@ export interface KeySelector {
   readonly offset: number;
 }
 
+/**
+ * The key selectors of FoundationDB, for the bounds of a range.
+ * @example
+ * const begin = keySelector.firstGreaterThan(key);
+ */
 export const keySelector = {
   lastLessThan: (key: Bytes): KeySelector => ({ key, orEqual: false, offset: 0 }),
   lastLessOrEqual: (key: Bytes): KeySelector => ({ key, orEqual: true, offset: 0 }),
@@ -297,7 +319,11 @@ export interface Database {
   close(): Promise<void>;
 }
 
-/** Error codes of FoundationDB that programs may meet. */
+/**
+ * Error codes of FoundationDB that programs may meet.
+ * @example
+ * const isConflict = error instanceof DatabaseError && error.code === databaseErrorCode.notCommitted;
+ */
 export const databaseErrorCode = {
   transactionTooOld: 1007,
   futureVersion: 1009,
@@ -339,7 +365,11 @@ export const databaseErrorCode = {
 const RETRYABLE_NOT_COMMITTED: ReadonlySet<number> = new Set([1007, 1009, 1020, 1037, 1038, 1042, 1051, 1078, 1213, 1223]);
 const MAYBE_COMMITTED: ReadonlySet<number> = new Set([1021, 1039]);
 
-/** A failure of the database, with the error code of FoundationDB. */
+/**
+ * A failure of the database, with the error code of FoundationDB.
+ * @example
+ * if (error instanceof DatabaseError && error.maybeCommitted) console.log('check before you retry');
+ */
 export class DatabaseError extends Error {
   override readonly name = 'DatabaseError';
   constructor(
@@ -361,6 +391,8 @@ export class DatabaseError extends Error {
 /**
  * The retry loop of FoundationDB: runs the body in a transaction until it commits. The body may run many times. After 1021 it may run
  * although an earlier attempt was applied, so it must be idempotent or check first.
+ * @example
+ * await transact(host.database, async (transaction) => transaction.set(key, bytes));
  */
 export async function transact<T>(
   database: Database,
@@ -401,7 +433,11 @@ export interface ServiceResponse {
 
 export type ServiceErrorCode = 'timeout' | 'refused' | 'reset' | 'truncated' | 'too-large';
 
-/** A request without a complete response. Except for `refused`, it is unknown whether the peer acted on it. */
+/**
+ * A request without a complete response. Except for `refused`, it is unknown whether the peer acted on it.
+ * @example
+ * const mayHaveActed = error instanceof ServiceError && error.code !== 'refused';
+ */
 export class ServiceError extends Error {
   override readonly name = 'ServiceError';
   constructor(
@@ -441,7 +477,11 @@ export interface Tracer {
  */
 export type Buggify = (point: string) => boolean;
 
-/** For production: buggify points always return false. */
+/**
+ * For production: buggify points always return false.
+ * @example
+ * const inProduction = { ...platform, buggify: neverBuggify };
+ */
 export const neverBuggify: Buggify = () => false;
 
 /** How a process learns that it should stop. */

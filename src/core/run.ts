@@ -6,7 +6,11 @@ import type { StepAddress } from './steps.js';
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
 export type Seed = number | string;
 
-/** Which faults a seed draws. */
+/**
+ * Which faults a seed draws.
+ * @example
+ * const cases = PROFILES.map((profile) => draw(1, scenario, { profile }));
+ */
 export const PROFILES = ['none', 'calm', 'swarm', 'all', 'beyond-budget'] as const;
 export type Profile = (typeof PROFILES)[number];
 
@@ -37,11 +41,19 @@ export interface FaultDraw {
   readonly before?: StepAddress;
 }
 
-/** What a program can start to use in the middle of a run. */
+/**
+ * What a program can start to use in the middle of a run.
+ * @example
+ * const unused = USES.filter((use) => run.case.faults.every(({ dormant }) => !dormant?.uses.includes(use)));
+ */
 export const USES = ['network', 'datagrams', 'disk', 'database', 'service', 'connections', 'postgres'] as const;
 export type Use = (typeof USES)[number];
 
-/** In the parameters of a dormant fault, stands for the host that wakes it. No host can have this name. */
+/**
+ * In the parameters of a dormant fault, stands for the host that wakes it. No host can have this name.
+ * @example
+ * const waitsForHost = run.case.faults.some(({ params }) => JSON.stringify(params).includes(OTHER_HOST));
+ */
 export const OTHER_HOST: NodeId = '(another host)';
 
 /**
@@ -129,6 +141,11 @@ export interface Workload {
   readonly [name: string]: TraceValue | readonly Operation[];
 }
 
+/**
+ * The results that a run can have.
+ * @example
+ * const counts = Object.fromEntries(VERDICTS.map((verdict) => [verdict, 0]));
+ */
 export const VERDICTS = ['pass', 'violation', 'liveness', 'crash', 'hang', 'nondeterminism', 'spec-divergence', 'unknown'] as const;
 export type Verdict = (typeof VERDICTS)[number];
 
@@ -241,7 +258,10 @@ export interface Run {
   readonly decisions?: readonly number[];
 }
 
+/**
+ * The exit codes of the commands.
+ * @example
+ * process.exitCode = run.verdict === 'pass' ? EXIT.clean : EXIT.bug;
+ */
 export const EXIT = { clean: 0, bug: 1, usage: 2, undecided: 3, interrupted: 130 } as const;
 
-/** Ends the expectation of a check that waited in vain. */
-export const WITHOUT_FAULTS = 'ms without faults';

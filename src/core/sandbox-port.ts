@@ -67,6 +67,11 @@ export type SandboxErrorCode =
   | 'damaged'
   | 'invalid-argument';
 
+/**
+ * A failure of a sandbox of Kelpie.
+ * @example
+ * if (error instanceof SandboxError) console.log(error.code);
+ */
 export class SandboxError extends Error {
   override readonly name = 'SandboxError';
   constructor(
@@ -105,5 +110,9 @@ export interface Sandboxes {
 const none = (): Promise<never> =>
   Promise.reject(new SandboxError('unavailable', 'this node has no sandboxes: add the field sandboxes to its configuration'));
 
-/** The sandboxes of a node that has none. */
+/**
+ * The sandboxes of a node that has none.
+ * @example
+ * const withoutSandboxes = { ...platform, sandboxes: noSandboxes };
+ */
 export const noSandboxes: Sandboxes = { host: none, create: none, list: () => Promise.resolve([]), destroy: () => Promise.resolve() };

@@ -5,10 +5,18 @@
 import type { DiskErrorCode, Micros, NodeId, OpenMode, Random, ServiceErrorCode, TraceValue } from './ports.js';
 import type { StepCounts } from './steps.js';
 
-/** Address of the simulated database on the network. No node has this name. */
+/**
+ * Address of the simulated database on the network. No node has this name.
+ * @example
+ * const cutOff = [DATABASE_ADDRESS, 'n1'];
+ */
 export const DATABASE_ADDRESS: NodeId = 'database';
 
-/** Address of simulated peers (`model`, `tools`, ...) on the network. */
+/**
+ * Address of simulated peers (`model`, `tools`, ...) on the network.
+ * @example
+ * const cutOff = [serviceAddress('model'), 'n1'];
+ */
 export const serviceAddress = (service: string): NodeId => `service:${service}`;
 
 /** A message, judged when it is sent and again when it would arrive. */
@@ -288,7 +296,11 @@ export const NO_FAULTS: Judge = {
   },
 };
 
-/** Things in the world that a fault needs in order to have an effect. `connections` are TCP. Every `simulation()` offers `simulation`. */
+/**
+ * Things in the world that a fault needs in order to have an effect. `connections` are TCP. Every `simulation()` offers `simulation`.
+ * @example
+ * const missing = CAPABILITIES.filter((capability) => !scenario.offers.includes(capability));
+ */
 export const CAPABILITIES = [
   'network',
   'disk',

@@ -188,7 +188,11 @@ export const toEach =
     for (const listener of listeners) listener(event);
   };
 
-/** Canonical text of a plain value: JSON with the keys of every object sorted by code unit, without `undefined` fields. */
+/**
+ * A plain value as JSON with the keys of every object sorted by code unit, without `undefined` fields.
+ * @example
+ * canonical({ b: 1, a: undefined }); // '{"b":1}'
+ */
 export function canonical(value: unknown): string {
   if (value === null || typeof value !== 'object') {
     const text = JSON.stringify(value);
@@ -204,7 +208,11 @@ export function canonical(value: unknown): string {
   return `{${parts.join(',')}}`;
 }
 
-/** One line of a stored trace. */
+/**
+ * One line of a stored trace.
+ * @example
+ * const lines = trace.map(encodeEvent);
+ */
 export function encodeEvent(event: TraceEvent): string {
   return canonical({ ...event, meaning: undefined, observed: undefined });
 }

@@ -66,6 +66,12 @@ const ARGUMENT = Symbol('schema of the argument');
 /**
  * An operation whose argument is checked by a schema of zod, valibot, arktype or any other library that follows Standard Schema. A call that does
  * not fit fails with `invalid-argument`.
+ * @example
+ * const Cart = defineActor({
+ *   name: 'cart',
+ *   state: () => ({ count: 0 }),
+ *   operations: { add: operation(z.number().int(), (ctx, count) => (ctx.state.count += count)) },
+ * });
  */
 export function operation<State, Input, Output, Answer>(
   argument: Schema<Input, Output>,
@@ -79,7 +85,12 @@ export function operation<State, Input, Output, Answer>(
 /** As the runtime calls it, which knows no types. */
 type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]?: Schema };
 
-/** Errors: `invalid-argument` for a definition that no node could serve. */
+/**
+ * Defines a type of actor: its state and its operations.
+ * Errors: `invalid-argument` for a definition that no node could serve.
+ * @example
+ * const Counter = defineActor({ name: 'counter', state: () => ({ count: 0 }), operations: { add: (ctx) => ++ctx.state.count } });
+ */
 export function defineActor<const Name extends string, State, Operations extends Readonly<Record<string, Operation<State>>>>(
   options: ActorOptions<Name, State, Operations>,
 ): ActorDefinition<Name, State, Operations> {

@@ -64,6 +64,11 @@ export interface KelpieErrorOptions {
   readonly unsure?: boolean | undefined;
 }
 
+/**
+ * The failure of a call. Actors throw it to reject one.
+ * @example
+ * throw new KelpieError('invalid-argument', 'the count must be positive');
+ */
 export class KelpieError extends Error {
   override readonly name = 'KelpieError';
   readonly chain: readonly string[] | undefined;

@@ -41,7 +41,12 @@ function check(what: string, text: unknown, pattern: RegExp, characters: string,
   }
 }
 
-/** Errors: `invalid-argument`, `too-large`. */
+/**
+ * The address of an actor, for calls without its type.
+ * Errors: `invalid-argument`, `too-large`.
+ * @example
+ * await client.call(actorRef('counter', 'c1'), 'add', null);
+ */
 export function actorRef(namespace: string, id: string): ActorRef {
   check('namespace', namespace, NAME, 'A-Za-z0-9-_.', NAMESPACE_BYTES_MAX);
   check('actor id', id, NAME, 'A-Za-z0-9-_.', ACTOR_ID_BYTES_MAX);

@@ -5,6 +5,15 @@ import { nodeEnvironment } from './environment.js';
 import { fileOfCaller } from './loader/entry-file.js';
 import { checkNode } from './probes.js';
 
+/**
+ * A system under test, described by one function that starts its hosts and says what must hold. Throws UsageError for a wrong option.
+ * @example
+ * export default simulation('the server responds', { faults: 'calm' }, async (sim) => {
+ *   await sim.host('server', './server.js').listening();
+ *   const status = await sim.host('client', async () => (await fetch('http://server:3000')).status).finished;
+ *   sim.assert(status === 200, `the status is ${status}`);
+ * });
+ */
 export function simulation(name: string, program: SimulationProgram): Simulation;
 export function simulation(name: string, options: SimulationOptions, program: SimulationProgram): Simulation;
 export function simulation(name: string, first: SimulationOptions | SimulationProgram, second?: SimulationProgram): Simulation {

@@ -133,6 +133,8 @@ export interface Survey {
   readonly requests: readonly RequestFacts[];
   /** Entries of imported files that cannot be used, each with its reason. */
   readonly unusable: readonly string[];
+  /** Requests of the setup with a status from 400, which may be intended. */
+  readonly rejectedInSetup: readonly string[];
   readonly tables: readonly string[];
   /** At the beginning, in the middle and at the end. */
   readonly states: readonly (readonly Fact[])[];

@@ -131,6 +131,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
   const survey = {
     requests,
     unusable,
+    rejectedInSetup: service.rejectedInSetup,
     tables: service.tables,
     states,
     messages,

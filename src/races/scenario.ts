@@ -1,5 +1,6 @@
 /** A definition as a scenario. The plan of a run is in the workload of its case, so every command that takes a case can replay a finding. */
 import { dirname } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
 import type { HostHandle } from '../core/hosts.js';
@@ -89,6 +90,12 @@ interface Current {
   mistake?: string;
 }
 
+/** Without colors, and with only the top of each stack. */
+function outputOf(apps: readonly HostHandle<number>[]): readonly string[] {
+  const lines = apps.flatMap(({ logs }) => logs).map((line) => stripVTControlCharacters(line));
+  return lines.filter((_, at) => ![at, at - 1, at - 2].every((one) => /^\s+at /.test(lines[one] ?? ''))).slice(-OUTPUT_LINES_MAX);
+}
+
 /** @param sinceMicros when the app got the request */
 function stepOf(
   { operation: { kind, peer, object }, host, step, occurrence, atMicros }: Step,
@@ -145,7 +152,8 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
         trial,
       );
     } catch (error) {
-      own.mistake = messageOf(error);
+      // The error of a host that has ended goes on with its output.
+      own.mistake = messageOf(error).replace(/^(host .* has ended.*)\n[\s\S]*/, '$1');
       throw error;
     }
     if (rules === undefined) return;
@@ -208,7 +216,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       };
       const simulated = await simulate(run, { ...options, scenario, onStep });
       const { observation, mistake, apps } = current;
-      return { ...simulated, observation, mistake, steps, output: apps.flatMap(({ logs }) => logs).slice(-OUTPUT_LINES_MAX) };
+      return { ...simulated, observation, mistake, steps, output: outputOf(apps) };
     },
     assume(run, baselines) {
       known = { key: keyOf(run), baselines };

@@ -25,6 +25,7 @@ const START_TIMEOUT_MS = 120_000;
 const SETTLES_MAX = 20;
 /** Between two requests of the setup. */
 const SETUP_SETTLE_MS = 50;
+const RESPONSE_LENGTH_MAX = 400;
 const isLog = matcherOf(LOG_FILES);
 const LOCAL = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])$/;
 
@@ -44,6 +45,7 @@ export interface Surroundings {
 export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));
 
 export class Service {
+  readonly rejectedInSetup: string[] = [];
   readonly #definition: RacesDefinition;
   readonly #in: Surroundings;
   /** By the name of the host. */
@@ -211,6 +213,7 @@ export class Service {
       const response = await send(this.#urls[0] as URL, checkRequest('a request of setUp', request)).response;
       last = `${request[0]} ${request[1]} -> ${response.status} ${JSON.stringify(response.body)}`;
       if (response.status === 0 || response.status >= (typeof setUp === 'function' ? 500 : 400)) throw new Error('a request has failed');
+      if (response.status >= 400) this.rejectedInSetup.push(last.slice(0, RESPONSE_LENGTH_MAX));
       await this.settle(SETUP_SETTLE_MS);
       return response;
     };
@@ -219,7 +222,7 @@ export class Service {
       for (const request of setUp) await sendOne(request);
       return undefined;
     } catch (error) {
-      throw new UsageError(`setUp has failed: ${messageOf(error)}${last === '' ? '' : `\nIts last request: ${last.slice(0, 500)}`}`);
+      throw new UsageError(`setUp has failed: ${messageOf(error)}${last === '' ? '' : `\nIts last request: ${last.slice(0, RESPONSE_LENGTH_MAX)}`}`);
     }
   }
 }

@@ -1,8 +1,9 @@
 /** Assembles the result of a run. */
-import { type Case, type Caveat, type FaultReport, type Run, type Verdict, WITHOUT_FAULTS } from '../core/run.js';
+import { type Case, type Caveat, type FaultReport, type Run, type Verdict } from '../core/run.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Kernel } from './kernel.js';
 import type { RunConformance } from './simulate-options.js';
+import { WITHOUT_FAULTS } from '../core/invariant.js';
 
 export interface ResultInput {
   readonly run: Case;

@@ -10,7 +10,7 @@ import { keepEvidence } from './checks.js';
 import { RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
-import { WITHOUT_FAULTS } from '../core/run.js';
+import { WITHOUT_FAULTS } from '../core/invariant.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;

@@ -140,7 +140,11 @@ export interface SimulationOptions {
 /** The body of a simulation. */
 export type SimulationProgram = (sim: Sim) => Promise<void> | void;
 
-/** A request to another host that got no answer. */
+/**
+ * A request to another host that got no answer.
+ * @example
+ * const mayHaveRun = error instanceof RequestError && error.code === 'timeout';
+ */
 export class RequestError extends Error {
   override readonly name = 'RequestError';
   constructor(

@@ -139,7 +139,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   const [{ state: plainBase }, ...first] = await Promise.all([studying.serial([]), ...wanted.map((one) => studying.alone(one))]);
   const mayBeRead = ({ request, result }: Alone): boolean => request.method === 'GET' && (isSuccess(result) || result.status === 404);
   const failing = first.filter((one) => !isSuccess(one.result) && !mayBeRead(one));
-  refuse(failing, notTried);
+  refuse(failing, survey, notTried);
   const working = first.filter((one) => !failing.includes(one));
   const restless = restlessIn(survey);
   const plain = new Comparer({
@@ -183,7 +183,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   const succeedsLater = ({ request }: Alone): boolean =>
     all.some(({ state }) => state.some(([source, value]) => source === readSource(request.name) && isSuccess(value as { status: number })));
   const neverFound = all.filter((one) => !isSuccess(one.result) && !succeedsLater(one));
-  if (only.length === 0) refuse(neverFound, notTried);
+  if (only.length === 0) refuse(neverFound, survey, notTried);
   const usable = all.filter((one) => !neverFound.includes(one));
   if (usable.length === 0)
     throw new UsageError(["the description has no request that can be used; add some to 'requests'", ...notTried].join('\n  '));
@@ -242,13 +242,14 @@ function isDoneAtResponse({ messages, durationMs }: Result, steps: readonly AppS
 }
 
 /** A request of a file is left out. One that the user has written is a mistake. */
-function refuse(failing: readonly Alone[], notTried: string[]): void {
+function refuse(failing: readonly Alone[], { rejectedInSetup }: Survey, notTried: string[]): void {
   notTried.push(...failing.filter(({ request }) => request.isImported).map((one) => `${failureText(one)} when it is sent alone`));
   const own = failing.filter(({ request }) => !request.isImported);
   if (own.length === 0) return;
   const lines = [
     `${own.length === 1 ? 'a request fails' : 'requests fail'} when sent alone after the setup:`,
     ...own.map((one) => `  ${failureText(one)}`),
+    ...rejectedInSetup.map((one) => `The setup was rejected too: ${one}`),
     "Correct the request, or send what it needs in 'setUp'.",
   ];
   throw withOutput(lines.join('\n'), own[0]?.output ?? []);

@@ -89,6 +89,10 @@ interface Host {
 /**
  * A program for `sim.host` that is a PostgreSQL server: `sim.host('database', postgres())`. Each connection has its own backend. What was
  * committed survives a crash. Needs the package `@electric-sql/pglite`.
+ * @example
+ * const db = sim.host('db', postgres({ schema: 'create table accounts (id int primary key, balance int)' }));
+ * await db.ready;
+ * sim.always('nobody is overdrawn', () => db.query('select from accounts where balance < 0').length === 0);
  */
 export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresMethods> {
   checkOptions('postgres()', options, OPTIONS);

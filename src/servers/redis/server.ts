@@ -110,7 +110,13 @@ interface Host {
   readonly replica: Replica | undefined;
 }
 
-/** A program for `sim.host` that replies as a Redis server does: `sim.host('redis', redis())`. Throws UsageError for a wrong option. */
+/**
+ * A program for `sim.host` that replies as a Redis server does: `sim.host('redis', redis())`. Throws UsageError for a wrong option.
+ * @example
+ * const cache = sim.host('redis', redis({ appendOnly: 'always' }));
+ * await cache.listening();
+ * cache.command('SET', 'stock', 5);
+ */
 export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
   checkOptions('redis()', options, OPTIONS);
   checkValues(options);
