@@ -1,0 +1,14 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import * as library from '../runner/entries/index.js';
+import { referencePages } from '../tools/reference/pages.js';
+
+const directory = join(import.meta.dirname, 'reference');
+
+test('the reference is what `npm run reference` writes, and has every export', () => {
+  const pages = referencePages(join(import.meta.dirname, '..'));
+  const written = readdirSync(directory).map((name) => [name, readFileSync(join(directory, name), 'utf8')]);
+  expect(Object.fromEntries(written)).toEqual(Object.fromEntries(pages));
+  expect(Object.keys(library).filter((name) => pages.get('kelpie-dst.md')?.includes(`### \`${name}\``) !== true)).toEqual([]);
+});

@@ -1,0 +1,9 @@
+/** `npm run reference`: writes `docs/reference/`. Needed after a change of an export, of its TSDoc, or of a fault. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { referencePages } from './reference/pages.js';
+
+const root = join(import.meta.dirname, '..', '..');
+const directory = join(root, 'docs', 'reference');
+mkdirSync(directory, { recursive: true });
+for (const [name, text] of referencePages(root)) writeFileSync(join(directory, name), text);

@@ -1,0 +1,81 @@
+/** The pages of `docs/reference/`: every export of the package, and every fault that a simulation can have. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { faults } from '../../faults/index.js';
+import { whyNotOffered } from '../../runner/cases/draw.js';
+import { FAMILIES, type Fault, type FaultParams } from '../../src/core/fault.js';
+import type { Budget } from '../../src/core/seams.js';
+import { randomOf } from '../../src/sim/random.js';
+import { type Export, exportsOf } from './exports.js';
+
+const GENERATED = 'Generated from the source by `npm run reference`; do not edit.';
+const SIMULATION = { id: 'any', offers: [], isOpenEnded: true } as const;
+const ROOMY: Budget = {
+  nodes: ['a', 'b', 'c', 'd', 'e'],
+  clients: ['client'],
+  downMax: 4,
+  lyingDisksMax: 2,
+  clockSkewMicrosMax: 500_000,
+  clockDriftPpmMax: 500,
+  chaosMicros: 60_000_000,
+  steps: { all: 100, replicas: 1, rare: { send: 1, receive: 1, disk: 1, timer: 1, statement: 1 } },
+};
+
+const block = (code: string): readonly string[] => ['```ts', code, '```', ''];
+
+/** Throws for a value without a description or an example. */
+function entryOf({ name, isValue, text, example, isDeprecated, declaration }: Export): readonly string[] {
+  if (isValue && !isDeprecated && (text === '' || example === undefined)) throw new Error(`the export ${name} needs a TSDoc comment with an @example`);
+  return [`### \`${name}\``, '', ...(text === '' ? [] : [text, '']), ...block(declaration), ...(example === undefined ? [] : ['Example:', '', ...block(example)])];
+}
+
+function exportsPage(specifier: string, declarations: string): string {
+  const all = [...exportsOf(declarations).values()].sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
+  const sections: readonly (readonly [string, readonly Export[]])[] = [
+    ['Functions, classes and constants', all.filter(({ isValue, isDeprecated }) => isValue && !isDeprecated)],
+    ['Types', all.filter(({ isValue, isDeprecated }) => !isValue && !isDeprecated)],
+    ['Former names', all.filter(({ isDeprecated }) => isDeprecated)],
+  ];
+  return [`# \`${specifier}\``, '', GENERATED, '', ...sections.flatMap(([title, some]) => (some.length === 0 ? [] : [`## ${title}`, '', ...some.flatMap(entryOf)]))].join('\n');
+}
+
+/** A fault says what a parameter must be when it is given a wrong one. */
+function parametersOf(fault: Fault): string {
+  const sample = fault.draw(randomOf(0), ROOMY);
+  const wanted = (name: string): string => /must be (.*), not/.exec(fault.check({ ...sample, [name]: '?' } as FaultParams) ?? '')?.[1] ?? 'any';
+  return Object.keys(sample)
+    .filter((name) => name !== 'startMicros' && name !== 'durationMicros')
+    .map((name) => `\`${name}\`: ${wanted(name).replace(/^a rate .*/, 'a rate').replace('at least 1 different ', '')}`)
+    .join('<br>');
+}
+
+function faultsPage(): string {
+  const general = faults.filter((fault) => whyNotOffered(fault, SIMULATION, 'swarm') === undefined);
+  const rowOf = (fault: Fault): string => `| \`${fault.id}\` | ${fault.summary}${fault.onlyByName === true ? '. Only when named' : ''} | ${parametersOf(fault)} |`;
+  return [
+    '# Faults of simulations',
+    '',
+    GENERATED,
+    '',
+    'Name faults in the option `faults` or with `--fault`. The seed generates their parameters, and a saved case has them in `params`, where you can edit them.',
+    'Every fault also has `startMicros` and `durationMicros`. A rate is `{ "numerator": 1, "denominator": 10 }`. `kelpie-dst list faults` also shows those of Kelpie.',
+    '',
+    ...FAMILIES.flatMap((family) => {
+      const own = general.filter(({ id }) => id.startsWith(`${family}/`));
+      return own.length === 0 ? [] : [`## ${family}`, '', '| Fault | Effect | Parameters |', '| --- | --- | --- |', ...own.map(rowOf), ''];
+    }),
+  ].join('\n');
+}
+
+/** By the names of their files. @param root of the repository, after a build */
+export function referencePages(root: string): ReadonlyMap<string, string> {
+  const { name, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    readonly name: string;
+    readonly exports: Readonly<Record<string, { readonly types?: string }>>;
+  };
+  const pages = Object.entries(exports).flatMap(([path, { types }]) => {
+    const specifier = name + path.slice(1);
+    return types === undefined ? [] : [[`${specifier.replaceAll('/', '-')}.md`, exportsPage(specifier, join(root, types))] as const];
+  });
+  return new Map([...pages, ['faults.md', faultsPage()]]);
+}
