@@ -3,6 +3,7 @@ import { Chalk } from 'chalk';
 import { junitSuite } from './junit.js';
 import type { RaceFinding, RaceStep, RacesReport } from './races-report.js';
 import { counted, folded, printable, printableLines } from './text.js';
+import { shownText } from './plain-events.js';
 
 const STEPS_MAX = 14;
 const STEP_LENGTH_MAX = 120;
@@ -62,7 +63,7 @@ export function findingText(finding: RaceFinding, colour: boolean): string {
   const outcomeLines = outcomes.flatMap(({ label, isWrong, statuses, facts }) => {
     const head = `${printable(label).padEnd(labelWidth)}  ${statuses.join(', ').padEnd(statusWidth)}`;
     const lines = (facts.length === 0 ? [''] : facts).map((fact, at) =>
-      `    ${at === 0 ? head : ' '.repeat(head.length)}  ${printable(fact)}`.trimEnd(),
+      `    ${at === 0 ? head : ' '.repeat(head.length)}  ${shownText(fact)}`.trimEnd(),
     );
     return isWrong ? lines.map((line) => paint.red(line)) : lines;
   });

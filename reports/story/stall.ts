@@ -1,10 +1,11 @@
 /** For a run that got stuck: who waits for what and since when, and the last progress. */
 import type { Micros } from '../../src/core/ports.js';
-import { type Run, WITHOUT_FAULTS } from '../../src/core/run.js';
+import { type Run } from '../../src/core/run.js';
 import { roughly } from '../../src/core/trace.js';
 import { counted } from '../text.js';
 import { doerOf, fieldOf, type Happening, type Happenings, hostIn, patternOf, requestText } from './happenings.js';
 import type { Transaction } from './in-flight.js';
+import { WITHOUT_FAULTS } from '../../src/core/invariant.js';
 
 const WAITS_MAX = 8;
 const REPEATED_MAX = 3;

@@ -264,4 +264,3 @@ export interface Run {
  * process.exitCode = run.verdict === 'pass' ? EXIT.clean : EXIT.bug;
  */
 export const EXIT = { clean: 0, bug: 1, usage: 2, undecided: 3, interrupted: 130 } as const;
-

@@ -222,7 +222,9 @@ export class Service {
       for (const request of setUp) await sendOne(request);
       return undefined;
     } catch (error) {
-      throw new UsageError(`setUp has failed: ${messageOf(error)}${last === '' ? '' : `\nIts last request: ${last.slice(0, RESPONSE_LENGTH_MAX)}`}`);
+      throw new UsageError(
+        `setUp has failed: ${messageOf(error)}${last === '' ? '' : `\nIts last request: ${last.slice(0, RESPONSE_LENGTH_MAX)}`}`,
+      );
     }
   }
 }

@@ -23,7 +23,10 @@ function declaredBy(node: Node): readonly string[] {
 }
 
 function described(comment: string): Pick<Export, 'text' | 'example' | 'isDeprecated'> {
-  const lines = comment.replace(/^\*/, '').split('\n').map((line) => line.replace(/^\s*\* ?/, '').trimEnd());
+  const lines = comment
+    .replace(/^\*/, '')
+    .split('\n')
+    .map((line) => line.replace(/^\s*\* ?/, '').trimEnd());
   const [text = '', example] = lines.join('\n').split(/\s*@example\s+/);
   const plain = text.replace(/@param (\w+)/g, '`$1`:').replace(/@deprecated/, 'Deprecated.');
   return { text: plain.trim().replace(/\s*\n\s*/g, ' '), example: example?.trim(), isDeprecated: text.includes('@deprecated') };
@@ -50,13 +53,27 @@ export function exportsOf(path: string): ReadonlyMap<string, Export> {
       found.set(nameOf(exported), { ...one, name: nameOf(exported), isValue: one.isValue && exportKind !== 'type' && own !== 'type' });
     }
     if (declaration === null) continue;
-    const comment = comments.findLast(({ end, value }) => end <= statement.start && value.startsWith('*') && source.slice(end, statement.start).trim() === '');
-    const text = source.slice(statement.start, statement.end).replace(/^export (?:declare )?/, '').replace(/^ +#private;\n/m, '');
+    const comment = comments.findLast(
+      ({ end, value }) => end <= statement.start && value.startsWith('*') && source.slice(end, statement.start).trim() === '',
+    );
+    const text = source
+      .slice(statement.start, statement.end)
+      .replace(/^export (?:declare )?/, '')
+      .replace(/^ +#private;\n/m, '');
     for (const name of declaredBy(declaration)) {
       // An overload, or a type with the name of a value.
       const before = found.get(name);
       const own = { name, isValue: !TYPES.has(declaration.type), ...described(comment?.value ?? ''), declaration: text };
-      found.set(name, before === undefined ? own : { ...(before.text === '' ? own : before), isValue: before.isValue || own.isValue, declaration: `${before.declaration}\n${text}` });
+      found.set(
+        name,
+        before === undefined
+          ? own
+          : {
+              ...(before.text === '' ? own : before),
+              isValue: before.isValue || own.isValue,
+              declaration: `${before.declaration}\n${text}`,
+            },
+      );
     }
   }
   return found;

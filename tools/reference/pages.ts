@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { faults } from '../../faults/index.js';
 import { whyNotOffered } from '../../runner/cases/draw.js';
-import { FAMILIES, type Fault, type FaultParams } from '../../src/core/fault.js';
+import { FAMILIES, type Fault } from '../../src/core/fault.js';
 import type { Budget } from '../../src/core/seams.js';
 import { randomOf } from '../../src/sim/random.js';
 import { type Export, exportsOf } from './exports.js';
@@ -25,8 +25,15 @@ const block = (code: string): readonly string[] => ['```ts', code, '```', ''];
 
 /** Throws for a value without a description or an example. */
 function entryOf({ name, isValue, text, example, isDeprecated, declaration }: Export): readonly string[] {
-  if (isValue && !isDeprecated && (text === '' || example === undefined)) throw new Error(`the export ${name} needs a TSDoc comment with an @example`);
-  return [`### \`${name}\``, '', ...(text === '' ? [] : [text, '']), ...block(declaration), ...(example === undefined ? [] : ['Example:', '', ...block(example)])];
+  if (isValue && !isDeprecated && (text === '' || example === undefined))
+    throw new Error(`the export ${name} needs a TSDoc comment with an @example`);
+  return [
+    `### \`${name}\``,
+    '',
+    ...(text === '' ? [] : [text, '']),
+    ...block(declaration),
+    ...(example === undefined ? [] : ['Example:', '', ...block(example)]),
+  ];
 }
 
 function exportsPage(specifier: string, declarations: string): string {
@@ -36,22 +43,35 @@ function exportsPage(specifier: string, declarations: string): string {
     ['Types', all.filter(({ isValue, isDeprecated }) => !isValue && !isDeprecated)],
     ['Former names', all.filter(({ isDeprecated }) => isDeprecated)],
   ];
-  return [`# \`${specifier}\``, '', GENERATED, '', ...sections.flatMap(([title, some]) => (some.length === 0 ? [] : [`## ${title}`, '', ...some.flatMap(entryOf)]))].join('\n');
+  return [
+    `# \`${specifier}\``,
+    '',
+    GENERATED,
+    '',
+    ...sections.flatMap(([title, some]) => (some.length === 0 ? [] : [`## ${title}`, '', ...some.flatMap(entryOf)])),
+  ].join('\n');
 }
 
 /** A fault says what a parameter must be when it is given a wrong one. */
 function parametersOf(fault: Fault): string {
   const sample = fault.draw(randomOf(0), ROOMY);
-  const wanted = (name: string): string => /must be (.*), not/.exec(fault.check({ ...sample, [name]: '?' } as FaultParams) ?? '')?.[1] ?? 'any';
+  const wanted = (name: string): string =>
+    /must be (.*), not/.exec(fault.check({ ...sample, [name]: '?' }) ?? '')?.[1] ?? 'any';
   return Object.keys(sample)
     .filter((name) => name !== 'startMicros' && name !== 'durationMicros')
-    .map((name) => `\`${name}\`: ${wanted(name).replace(/^a rate .*/, 'a rate').replace('at least 1 different ', '')}`)
+    .map(
+      (name) =>
+        `\`${name}\`: ${wanted(name)
+          .replace(/^a rate .*/, 'a rate')
+          .replace('at least 1 different ', '')}`,
+    )
     .join('<br>');
 }
 
 function faultsPage(): string {
   const general = faults.filter((fault) => whyNotOffered(fault, SIMULATION, 'swarm') === undefined);
-  const rowOf = (fault: Fault): string => `| \`${fault.id}\` | ${fault.summary}${fault.onlyByName === true ? '. Only when named' : ''} | ${parametersOf(fault)} |`;
+  const rowOf = (fault: Fault): string =>
+    `| \`${fault.id}\` | ${fault.summary}${fault.onlyByName === true ? '. Only when named' : ''} | ${parametersOf(fault)} |`;
   return [
     '# Faults of simulations',
     '',

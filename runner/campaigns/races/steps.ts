@@ -1,13 +1,19 @@
 /** What the racing requests did, in its order: read from the trace of a recorded run. */
-import { plainWords } from '../../../reports/plain-events.js';
+import { plainWords, shownText } from '../../../reports/plain-events.js';
 import type { RaceStep } from '../../../reports/races-report.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { RacesEvent } from '../../../src/races/play.js';
 
-/** Servers name the client in their sentences. A step has the request in its place. */
-const OF_A_SERVER = /^runs an? (?:statement|command) of [^:]*: /;
-const WAITS = /^makes [^:]* wait for [^:]*: /;
-const OF_THE_APP: ReadonlySet<string> = new Set(['request', 'request.failed', 'disk']);
+/** Statements and commands as a server got them, and the calls of the app. */
+function textOf(event: TraceEvent): string | undefined {
+  const { body, observed: { request, result = '', headers } = {} } = event;
+  if (body.type === 'request.failed') return plainWords(event);
+  if (request === undefined || request === '') return undefined;
+  if (body.type === 'postgres.wait') return shownText(`waits for a lock: ${request}`);
+  if (body.type === 'request' && 'to' in body) return shownText(`calls ${String(body.to)}: ${request}`);
+  const isEcho = result === '' || result.toLowerCase() === request.toLowerCase().split(' ')[0];
+  return body.type === 'handle' && headers === undefined ? shownText(isEcho ? request : `${request} -> ${result}`) : undefined;
+}
 
 export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
   const steps: RaceStep[] = [];
@@ -16,30 +22,28 @@ export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
   /** By the index of the event in which the app got them. */
   const requests = new Map<number, string>();
   const counts = new Map<string, number>();
-  for (const event of trace.slice(
-    Math.max(
-      0,
-      trace.findIndex(({ body }) => body.type === 'races.send'),
-    ),
-  )) {
-    const { body, within, source, index } = event;
-    const own = body as RacesEvent;
+  const add = (text: string | undefined, { within, source }: { within?: number | undefined; source?: string | undefined }): void => {
     const request = requests.get(within ?? -1);
-    const add = (name: string, text: string): void =>
-      void steps.push({ request: name, text, ...(source === undefined || name === '' ? {} : { source }) });
+    if (request !== undefined && text !== undefined) steps.push({ request, text, ...(source === undefined ? {} : { source }) });
+  };
+  for (const event of trace) {
+    const { body, index, observed } = event;
+    const own = body as RacesEvent;
     if (own.type === 'races.send') {
       const nth = (counts.get(own.name) ?? 0) + 1;
       counts.set(own.name, nth);
       sent.push(own.isRetry ? 'retry' : nth === 1 ? own.name : `${own.name} #${nth}`);
     } else if (own.type === 'races.end') sent.length = 0;
-    else if (body.type === 'handle' && 'from' in body && body.from === 'test') {
-      const name = sent.shift();
-      if (name !== undefined) requests.set(index, name);
-    } else if (body.type === 'kill') add('', `${event.node} is killed`);
-    else if (request === undefined) continue;
-    else if (body.type === 'postgres.wait') add(request, plainWords(event).replace(WAITS, 'waits for a lock: '));
-    else if (OF_THE_APP.has(body.type)) add(request, plainWords(event));
-    else if (body.type === 'handle' && OF_A_SERVER.test(plainWords(event))) add(request, plainWords(event).replace(OF_A_SERVER, ''));
+    else if (body.type === 'kill') steps.push({ request: '', text: `${event.node} is killed` });
+    else if (body.type === 'handle' && 'from' in body && body.from === 'test' && sent.length > 0) {
+      requests.set(index, sent.shift() ?? '');
+      add('arrives', { within: index });
+    } else if (body.type === 'send' && 'to' in body && body.to === 'test' && observed?.result !== undefined)
+      add(shownText(`responds ${observed.result.split(' ')[0]}`), { within: observed.partner, source: event.source });
+    else add(textOf(event), event);
+    for (const note of observed?.notes ?? []) add(shownText(note.words), note);
   }
-  return steps;
+  // Where there are statements, they show the order.
+  const work = steps.filter(({ text }) => !/^(?:arrives|responds \d+)$/.test(text));
+  return work.some(({ request }) => request !== '') ? work : steps;
 }

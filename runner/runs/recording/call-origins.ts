@@ -32,6 +32,8 @@ export interface Origin {
   /** Index of the `handle` event. */
   readonly request: number | undefined;
   readonly call?: UserCall | undefined;
+  /** The user's line that has called the function with `line`. */
+  readonly caller?: string | undefined;
 }
 
 /** Where and when the user's code ran, as a debugger needs it. */
@@ -77,7 +79,7 @@ export class CallOrigins {
   readonly #outer: Context[] = [];
   /** Pending promises that packages have made and have written nothing for, oldest first. */
   readonly #promised = new Map<object, Promised>();
-  readonly #lines = new Map<string, string | undefined>();
+  readonly #lines = new Map<string, readonly string[]>();
   /** Who opened each connection. */
   readonly #openers = new Map<string, Origin | undefined>();
   /** Pending reactions that the user's code has made, by `await` or `then`. */
@@ -219,8 +221,8 @@ export class CallOrigins {
     const node = running()?.node;
     if (node === undefined) return undefined;
     const inherited = this.#context.origin?.node === node ? this.#context.origin : undefined;
-    const frame = frames.find((one) => authorOf(one) === USER);
-    const line = frame === undefined ? undefined : this.#lineOf(frame);
+    const [frame, outer] = frames.filter((one) => authorOf(one) === USER);
+    const [line, caller] = frame === undefined ? [] : this.#linesOf(frame, outer);
     if (frame === undefined || line === undefined) return inherited;
     if (line === inherited?.line && (frame.isAsync() || inherited.call?.turn === this.turn)) return inherited;
     const call = {
@@ -229,21 +231,20 @@ export class CallOrigins {
       column: frame.getColumnNumber() ?? 1,
       turn: this.turn,
     };
-    const origin: Origin = { node, line, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
+    const origin: Origin = { node, line, caller, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
     this.onCall?.(origin);
     this.#context = { ...this.#context, origin };
     return origin;
   }
 
   /** Only a formatted stack has the positions of every kind of source map. */
-  #lineOf(frame: NodeJS.CallSite): string | undefined {
-    const position = positionOf(frame);
-    if (!this.#lines.has(position))
-      this.#lines.set(
-        position,
-        unguarded(() => userLine(stackHere(2 * FRAMES_DEEP))),
-      );
-    return this.#lines.get(position);
+  #linesOf(frame: NodeJS.CallSite, outer: NodeJS.CallSite | undefined): readonly (string | undefined)[] {
+    const position = `${positionOf(frame)} ${outer === undefined ? '' : positionOf(outer)}`;
+    const lines =
+      this.#lines.get(position) ??
+      unguarded(() => stackHere(2 * FRAMES_DEEP).split('\n').flatMap((one) => userLine(one) ?? []).slice(0, outer === undefined ? 1 : 2));
+    this.#lines.set(position, lines);
+    return lines;
   }
 
   /** The call that a write serves: the one that is running, the one that opened the connection, or else the oldest. */

@@ -43,6 +43,8 @@ export class Recording implements CallTracker {
   onTurn: ((turn: number) => void) | undefined;
   readonly #http = new HttpWire();
   readonly #down = new Set<NodeId>();
+  /** Statements and commands by their line, each with the line that called it. */
+  readonly #sentFrom = new Map<string, (readonly [event: TraceEvent, caller: string | undefined])[]>();
   #last: TraceEvent | undefined;
   #command: { readonly event: TraceEvent; readonly uses: RedisCommand } | undefined;
   /** Those of the last event. */
@@ -56,6 +58,7 @@ export class Recording implements CallTracker {
   end(): void {
     this.origins.end();
     this.#http.describe();
+    this.#skipQueryHelpers();
     if (this.#last !== undefined) observe(this.#last, { awaiting: this.origins.awaiting().filter(({ node }) => !this.#down.has(node)) });
   }
 
@@ -144,12 +147,26 @@ export class Recording implements CallTracker {
       // This stays if the server dies before it has a reply.
       observe(event, this.#command.uses.ended(String(Reflect.get(body, 'body')).split(' '), 'no reply'));
     }
-    if (isCommand || kept.observed !== undefined) return this.#place(event, arrived?.origin?.line, arrived?.origin);
+    if (isCommand || kept.observed !== undefined) {
+      const { line, caller } = arrived?.origin ?? {};
+      if (line !== undefined && !this.#sentFrom.has(line)) this.#sentFrom.set(line, []);
+      this.#sentFrom.get(line ?? '')?.push([event, caller]);
+      return this.#place(event, line, arrived?.origin);
+    }
     const origin = WITHOUT_ORIGIN.has(body.type) ? undefined : origins.here();
     this.#place(event, kept.source ?? emittingLine(event) ?? (body.type === 'fault' ? undefined : origin?.line), origin);
     if (body.type !== 'handle') return;
     if (arrived !== undefined && origins.isParsingHttp) this.#http.handles(event, arrived);
     origins.handles(node, index);
+  }
+
+  /** A line that sends different statements for different callers is a helper such as `db.query`. Its callers say more. */
+  #skipQueryHelpers(): void {
+    for (const sent of this.#sentFrom.values()) {
+      const byCaller = new Map(sent.map(([{ body }, caller]) => [caller, String(Reflect.get(body, 'body')).split(' ', 2).join()]));
+      byCaller.delete(undefined);
+      if (new Set(byCaller.values()).size > 1) for (const [event, caller] of sent) this.#place(event, caller, undefined);
+    }
   }
 
   #place(event: TraceEvent, line: string | undefined, origin: Origin | undefined): void {
