@@ -25,6 +25,8 @@ const pages = [
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
 ];
+/** Its output is compared word for word. */
+const TUTORIAL = 'docs/tutorial.md';
 /** Starts the programs as they are built here. */
 const NPX = `#!/bin/sh
 case "$1" in kelpie-node) program="$NODE" ;; *) program="$CLI" ;; esac
@@ -98,9 +100,13 @@ describe('sessions', () => {
       const cwd = mkdtempSync(join(tmpdir(), 'kelpie-dst-docs-'));
       // Examples may name files of the repository.
       symlinkSync(join(root, 'runner'), join(cwd, 'runner'));
-      // The example of PostgreSQL needs its client.
+      // What the pages tell the reader to install.
       mkdirSync(join(cwd, 'node_modules'));
-      symlinkSync(join(root, 'node_modules', 'pg'), join(cwd, 'node_modules', 'pg'));
+      for (const name of ['pg', 'express']) symlinkSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name));
+      if (page === TUTORIAL) {
+        symlinkSync(root, join(cwd, 'node_modules', 'kelpie-dst'));
+        writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
+      }
       for (const [name, text] of filesIn(page)) writeFileSync(join(cwd, name), text);
       mkdirSync(join(cwd, 'bin'));
       writeFileSync(join(cwd, 'bin', 'npx'), NPX, { mode: 0o755 });
@@ -111,7 +117,8 @@ describe('sessions', () => {
             encoding: 'utf8',
             env: { ...process.env, CLI: cli, NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
           });
-          const missing = missingIn(stdout, lines);
+          const missing =
+            page === TUTORIAL ? lines.filter((line) => line !== '...' && !stdout.split('\n').includes(line)) : missingIn(stdout, lines);
           expect({ command, missing, ...(missing.length === 0 ? {} : { stdout, stderr }) }).toEqual({ command, missing: [] });
         }
       } finally {
@@ -121,6 +128,11 @@ describe('sessions', () => {
       }
     });
   }
+});
+
+test('the README shows the finding of the tutorial', () => {
+  const [, shown = 'none'] = /^```text\n(error: [\s\S]*?)^```$/m.exec(read('README.md')) ?? [];
+  expect(read(TUTORIAL)).toContain(shown);
 });
 
 describe('programs', () => {

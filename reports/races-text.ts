@@ -7,7 +7,7 @@ import { shownText } from './plain-events.js';
 
 const STEPS_MAX = 14;
 const STEP_LENGTH_MAX = 120;
-const PART_LENGTH_MAX = 32;
+const RESULT_LENGTH_MAX = 36;
 const LIST_MAX = 8;
 const WIDTH = 130;
 const ROUTINE = /^(?:begin|start transaction|set|show)\b(?![^;]*\bisolation level (?:repeatable|serializable))/i;
@@ -15,13 +15,12 @@ const ONLY_READS = /^select\b/i;
 
 const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length - 3)}...`);
 
-/** Keeps some of the statement, its values and its result. An ORM lists every column, which hides the table and the condition. */
+/** Keeps some of the statement and of its result. The rows that an insert returns say little. */
 function shortened(text: string): string {
   if (text.length <= STEP_LENGTH_MAX) return text;
-  const [, statement = text, values = '', result = ''] = /^(.*?)( with \(.*?\))?( -> .*)?$/.exec(text) ?? [];
-  const brief = statement.replace(/^(select\s+(?:distinct\s+)?)[^()]{40,}?(\s+from\s)/i, '$1...$2').replace(/\s+returning\s.*/i, '');
-  const end = cut(values, PART_LENGTH_MAX) + cut(result.replace(/^( -> (?:INSERT 0|DELETE) \d+).*/, '$1'), PART_LENGTH_MAX);
-  return cut(brief, STEP_LENGTH_MAX - end.length) + end;
+  const [, statement = text, result = ''] = /^(.*?)( -> .*)?$/.exec(text) ?? [];
+  const end = cut(result.replace(/^( -> (?:INSERT 0|DELETE) \d+).*/, '$1'), RESULT_LENGTH_MAX);
+  return cut(statement.replace(/\s+returning\s.*/i, ''), STEP_LENGTH_MAX - end.length) + end;
 }
 
 /** Of many steps, keeps the writes and what lies next to a change of request. */

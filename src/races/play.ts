@@ -27,6 +27,8 @@ export interface Stage {
   readonly random: Random;
   /** The service starts no earlier. */
   readonly earliestMs: number;
+  /** Called when the app has not sent a message that was to be held. */
+  readonly onMissed: () => void;
   /** Called when the requests of the trial begin, and when their work has ended. */
   readonly onRacing: (isRacing: boolean) => void;
 }
@@ -94,6 +96,7 @@ async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): 
     await until(() => tap.isHit || (holdAt === undefined && started.isDone()), holdMs);
     if (tap.isHit) emit(stage, { type: 'races.hold', name, message: holdAt?.signature ?? '' });
     else if (started.isDone()) await sleep(AFTERMATH_MS);
+    if (holdAt !== undefined && !tap.isHit) stage.onMissed();
     isHolding ||= tap.isHit;
   }
   const isBlockedInApp = isHolding && all.at(-1)?.isDone() === false && (tap.isQueued || !tap.isWaitingForServer);

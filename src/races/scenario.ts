@@ -5,7 +5,7 @@ import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
 import type { HostHandle } from '../core/hosts.js';
 import type { Platform } from '../core/ports.js';
-import type { Case, FaultDraw, Workload } from '../core/run.js';
+import type { Case, Caveat, FaultDraw, Workload } from '../core/run.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Step } from '../core/steps.js';
 import { canonical, type Sentences } from '../core/trace.js';
@@ -30,12 +30,18 @@ import { Tap } from './tap.js';
 import { withLearned } from './volatile.js';
 import type { Layout } from './postgres-store.js';
 import type { Snapshot } from './snapshot.js';
+import { currentProcess } from '../node/process/current-process.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 3_600_000;
 /** No trial has it. A run with the seed of its snapshot would generate the same ids again. */
 const SETUP_SEED = Number.MAX_SAFE_INTEGER;
 const OUTPUT_LINES_MAX = 20;
+
+const MISSED: Caveat = {
+  id: 'races/not-held',
+  text: "The app no longer sends the message that this case holds back, so the case has not tried the race. Run 'kelpie-dst races' again.",
+};
 
 const SENTENCES: Sentences<RacesEvent> = {
   'races.send': ({ name, isRetry }) => `${isRetry ? 'retries' : 'sends'} the request ${name}`,
@@ -146,9 +152,10 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
         snapshot: start,
         apps: own.apps,
       });
+      const onMissed = (): void => (rules === undefined ? undefined : currentProcess('races').caveat(MISSED));
       const onRacing = (isRacing: boolean): void => void (own.isRacing = isRacing);
       own.observation = await play(
-        { definition: fresh, service, tap, tracer: platform.tracer, random: platform.random.fork('races'), earliestMs, onRacing },
+        { definition: fresh, service, tap, tracer: platform.tracer, random: platform.random.fork('races'), earliestMs, onMissed, onRacing },
         trial,
       );
     } catch (error) {

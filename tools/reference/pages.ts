@@ -55,8 +55,7 @@ function exportsPage(specifier: string, declarations: string): string {
 /** A fault says what a parameter must be when it is given a wrong one. */
 function parametersOf(fault: Fault): string {
   const sample = fault.draw(randomOf(0), ROOMY);
-  const wanted = (name: string): string =>
-    /must be (.*), not/.exec(fault.check({ ...sample, [name]: '?' }) ?? '')?.[1] ?? 'any';
+  const wanted = (name: string): string => /must be (.*), not/.exec(fault.check({ ...sample, [name]: '?' }) ?? '')?.[1] ?? 'any';
   return Object.keys(sample)
     .filter((name) => name !== 'startMicros' && name !== 'durationMicros')
     .map(

@@ -13,7 +13,7 @@ const OFFSETS_MAX = 6;
 /** PostgreSQL lets two statements overlap in about a third of the seeds. */
 const OVERLAP_SEEDS = 8;
 const READS_WHILE_WRITING =
-  /\b(?:select|with)\b[\s\S]*\b(?:insert|update|delete)\b|\b(?:insert|update|delete)\b[\s\S]*\bselect\b|^\s*(?:call|select\s+[\w."]+\s*\()/i;
+  /\b(?:select|with)\b[\s\S]*\b(?:insert|(?<!(?:for|key) )update|delete)\b|\b(?:insert|update|delete)\b[\s\S]*\bselect\b|^\s*(?:call|select\s+[\w."]+\s*\()/i;
 
 export interface Experiment {
   readonly trial: Trial;

@@ -242,7 +242,12 @@ export class CallOrigins {
     const position = `${positionOf(frame)} ${outer === undefined ? '' : positionOf(outer)}`;
     const lines =
       this.#lines.get(position) ??
-      unguarded(() => stackHere(2 * FRAMES_DEEP).split('\n').flatMap((one) => userLine(one) ?? []).slice(0, outer === undefined ? 1 : 2));
+      unguarded(() =>
+        stackHere(2 * FRAMES_DEEP)
+          .split('\n')
+          .flatMap((one) => userLine(one) ?? [])
+          .slice(0, outer === undefined ? 1 : 2),
+      );
     this.#lines.set(position, lines);
     return lines;
   }
