@@ -45,7 +45,8 @@ function pair({ ambient, args: [type, given] }: Call): Pair | undefined {
 
 function secret({ ambient, args: [type, options] }: Call): KeyObject | undefined {
   const { length = 0 } = (options ?? {}) as { readonly length?: number };
-  const isValid = type === 'aes' ? [128, 192, 256].includes(length) : type === 'hmac' && Number.isInteger(length) && length >= 8;
+  const isValid =
+    type === 'aes' ? [128, 192, 256].includes(length) : type === 'hmac' && Number.isInteger(length) && length >= 8 && length < 2 ** 31;
   return isValid ? createSecretKey(ambient.random.bytes(Math.floor(length / 8))) : undefined;
 }
 

@@ -37,10 +37,15 @@ const PROGRAMS: Readonly<Record<string, string>> = {
       console.log(a.computeSecret(ofB).equals(b.computeSecret(ofA)), ofA.equals(ofB));
     }`,
   'wrong arguments for new keys':
-    "console.log(codeOf(() => crypto.generateKeyPairSync('rsa', {})), codeOf(() => crypto.generateKeySync('aes', { length: 5 })));",
+    "console.log(codeOf(() => crypto.generateKeyPairSync('rsa', {})), codeOf(() => crypto.generateKeySync('aes', { length: 5 })), codeOf(() => crypto.generateKeySync('hmac', { length: 2 ** 31 })));",
 };
 
 test.each(Object.entries(PROGRAMS))('as in Node: %s', (_name, program) => expectAsInNode(`${TOOLS} (async () => { ${program} })()`));
+
+test('a key of a named group is refused', async () => {
+  const program = "console.log(codeOf(() => crypto.getDiffieHellman('modp14').generateKeys()));";
+  expect(await printed({ 'main.cjs': TOOLS + program })).toEqual(['ERR_FEATURE_UNAVAILABLE_ON_PLATFORM']);
+});
 
 test('a signature that no seed can repeat is refused', async () => {
   const program = `

@@ -137,6 +137,8 @@ function ecdhKeys(call: Call): unknown {
 /** Node draws only if no private key is set. */
 function diffieHellmanKeys(call: Call): unknown {
   const exchange = call.receiver as crypto.DiffieHellman;
+  // A named group shares this method, and takes no private key.
+  if (!Reflect.has(exchange, 'setPrivateKey')) return NOT_PROVIDED;
   try {
     exchange.getPrivateKey();
   } catch {
