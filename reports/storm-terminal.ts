@@ -127,7 +127,7 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
   const isCause = (name: string): boolean => fails && /^(?:never (?:fired|reached)|without effect|rule)$/.test(name);
   const rankOf = ({ name }: { readonly name: string }): number =>
     isCause(name) ? -1 : KEPT.includes(name) ? KEPT.indexOf(name) : KEPT.length;
-  const shown = groups.filter(({ name }) => !DETAILS.has(name));
+  const shown = groups.filter(({ name }) => !DETAILS.has(name) || (name === 'seeds' && storm.shard.of > 1));
   const kept = new Set(shown.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, BRIEF_LINES_MAX));
   const lines = shown
     .filter((group) => kept.has(group))

@@ -180,7 +180,10 @@ function endLines({ run, traceFile, shrink, reproduce, explanation }: RunReportI
     ...(shrink === undefined || run.verdict === 'pass' ? [] : ['', 'Find a smaller case that fails in the same way:', `  ${shrink}`]),
     ...(stop === undefined
       ? []
-      : ['', 'Pause a debugger there (--verbose numbers the other events):', `  ${reproduce} --debug --at ${Math.round(stop.index)}`]),
+      : [
+          '',
+          `To pause a debugger there, add --debug --at ${Math.round(stop.index)} to the next command. --verbose numbers the other events.`,
+        ]),
     '',
     'Run it again:',
     `  ${reproduce}`,

@@ -55,6 +55,8 @@ export const VERBOSE_FLAG = {
   describe: 'Also print the case that was drawn, the statistics, and everything that led to a failure',
 } as const;
 
+export const STORM_VERBOSE_FLAG = { ...VERBOSE_FLAG, describe: 'Also print the coverage of specs, and all that no run has tried' } as const;
+
 export const COLOUR_FLAG = {
   type: 'boolean',
   default: true,

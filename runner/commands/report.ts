@@ -4,7 +4,7 @@ import { stormJson } from '../../reports/storm-json.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
 import { EXIT } from '../../src/core/run.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
-import { COLOUR_FLAG, JSON_FLAG, once, wantsColour } from './flags.js';
+import { COLOUR_FLAG, JSON_FLAG, STORM_VERBOSE_FLAG, once, wantsColour } from './flags.js';
 import { guidedCommandOf } from '../campaigns/guided/guided-failures.js';
 import { runCommandOf } from '../campaigns/storm/plan.js';
 import { readStorms } from '../campaigns/storm/stored-storm.js';
@@ -27,6 +27,7 @@ const REPORT_FLAGS = {
     requiresArg: true,
     describe: 'Files that export the scenarios of the storm, when they are not in this project',
   },
+  verbose: STORM_VERBOSE_FLAG,
   json: JSON_FLAG,
   color: COLOUR_FLAG,
 } as const;
@@ -46,7 +47,7 @@ export const reportCommand: Command<ReportArguments> = {
   },
 };
 
-async function report({ folders, out, scenario, json, color }: ReportArguments): Promise<number> {
+async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
   const { plan, tally, stopped, wallMs, runs, machines, faultEffects } = await readStorms(folders);
   const { catalogue, flagsOf } = await openStorm(plan, scenario);
   const document = tally.report(plan, catalogue, {
@@ -58,7 +59,7 @@ async function report({ folders, out, scenario, json, color }: ReportArguments):
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
   if (json) printJson(stormJson.report(document));
-  else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env) })).report(document));
+  else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
   const folder = out ?? (folders.length === 1 ? folders[0] : undefined);
   if (folder !== undefined) {
     await writeReports(folder, document);

@@ -16,7 +16,18 @@ import { find } from '../cases/catalogue.js';
 import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { parseDuration } from './duration.js';
-import { COLOUR_FLAG, JSON_FLAG, WORKERS_FLAG, once, oneOf, pageText, wantsColour, wholeNumber, workersOf } from './flags.js';
+import {
+  COLOUR_FLAG,
+  JSON_FLAG,
+  STORM_VERBOSE_FLAG,
+  WORKERS_FLAG,
+  once,
+  oneOf,
+  pageText,
+  wantsColour,
+  wholeNumber,
+  workersOf,
+} from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
 import type { SharedStorm } from '../campaigns/shared-storm/shared-storm.js';
@@ -106,7 +117,7 @@ const STORM_FLAGS = {
   },
   profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm by default`, coerce: once('profile') },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
-  verbose: { type: 'boolean', default: false, describe: 'Also print the coverage of specs, and all that no run has tried' },
+  verbose: STORM_VERBOSE_FLAG,
   json: JSON_FLAG,
   color: COLOUR_FLAG,
 } as const;
