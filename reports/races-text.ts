@@ -11,7 +11,7 @@ const RESULT_LENGTH_MAX = 36;
 const LIST_MAX = 8;
 const WIDTH = 130;
 const ROUTINE = /^(?:begin|start transaction|set|show)\b(?![^;]*\bisolation level (?:repeatable|serializable))/i;
-const ONLY_READS = /^select\b/i;
+const ONLY_READS = /^(?:select|h?get\w*|exists|reads)\b/i;
 
 const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length - 3)}...`);
 
@@ -23,15 +23,17 @@ function shortened(text: string): string {
   return cut(statement.replace(/\s+returning\s.*/i, ''), STEP_LENGTH_MAX - end.length) + end;
 }
 
-/** Of many steps, keeps the writes and what lies next to a change of request. */
-function shownSteps(all: readonly RaceStep[]): readonly RaceStep[] {
+/** Of many steps, keeps those about the data that differs, and then the writes. */
+function shownSteps({ steps: all, outcomes }: RaceFinding): readonly RaceStep[] {
   const steps = all.filter(({ text }) => !ROUTINE.test(text));
-  const isAtChange = (at: number): boolean =>
-    [at - 1, at + 1].some((other) => steps[other] !== undefined && steps[other].request !== steps[at]?.request);
-  const rank = ({ text }: RaceStep, at: number): number => (isAtChange(at) ? 0 : ONLY_READS.test(text) ? 2 : 1);
+  const names = outcomes.flatMap(({ facts }) =>
+    facts.flatMap((fact) => /^(?:\d+ times )?(?:redis |file )?([^\s#]*?\w)[^\w\s]*[:#]/.exec(fact)?.[1] ?? []),
+  );
+  const rank = ({ request, text }: RaceStep): number =>
+    request === '' ? 0 : (names.some((name) => text.includes(name)) ? 0 : 2) + (ONLY_READS.test(text) ? 1 : 0);
   const kept = new Set(
     steps
-      .map((step, at) => ({ step, rank: rank(step, at) }))
+      .map((step) => ({ step, rank: rank(step) }))
       .sort((a, b) => a.rank - b.rank)
       .slice(0, STEPS_MAX)
       .map(({ step }) => step),
@@ -48,7 +50,7 @@ const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...n
 export function findingText(finding: RaceFinding, colour: boolean): string {
   const paint = new Chalk({ level: colour ? 1 : 0 });
   const { level, how, outcomes, remedy, reproduce } = finding;
-  const steps = shownSteps(finding.steps);
+  const steps = shownSteps(finding);
   const widthOf = (texts: readonly string[]): number => Math.max(0, ...texts.map((text) => printable(text).length));
   const nameWidth = widthOf(steps.map(({ request }) => request));
   const [labelWidth, statusWidth] = [

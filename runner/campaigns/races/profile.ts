@@ -104,11 +104,21 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   const steps = held.touches.filter(({ message }) => message.isStep);
   // Then it is not known when the request uses what.
   const isOpaque = [MEMORY, FILES].some((resource) => held.reads.has(resource) || held.writes.has(resource));
-  return steps
-    .filter(
-      ({ message }, at) =>
-        isOpaque ||
-        (conflict(joined(steps.slice(at)), other) && (conflict(joined(steps.slice(0, at)), other) || message.protocol !== 'sql')),
-    )
-    .map(({ message }) => message);
+  // A client of Redis has one connection. Behind its first command that conflicts, both requests go on in lockstep.
+  const hasGap = (touch: Touch, at: number): boolean =>
+    conflict(joined(steps.slice(at)), other) && conflict(joined(steps.slice(0, touch.message.protocol === 'sql' ? at : at + 1)), other);
+  const points = steps.filter((touch, at) => isOpaque || hasGap(touch, at)).map(({ message }) => message);
+  // The first trial that fails is the one reported, and a hold directly before a write reads best.
+  const rank = ({ isWrite, protocol }: Message): number => (!isWrite ? 2 : protocol === 'redis' ? 1 : 0);
+  return points.sort((a, b) => rank(a) - rank(b));
+}
+
+/** The Redis keys that a request fills from the database after it has missed them. */
+export function cachesIn(messages: readonly Message[]): readonly string[] {
+  return messages.flatMap(({ text, keys: [key] }, at) => {
+    if (key === undefined || !/^(?:set|setex|psetex|hset|hmset) /.test(text)) return [];
+    const miss = messages.slice(0, at).findLastIndex((one) => !one.isWrite && one.keys.includes(key));
+    const between = messages.slice(miss, at).filter(({ protocol, isStep }) => protocol !== 'redis' && isStep);
+    return miss !== -1 && between.length > 0 && between.every(({ isWrite }) => !isWrite) ? [keySource(key)] : [];
+  });
 }

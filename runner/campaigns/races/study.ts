@@ -7,7 +7,7 @@ import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols
 import type { Observed } from '../../../src/races/scenario.js';
 import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
 import { differingPaths, withLearned } from '../../../src/races/volatile.js';
-import { type Profile, profileOf } from './profile.js';
+import { cachesIn, type Profile, profileOf } from './profile.js';
 import type { Runs } from './runs.js';
 
 const SETTLE_MS = 1_500;
@@ -204,7 +204,10 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   const stored = (sources: readonly string[]): readonly string[] => sources.filter((source) => kindOf(source) !== 'read');
   const ofReads = changes.filter(({ request }) => studying.habits.reads.includes(request.name));
   // Whether a cache has an entry does not matter. A stale one shows in the reads.
-  const caches = ofReads.flatMap((one) => stored(one.first).filter((source) => !one.second.includes(source)));
+  const caches = [
+    ...ofReads.flatMap((one) => stored(one.first).filter((source) => !one.second.includes(source))),
+    ...twice.flatMap(([one]) => one?.results.flatMap(({ messages: own }) => cachesIn(own)) ?? []),
+  ];
   const routes = new Set(changes.map(({ request }) => request.route));
   const journals = [
     ...changes.flatMap(({ again, second }) => (again.status >= 400 ? stored(second) : [])),
