@@ -56,7 +56,8 @@ class BookingsController {
       entities: [Booking],
       synchronize: true,
       connectTimeoutMS: 2_000,
-      extra: { query_timeout: 2_000, idle_in_transaction_session_timeout: 2_000 },
+      // After a query has timed out, its connection returns to the pool. Only keep-alive notices that the server has lost power.
+      extra: { query_timeout: 2_000, keepAlive: true, keepAliveInitialDelayMillis: 5_000, idle_in_transaction_session_timeout: 2_000 },
     }),
   ],
   controllers: [BookingsController],
