@@ -181,6 +181,18 @@ testBothWays({
       return [await text(secure), clear];
     });
   },
+  'a TLS client gets a session, and resumes it': () => {
+    const server = tls.createServer(identity, (socket) => socket.end('hello'));
+    return withPort(server, async (port) => {
+      const first = tls.connect(port, HOST, { rejectUnauthorized: false }).resume();
+      const [session] = await once(first, 'session');
+      const second = tls.connect(port, HOST, { rejectUnauthorized: false, session }).resume();
+      await once(second, 'secureConnect');
+      const isReused = second.isSessionReused();
+      for (const socket of [first, second]) socket.destroy();
+      return isReused;
+    });
+  },
   'TLS agrees on a protocol and a name': () => {
     const server = tls.createServer({ ...identity, ALPNProtocols: ['b', 'a'] });
     return withPort(server, async (port) => {

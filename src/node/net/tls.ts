@@ -92,6 +92,9 @@ export function secureConnect(args: readonly unknown[]): net.Socket {
   const socket = makeSecure(options.socket === undefined ? net.connect(options as net.NetConnectOpts) : takenOver(options.socket));
   const { servername, host, port, path } = options;
   const protocols = protocolsOf(options.ALPNProtocols);
+  // It only lets a client go on that waits for one. A server knows nothing of sessions.
+  const ticket = Buffer.from(`session with ${host ?? path}:${port}`);
+  Object.assign(socket, { getSession: () => ticket, isSessionReused: () => options.session?.equals(ticket) === true });
   const cutOff = (): void => {
     const error = errorWith('ECONNRESET', 'Client network socket disconnected before secure TLS connection was established');
     socket.destroy(Object.assign(error, { path, host, port }));
@@ -108,6 +111,7 @@ export function secureConnect(args: readonly unknown[]): net.Socket {
     socket.removeListener('end', cutOff);
     socket.emit('secureConnect');
     socket.emit('secure');
+    globalThis.process.nextTick(() => socket.emit('session', ticket));
   };
   const begin = (): void => {
     const handle = handleOf(socket);
