@@ -11,6 +11,10 @@ const RESULT_LENGTH_MAX = 36;
 const LIST_MAX = 8;
 const WIDTH = 130;
 const ROUTINE = /^(?:begin|start transaction|set|show)\b(?![^;]*\bisolation level (?:repeatable|serializable))/i;
+const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file )?([^\s#]*?\w)[^\w\s]*[:#]/;
+const WRITTEN_TABLE = /^(?:insert into|update|delete from) (?:"?\w+"?\.)?"?(\w+)/i;
+/** The last rank among the steps. */
+const UNRELATED_READ = 3;
 const ONLY_READS = /^(?:select|h?get\w*|exists|reads)\b/i;
 
 const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length - 3)}...`);
@@ -26,14 +30,14 @@ function shortened(text: string): string {
 /** Of many steps, keeps those about the data that differs, and then the writes. */
 function shownSteps({ steps: all, outcomes }: RaceFinding): readonly RaceStep[] {
   const steps = all.filter(({ text }) => !ROUTINE.test(text));
-  const names = outcomes.flatMap(({ facts }) =>
-    facts.flatMap((fact) => /^(?:\d+ times )?(?:redis |file )?([^\s#]*?\w)[^\w\s]*[:#]/.exec(fact)?.[1] ?? []),
-  );
+  const differing = outcomes.flatMap(({ facts }) => facts.flatMap((fact) => NAME_OF_FACT.exec(fact)?.[1] ?? []));
+  const names = [...differing, ...steps.flatMap(({ text }) => WRITTEN_TABLE.exec(text)?.[1] ?? [])];
   const rank = ({ request, text }: RaceStep): number =>
     request === '' ? 0 : (names.some((name) => text.includes(name)) ? 0 : 2) + (ONLY_READS.test(text) ? 1 : 0);
   const kept = new Set(
     steps
       .map((step) => ({ step, rank: rank(step) }))
+      .filter(({ rank: own }) => steps.length <= STEPS_MAX || own < UNRELATED_READ)
       .sort((a, b) => a.rank - b.rank)
       .slice(0, STEPS_MAX)
       .map(({ step }) => step),

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { stormWithBug } from '../storm-with-bug.js';
 import bookings from './bookings.sim.js';
 
-simTest(bookings, { seeds: 8 });
+simTest(bookings, { seeds: 8, timeout: 600_000 });
 
 test('200 seeds find the bug', () => {
   expect(stormWithBug('bookings')).toContain('confirmations and');

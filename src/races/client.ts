@@ -4,7 +4,7 @@ import type { RaceHeaders, RaceRequest, RaceResponse } from './definition.js';
 import { structured } from './sources.js';
 
 /** Longer than any lock timeout that a service is likely to have. */
-export const RESPONSE_TIMEOUT_MS = 120_000;
+const RESPONSE_TIMEOUT_MS = 120_000;
 
 function encoded(body: unknown): readonly [body: string | Uint8Array | undefined, headers: RaceHeaders] {
   if (body === undefined || body === null) return [undefined, {}];

@@ -8,7 +8,7 @@ const NAME_LENGTH_MIN = 12;
 
 export const responseFacts = ({ results }: Outcome): readonly Fact[] => results.map(({ name, body }) => [responseSource(name), body]);
 
-export const allFacts = (outcome: Outcome): readonly Fact[] => [...outcome.state, ...responseFacts(outcome)];
+const allFacts = (outcome: Outcome): readonly Fact[] => [...outcome.state, ...responseFacts(outcome)];
 
 function valuesByPath(facts: readonly Fact[]): ReadonlyMap<string, string> {
   const values = new Map<string, string[]>();

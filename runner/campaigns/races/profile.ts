@@ -4,7 +4,7 @@ import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols
 import { keySource, kindOf } from '../../../src/races/sources.js';
 
 /** Resources besides tables, keys and other hosts. `ANY` is what a statement touches that names no table, such as a call of a function. */
-export const [MEMORY, FILES] = ['(memory)', '(files)'];
+const [MEMORY, FILES] = ['(memory)', '(files)'];
 const ANY = '(any)';
 const WRITTEN_TABLE =
   /\b(?:insert\s+into|delete\s+from|merge\s+into|truncate(?:\s+table)?|(?<!\b(?:for|key|do)\s)update)\s+(?:only\s+)?(?:"?\w+"?\.)?"?(\w+)/gi;
