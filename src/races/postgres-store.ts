@@ -4,7 +4,7 @@ import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact } from './plan.js';
 import { FIRST_RANGE, RANGE, RANGES, type Store } from './stores.js';
-import { postgresSnapshot } from './snapshot.js';
+import { type Layout, postgresSnapshot } from './snapshot.js';
 
 /** Of a larger table, only the rows that were written after the setup are read. The others are counted. */
 const ROWS_READ_MAX = 200;
@@ -14,14 +14,6 @@ const TABLES = `select n.nspname as schema, c.relname as name from pg_class c jo
   where c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
   where seqincrement > 0 and seqmax >= ${FIRST_RANGE + 300 * RANGE} and seqmin < ${FIRST_RANGE} order by 1`;
-
-/** What a database has after the setup. To query the catalog takes a third of a run, so one run does it for all. */
-export interface Layout {
-  readonly database: string;
-  readonly tables: readonly { readonly source: string; readonly path: string; readonly isLarge: boolean }[];
-  /** As literals of SQL. */
-  readonly sequences: readonly string[];
-}
 
 function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
   return server.query<{ name: string }>(DATABASES).flatMap(({ name: database }, nth) => {

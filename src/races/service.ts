@@ -16,7 +16,8 @@ import type { Fact, Habits, Sent } from './plan.js';
 import { LOG_FILES, readSource } from './sources.js';
 import { callFacts, fileFacts, redisStore, type Store } from './stores.js';
 import type { Tap } from './tap.js';
-import { type Layout, postgresStore } from './postgres-store.js';
+import { postgresStore } from './postgres-store.js';
+import type { Layout } from './snapshot.js';
 import { restore, type Snapshot } from './snapshot.js';
 import { matcherOf } from './comparer.js';
 

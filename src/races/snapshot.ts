@@ -4,7 +4,14 @@
  */
 import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { RedisMethods } from '../servers/redis/handle.js';
-import type { Layout } from './postgres-store.js';
+
+/** What a database has after the setup. To query the catalog takes a third of a run, so one run does it for all. */
+export interface Layout {
+  readonly database: string;
+  readonly tables: readonly { readonly source: string; readonly path: string; readonly isLarge: boolean }[];
+  /** As literals of SQL. */
+  readonly sequences: readonly string[];
+}
 
 export type RedisWords = readonly [name: string, ...args: (string | number)[]];
 
