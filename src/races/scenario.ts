@@ -28,8 +28,7 @@ import { play, type RacesEvent } from './play.js';
 import { Service, type Surroundings } from './service.js';
 import { Tap } from './tap.js';
 import { withLearned } from './volatile.js';
-import type { Layout } from './snapshot.js';
-import type { Snapshot } from './snapshot.js';
+import type { Layout, Snapshot } from './snapshot.js';
 import { currentProcess } from '../node/process/current-process.js';
 
 const ID = 'races';

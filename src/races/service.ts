@@ -17,8 +17,7 @@ import { LOG_FILES, readSource } from './sources.js';
 import { callFacts, fileFacts, redisStore, type Store } from './stores.js';
 import type { Tap } from './tap.js';
 import { postgresStore } from './postgres-store.js';
-import type { Layout } from './snapshot.js';
-import { restore, type Snapshot } from './snapshot.js';
+import { type Layout, restore, type Snapshot } from './snapshot.js';
 import { matcherOf } from './comparer.js';
 
 const START_TIMEOUT_MS = 120_000;
