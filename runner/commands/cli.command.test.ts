@@ -52,6 +52,10 @@ describe('help', () => {
     expect(stdout).toContain(`kelpie-dst ${command} `);
   });
 
+  test('has no former names of flags, and no types', () => {
+    expect(kelpie('run', '--help').stdout).not.toMatch(/--twin|--potency|\[string\]/);
+  });
+
   test('is the same in every language', () => {
     const { stdout } = spawnSync(process.execPath, [bin, '--help'], { encoding: 'utf8', env: { ...process.env, LC_ALL: 'de_DE.UTF-8' } });
     expect(stdout).toBe(kelpie('--help').stdout);

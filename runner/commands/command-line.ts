@@ -49,6 +49,8 @@ async function parseAndCall(): Promise<void> {
     .fail((message: string | null, error: Error | undefined) => {
       throw error ?? new UsageError(withSuggestion(message ?? 'wrong usage'));
     });
+  // Numbers and durations are parsed from strings, so the types would mislead. @types/yargs lacks this method.
+  (parser as unknown as { usageConfiguration(options: object): void }).usageConfiguration({ 'hide-types': true });
   for (const [name, { command, describe }] of Object.entries(COMMANDS))
     parser.command({ command, describe, handler() {}, ...loaded.get(name) });
   await parser.parseAsync();

@@ -24,7 +24,7 @@ const WORKERS_MAX = 256;
 
 export const WORKERS_FLAG = {
   type: 'string',
-  describe: 'Worker threads; one for each processor by default',
+  describe: 'Worker threads; one for each CPU by default',
   coerce: once('workers'),
 } as const;
 
@@ -46,7 +46,7 @@ export const pageText = (path: string): string => `\nWhat happened, as a page fo
 export const WHEN_FLAG = {
   type: 'boolean',
   default: false,
-  describe: 'Find out when a failure became inevitable: repeat it with new chance from many moments on (up to 2 minutes)',
+  describe: 'Find out when a failure became inevitable: repeat it with new randomness from many moments on (up to 2 minutes)',
 } as const;
 
 export const VERBOSE_FLAG = {
@@ -60,7 +60,7 @@ export const STORM_VERBOSE_FLAG = { ...VERBOSE_FLAG, describe: 'Also print the c
 export const COLOUR_FLAG = {
   type: 'boolean',
   default: true,
-  describe: 'Use colours on a terminal; --no-color or NO_COLOR turns them off',
+  describe: 'Use colors on a terminal; --no-color or NO_COLOR turns them off',
 } as const;
 
 /** How `replay` and `shrink` report a failure. */
@@ -78,6 +78,10 @@ export function oneOf<T extends string>(flag: string, words: readonly T[], value
   if (word === undefined) throw new UsageError(`--${flag} '${value}' is not valid; choose one of ${words.join(', ')}`);
   return word;
 }
+
+/** The alias for the former name of a flag. yargs cannot hide an alias from the help, so it exists only when it is used. */
+export const formerName = (name: string): string[] =>
+  process.argv.some((argument) => new RegExp(`^--(?:no-)?${name}(?:=|$)`).test(argument)) ? [name] : [];
 
 /** Whether to use colours: only on a terminal, and not with `--no-color` or `NO_COLOR` (https://no-color.org). */
 export function wantsColour(flag: boolean, stream: { readonly isTTY?: boolean }, environment: NodeJS.ProcessEnv): boolean {

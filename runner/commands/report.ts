@@ -18,7 +18,7 @@ import type { Command } from './command.js';
 const REPORT_FLAGS = {
   out: {
     type: 'string',
-    describe: 'Folder for report.json, junit.xml and index.html; the folder of the storm when there is one, none when there are several',
+    describe: 'Directory for report.json, junit.xml and index.html; that of the storm when there is one, none when there are several',
     coerce: once('out'),
   },
   scenario: {
@@ -38,7 +38,7 @@ export const reportCommand: Command<ReportArguments> = {
   flags: REPORT_FLAGS,
   builder: (yargs) =>
     yargs
-      .positional('folders', { type: 'string', array: true, demandOption: true, describe: "Folders of 'storm --out'" })
+      .positional('folders', { type: 'string', array: true, demandOption: true, describe: "Directories of 'storm --out'" })
       .options(REPORT_FLAGS)
       .example('$0 report found', 'also of a storm that was killed')
       .example('$0 report storm-1 storm-2 storm-3 --out whole', 'three shards as one storm'),

@@ -7,7 +7,7 @@ import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { findProject, loadProject, namedBy, type Project } from '../cases/project.js';
 import { DRAWN_STRATEGIES } from '../cases/draw.js';
 import { parseDuration } from './duration.js';
-import { COLOUR_FLAG, HTML_FLAG, JSON_FLAG, once, oneOf, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
+import { COLOUR_FLAG, formerName, HTML_FLAG, JSON_FLAG, once, oneOf, pageText, VERBOSE_FLAG, wantsColour, WHEN_FLAG } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { type CaseOutcome, drawAndRun, runCase } from '../runs/run-case.js';
 import { HANG_TIMEOUT_MS } from '../runs/stall.js';
@@ -40,13 +40,13 @@ const RUN_FLAGS = {
   },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
   'check-determinism': {
-    alias: 'twin',
+    alias: formerName('twin'),
     type: 'boolean',
     default: false,
     describe: 'Run it again in another process, after other seeds, in another time zone and locale, and compare event by event',
   },
   'fault-effects': {
-    alias: 'potency',
+    alias: formerName('potency'),
     type: 'boolean',
     default: false,
     describe: 'Run it again without each fault that fired, and say which ones mattered',

@@ -7,7 +7,7 @@ import { InvariantChecker } from '../../src/sim/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { nearest } from '../../src/core/nearest.js';
-import { JSON_FLAG, once, oneOf } from './flags.js';
+import { formerName, JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { checkTrace } from '../spec-checking/traces/check-trace.js';
 import { readSavedRun, type Rerun } from '../spec-checking/traces/saved-run.js';
@@ -28,14 +28,14 @@ import type { Catalogue } from '../../src/core/catalogue.js';
 export const TRACE_FLAGS = {
   module: { type: 'string', describe: 'Check only this spec, such as KelpieWAL or wal', coerce: once('module') },
   instance: {
-    alias: 'walk',
+    alias: formerName('walk'),
     type: 'string',
     describe: 'Check only the instance with this name, such as an actor',
     coerce: once('instance'),
   },
   engine: { type: 'string', describe: `Model checker: ${ENGINES.join(', ')}; embedded by default`, coerce: once('engine') },
   'tlc-jar': { type: 'string', describe: "TLC's tla2tools.jar; TLA2TOOLS_JAR or the installed one by default", coerce: once('tlc-jar') },
-  out: { type: 'string', describe: 'Write the trace modules and their configurations to this folder', coerce: once('out') },
+  out: { type: 'string', describe: 'Write the trace modules and their configurations to this directory', coerce: once('out') },
   json: JSON_FLAG,
 } as const;
 

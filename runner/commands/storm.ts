@@ -27,6 +27,7 @@ import {
   wantsColour,
   wholeNumber,
   workersOf,
+  formerName,
 } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
@@ -83,8 +84,8 @@ const STORM_FLAGS = {
   },
   'from-git': { type: 'boolean', default: false, describe: 'Take the commit that is checked out here as the first seed' },
   workers: WORKERS_FLAG,
-  budget: { type: 'string', describe: 'Wall time, such as 10m, after which no more seeds are begun', coerce: once('budget') },
-  'fail-fast': { type: 'boolean', default: false, describe: 'Begin no more seeds after the first failure' },
+  budget: { type: 'string', describe: 'Wall time, such as 10m, after which no more seeds start', coerce: once('budget') },
+  'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure' },
   shard: { type: 'string', describe: 'Only every n-th seed, such as 2/4 for the second of four machines', coerce: once('shard') },
   queue: {
     type: 'string',
@@ -96,18 +97,22 @@ const STORM_FLAGS = {
     describe: `Name of the shared storm, the same on all its machines; '${QUEUE_NAME_DEFAULT}' by default`,
     coerce: once('queue-name'),
   },
-  out: { type: 'string', describe: 'Folder for results, reports (JSON, JUnit) and the first failure of each group', coerce: once('out') },
+  out: {
+    type: 'string',
+    describe: 'Directory for results, reports (JSON, JUnit) and the first failure of each group',
+    coerce: once('out'),
+  },
   shrink: { type: 'boolean', default: true, describe: 'Make the failures that --out keeps smaller; --no-shrink saves that time' },
-  resume: { type: 'boolean', default: false, describe: 'Go on with the storm in --out that was cut short' },
+  resume: { type: 'boolean', default: false, describe: 'Continue the interrupted storm in --out' },
   'check-determinism': {
-    alias: 'twin',
+    alias: formerName('twin'),
     type: 'boolean',
     default: false,
     describe: `Do every run twice, in place of one in ${CHECKED_ONE_IN}; both must be equal`,
   },
   guided: {
     type: 'string',
-    describe: 'Per cent of the runs that repeat an earlier run up to a rare step or goal, and go on with other faults; needs --out',
+    describe: 'Percentage of the runs that repeat an earlier run up to a rare step or goal, and continue with other faults; needs --out',
     coerce: once('guided'),
   },
   coverage: {
