@@ -30,6 +30,7 @@ export const KINDS = {
     'Store the key under a unique index in the same transaction as the work, and respond with the stored result.',
   'overwritten value':
     'Write only if there is no value yet (coalesce, SET NX, insert ... on conflict do nothing), and respond with what is stored.',
+  'different response': 'The state and the statuses are those of a serial order. This is harmless unless clients depend on the body.',
   'inconsistent read': 'Read everything in one statement, or in one transaction with repeatable read.',
   'visible intermediate state': 'Put all writes of the first request into one transaction.',
   'read after the write':
@@ -112,12 +113,11 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
     'half-done': () => 'partial write',
     'lost-after-response': () => 'work lost after the response',
     retry: () => (calls.length > 0 ? ofCalls : 'partial write'),
-    body: () =>
-      held.writes.size === 0
-        ? 'inconsistent read'
-        : others.every(({ writes }) => writes.size === 0)
-          ? 'visible intermediate state'
-          : 'overwritten value',
+    body() {
+      if (held.writes.size === 0) return 'inconsistent read';
+      if (others.every(({ writes }) => writes.size === 0)) return 'visible intermediate state';
+      return outcome.results.some(({ status }) => status >= 400) ? 'different response' : 'overwritten value';
+    },
     bodies: () => 'read after the write',
     rejected: () => 'unhandled conflict',
     'repaired-by-retry': () => 'half done until retried',
