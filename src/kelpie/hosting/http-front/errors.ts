@@ -1,4 +1,6 @@
 /** Errors of the HTTP front. All of them have one shape in JSON, and a status that fits their code. */
+import { STATUS_CODES } from 'node:http';
+import type { Socket } from 'node:net';
 import { KelpieError, type KelpieErrorCode } from '../../errors.js';
 
 /** Codes that only the HTTP front uses. */
@@ -97,7 +99,31 @@ const NOT_JSON: ErrorAnswer = {
 /** What the HTTP framework says about a request that it cannot read. */
 function requestError(error: unknown): KelpieError | undefined {
   if (!(error instanceof Error)) return undefined;
+  if (codeOf(error) === 'FST_ERR_BAD_URL') return malformedUrl();
+  if (codeOf(error) === 'FST_ERR_MAX_PARAM_LENGTH')
+    return new KelpieError('too-large', 'a name in the path is too long; use a shorter one');
   const { statusCode } = error as { readonly statusCode?: unknown };
   if (typeof statusCode !== 'number' || statusCode < 400 || statusCode >= 500) return undefined;
   return new KelpieError(statusCode === 413 ? 'too-large' : 'invalid-argument', error.message);
+}
+
+export const malformedUrl = (): KelpieError =>
+  new KelpieError('invalid-argument', 'the URL is not percent-encoded UTF-8; encode other characters than ASCII, and write % as %25');
+
+/** Responds to a request that Node's HTTP parser rejects. No reply object exists for it, so this writes to the socket. */
+export function rejectUnreadable(error: Error, socket: Socket): void {
+  if (socket.writable && codeOf(error) !== 'ECONNRESET') {
+    const [status, code, message] = unreadable(error);
+    const body = JSON.stringify({ code, message, retriable: code === 'timeout', unsure: false } satisfies ErrorBody);
+    const headers = `Connection: close\r\nContent-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}`;
+    socket.write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}\r\n\r\n${body}`);
+  }
+  socket.destroy();
+}
+
+function unreadable(error: Error): readonly [status: number, code: KelpieErrorCode, message: string] {
+  const code = codeOf(error);
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return [408, 'timeout', 'the request did not arrive completely in time; send it again'];
+  if (code === 'HPE_HEADER_OVERFLOW') return [431, 'too-large', 'the URL and the headers are too large; send large data in the body'];
+  return [400, 'invalid-argument', `the request is not valid HTTP/1.1 (${error.message}); check its URL and headers`];
 }

@@ -4,6 +4,7 @@ import https from 'node:https';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type HttpPeers, openHttpPeers } from '../../../../runner/real-node/fixtures/http-peers.js';
 import { freePort } from '../../../fixtures/free-ports.js';
@@ -19,6 +20,7 @@ const Lab = defineActor({
   name: 'lab',
   state: () => ({ sum: 0 }),
   operations: {
+    echo: (_, value: string) => value,
     add: (ctx, amount: number) => (ctx.state.sum += amount),
     async hold(ctx) {
       await new Promise<void>((resolve) => void releases.set(ctx.self.id, resolve));
@@ -392,5 +394,51 @@ describe('settings that cannot work', () => {
   test('are refused: an address that is taken', async () => {
     const port = Number(new URL(openUrl).port);
     await expect(startNode(await optionsOf('n4', { port }))).rejects.toThrow(`http cannot listen at 127.0.0.1:${port}: `);
+  });
+});
+
+describe('input that cannot be stored as it was sent', () => {
+  const ECHO = '/v1/actors/lab/exact/echo';
+  const send = (method: string, path: string, body: string | Buffer, headers: Readonly<Record<string, string>> = {}): Promise<Answer> =>
+    new Promise((resolve, reject) => {
+      const options = { method, path, agent: false, headers: { 'content-type': 'application/json', ...headers } };
+      const request = httpRequest(openUrl, options, (response) => {
+        json(response).then((parsed) => resolve({ status: response.statusCode ?? 0, headers: new Headers(), body: parsed }), reject);
+      });
+      request.on('error', reject).end(Buffer.from(body));
+    });
+
+  test.each([
+    ['POST', ECHO],
+    ['POST', '/v1/agents'],
+    ['PATCH', '/v1/agents/exact'],
+    ['PUT', '/v1/agents/exact/blocks/human'],
+    ['POST', '/v1/agents/exact/messages'],
+  ])('is refused by %s %s', async (method, path) => {
+    for (const [body, message] of [
+      [Buffer.from('{"text":"Müller"}', 'latin1'), 'not valid UTF-8'],
+      ['{"text":9007199254740993}', 'would become 9007199254740992'],
+      ['{"text":"a","text":"b"}', 'twice'],
+    ] as const) {
+      const response = await send(method, path, body);
+      expect(refused(response)).toEqual([400, 'invalid-argument']);
+      expect(response.body).toMatchObject({ message: expect.stringContaining(message) });
+    }
+  });
+
+  test('is refused in the format of all errors when it is in the URL or the headers', async () => {
+    for (const label of ['100%', '%FC', 'Müller']) {
+      expect(refused(await send('PUT', `/v1/agents/exact/blocks/${label}`, '{"text":""}'))).toEqual([400, 'invalid-argument']);
+    }
+    expect(refused(await send('POST', `/v1/actors/lab/${'x'.repeat(2_000)}/echo`, '1'))).toEqual([413, 'too-large']);
+    expect(refused(await send('POST', ECHO, '1', { cookie: 'x'.repeat(20_000) }))).toEqual([431, 'too-large']);
+    expect(refused(await send('POST', ECHO, '1', { 'content-length': 'one' }))).toEqual([400, 'invalid-argument']);
+  });
+
+  test('does not include unusual strings', async () => {
+    const text = '\ufeff\ufffd\u0000ü😀\ud800';
+    expect(seen(await ask('POST', ECHO, text))).toEqual([200, { result: text }]);
+    await ask('POST', '/v1/agents', { id: 'unusual', name: 'U', system: text, blocks: [{ label: 'a', text }] });
+    expect(seen(await ask('GET', '/v1/agents/unusual'))).toMatchObject([200, { system: text, blocks: [{ label: 'a', text }] }]);
   });
 });

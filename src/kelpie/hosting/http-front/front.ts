@@ -10,12 +10,12 @@ import { LocalCaller } from '../../local-caller.js';
 import type { NodeAccess, NodeService } from '../../node-service.js';
 import { type Clock, type Micros, PortError } from '../../../core/ports.js';
 import type { LogTracer } from '../../../real/tracer.js';
-import { parseJson } from '../../../real/text-file.js';
 import { accessControl } from './access-control.js';
 import { actorRoutes } from './actor-routes.js';
 import { agentRoutes } from './agent-routes.js';
-import { answerTo, internalError } from './errors.js';
+import { answerTo, internalError, malformedUrl, rejectUnreadable } from './errors.js';
 import type { FrontAccess, ServingNode } from './front-access.js';
+import { jsonBody } from './json-body.js';
 import { messageRoutes } from './message-routes.js';
 import { Metrics } from './metrics.js';
 import { operatorRoutes } from './operator-routes.js';
@@ -78,6 +78,8 @@ export class HttpFront implements NodeService, FrontAccess {
       routerOptions: { maxParamLength: PARAMETER_MAX },
       // The hook below refuses late requests, in the shape of all other errors.
       return503OnClosing: false,
+      frameworkErrors: (error, request, reply) => void this.#fail(error, request, reply),
+      clientErrorHandler: rejectUnreadable,
     });
     this.#app = app;
     const checkAccess = accessControl(token, settings.host);
@@ -86,12 +88,16 @@ export class HttpFront implements NodeService, FrontAccess {
       const { isOpen, forBrowsers } = request.routeOptions.config;
       if (isOpen) return;
       checkAccess(request, forBrowsers === true);
+      // Node reads such bytes as Latin-1, which would change a label in the path.
+      if (/\P{ASCII}/u.test(request.url)) throw malformedUrl();
       if (this.phase === 'stopping') throw shuttingDown(node);
       const { openRequestsMax } = settings;
       if (this.#open > openRequestsMax) throw new KelpieError('overloaded', `${openRequestsMax} requests are open, which is the limit`);
     });
     app.removeAllContentTypeParsers();
-    app.addContentTypeParser('application/json', { parseAs: 'string' }, async (_: FastifyRequest, body: string) => jsonOf(body));
+    app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async ({ headers }: FastifyRequest, body: Buffer) =>
+      jsonBody(body, headers['content-type'] ?? ''),
+    );
     app.setErrorHandler((error, request, reply) => this.#fail(error, request, reply));
     app.setNotFoundHandler(({ method, url }) => {
       throw new KelpieError('not-found', `there is no ${method} ${url.replace(/\?.*/, '').slice(0, 200)}`);
@@ -183,15 +189,5 @@ export class HttpFront implements NodeService, FrontAccess {
     if (status === 401 && request.routeOptions.config.forBrowsers) reply.header('www-authenticate', 'Basic realm="kelpie"');
     else reply.headers(headers);
     return reply.code(status).send(body);
-  }
-}
-
-/** An empty body stands for no value. */
-function jsonOf(body: string): unknown {
-  if (body === '') return undefined;
-  try {
-    return parseJson(body);
-  } catch (error) {
-    throw new KelpieError('invalid-argument', `the body must be JSON: ${(error as Error).message}`);
   }
 }
