@@ -4,6 +4,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { printable } from '../../reports/text.js';
 import { EXIT } from '../../src/core/run.js';
 import { examine, type Finding, thisHost } from './doctor/checks.js';
+import { nodeConfigWarnings } from './doctor/node-configs.js';
 import { COLOUR_FLAG, JSON_FLAG, wantsColour } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import type { Command } from './command.js';
@@ -19,13 +20,16 @@ export const doctorCommand: Command<InferredOptionTypes<typeof DOCTOR_FLAGS>> = 
   handler: async ({ json, color }) => {
     const findings = await examine(thisHost);
     const ok = findings.every(({ found, required }) => found || !required);
-    process.stdout.write(json ? jsonDocument({ ok, findings }) : doctorText(findings, wantsColour(color, process.stdout, process.env)));
+    const warnings = await nodeConfigWarnings('.');
+    process.stdout.write(
+      json ? jsonDocument({ ok, findings, warnings }) : doctorText(findings, wantsColour(color, process.stdout, process.env), warnings),
+    );
     process.exitCode = ok ? EXIT.clean : EXIT.usage;
   },
 };
 
 /** One line for each finding. A missing one has two more lines: what is wrong, and how to install it. */
-export function doctorText(findings: readonly Finding[], colour: boolean): string {
+export function doctorText(findings: readonly Finding[], colour: boolean, warnings: readonly string[] = []): string {
   const paint = new Chalk({ level: colour ? 1 : 0 });
   const width = Math.max(...findings.map(({ id }) => id.length));
   const indent = ' '.repeat(width + 12);
@@ -36,5 +40,6 @@ export function doctorText(findings: readonly Finding[], colour: boolean): strin
   });
   const missing = findings.filter(({ found, required }) => !found && required).map(({ id }) => id);
   const verdict = missing.length === 0 ? 'Everything that kelpie-dst needs is installed.' : `Missing and needed: ${missing.join(', ')}.`;
-  return `${[...lines, '', verdict].join('\n')}\n`;
+  const warned = warnings.map((warning) => `${paint.yellow('Warning:')} ${printable(warning)}`);
+  return `${[...lines, '', ...warned, verdict].join('\n')}\n`;
 }

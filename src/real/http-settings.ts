@@ -1,8 +1,6 @@
 /** The setting `http` of a node: where its HTTP front listens, who may use it, and its limits. */
 import { z } from 'zod';
-
-/** Whether only programs on this machine can reach the address. */
-const isLoopback = (host: string): boolean => /^(127(\.\d{1,3}){3}|::1|localhost)$/.test(host);
+import { isLoopback } from './node-port.js';
 
 export const httpSettings = z
   .strictObject({

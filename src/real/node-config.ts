@@ -76,6 +76,10 @@ const nodeConfig = z
     database,
     /** Encrypts the connections between nodes. Files in PEM format. */
     tls: z.strictObject({ certificate: z.string().min(1), key: z.string().min(1), authority: z.string().min(1) }).optional(),
+    /** File with the shared secret that other nodes and clients must have. */
+    secretFile: z.string().min(1).optional(),
+    /** Environment variable with the shared secret. */
+    secretFromEnvironment: z.string().min(1).optional(),
     /** Services that agents call: `model`, `tools` and `http`. Calls to an absent one are refused. */
     services: services.default({}),
     /** Where programs run that nobody trusts. The node has no sandboxes when absent. */
@@ -93,6 +97,10 @@ const nodeConfig = z
     log: z.strictObject({ level: z.enum(LOG_LEVELS) }).default({ level: 'info' }),
     /** Time limit for a graceful stop. After it the process ends anyway. */
     stopMicrosMax: z.int().min(1).max(600_000_000).default(60_000_000),
+  })
+  .refine(({ secretFile, secretFromEnvironment }) => secretFile === undefined || secretFromEnvironment === undefined, {
+    path: ['secretFromEnvironment'],
+    error: 'expected either this or secretFile',
   })
   .refine((config) => !(config.node in config.peers), { path: ['peers'], error: 'expected only other nodes, found this one' });
 
@@ -148,6 +156,7 @@ export async function readNodeConfig(file: string): Promise<NodeConfig> {
             ...(config.database.clusterFile === undefined ? {} : { clusterFile: inFolder(config.database.clusterFile) }),
           },
     ...(config.tls === undefined ? {} : { tls: filesIn(config.tls, inFolder) }),
+    ...(config.secretFile === undefined ? {} : { secretFile: inFolder(config.secretFile) }),
     ...(config.sandboxes?.isolation === 'wasm'
       ? { sandboxes: { ...config.sandboxes, programs: filesIn(config.sandboxes.programs, inFolder) } }
       : {}),

@@ -24,8 +24,10 @@ import { type HttpService, HttpServices } from './http-services.js';
 import { ProcessLifecycle, type SignalSource, type StopOutcome } from './lifecycle.js';
 import { ConfigError, type NodeConfig } from './node-config.js';
 import { type NodeIdentity, readIdentity, TlsFileError, type TlsFiles } from './node-identity.js';
+import { openPortWarning } from './node-port.js';
 import { loggedDatabase, peerLog } from './operator-log.js';
 import { RealRandom } from './random.js';
+import { readSecret } from './read-secret.js';
 import { openSandboxes } from './sandboxes/real-sandboxes.js';
 import { openTcpTransport, type TcpTransport } from './tcp-transport.js';
 import { LogTracer } from './tracer.js';
@@ -48,7 +50,7 @@ export interface PlatformOptions {
 }
 
 /**
- * Opens the platform. Errors: ConfigError for a file of `tls`; DatabaseError; SandboxError; PortError with `in-use`, `unavailable`, a
+ * Opens the platform. Errors: ConfigError for a file of `tls` or the secret; DatabaseError; SandboxError; PortError with `in-use`, `unavailable`, a
  * DiskErrorCode, or `invalid-argument` for a header whose environment variable is not set.
  */
 export async function realPlatform(config: NodeConfig, { logs, signals }: PlatformOptions = {}): Promise<RealPlatform> {
@@ -56,6 +58,11 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
   const random = new RealRandom();
   const tracer = new LogTracer({ node: config.node, level: config.log.level, ...(logs === undefined ? {} : { destination: logs }) });
   const services = httpServices(config, clock);
+  const secret = await readSecret(`node ${config.node}`, {
+    setting: 'secret',
+    file: config.secretFile,
+    variable: config.secretFromEnvironment,
+  });
   const opened: { close(): Promise<void> }[] = [];
   const closeAll = async (): Promise<void> => {
     for (const one of opened.toReversed()) await one.close();
@@ -78,12 +85,15 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
       listen: config.listen,
       addressOf: (node) => peers.get(node),
       identity,
+      secret,
       clock,
       random,
       tracer,
       peerChanged: peerLog(tracer.log),
     });
     opened.push(transport);
+    const warning = openPortWarning((transport.address ?? config.listen).host, config);
+    if (warning !== undefined) tracer.log.warn(warning);
     let reportStopped: (outcome: StopOutcome) => void = () => undefined;
     const stopped = new Promise<StopOutcome>((resolve) => {
       reportStopped = resolve;

@@ -1,14 +1,20 @@
 /**
  * A TCP connection between two nodes. Each side first sends its name (the hello) and then messages, each as a frame (`frame.ts`). Anything
- * else ends the connection.
+ * else ends the connection. With a shared secret, a proof (`shared-secret.ts`) follows the hello: first that of the side that connected.
  */
+import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { encodeFrame, FrameError, FrameReader } from '../core/frame.js';
 import { type Clock, MESSAGE_BYTES_MAX, type Micros, type NodeId, type Timer } from '../core/ports.js';
+import { isProof, proofOf, type Role } from './shared-secret.js';
 
 const NODE_NAME_BYTES_MAX = 256;
 const HELLO_MAGIC = Buffer.from('kelpie/1 ');
-/** Time limit for the hello of the other side, connecting included. */
+/** Followed by a nonce in hexadecimal, and the name. */
+const SECRET_HELLO_MAGIC = Buffer.from('kelpie/1+secret ');
+const NONCE_BYTES = 16;
+const SAME_SECRET = 'give all nodes (secretFile or secretFromEnvironment) and clients (secret) the same one';
+/** Time limit for the hello and the proof of the other side, connecting included. */
 const HELLO_MICROS_MAX: Micros = 5_000_000;
 /** After this time without progress in sending, the connection counts as dead. */
 const STALL_MICROS_MAX: Micros = 10_000_000;
@@ -28,16 +34,37 @@ export interface ConnectionHandler {
   ended(end: ConnectionEnd): void;
 }
 
+interface ConnectionOptions {
+  readonly self: NodeId;
+  readonly clock: Clock;
+  readonly secret?: string | undefined;
+}
+
+/** A peer that has sent its hello, and whose proof is missing. */
+interface Unproven {
+  readonly peer: NodeId;
+  readonly expectedProof: Uint8Array;
+  readonly ownProof: Uint8Array;
+}
+
 export class Connection {
   readonly #socket: Socket;
   readonly #handler: ConnectionHandler;
   readonly #clock: Clock;
   readonly #reader = new FrameReader(MESSAGE_BYTES_MAX);
+  readonly #role: Role;
+  readonly #secret: string | undefined;
+  readonly #hello: Buffer;
+  #unproven: Unproven | undefined;
   #peer: NodeId | undefined;
   #ended = false;
   #timer: Timer | undefined;
 
-  constructor(socket: Socket, self: NodeId, clock: Clock, handler: ConnectionHandler) {
+  constructor(socket: Socket, role: Role, { self, clock, secret }: ConnectionOptions, handler: ConnectionHandler) {
+    this.#role = role;
+    this.#secret = secret;
+    const start = secret === undefined ? [HELLO_MAGIC] : [SECRET_HELLO_MAGIC, Buffer.from(randomBytes(NONCE_BYTES).toString('hex'))];
+    this.#hello = Buffer.concat([...start, Buffer.from(self)]);
     this.#socket = socket;
     this.#handler = handler;
     this.#clock = clock;
@@ -46,9 +73,9 @@ export class Connection {
     socket.on('data', (bytes) => this.#take(bytes));
     socket.on('drain', () => this.#drained());
     socket.on('error', (error: NodeJS.ErrnoException) => this.end({ why: 'socket-error', detail: socketProblem(error) }));
-    socket.on('close', () => this.end({ why: 'closed' }));
+    socket.on('close', () => this.#closed());
     this.#timer = clock.after(HELLO_MICROS_MAX, () => this.end({ why: 'hello-timeout', detail: `no hello within ${HELLO_MICROS_MAX} µs` }));
-    socket.write(encodeFrame(Buffer.concat([HELLO_MAGIC, Buffer.from(self)])));
+    socket.write(encodeFrame(this.#hello));
   }
 
   /** The name that the other side has sent. */
@@ -90,21 +117,50 @@ export class Connection {
 
   #takeFrame(payload: Uint8Array): void {
     if (this.#ended) return;
-    if (this.#peer !== undefined) {
-      this.#handler.message(this.#peer, payload);
-      return;
+    if (this.#peer !== undefined) this.#handler.message(this.#peer, payload);
+    else if (this.#unproven === undefined) this.#takeHello(payload);
+    else this.#takeProof(payload, this.#unproven);
+  }
+
+  #takeHello(payload: Uint8Array): void {
+    const hello = parseHello(payload);
+    if (hello === undefined) return this.#refuse('the first frame is not the hello of a node');
+    const { peer, hasSecret } = hello;
+    const secret = this.#secret;
+    if (secret === undefined) {
+      return hasSecret ? this.#refuse(`the other side requires a shared secret, and this one has none; ${SAME_SECRET}`) : this.#greet(peer);
     }
-    const peer = nameInHello(payload);
-    if (peer === undefined) {
-      this.end({ why: 'bad-hello', detail: 'the first frame is not the hello of a node' });
-      return;
-    }
+    if (!hasSecret) return this.#refuse(`the other side has no shared secret, and this one requires it; ${SAME_SECRET}`);
+    const isInitiator = this.#role === 'initiator';
+    const ownProof = proofOf(secret, this.#role, this.#hello, payload);
+    this.#unproven = { peer, ownProof, expectedProof: proofOf(secret, isInitiator ? 'acceptor' : 'initiator', payload, this.#hello) };
+    if (isInitiator) this.#socket.write(encodeFrame(ownProof));
+  }
+
+  #takeProof(payload: Uint8Array, { peer, expectedProof, ownProof }: Unproven): void {
+    if (!isProof(payload, expectedProof)) return this.#refuse(`the other side has a different shared secret; ${SAME_SECRET}`);
+    this.#unproven = undefined;
+    // Sent only now, so that connecting to a port yields nothing to test guessed secrets against.
+    if (this.#role === 'acceptor') this.#socket.write(encodeFrame(ownProof));
+    this.#greet(peer);
+  }
+
+  #greet(peer: NodeId): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#peer = peer;
     const refusal = this.#handler.greeted(peer);
     if (refusal === undefined) this.#handler.drained();
-    else this.end({ why: 'bad-hello', detail: refusal });
+    else this.#refuse(refusal);
+  }
+
+  #refuse(detail: string): void {
+    this.end({ why: 'bad-hello', detail });
+  }
+
+  #closed(): void {
+    if (this.#unproven === undefined || this.#role === 'acceptor') this.end({ why: 'closed' });
+    else this.#refuse(`the other side closed the connection, probably because it has a different shared secret; ${SAME_SECRET}`);
   }
 
   #drained(): void {
@@ -121,11 +177,13 @@ export const socketProblem = ({ message, code = '' }: NodeJS.ErrnoException): st
     ? 'the other side does not use TLS, and this one does; give both the setting tls, or neither'
     : message;
 
-function nameInHello(payload: Uint8Array): NodeId | undefined {
+function parseHello(payload: Uint8Array): { readonly peer: NodeId; readonly hasSecret: boolean } | undefined {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length);
-  if (!bytes.subarray(0, HELLO_MAGIC.length).equals(HELLO_MAGIC)) return undefined;
-  const name = bytes.subarray(HELLO_MAGIC.length).toString('utf8');
-  return isNodeName(name) ? name : undefined;
+  const startsWith = (magic: Buffer): boolean => bytes.subarray(0, magic.length).equals(magic);
+  const hasSecret = startsWith(SECRET_HELLO_MAGIC);
+  if (!hasSecret && !startsWith(HELLO_MAGIC)) return undefined;
+  const peer = bytes.subarray(hasSecret ? SECRET_HELLO_MAGIC.length + 2 * NONCE_BYTES : HELLO_MAGIC.length).toString('utf8');
+  return isNodeName(peer) ? { peer, hasSecret } : undefined;
 }
 
 /** Whether a text may be the name of a node: 1 to 256 bytes of printable characters. */

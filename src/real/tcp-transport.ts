@@ -37,6 +37,8 @@ export interface TcpTransportOptions {
   addressOf(node: NodeId): PeerAddress | undefined;
   /** Encrypts all connections, and accepts only peers with a certificate for their name. */
   readonly identity?: NodeIdentity | undefined;
+  /** Accepts only peers that prove that they have the same secret. */
+  readonly secret?: string | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** Gets counters `transport.*` and an event for every connection that fails. */
@@ -188,7 +190,7 @@ export class TcpTransport implements Transport {
       return;
     }
     let client: { readonly name: NodeId; readonly queue: OutgoingQueue } | undefined;
-    const connection: Connection = new Connection(socket, this.self, this.#options.clock, {
+    const connection: Connection = new Connection(socket, 'acceptor', this.#options, {
       greeted: (peer) => {
         if (peer === this.self) return unexpected(peer);
         const isClient = this.#options.addressOf(peer) === undefined;
@@ -366,7 +368,7 @@ class OutgoingLink {
   #open(): void {
     if (this.#closed || this.#connection !== undefined || this.#pause !== undefined) return;
     const socket = this.#newSocket();
-    const connection: Connection = new Connection(socket, this.#options.self, this.#options.clock, {
+    const connection: Connection = new Connection(socket, 'initiator', this.#options, {
       greeted: (peer) => {
         if (peer !== this.#peer) return unexpected(peer);
         const refusal = uncertified(this.#options, socket, peer, false);

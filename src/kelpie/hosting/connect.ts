@@ -7,6 +7,7 @@ import { type Micros, neverBuggify, type NodeId, type Tracer } from '../../core/
 import { RealClock } from '../../real/clock.js';
 import { CLIENT_NAME, readIdentity, type TlsFiles } from '../../real/node-identity.js';
 import { RealRandom } from '../../real/random.js';
+import { isSecret, SECRET_FORM } from '../../real/shared-secret.js';
 import { openTcpTransport, type PeerAddress } from '../../real/tcp-transport.js';
 import { type OptionNames, wrongOption } from '../../core/options.js';
 
@@ -15,6 +16,8 @@ export interface ConnectOptions extends Omit<ClientOptions, 'nodes'> {
   readonly nodes: Readonly<Record<NodeId, PeerAddress>>;
   /** For nodes with the setting `tls`. The certificate is for the name `client`. */
   readonly tls?: TlsFiles;
+  /** The shared secret, for nodes with the setting `secretFile` or `secretFromEnvironment`. Whitespace around it is ignored. */
+  readonly secret?: string;
 }
 
 export interface Client extends Calls {
@@ -27,7 +30,7 @@ export interface Client extends Calls {
   close(): Promise<void>;
 }
 
-const OPTIONS: OptionNames<ConnectOptions> = { nodes: true, tls: true, attemptMicros: true, deadlineMicros: true };
+const OPTIONS: OptionNames<ConnectOptions> = { nodes: true, tls: true, secret: true, attemptMicros: true, deadlineMicros: true };
 
 const SILENT: Tracer = { emit: () => undefined, count: () => undefined };
 /** Names tell the clients of a node apart, so two must not have the same. */
@@ -45,7 +48,10 @@ function checkAddress(node: NodeId, address: Partial<PeerAddress> | undefined): 
 export async function connectFromHere(settings: ConnectOptions): Promise<Client> {
   const wrong = wrongOption('connect', settings, OPTIONS);
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
-  const { nodes, tls, ...options } = settings;
+  const { nodes, tls, secret: untrimmed, ...options } = settings;
+  const secret = typeof untrimmed === 'string' ? untrimmed.trim() : untrimmed;
+  if (secret !== undefined && !isSecret(secret))
+    throw new KelpieError('invalid-argument', `connect: secret must be a string of ${SECRET_FORM}`);
   for (const [node, address] of Object.entries(nodes)) checkAddress(node, address);
   const [clock, random] = [new RealClock(), new RealRandom()];
   const node = `client-${random.int(NAMES).toString(36)}`;
@@ -56,6 +62,7 @@ export async function connectFromHere(settings: ConnectOptions): Promise<Client>
     self: node,
     addressOf: (one) => addresses.get(one),
     identity,
+    secret,
     clock,
     random,
     tracer: SILENT,

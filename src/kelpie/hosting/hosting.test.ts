@@ -1,8 +1,8 @@
 /** Nodes and clients as a program uses them, on real ports. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { freePort } from '../../fixtures/free-ports.js';
 import { connect, defineActor, type KelpieError, type NodeOptions, type RunningNode, startNode } from '../../../runner/entries/kelpie.js';
 
@@ -26,6 +26,7 @@ beforeEach(async () => {
   ports = [await freePort(), await freePort()];
 });
 afterEach(async () => {
+  vi.unstubAllEnvs();
   await Promise.all(open.splice(0).map((one) => one.stop()));
   await rm(folder, { recursive: true });
 });
@@ -88,6 +89,55 @@ describe('a node in a program', () => {
     await expect(startNode(wrong)).rejects.toThrow('startNode: listen.port: ');
     await expect(startNode({ ...wrong, listen: optionsOf(0).listen })).rejects.toThrow('startNode: kelpie: config.leaseMicros');
     await expect(startNode({ ...optionsOf(0), actors: wrong.actors })).rejects.toThrow('startNode: actors.0: expected a type of actors');
+  });
+});
+
+describe('the node port', () => {
+  const SECRET = 'the-secret-of-this-test';
+  const add = async (node: RunningNode, secret: string | undefined, deadlineMicros: number): Promise<number> => {
+    const client = await connect({ nodes: { n1: node.address }, ...(secret === undefined ? {} : { secret }) });
+    open.push({ stop: () => client.close() });
+    return client.actor(Counter, 'a').add(1, { deadlineMicros });
+  };
+  const logged = (lines: string[]): Partial<NodeOptions> => ({ log: { level: 'warn' }, logs: { write: (line) => void lines.push(line) } });
+
+  test('with a secret serves only nodes and clients that have it', async () => {
+    const lines: string[] = [];
+    const secretFile = join(folder, 'secret');
+    await writeFile(secretFile, `${SECRET}\n`);
+    vi.stubEnv('KELPIE_TEST_SECRET', SECRET);
+    const first = await start({ ...optionsOf(0), ...logged(lines), secretFile });
+    const second = await start({ ...optionsOf(1), secretFromEnvironment: 'KELPIE_TEST_SECRET' });
+    await expect(add(first, undefined, 1_000_000)).rejects.toThrow('requires a shared secret');
+    await expect(add(first, `${SECRET}!`, 1_000_000)).rejects.toThrow('different shared secret');
+    expect(await add(first, `${SECRET}\n`, 30_000_000)).toBe(1);
+    expect(await second.actor(Counter, 'a').add(1)).toBe(2);
+    expect(lines.join('')).toMatch(/has no shared secret.*different shared secret/s);
+    expect(lines.join('')).not.toContain(SECRET);
+  });
+
+  test('without a secret is refused by a client that has one', async () => {
+    await expect(add(await start(optionsOf(0)), SECRET, 1_000_000)).rejects.toThrow('has no shared secret');
+  });
+
+  test('needs a usable secret', async () => {
+    vi.stubEnv('KELPIE_TEST_SECRET', 'short');
+    const short = { ...optionsOf(0), secretFromEnvironment: 'KELPIE_TEST_SECRET' };
+    await expect(start(short)).rejects.toThrow('secretFromEnvironment: expected a secret of 16 to');
+    await expect(start({ ...short, secretFile: 'secret' })).rejects.toThrow('expected either this or secretFile');
+    await expect(start({ ...optionsOf(0), secretFile: join(folder, 'none') })).rejects.toThrow('secretFile: cannot be read');
+    await expect(connect({ nodes: {}, secret: '' })).rejects.toThrow('secret must be a string of 16 to');
+  });
+
+  test.each([
+    ['0.0.0.0', {}, true],
+    ['0.0.0.0', { secretFromEnvironment: 'KELPIE_TEST_SECRET' }, false],
+    ['127.0.0.1', {}, false],
+  ])('at %s with %j warns at the start: %s', async (host, settings, warns) => {
+    const lines: string[] = [];
+    vi.stubEnv('KELPIE_TEST_SECRET', SECRET);
+    await start({ ...optionsOf(0), ...logged(lines), ...settings, peers: {}, listen: { host, port: 0 } });
+    expect(lines.join('').includes('without authentication')).toBe(warns);
   });
 });
 

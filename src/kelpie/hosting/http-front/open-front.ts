@@ -5,8 +5,8 @@ import type { HttpSettings } from '../../../real/http-settings.js';
 import { ConfigError, type NodeConfig } from '../../../real/node-config.js';
 import { readAuthority, readCertificate, TlsFileError } from '../../../real/node-identity.js';
 import type { RealPlatform } from '../../../real/platform.js';
+import { readSecret } from '../../../real/read-secret.js';
 import type { HttpFront } from './front.js';
-import { readToken } from './token.js';
 
 /**
  * Opens the front, which answers that the node is starting until the node starts it as one of its services. Errors: PortError when the
@@ -20,7 +20,7 @@ export type OpenHttpFront = (platform: Pick<RealPlatform, 'node' | 'clock' | 'tr
  */
 export async function prepareHttpFront(file: string, { http: settings }: NodeConfig): Promise<OpenHttpFront | undefined> {
   if (settings === undefined) return undefined;
-  const token = await readToken(file, settings);
+  const token = await readSecret(file, { setting: 'http.token', file: settings.tokenFile, variable: settings.tokenFromEnvironment });
   const https = await readTls(file, settings);
   const { HttpFront: Front } = await withOptionalPackages('the HTTP front', () => import('./front.js'));
   return async ({ node, clock, tracer }) => {
