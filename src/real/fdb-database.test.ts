@@ -90,6 +90,8 @@ class FakeTransaction implements FdbTransaction {
   #transaction: Transaction;
   #options: { -readonly [Name in keyof TransactionOptions]: TransactionOptions[Name] } = {};
   #fresh = true;
+  /** The client clears the size limit at a retry. The store behind this fake keeps it, so the commit checks that it was set again. */
+  #lacksSizeLimit = false;
 
   constructor(readonly database: Database) {
     this.#transaction = database.transaction();
@@ -97,6 +99,10 @@ class FakeTransaction implements FdbTransaction {
 
   setOption(option: number, value = 0): void {
     if (option === 30) return this.#transaction.nextWriteNoWriteConflictRange();
+    if (option === 503 && this.#lacksSizeLimit && value === this.#options.sizeLimit) {
+      this.#lacksSizeLimit = false;
+      return;
+    }
     if (option === 500) this.#options.timeoutMicros = value * 1_000;
     else if (option === 501) this.#options.retryLimit = value;
     else if (option === 502) this.#options.retryDelayMicrosMax = value * 1_000;
@@ -234,15 +240,18 @@ class FakeTransaction implements FdbTransaction {
   }
 
   rawCommit(): Promise<void> {
+    if (this.#lacksSizeLimit) throw new Error('the size limit was not set again after onError');
     return this.#answer(() => this.#transaction.commit());
   }
 
   rawOnError(number: number): Promise<void> {
+    this.#lacksSizeLimit = this.#options.sizeLimit !== undefined;
     return this.#answer(() => this.#transaction.onError(new DatabaseError(number, 'reported by its number')));
   }
 
   rawReset(): void {
     this.#options = {};
+    this.#lacksSizeLimit = false;
     this.#transaction.reset();
     this.#transaction = this.database.transaction();
     this.#fresh = true;
@@ -381,17 +390,21 @@ describe('loading FoundationDB', () => {
     expect(versions).toEqual([[710, 710]]);
   });
 
-  test('an API version that the client refuses is an error with the version to install', async () => {
+  test.each([
+    [720, 'API version not supported', /720.*install foundationdb-clients of version 7\.2 or later$/],
+    [730, 'Cannot use foundationdb protocol version 730 > 720.\n\nPlease update', /730 > 720\.; set apiVersion to at most 720/],
+    [710, 'foundationdb already initialized with API version 700', /700; .*set apiVersion to that one$/],
+  ])('a refused API version %i is an error with a remedy that works: %j', async (apiVersion, reason, message) => {
     const module: FdbModule = {
       setAPIVersion: () => {
-        throw new FakeFdbError('API version not supported in this version or binding', 2203);
+        throw new Error(reason);
       },
       open: () => expect.fail('not opened'),
     };
-    const opened = openFoundationDatabase({ module, clusterFile: import.meta.dirname, apiVersion: 730 });
+    const opened = openFoundationDatabase({ module, clusterFile: import.meta.dirname, apiVersion });
     await expect(opened).rejects.toMatchObject({
       code: 'unavailable',
-      message: expect.stringMatching(/730.*foundationdb-clients of version 7\.3/s),
+      message: expect.stringMatching(message),
     });
   });
 });

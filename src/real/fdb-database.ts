@@ -32,7 +32,7 @@ import { messageOf } from '../core/values.js';
 export interface FoundationDatabaseOptions {
   /** Path of the cluster file. By default that of `FDB_CLUSTER_FILE`, or else the system's. */
   readonly clusterFile?: string;
-  /** 710 by default. The installed client library must support it. */
+  /** 710 by default. Version 2.0.1 of the package accepts at most 720, and the installed client library must support it too. */
   readonly apiVersion?: number;
   /** The package, if it is loaded already. */
   readonly module?: FdbModule;
@@ -40,6 +40,8 @@ export interface FoundationDatabaseOptions {
 
 /** The oldest that has everything used here. Every client from 7.1 on accepts it. */
 export const API_VERSION = 710;
+/** The newest that version 2.0.1 of the package accepts, whichever client library is installed. */
+const PACKAGE_API_VERSION_MAX = 720;
 
 /** Codes from FoundationDB's `fdb.options`. */
 const MUTATION: Readonly<Record<AtomicOperation, number>> = {
@@ -84,9 +86,10 @@ export async function openFoundationDatabase(options: FoundationDatabaseOptions 
   try {
     module.setAPIVersion(apiVersion, apiVersion);
   } catch (error) {
+    const [reason = ''] = reasonOf(error).split('\n');
     throw new PortError(
       'unavailable',
-      `FoundationDB's client refuses API version ${apiVersion}: ${reasonOf(error)}; install foundationdb-clients of version ${Math.floor(apiVersion / 100)}.${Math.floor(apiVersion / 10) % 10} or later`,
+      `FoundationDB's client refuses API version ${apiVersion}: ${reason}; ${versionAdvice(apiVersion, reason)}`,
     );
   }
   try {
@@ -94,6 +97,14 @@ export async function openFoundationDatabase(options: FoundationDatabaseOptions 
   } catch (error) {
     throw translated(error);
   }
+}
+
+function versionAdvice(apiVersion: number, reason: string): string {
+  if (reason.includes('already initialized')) return 'a process has only one API version, so set apiVersion to that one';
+  if (apiVersion > PACKAGE_API_VERSION_MAX) {
+    return `set apiVersion to at most ${PACKAGE_API_VERSION_MAX}, the limit of the npm package foundationdb 2.0.1, or leave it out; newer clusters accept older API versions`;
+  }
+  return `install foundationdb-clients of version ${Math.floor(apiVersion / 100)}.${Math.floor(apiVersion / 10) % 10} or later`;
 }
 
 class FoundationDatabase implements Database {
@@ -308,12 +319,14 @@ class FoundationTransaction implements Transaction {
       const failure = translated(refused);
       throw failure instanceof DatabaseError && failure.code === error.code ? error : failure;
     }
+    // A retry keeps the timeout, the retry limit and the retry delay, but clears the size limit.
+    this.#setOption(OPTION.sizeLimit, this.#options.sizeLimit);
   }
 
   reset(): void {
     this.#committed = false;
     this.#write(() => this.#native.rawReset());
-    // An explicit reset clears the options of a transaction, a retry does not.
+    // An explicit reset clears all options of a transaction.
     this.#setOptions();
   }
 
@@ -323,13 +336,14 @@ class FoundationTransaction implements Transaction {
 
   #setOptions(): void {
     const { timeoutMicros, retryLimit, retryDelayMicrosMax, sizeLimit } = this.#options;
-    const set = (option: number, value: number | undefined): void => {
-      if (value !== undefined) this.#write(() => this.#native.setOption(option, value));
-    };
-    set(OPTION.timeoutMillis, timeoutMicros === undefined ? undefined : Math.ceil(timeoutMicros / 1_000));
-    set(OPTION.retryLimit, retryLimit);
-    set(OPTION.retryDelayMillisMax, retryDelayMicrosMax === undefined ? undefined : Math.ceil(retryDelayMicrosMax / 1_000));
-    set(OPTION.sizeLimit, sizeLimit);
+    this.#setOption(OPTION.timeoutMillis, timeoutMicros === undefined ? undefined : Math.ceil(timeoutMicros / 1_000));
+    this.#setOption(OPTION.retryLimit, retryLimit);
+    this.#setOption(OPTION.retryDelayMillisMax, retryDelayMicrosMax === undefined ? undefined : Math.ceil(retryDelayMicrosMax / 1_000));
+    this.#setOption(OPTION.sizeLimit, sizeLimit);
+  }
+
+  #setOption(option: number, value: number | undefined): void {
+    if (value !== undefined) this.#write(() => this.#native.setOption(option, value));
   }
 
   #ask<T>(work: () => Promise<T>): Promise<T> {
