@@ -3,6 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { RealClock } from '../../real/clock.js';
 import { freePort } from '../../fixtures/free-ports.js';
 import { connect, defineActor, type KelpieError, type NodeOptions, type RunningNode, startNode } from '../../../runner/entries/kelpie.js';
 
@@ -27,6 +28,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   vi.unstubAllEnvs();
+  vi.restoreAllMocks();
   await Promise.all(open.splice(0).map((one) => one.stop()));
   await rm(folder, { recursive: true });
 });
@@ -89,6 +91,27 @@ describe('a node in a program', () => {
     await expect(startNode(wrong)).rejects.toThrow('startNode: listen.port: ');
     await expect(startNode({ ...wrong, listen: optionsOf(0).listen })).rejects.toThrow('startNode: kelpie: config.leaseMicros');
     await expect(startNode({ ...optionsOf(0), actors: wrong.actors })).rejects.toThrow('startNode: actors.0: expected a type of actors');
+  });
+});
+
+describe('a node with sandboxes', () => {
+  const sandboxes = {
+    isolation: 'limits-only' as const,
+    reachesEverything: true as const,
+    image: { name: 'sh', version: '1.0.0' },
+    programs: { sh: ['/bin/sh', '-c'] },
+  };
+
+  test('cancels the timer of the next sweep when it stops', async () => {
+    const sweepMicros = 61_000_000;
+    const after = vi.spyOn(RealClock.prototype, 'after');
+    const node = await start({ ...optionsOf(0), sandboxes, sandboxPool: { sweepMicros } });
+    const cancel = await vi.waitFor(() => {
+      const timer = after.mock.results[after.mock.calls.findIndex(([micros]) => micros === sweepMicros)];
+      return timer?.type === 'return' ? vi.spyOn(timer.value, 'cancel') : expect.fail('no sweep is scheduled yet');
+    }, 10_000);
+    await node.stop();
+    expect(cancel).toHaveBeenCalled();
   });
 });
 

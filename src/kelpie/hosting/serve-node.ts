@@ -63,6 +63,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     await node.start();
   } catch (error) {
     counters.stop();
+    sandboxes?.cancelSweeps();
     await front?.close();
     throw error;
   }
@@ -79,6 +80,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
       node.ended.then((): NodeEnd | Promise<NodeEnd> => (platform.lifecycle.stopping ? platform.stopped : notAdmitted)),
     ]);
     counters.stop();
+    sandboxes?.cancelSweeps();
     platform.tracer.logCounters();
     log[outcome.kind === 'clean' ? 'info' : 'error']({ outcome }, 'stopped');
     return outcome;

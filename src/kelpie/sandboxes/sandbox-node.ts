@@ -44,6 +44,11 @@ export class SandboxNode implements NodeService<Parts> {
     await this.#pool?.close();
   }
 
+  /** Call it when the node has ended, even without `leave`: the timer of the next sweep would keep a real process alive. */
+  cancelSweeps(): void {
+    this.#pool?.cancelSweeps();
+  }
+
   /**
    * Refuses a teleport whose snapshot this node could not start. It reads all bytes, because the sandbox on the source may be the last whole copy.
    * Errors: `invalid-argument`, `corrupted`, `node-unavailable`, `store-unavailable`.

@@ -2,7 +2,7 @@
  * The sandboxes of a node. An actor keeps its sandbox between commands while there is room for others, and nobody else ever gets it: a sandbox that
  * had a user is ended, not passed on. Its files are committed with every command, so it can be ended at any time between two.
  */
-import { type Bytes, type Micros, type NodeId, SandboxError, type SandboxHost } from '../../core/ports.js';
+import { type Bytes, type Micros, type NodeId, SandboxError, type SandboxHost, type Timer } from '../../core/ports.js';
 import { KelpieError } from '../errors.js';
 import type { Runtime } from '../runtime.js';
 import type { SandboxOptions } from './sandbox-options.js';
@@ -33,6 +33,8 @@ export class SandboxPool {
   /** Called when a slot may have become free. */
   readonly #waiting = new Set<() => void>();
   #openings = 0;
+  #nextSweep: Timer | undefined;
+  #sweepsCancelled = false;
   #closed = false;
 
   constructor(runtime: Runtime<SandboxParts>, options: SandboxOptions) {
@@ -58,8 +60,17 @@ export class SandboxPool {
       void this.#suspended.sweep();
       await this.#sweep();
       this.#refill();
-      await this.#runtime.platform.clock.sleep(this.#options.sweepMicros);
+      if (this.#sweepsCancelled) return;
+      await new Promise<void>((resolve) => {
+        this.#nextSweep = this.#runtime.platform.clock.after(this.#options.sweepMicros, resolve);
+      });
     }
+  }
+
+  /** Cancels the timer of the next sweep, and sets no other. */
+  cancelSweeps(): void {
+    this.#sweepsCancelled = true;
+    this.#nextSweep?.cancel();
   }
 
   /**

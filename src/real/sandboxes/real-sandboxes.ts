@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir } from 'node:fs/promises';
 import { arch } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import {
   type Bytes,
   type Sandbox,
@@ -33,10 +33,12 @@ type State = 'ready' | 'busy' | 'paused' | 'ended';
  */
 export async function openSandboxes(directory: string, settings: SandboxSettings): Promise<RealSandboxes> {
   const runner = settings.isolation === 'wasm' ? await WasmCommands.load(settings) : new ProcessCommands(settings);
-  const sandboxes = new RealSandboxes(directory, settings.image, runner);
+  // A command starts in its home, where a relative path to that home leads nowhere.
+  const homes = resolve(directory);
+  const sandboxes = new RealSandboxes(homes, settings.image, runner);
   const trial = await sandboxes.create();
   try {
-    await runner.check(join(directory, trial.id));
+    await runner.check(join(homes, trial.id));
   } finally {
     await trial.destroy();
   }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { failsInSandbox, sandboxesContract, type SandboxesUnderTest } from '../../fixtures/sandboxes-contract.js';
@@ -205,4 +205,20 @@ test('sandboxes of an earlier process are listed and can be removed', async () =
   await later.destroy(id);
   expect(await readdir(directory)).toEqual([]);
   await close();
+});
+
+test('a relative directory gives sandboxes an absolute home', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'kelpie-relative-'));
+  const sandboxes = await openSandboxes(
+    relative('.', directory),
+    sandboxSettings.parse({ image, isolation: 'limits-only', reachesEverything: true, programs }),
+  );
+  try {
+    const sandbox = await sandboxes.create();
+    const { output } = await sandbox.run(command('shell', 'printf %s "$HOME"'));
+    expect(Buffer.from(output).toString()).toBe(join(directory, sandbox.id));
+  } finally {
+    await sandboxes.close();
+    await rm(directory, { recursive: true });
+  }
 });
