@@ -4,6 +4,7 @@
  * of the nemesis are skipped.
  */
 import { type HistoryEvent, type Invocation, misread as misreadHistory } from '../../src/checkers/histories/history.js';
+import { isTransaction } from '../../src/checkers/histories/transaction-history.js';
 import { valueText } from '../../src/checkers/linearizability/value-text.js';
 import { printable } from '../../reports/text.js';
 import { parseJson } from '../../src/real/text-file.js';
@@ -54,10 +55,15 @@ export function readHistory(sources: readonly HistorySource[]): ReadHistory {
     notes.push(...read.notes);
     if (read.entries.length === 0)
       throw new UsageError(`${file} has no operations; it must have maps such as {:type :invoke, :process 0, :f :read, :value nil}`);
-    return read.entries.flatMap(({ line, value }) => eventOf(file, line, value, isJoined) ?? []);
+    const defaults = defaultsOf(read.entries);
+    return read.entries.flatMap(({ line, value }) => eventOf(file, line, value, isJoined, defaults) ?? []);
   });
   if (files.every((events) => events.length === 0)) {
     throw new UsageError(`${sources.map(({ file }) => file).join(', ')} has no operations of clients, only some of the nemesis`);
+  }
+  if (files.every((events) => events.every(({ type, fields }) => type !== 'invoke' && fields['f'] === undefined))) {
+    notes.push('The history has no invocations, so all transactions count as concurrent, and their order in real time is not checked.');
+    return { invocations: concurrent(files.flat()), notes };
   }
   const positions = positionsOf(files, sources);
   if (positions !== undefined) {
@@ -95,8 +101,19 @@ export function readHistory(sources: readonly HistorySource[]): ReadHistory {
   return { invocations: done.sort((a, b) => a.callAt - b.callAt), notes };
 }
 
+/** Invocations for a history that has only completions. Each begins before any of them ends. */
+const concurrent = (completions: readonly HistoryEvent[]): readonly Invocation[] =>
+  completions.map((answer, at) => ({ call: { ...answer, type: 'invoke' }, callAt: at, answer, answerAt: completions.length + at }));
+
 function refuseSecondCall(file: string, event: HistoryEvent, begun: Begun | undefined): void {
   if (begun === undefined) return;
+  if (event.fields['process'] === undefined) {
+    throw misread(
+      file,
+      event.line,
+      `field process is missing, and this transaction overlaps that of line ${begun.call.line}; add process to every entry, so that responses can be matched to their invocations`,
+    );
+  }
   throw misread(
     file,
     event.line,
@@ -176,8 +193,32 @@ const countsUp = (numbers: readonly (number | bigint | undefined)[]): boolean =>
     return number !== undefined && before !== undefined && before <= number;
   });
 
+interface Defaults {
+  readonly f?: string;
+  readonly process?: number;
+}
+
+/**
+ * Values for the fields that Elle's histories of transactions leave out. A field has none if a client's entry has another value for it,
+ * because its absence is a mistake then.
+ */
+function defaultsOf(entries: readonly Entry[]): Defaults {
+  const isInAny = (has: (fields: { readonly [field: string]: EdnValue }) => boolean): boolean =>
+    entries.some(({ value }) => {
+      const fields = fieldsOf(value);
+      return fields !== undefined && !isNemesis(fields['process']) && has(fields);
+    });
+  const lacksF = !isInAny(({ f }) => f !== undefined && (typeof f !== 'string' || bare(f) !== 'txn'));
+  const lacksProcess = !isInAny(({ process }) => process !== undefined);
+  if (!(lacksF || lacksProcess) || !isInAny(({ value = null }) => isTransaction(value))) return {};
+  return { ...(lacksF ? { f: 'txn' } : {}), ...(lacksProcess ? { process: 0 } : {}) };
+}
+
+/** Other names may be clients of other tools. */
+const isNemesis = (process: EdnValue | undefined): boolean => typeof process === 'string' && bare(process) === 'nemesis';
+
 /** Undefined for an operation of the nemesis. */
-function eventOf(file: string, line: number, entry: EdnValue, isJoined: boolean): HistoryEvent | undefined {
+function eventOf(file: string, line: number, entry: EdnValue, isJoined: boolean, defaults: Defaults): HistoryEvent | undefined {
   const fields = fieldsOf(entry);
   if (fields === undefined) {
     throw misread(
@@ -186,12 +227,11 @@ function eventOf(file: string, line: number, entry: EdnValue, isJoined: boolean)
       `${valueText(entry).slice(0, 60)} is not a map; an operation is a map with the fields type, process, f and value`,
     );
   }
-  const { type, process, f, value = null } = fields;
+  const { type, process = defaults.process, f = defaults.f, value = null } = fields;
   if (typeof process !== 'number' && typeof process !== 'string') {
     throw misread(file, line, `field process is ${shown(process)}; it must be the number or name of a client`);
   }
-  // Other names may be clients of other tools.
-  if (typeof process === 'string' && bare(process) === 'nemesis') return undefined;
+  if (isNemesis(process)) return undefined;
   const known = typeof type === 'string' ? TYPES.find((name) => name === bare(type)) : undefined;
   if (known === undefined) throw misread(file, line, `field type is ${shown(type)}; it must be one of ${TYPES.join(', ')}`);
   if (typeof f !== 'string') throw misread(file, line, `field f is ${shown(f)}; it must be the name of an operation, such as read`);

@@ -358,3 +358,37 @@ describe('histories', () => {
     });
   });
 });
+
+describe('transactions as Elle writes them', () => {
+  const read = (...entries: readonly string[]) => readHistory([{ file: 'h', text: lines(...entries) }]);
+  const anomalies = (...entries: readonly string[]): readonly string[] => {
+    const { invocations } = read(...entries);
+    expect(areTransactions('list-append', invocations)).toBe(true);
+    const { result } = checkTransactionHistory('h', invocations, { consistency: 'strict-serializable', stepsMax: 10_000, initial: null });
+    return result.anomalies.map(({ name }) => name);
+  };
+
+  it('need no f', () => {
+    const skew = ['invoke', 'ok'].flatMap((type) => [
+      `{:type :${type}, :process 0, :value [[:r :a nil] [:append :b 1]]}`,
+      `{:type :${type}, :process 1, :value [[:r :b nil] [:append :a 1]]}`,
+    ]);
+    expect(anomalies(...skew, '{:type :info, :process :nemesis, :f :kill}')).toEqual(['write skew']);
+  });
+
+  it('need no process while they do not overlap', () => {
+    const [append, appended] = ['{:type :invoke, :value [[:append :a 1]]}', '{:type :ok, :value [[:append :a 1]]}'];
+    const get = '{:type :invoke, :value [[:r :a nil]]}';
+    expect(anomalies(append, appended, get, '{:type :ok, :value [[:r :a [1]]]}')).toEqual([]);
+    expect(anomalies(append, appended, get, '{:type :ok, :value [[:r :a []]]}')).toEqual(['G-single']);
+    expect(() => read(append, get, appended)).toThrow('line 2: field process is missing, and this transaction overlaps that of line 1');
+    expect(() => read('{:type :invoke, :process 0, :value [[:append :a 1]]}', appended)).toThrow('line 2: field process is missing');
+  });
+
+  it('are concurrent when the history has only completions', () => {
+    const append = '{:type :ok, :value [[:append :a 1] [:r :b [1]]]}';
+    expect(anomalies('{:type :ok, :value [[:append :b 1]]}', append, '{:type :ok, :value [[:r :a []]]}')).toEqual([]);
+    expect(anomalies(append, '{:type :ok, :value [[:append :b 1] [:r :a [1]]]}')).toEqual(['G1c']);
+    expect(read(append).notes).toEqual([expect.stringContaining('real time is not checked')]);
+  });
+});

@@ -23,11 +23,14 @@ const isMicro = (value: Json): value is readonly [string, Json] | readonly [stri
 /** Some JSON exports keep the colon of keywords. */
 const kindOf = (name: string): MicroOperation['kind'] | undefined => KINDS[name.replace(/^:/, '')];
 
+/** Whether the value of an operation is a list of reads and writes. */
+export const isTransaction = (value: Json): boolean =>
+  Array.isArray(value) && value.length > 0 && (value as readonly Json[]).every(isMicro);
+
 /** Whether the operations of a history are transactions. Some tests call them `txn`, others `read` and `write`. */
 export const hasTransactions = (invocations: readonly Invocation[]): boolean =>
   invocations.some(({ call }) => call.f === 'txn') ||
-  (invocations.length > 0 &&
-    invocations.every(({ call: { value } }) => Array.isArray(value) && value.length > 0 && (value as readonly Json[]).every(isMicro)));
+  (invocations.length > 0 && invocations.every(({ call: { value } }) => isTransaction(value)));
 
 /** Throws UsageError when a value has the wrong form, or is written twice. */
 export function checkTransactionHistory(file: string, invocations: readonly Invocation[], bounds: TransactionsBounds): CheckedTransactions {
