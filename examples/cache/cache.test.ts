@@ -6,5 +6,5 @@ import cache from './cache.sim.js';
 simTest(cache, { seeds: 100 });
 
 test('200 seeds find the bug', () => {
-  expect(stormWithBug('cache')).toContain('the cache still answers # after # was written');
+  expect(stormWithBug('cache')).toContain('the cache still answers 1 after 2 was written');
 });

@@ -6,5 +6,5 @@ import counter from './counter.sim.js';
 simTest(counter, { seeds: 100 });
 
 test('200 seeds find the bug', () => {
-  expect(stormWithBug('counter')).toContain('two clients added # each, but the counter is #');
+  expect(stormWithBug('counter')).toContain('two clients added 1 each, but the counter is 1');
 });
