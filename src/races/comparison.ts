@@ -100,11 +100,11 @@ export function compare(trial: Trial, { problem, outcome, expected }: Objection,
   });
 }
 
-/** The message of a saved case. */
+/** The message of a saved case, on one line. */
 export function objectionText(trial: Trial, objection: Objection, comparer: Comparer): string {
   const subject = trial.sent.map(({ name }) => name).join(' and ');
   const lines = compare(trial, objection, comparer).map(
     ({ label, statuses, facts }) => `${label}: ${[statuses.join(', '), ...facts].filter(Boolean).join('; ')}`,
   );
-  return [`${subject} ${PROBLEMS[objection.problem].says}`, ...lines].join('\n');
+  return [`${subject} ${PROBLEMS[objection.problem].says}`, ...lines].join(' | ');
 }

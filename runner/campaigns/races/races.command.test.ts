@@ -76,7 +76,7 @@ describe('a service with bugs', () => {
 
   test('has cases that replay, and are gone after the fix', () => {
     const { reproduce } = finding('repeated-call/pay');
-    expect(project.shell(`BUGS=1 ${reproduce} --html page.html`)).toMatchObject({ code: 1, output: expect.stringContaining('reproduced') });
+    expect(project.shell(`BUGS=1 ${reproduce} --html page.html`)).toMatchObject({ code: 1, output: expect.stringMatching(/reproduced.* | at the same time/) });
     expect(project.read('page.html')).toContain('bank');
     expect(project.shell(reproduce)).toMatchObject({ code: 0, output: expect.stringContaining('gone') });
   });
