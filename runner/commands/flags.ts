@@ -24,7 +24,7 @@ const WORKERS_MAX = 256;
 
 export const WORKERS_FLAG = {
   type: 'string',
-  describe: 'Worker threads; one for each CPU by default',
+  describe: 'Worker threads; one for each core by default',
   coerce: once('workers'),
 } as const;
 

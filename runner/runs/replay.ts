@@ -30,13 +30,13 @@ export interface FirstDifference {
 export function judgeReplay(expected: Expected, run: Run): Replayed {
   const sameEvents = expected.traceHash === run.traceHash;
   const hashes = `trace hash ${run.traceHash || 'none'}, before ${expected.traceHash || 'none'}`;
-  const what = expected.invariant ?? expected.signature;
+  const what = expected.invariant === 'assert' ? 'the failure' : (expected.invariant ?? expected.signature);
   if (run.verdict === 'pass' && expected.verdict !== 'pass') {
     const why = sameEvents ? 'the same events are no longer judged a failure' : 'other events happen now';
     return { outcome: 'gone', explanation: `${what} is gone, the verdict is pass: ${why} (${hashes})` };
   }
   if (!failsAgain(expected, run)) {
-    return { outcome: 'changed', explanation: `${what} is gone, and it fails in another failure: ${signatureOf(run)} (${hashes})` };
+    return { outcome: 'changed', explanation: `${what} is gone, and there is another failure: ${signatureOf(run)} (${hashes})` };
   }
   if (sameEvents) return { outcome: 'reproduced', explanation: `${what} again, after the same events (${hashes})` };
   return { outcome: 'drifted', explanation: `${what} again, after other events (${hashes}): the code has changed in between` };
