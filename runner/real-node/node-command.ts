@@ -31,6 +31,7 @@ Fields of the configuration (relative paths start from its folder; node, listen,
   database        { "kind": "embedded", "directory", "bytesMax" }, shared by the nodes of one machine, or
                   { "kind": "foundationdb", "clusterFile", "apiVersion" }
   tls             { "certificate", "key", "authority" }, files in PEM format: encrypts the connections between nodes
+  secretFile      a file with the shared secret that nodes and clients must have; or secretFromEnvironment, a variable
   services        model, tools and http, which agents call, each { "baseUrl", "headers", "headersFromEnvironment" };
                   a call is one POST to baseUrl/OPERATION, and calls to an absent service are refused
   sandboxes       { "isolation": "wasm", "bubblewrap" or "limits-only", "image", "programs" }: where programs run that nobody trusts
