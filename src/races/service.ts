@@ -47,6 +47,7 @@ export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTim
 export class Service {
   readonly rejectedInSetup: string[] = [];
   readonly #definition: RacesDefinition;
+  readonly #runBeganMs = Date.now();
   readonly #in: Surroundings;
   /** By the name of the host. */
   readonly #stores = new Map<string, Store>();
@@ -202,7 +203,7 @@ export class Service {
     );
     const isPlain = setup === undefined || isDeepStrictEqual(JSON.parse(JSON.stringify(setup)), setup);
     if (isPlain && ends.length > 0 && servers.length === ends.length && elsewhere() === before)
-      take({ setup, servers: new Map(servers), atMs: tap.nowMs() });
+      take({ setup, servers: new Map(servers), atMs: Date.now() - this.#runBeganMs });
     return setup;
   }
 

@@ -25,7 +25,7 @@ export interface Snapshot {
   readonly setup: unknown;
   /** By the name of the host. */
   readonly servers: ReadonlyMap<string, Restoring>;
-  /** When it was taken. Runs begin no earlier, so that its timestamps are in their past. */
+  /** When it was taken, from the start of the run. Runs begin no earlier, so that its timestamps are in their past. */
   readonly atMs: number;
 }
 
