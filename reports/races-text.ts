@@ -10,7 +10,9 @@ const STEP_LENGTH_MAX = 120;
 const RESULT_LENGTH_MAX = 36;
 const LIST_MAX = 8;
 const WIDTH = 130;
-const ROUTINE = /^(?:begin|start transaction|set|show)\b(?![^;]*\bisolation level (?:repeatable|serializable))/i;
+/** Statements of SQL that drivers send. The SET of Redis is not among them. */
+const ROUTINE =
+  /^(?:begin|start transaction|show|set (?:local|session|transaction|time zone|\w+ ?(?==)|\w+ to))\b(?![^;]*\bisolation level (?:repeatable|serializable))/i;
 const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file )?([^\s#]*?\w)[^\w\s]*[:#]/;
 const WRITTEN_TABLE = /^(?:insert into|update|delete from) (?:"?\w+"?\.)?"?(\w+)/i;
 /** The last rank among the steps. */
