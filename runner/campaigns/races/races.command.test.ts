@@ -52,7 +52,7 @@ describe('a service with bugs', () => {
   const finding = (id: string) => report.findings.find((one: { id: string }) => one.id === id);
 
   test('has one finding for each, of its kind', () => {
-    const ids = ['lost-update/like', 'lost-update/take', 'repeated-call/pay', 'race-in-the-app/book', 'race-in-the-app/note'];
+    const ids = ['lost-update/like', 'lost-update/take', 'repeated-call/pay', 'race-in-the-app/note', 'race-in-the-app/book'];
     expect(report.findings.map(({ id }: { id: string }) => id)).toEqual(ids);
     expect(report.code).toBe(1);
     expect(finding('lost-update/take').how).toContain('on a second instance');
@@ -76,7 +76,10 @@ describe('a service with bugs', () => {
 
   test('has cases that replay, and are gone after the fix', () => {
     const { reproduce } = finding('repeated-call/pay');
-    expect(project.shell(`BUGS=1 ${reproduce} --html page.html`)).toMatchObject({ code: 1, output: expect.stringMatching(/reproduced.* | at the same time/) });
+    expect(project.shell(`BUGS=1 ${reproduce} --html page.html`)).toMatchObject({
+      code: 1,
+      output: expect.stringMatching(/reproduced.* | at the same time/),
+    });
     expect(project.read('page.html')).toContain('bank');
     expect(project.shell(reproduce)).toMatchObject({ code: 0, output: expect.stringContaining('gone') });
   });
@@ -208,6 +211,7 @@ test('a setup runs once, unless the app keeps its result in memory', () => {
     const { findings } = races('rooms.races.js --triples 0', env);
     // The race lies within one statement.
     expect(findings).toMatchObject([{ id: 'check-then-insert/book' }]);
+    expect(findings[0].steps.map(({ source }: { source: string }) => source)).toEqual(['rooms.js:11', 'rooms.js:11']);
     expect(project.read(findings[0].saved).includes('insert into rooms')).toBe(env !== '');
     expect(project.shell(`${env} ${findings[0].reproduce}`).output).toContain('reproduced');
   }

@@ -15,6 +15,8 @@ function textOf(event: TraceEvent): string | undefined {
   return body.type === 'handle' && headers === undefined ? shownText(isEcho ? request : `${request} -> ${result}`) : undefined;
 }
 
+type Origin = { readonly within?: number | undefined; readonly source?: string | undefined };
+
 export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
   const steps: RaceStep[] = [];
   /** Requests that are on their way to the app. */
@@ -22,8 +24,11 @@ export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
   /** By the index of the event in which the app got them. */
   const requests = new Map<number, string>();
   const counts = new Map<string, number>();
-  const add = (text: string | undefined, { within, source }: { within?: number | undefined; source?: string | undefined }): void => {
-    const request = requests.get(within ?? -1);
+  /** What servers got outside the race: in the setup, or in the background. */
+  const routine = new Set<string | undefined>();
+  let open = 0;
+  const add = (text: string | undefined, { within, source }: Origin, otherwise?: string): void => {
+    const request = requests.get(within ?? -1) ?? otherwise;
     if (request !== undefined && text !== undefined) steps.push({ request, text, ...(source === undefined ? {} : { source }) });
   };
   for (const event of trace) {
@@ -34,13 +39,22 @@ export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
       counts.set(own.name, nth);
       sent.push(own.isRetry ? 'retry' : nth === 1 ? own.name : `${own.name} #${nth}`);
     } else if (own.type === 'races.end') sent.length = 0;
-    else if (body.type === 'kill') steps.push({ request: '', text: `${event.node} is killed` });
-    else if (body.type === 'handle' && 'from' in body && body.from === 'test' && sent.length > 0) {
+    else if (body.type === 'kill') {
+      open = 0;
+      steps.push({ request: '', text: `${event.node} is killed` });
+    } else if (body.type === 'handle' && 'from' in body && body.from === 'test' && sent.length > 0) {
       requests.set(index, sent.shift() ?? '');
+      open++;
       add('arrives', { within: index });
-    } else if (body.type === 'send' && 'to' in body && body.to === 'test' && observed?.result !== undefined)
+    } else if (body.type === 'send' && 'to' in body && body.to === 'test' && observed?.result !== undefined) {
+      if (requests.has(observed.partner ?? -1)) open--;
       add(shownText(`responds ${observed.result.split(' ')[0]}`), { within: observed.partner, source: event.source });
-    else add(textOf(event), event);
+    } else {
+      if (open === 0) routine.add(observed?.request);
+      // A pool may lose track of who has sent a statement.
+      const isOfRace = open > 0 && event.within === undefined && 'pid' in body && !routine.has(observed?.request);
+      add(textOf(event), event, isOfRace ? '(app)' : undefined);
+    }
     for (const note of observed?.notes ?? []) add(shownText(note.words), note);
   }
   // Where there are statements, they show the order.

@@ -58,6 +58,8 @@ interface Context {
   readonly origin?: Origin | undefined;
   /** In the handlers of a socket: who opened it. What arrives later is mostly for others. */
   readonly opener?: Origin | undefined;
+  /** In an event that such a handler has scheduled, as for a write that is held back: its `opener`. */
+  readonly deferredBy?: Origin | undefined;
   /** The parser of an HTTP server, while it calls back. */
   readonly parser?: object;
 }
@@ -134,7 +136,7 @@ export class CallOrigins {
   }
 
   scheduled(event: object): void {
-    this.#contexts.set(event, { origin: this.here() });
+    this.#contexts.set(event, { origin: this.here(), deferredBy: this.#context.opener ?? this.#context.deferredBy });
   }
 
   runs(event: { readonly at: Micros }): void {
@@ -258,7 +260,10 @@ export class CallOrigins {
     const node = running()?.node;
     const queued = [...this.#promised.values()].filter(({ origin, author }) => origin.node === node && authors.has(author));
     const origins = queued.map(({ origin }) => origin);
-    const taken = [own, this.#context.opener].find((origin) => origin !== undefined && origins.includes(origin)) ?? origins[0];
+    const { opener, deferredBy } = this.#context;
+    // A pool hands its call to a new client, which sends it later, with no frame of the pool on the stack.
+    const waiting = [...this.#promised.values()].find(({ origin }) => origin.node === node && origin === (opener ?? deferredBy))?.origin;
+    const taken = [own, opener].find((origin) => origin !== undefined && origins.includes(origin)) ?? origins[0] ?? waiting;
     const positions = new Set<string>();
     for (const [promise, { origin, position }] of this.#promised) {
       if (origin !== taken || positions.has(position)) continue;
