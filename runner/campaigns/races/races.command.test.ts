@@ -64,8 +64,8 @@ describe('a service with bugs', () => {
     expect(steps.map(({ request, text }: Record<string, string>) => `${request} ${text.slice(0, 3).toLowerCase()}`)).toEqual([
       'like get',
       'like #2 get',
-      'like set',
       'like #2 set',
+      'like set',
     ]);
     expect(steps[0].source).toMatch(/^service\/desk\.js:\d+$/);
     expect(outcomes.map(({ facts }: { facts: string[] }) => facts[0])).toEqual([
