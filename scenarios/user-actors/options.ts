@@ -23,7 +23,7 @@ export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
 
 /**
  * One thing that a client does, with as many calls as it takes. A call that fails because of faults ends it without failing the run: these errors
- * are `retriable` or `unsure`. Any other error fails the run unless it is caught, also when an actor refuses a call.
+ * are `retriable` or `unsure`. Any other error fails the run unless it is caught, even when an actor refuses a call.
  */
 export type ClientOperation<Notes> = (client: SimulatedClient<Notes>) => Promise<unknown>;
 
@@ -41,7 +41,7 @@ export interface ActorSimulationOptions<Notes = undefined> {
    * what `notes` returned.
    */
   readonly hosts?: Readonly<Record<string, (host: HostContext, notes: Notes) => unknown>>;
-  /** What clients note down during a run, made anew for each: they cannot keep it in variables, which several runs would share. */
+  /** What clients note down during a run, recreated for each: they cannot keep it in variables, which several runs would share. */
   readonly notes?: () => Notes;
   /** Runs before the operations, without faults. */
   readonly setUp?: ClientOperation<Notes>;

@@ -99,7 +99,7 @@ export interface Case {
   readonly network: NetworkShape;
   /** The sizes and operations that the scenario drew. */
   readonly workload: Workload;
-  /** Drawn values of the limits and time-outs of the program under test. */
+  /** Drawn values of the limits and timeouts of the program under test. */
   readonly knobs: Readonly<Record<string, number>>;
   /** Buggify points that may return true during the chaos phase, each with a chance of one in so many. None when absent. */
   readonly choices?: Readonly<Record<string, number>>;

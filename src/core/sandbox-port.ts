@@ -86,7 +86,7 @@ export class SandboxError extends Error {
 export interface Sandbox {
   /** No other sandbox of the node ever has this name. */
   readonly id: string;
-  /** Runs one command at a time. Files that it has changed stay, also when it fails. */
+  /** Runs one command at a time. Files that it has changed stay, even when it fails. */
   run(command: SandboxCommand): Promise<SandboxResult>;
   /** Runs nothing until `resume`. */
   pause(): Promise<void>;

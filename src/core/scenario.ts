@@ -24,7 +24,7 @@ export interface Convergence {
 /** What each program of a scenario is started with. */
 export interface Stage<Parts> {
   readonly workload: Workload;
-  /** Drawn limits and time-outs by name. */
+  /** Drawn limits and timeouts by name. */
   readonly knobs: Readonly<Record<string, number>>;
   /** The parts of the program under test. A known bug replaces some of them. */
   readonly parts: Parts;
@@ -46,7 +46,7 @@ export type GoalPredicate<Body extends ProgramEvent = ProgramEvent | WorldEvent>
 };
 
 /**
- * Something that should happen in some runs (a "sometimes" property). `watch` starts anew for each run, for goals that take several events.
+ * Something that should happen in some runs (a "sometimes" property). `watch` starts again for each run, for goals that take several events.
  */
 export type CoverageGoal = GoalPredicate | { readonly watch: () => GoalPredicate };
 
@@ -143,7 +143,7 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   chaosMicrosOn?(network: NetworkShape, quantumMicros: Micros): readonly Micros[];
   /** Multiplies how often each fault is drawn, for scenarios that few kinds of faults can affect. 1 when left out. */
   readonly faultFactor?: number;
-  /** Limits and time-outs of the program, drawn by the seed. */
+  /** Limits and timeouts of the program, drawn by the seed. */
   readonly knobs?: Readonly<Record<string, KnobRange>>;
   readonly means?: Means;
   /** Modules of specs that do not describe this system, because it lacks a safeguard. */
@@ -166,7 +166,7 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly network?: Partial<NetworkShape>;
   /** Specs that its runs are checked against, in addition to those of its project. */
   readonly mappings?: readonly Mapping[];
-  /** The module that defines it, where each process of a run needs module variables of its own. Tests load that module anew for each. */
+  /** The module that defines it, where each process of a run needs module variables of its own. Tests reload that module for each. */
   readonly definedIn?: string;
   /** The file that called `simulation()`. A case that a test saves names it, so that `replay` finds the simulation. */
   readonly declaredIn?: string;

@@ -17,7 +17,7 @@ export interface Actor<State> {
   /** Runs after the last invocation. Its changes commit, unless it throws. */
   onDeactivate?(ctx: ActorContext<State>): Promise<void> | void;
   /**
-   * Called once when the activation is over in whatever way, also when the node has lost the actor: frees what the actor holds outside of its
+   * Called once when the activation is over in whatever way, even when the node has lost the actor: frees what the actor holds outside of its
    * state, such as connections. Its stopped code may still run.
    */
   onEnd?(): void;

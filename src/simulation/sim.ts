@@ -46,7 +46,7 @@ export interface Sim {
   host<T>(name: string, program: HostProgram<T>, options?: HostOptions): HostHandle<T>;
   /**
    * Starts an entry module as `node file` would. The path is relative to the file that calls this. `finished` resolves to the exit code. Each
-   * process has modules of its own, so a restarted one begins anew.
+   * process has modules of its own, so a restarted one starts fresh.
    */
   host(name: string, entryModule: string, options?: HostOptions & ProgramOptions): HostHandle<number>;
   /** Drops all messages between two hosts, or two groups of hosts. */

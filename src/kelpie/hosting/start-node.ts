@@ -27,7 +27,7 @@ export interface RunningNode extends Calls {
   readonly name: NodeId;
   /** Where the other nodes and clients reach it. */
   readonly address: PeerAddress;
-  /** Resolves when the node has stopped and closed everything: also when no member let it into the cluster (`not-admitted`). */
+  /** Resolves when the node has stopped and closed everything, even when no member let it into the cluster (`not-admitted`). */
   readonly ended: Promise<NodeEnd>;
   /** Stops gracefully: answers the calls that it has accepted, and gives its actors back. Resolves as `ended` does. */
   stop(): Promise<NodeEnd>;
