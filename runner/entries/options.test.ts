@@ -390,6 +390,7 @@ const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   simulate: { drain: 'src/sim/simulate.test.ts', prints: 'runner/testing/sim-test.command.test.ts' },
   connect: {
     nodes: 'src/kelpie/hosting/hosting.test.ts',
+    secret: 'src/kelpie/hosting/hosting.test.ts',
     attemptMicros: 'src/kelpie/client.test.ts',
     deadlineMicros: 'src/kelpie/hosting/hosting.test.ts',
   },
