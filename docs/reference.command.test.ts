@@ -6,7 +6,7 @@ import { referencePages } from '../tools/reference/pages.js';
 
 const directory = join(import.meta.dirname, 'reference');
 
-test('the reference is what `npm run reference` writes, and has every export', () => {
+test('the reference is what `npm run reference` writes, and has every export', { timeout: 300_000 }, () => {
   const pages = referencePages(join(import.meta.dirname, '..'));
   const written = readdirSync(directory).map((name) => [name, readFileSync(join(directory, name), 'utf8')]);
   expect(Object.fromEntries(written)).toEqual(Object.fromEntries(pages));

@@ -1,12 +1,14 @@
 /**
  * `npm run packed:check`: installs the packed package into an empty project, as its users do, and tries there what the documents show. Every
- * `ts` block that imports the package must compile in a strict project, and the first test of README.md must print what the page says.
+ * `ts` block that imports the package and every example of the reference must compile in a strict project, and the first test of README.md must
+ * print what the page says.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { exampleModules } from './reference/examples.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -76,13 +78,11 @@ try {
   for (const [number, text] of modules.entries()) {
     writeFileSync(join(project, /^\/\/ ([\w.-]+\.ts)\n/.exec(text)?.[1] ?? `page-${number}.ts`), text);
   }
-  writeFileSync(
-    join(project, 'bank.sim.ts'),
-    modulesOf('docs/your-system.md').find((text) => text.includes("simulation('no deposit is lost'")) ?? '',
-  );
+  const examples = exampleModules(root);
+  for (const [name, text] of examples) writeFileSync(join(project, name), text);
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(TSCONFIG));
   run(project, 'npx', 'tsc', '-p', '.');
-  console.log(`${modules.length} examples compile in a strict project`);
+  console.log(`${modules.length} examples of the manual and ${examples.size - 1} of the reference compile in a strict project`);
 
   const lean = install('lean', '--omit=optional', packed);
   run(lean, 'npx', 'kelpie-dst', 'run', '--seed', '42');

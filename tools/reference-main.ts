@@ -1,4 +1,4 @@
-/** `npm run reference`: writes `docs/reference/`. Needed after a change of an export, of its TSDoc, or of a fault. */
+/** `npm run reference`: writes `docs/reference/`. Needed after a change of an export, its TSDoc, a flag, a setting or a part of a catalogue. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { referencePages } from './reference/pages.js';

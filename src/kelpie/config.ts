@@ -11,6 +11,7 @@ export type PlacementStrategyName = (typeof PLACEMENT_STRATEGIES)[number];
 export interface KelpieConfig {
   /** Actors that this node may own at once. */
   readonly capacity: number;
+  /** Where an inactive actor starts. */
   readonly placement: PlacementStrategyName;
   /** Length of a lease. */
   readonly leaseMicros: Micros;
@@ -28,7 +29,7 @@ export interface KelpieConfig {
   readonly pendingPerActor: number;
   /** Open calls of this node: from outside, and as many again for each depth of calls between actors. */
   readonly mailbox: number;
-  /** How long a forwarded call waits for its answer before the registry is asked again. */
+  /** How long a node may be silent about a call that was forwarded to it, before the registry is asked again. A node that works on it says so. */
   readonly forwardMicros: Micros;
   /** How often nodes may forward a call. */
   readonly hops: number;
@@ -36,7 +37,7 @@ export interface KelpieConfig {
   readonly callDepth: number;
   /** Calls to other actors that one actor may have open. */
   readonly callsInFlight: number;
-  /** How long a stopping node lets accepted calls run. */
+  /** How long a stopping node lets accepted calls run, and how long the next call of an actor waits for code that was stopped. */
   readonly drainMicros: Micros;
   /** Longest time of one transaction of the runtime, over all its attempts. */
   readonly storeMicros: Micros;

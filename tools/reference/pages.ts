@@ -1,4 +1,4 @@
-/** The pages of `docs/reference/`: every export of the package, and every fault that a simulation can have. */
+/** The pages of `docs/reference/`: every export of the package, its commands, every fault that a simulation can have, and Kelpie's parts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { faults } from '../../faults/index.js';
@@ -6,9 +6,11 @@ import { whyNotOffered } from '../../runner/cases/draw.js';
 import { FAMILIES, type Fault } from '../../src/core/fault.js';
 import type { Budget } from '../../src/core/seams.js';
 import { randomOf } from '../../src/sim/random.js';
+import { commandsPage } from './commands.js';
 import { type Export, exportsOf } from './exports.js';
+import { cataloguePage, settingsPage } from './kelpie.js';
+import { GENERATED } from './markdown.js';
 
-const GENERATED = 'Generated from the source by `npm run reference`; do not edit.';
 const SIMULATION = { id: 'any', offers: [], isOpenEnded: true } as const;
 const ROOMY: Budget = {
   nodes: ['a', 'b', 'c', 'd', 'e'],
@@ -86,15 +88,25 @@ function faultsPage(): string {
   ].join('\n');
 }
 
-/** By the names of their files. @param root of the repository, after a build */
-export function referencePages(root: string): ReadonlyMap<string, string> {
+/** The entries of the package, each with its declaration file. @param root of the repository */
+export function entriesOf(root: string): readonly { readonly specifier: string; readonly declarations: string }[] {
   const { name, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     readonly name: string;
     readonly exports: Readonly<Record<string, { readonly types?: string }>>;
   };
-  const pages = Object.entries(exports).flatMap(([path, { types }]) => {
-    const specifier = name + path.slice(1);
-    return types === undefined ? [] : [[`${specifier.replaceAll('/', '-')}.md`, exportsPage(specifier, join(root, types))] as const];
-  });
-  return new Map([...pages, ['faults.md', faultsPage()]]);
+  return Object.entries(exports).flatMap(([path, { types }]) =>
+    types === undefined ? [] : [{ specifier: name + path.slice(1), declarations: join(root, types) }],
+  );
 }
+
+/** By the names of their files. @param root of the repository, after a build */
+export const referencePages = (root: string): ReadonlyMap<string, string> =>
+  new Map([
+    ...entriesOf(root).map(
+      ({ specifier, declarations }) => [`${specifier.replaceAll('/', '-')}.md`, exportsPage(specifier, declarations)] as const,
+    ),
+    ['commands.md', commandsPage(root)],
+    ['faults.md', faultsPage()],
+    ['kelpie-catalogue.md', cataloguePage()],
+    ['kelpie-settings.md', settingsPage(root)],
+  ]);

@@ -1,0 +1,88 @@
+/** The pages about Kelpie: its catalogue, and the settings of a node. */
+import { join } from 'node:path';
+import { readSpecs } from '../../runner/spec-checking/model-checkers/spec-catalogue.js';
+import { catalogue } from '../../scenarios/kelpie-catalogue.js';
+import { agentOptions } from '../../src/kelpie/agents/agent-options.js';
+import { kelpieConfig } from '../../src/kelpie/config.js';
+import { exportsOf } from './exports.js';
+import { code, GENERATED, table } from './markdown.js';
+
+export function cataloguePage(): string {
+  const { scenarios, invariants, bugs } = catalogue;
+  return [
+    '# Scenarios, invariants, specs and known bugs of Kelpie',
+    '',
+    `${GENERATED} \`kelpie-dst list\` prints the same.`,
+    '',
+    '## Scenarios',
+    '',
+    ...table(
+      ['Scenario', 'Situation'],
+      scenarios.map(({ id, summary }) => [code(id), summary]),
+    ),
+    '## Invariants',
+    '',
+    ...table(
+      ['Invariant', 'Statement', 'Kind', 'Operator of a spec'],
+      invariants.map(({ id, statement, kind, spec = '' }) => [code(id), statement, kind, spec]),
+    ),
+    '## Specs',
+    '',
+    ...table(
+      ['Spec', 'Subject'],
+      readSpecs().map(({ module, summary }) => [code(module), summary]),
+    ),
+    '## Known bugs',
+    '',
+    ...table(
+      ['Bug', 'Description'],
+      bugs.map(({ id, summary }) => [code(id), summary]),
+    ),
+  ].join('\n');
+}
+
+const UNITS = [
+  ['h', 3_600_000_000],
+  ['min', 60_000_000],
+  ['s', 1_000_000],
+  ['ms', 1_000],
+] as const;
+
+function shown(name: string, value: unknown): string {
+  if (typeof value !== 'number') return code(String(value));
+  const unit = name.endsWith('Micros') && value > 0 ? UNITS.find(([, micros]) => value % micros === 0) : undefined;
+  return unit === undefined ? String(value) : `${value} (${value / unit[1]} ${unit[0]})`;
+}
+
+/** The fields of an interface, with their comments and defaults. */
+function settingsOf(path: string, type: string, defaults: object): readonly string[] {
+  const declaration = exportsOf(path).get(type)?.declaration ?? '';
+  const fields = [...declaration.matchAll(/(?:\/\*\*((?:(?!\*\/)[\s\S])*)\*\/\s*)?readonly (\w+)\??:/g)];
+  if (fields.length === 0) throw new Error(`${path} has no interface ${type}`);
+  const values = new Map<string, unknown>(Object.entries(defaults));
+  return table(
+    ['Setting', 'Default', 'Description'],
+    fields.map(([, comment = '', name = '']) => [
+      code(name),
+      values.has(name) ? shown(name, values.get(name)) : 'none',
+      comment.replaceAll(/\s*\n\s*\*?\s*/g, ' ').trim(),
+    ]),
+  );
+}
+
+/** @param root of the repository, after a build */
+export function settingsPage(root: string): string {
+  const built = join(root, 'dist', 'src', 'kelpie');
+  return [
+    '# Settings of a Kelpie node',
+    '',
+    `${GENERATED} [Kelpie runtime](../kelpie-runtime.md#settings) says how to choose them.`,
+    '',
+    '## `kelpie`',
+    '',
+    ...settingsOf(join(built, 'config.d.ts'), 'KelpieConfig', kelpieConfig()),
+    '## `agents`',
+    '',
+    ...settingsOf(join(built, 'agents', 'agent-options.d.ts'), 'AgentOptions', agentOptions()),
+  ].join('\n');
+}
