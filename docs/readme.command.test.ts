@@ -1,14 +1,12 @@
 /**
  * Runs what the pages show. A `console` block is a session: its commands run in a shell, and the lines below each command must be in its
- * output, in their order; `...` stands for what is left out. Only JSON and exact words are compared (times, ids, fields, paths), so that a
- * message can be reworded without a page. A block that begins with its name, as `// bank.ts`, is a file of the session. A `js` block is a
- * program that prints exactly the `text` block after it.
+ * output, whole and in their order; `...` stands for what is left out. A block that begins with its name, as `// bank.ts`, is a file of the
+ * session. A `js` block is a program that prints exactly the `text` block after it.
  */
-import { execFile, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
@@ -25,7 +23,6 @@ const pages = [
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
 ];
-/** Its output is compared word for word. */
 const TUTORIAL = 'docs/tutorial.md';
 /** Starts the programs as they are built here. */
 const NPX = `#!/bin/sh
@@ -57,36 +54,15 @@ function commandsIn(page: string): readonly Shown[] {
 const filesIn = (page: string): readonly (readonly [name: string, text: string])[] =>
   [...read(page).matchAll(/^```\w+\n(\/\/ ([\w.-]+\.\w+)\n[\s\S]*?)^```$/gm)].map(([, text = '', name = '']) => [name, text]);
 
-/** Words that are no prose: with `=`, `/`, `_` or `!` inside, a dot between letters, or a simulated time. */
-const exactWords = (line: string): readonly string[] =>
-  line
-    .split(/\s+/)
-    .map((word) => word.replace(/[,;:.()]+$/, ''))
-    .filter((word) => /\w[=/_!]|\w\.[a-z]|\d\.\d{6}$/.test(word));
-
-/** Whether a printed line is the shown one; undefined for prose. */
-function comparison(line: string): ((printed: string) => boolean) | undefined {
-  if (line.startsWith('{"')) {
-    const parts = line.split('...').map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
-    const pattern = new RegExp(`^${parts.join('.*')}$`);
-    return (printed) => pattern.test(printed);
-  }
-  const words = exactWords(line);
-  if (words.length === 0) return undefined;
-  return (printed) => {
-    const has = new Set(exactWords(printed));
-    return words.every((word) => has.has(word));
-  };
-}
-
 /** The shown lines that are not in the output, or not in their order. */
 function missingIn(output: string, lines: readonly string[]): readonly string[] {
   const printed = output.split('\n');
   let from = 0;
   return lines.filter((line) => {
-    const isShown = comparison(line);
-    if (isShown === undefined) return false;
-    const at = printed.findIndex((one, index) => index >= from && isShown(one));
+    if (line === '...') return false;
+    const parts = line.split('...').map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+    const pattern = new RegExp(`^${parts.join('.*')}$`);
+    const at = printed.findIndex((one, index) => index >= from && pattern.test(one));
     if (at >= 0) from = at + 1;
     return at < 0;
   });
@@ -117,8 +93,7 @@ describe('sessions', () => {
             encoding: 'utf8',
             env: { ...process.env, CLI: cli, NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
           });
-          const missing =
-            page === TUTORIAL ? lines.filter((line) => line !== '...' && !stdout.split('\n').includes(line)) : missingIn(stdout, lines);
+          const missing = missingIn(stdout, lines);
           expect({ command, missing, ...(missing.length === 0 ? {} : { stdout, stderr }) }).toEqual({ command, missing: [] });
         }
       } finally {
@@ -152,29 +127,12 @@ describe('programs', () => {
 const flagsIn = (text: string, pattern: RegExp): readonly string[] =>
   [...text.matchAll(pattern)].map(([, flag = '']) => flag.replace(/^--no-/, '--'));
 
-/** The flags that the page of the commands describes, by command. */
+/** The flags in the reference, by command. */
 const described: ReadonlyMap<string, readonly string[]> = new Map(
-  read('docs/commands.md')
+  read('docs/reference/commands.md')
     .split(/^## /m)
-    .flatMap((section) => {
-      const [, command] = /^`([a-z -]+?)(?: [A-Z[].*)?`\n/.exec(section) ?? [];
-      return command === undefined ? [] : [[command, flagsIn(section, /(?:^\| |formerly )`(--[\w-]+)/gm)] as const];
-    }),
+    .map((section) => [/^`([a-z -]+)`/.exec(section)?.[1] ?? '', flagsIn(section, /^ +(?:-\w, )?(--[\w-]+)/gm)]),
 );
-
-test('the page of the commands has the flags that --help shows', { timeout: SESSION_MILLIS_MAX }, async () => {
-  expect(described.size).toBeGreaterThan(10);
-  await Promise.all(
-    [...described].map(async ([command, flags]) => {
-      const { stdout } = await promisify(execFile)(process.execPath, [cli, ...command.split(' '), '--help']);
-      const [options = ''] = stdout.slice(stdout.indexOf('Options:')).split('\n\n');
-      const shown = flagsIn(options, /(?:^ +(?:-\w, )?|, )(--[\w-]+)(?=,| {2})/gm).filter(
-        (flag) => !['--help', '--version'].includes(flag),
-      );
-      expect({ command, flags: [...flags].sort() }).toEqual({ command, flags: [...shown].sort() });
-    }),
-  );
-});
 
 test('commands on the pages and in the workflows have flags that exist', () => {
   const unknown = [...pages, '.github/workflows/ci.yml', '.github/workflows/nightly.yml'].flatMap((path) =>
@@ -193,7 +151,8 @@ test('links between pages lead to a file and a heading', () => {
         .replaceAll(/[^\w -]/g, '')
         .replaceAll(' ', '-'),
     );
-  const broken = pages.flatMap((page) =>
+  const generated = readdirSync(join(root, 'docs', 'reference')).map((name) => `docs/reference/${name}`);
+  const broken = [...pages, ...generated, 'examples/README.md'].flatMap((page) =>
     [...read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([\w-]+))?\)/g)].flatMap(([link, target = '', anchor]) => {
       const path = target === '' ? page : join(dirname(page), target);
       const isThere = existsSync(join(root, path)) && (anchor === undefined || anchorsOf(path).includes(anchor));
