@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { writerThreadPlugin } from './tools/writer-thread-plugin.js';
 
 /** Tests of the command as it is built: they read what a user would see, and alone need `dist/`. */
 const COMMAND_TESTS = ['{runner,docs}/**/*.command.test.ts'];
@@ -37,6 +38,7 @@ const QUICK = { exclude: [...NOT_OURS, ...SWEEPS] };
 const BUILT = { globalSetup: './tools/build-once.ts', testTimeout: 600_000 };
 
 export default defineConfig({
+  plugins: [writerThreadPlugin()],
   test: {
     // Processes, not threads: the guard replaces globals, and a test of it must not reach into another file's test.
     pool: 'forks',

@@ -1,5 +1,5 @@
 /** The embedded store shared by several processes, some of which are killed while they work. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -127,7 +127,7 @@ describe('the embedded store with several processes', () => {
         const committed = tx.commit();
         for (let turn = 0; turn < i % 3; turn++) await new Promise(setImmediate);
         for (let hop = 0; hop < 10; hop++) await null;
-        // Meanwhile the writing thread takes the lock, and waits for this one.
+        // Meanwhile the writing thread takes the lock.
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
         const again = openEmbeddedDatabase({ directory: directory + '/.', clock: new RealClock(), random });
         await committed;
@@ -142,6 +142,50 @@ describe('the embedded store with several processes', () => {
       child.kill('SIGKILL');
     }
     expect(child.lines).toEqual(Array.from({ length: 20 }, (_, i) => String(i)));
+  });
+
+  test('a process that blocks its main thread during a commit holds up no other process', async () => {
+    const blocked = start(`
+      import { writeSync } from 'node:fs';
+      const tx = database.transaction();
+      tx.set(bytes('blocked'), bytes('committed'));
+      void tx.commit();
+      for (let hop = 0; hop < 10; hop++) await null;
+      writeSync(1, 'blocks\\n');
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    `);
+    await blocked.line('the block', (line) => line === 'blocks');
+    const seen = (): Promise<string> =>
+      transact(
+        database,
+        async (tx) => {
+          tx.set(bytes('beside'), bytes('the block'));
+          return text(await tx.get(bytes('blocked')));
+        },
+        { timeoutMicros: 20_000_000 },
+      );
+    await expect.poll(seen, { timeout: 20_000 }).toBe('committed');
+    blocked.kill('SIGKILL');
+  });
+
+  test('a process ends by itself after its last commit, and by `process.exit` in the middle of one', async () => {
+    const idle = start(`void transact(database, async (tx) => tx.set(bytes('idle'), bytes('1'))).then(() => console.log('committed'));`);
+    expect([await idle.ended, idle.lines]).toEqual([0, ['committed']]);
+    const hasty = start(`
+      const write = () => transact(database, async (tx) => { for (let i = 0; i < 9_000; i++) tx.set(bytes('hasty/' + i), bytes('1')); });
+      await write();
+      void write();
+      setTimeout(() => process.exit(7), 10);
+    `);
+    expect(await hasty.ended, hasty.errors()).toBe(7);
+    await transact(database, async (tx) => tx.clearRange(bytes('hasty/'), bytes('hasty0')));
+  });
+
+  // Closing any descriptor of a file drops all POSIX locks of the process on it. The next process would then reset LMDB's lock table.
+  test.runIf(process.platform === 'linux')('a process keeps its lock on the store when it closes a second handle', async () => {
+    await openEmbeddedDatabase({ directory, clock, random }).close();
+    const { ino } = await stat(join(directory, 'lock.mdb'));
+    expect(await readFile('/proc/locks', 'utf8')).toMatch(new RegExp(`READ +${process.pid} \\S+:${ino} 0 0`));
   });
 
   test('a commit in one process fires a watch in another, whose next transaction reads it', async () => {

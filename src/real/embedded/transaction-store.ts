@@ -6,7 +6,7 @@ import type { Snapshot } from './snapshots.js';
 import type { Mutation } from './write-buffer.js';
 
 /** An atomic change of the store. */
-export interface CommitRequest {
+export interface Change {
   /** Undefined when nothing was read, so that nothing can conflict. */
   readonly readVersion: number | undefined;
   /** Disjoint ranges, in order. */
@@ -15,7 +15,10 @@ export interface CommitRequest {
   readonly writeConflicts: readonly KeyRange[];
   /** Keys whose values after the commit are needed. */
   readonly watchedKeys: readonly Bytes[];
-  /** False when the transaction was cancelled or timed out while it waited. Then nothing is written. */
+}
+
+export interface CommitRequest extends Change {
+  /** False when the transaction was cancelled or timed out before its batch began. Then nothing is written. */
   wanted(): boolean;
 }
 
@@ -25,6 +28,9 @@ export interface CommitOutcome {
   /** One value for each watched key. */
   readonly watchedValues: readonly (Bytes | undefined)[];
 }
+
+/** The end of a commit as plain data, which can pass between threads. A failure has the arguments of a `DatabaseError`. */
+export type CommitResult = Omit<CommitOutcome, 'stamp'> | { readonly code: number; readonly reason: string };
 
 /** A watch that the store activates after the commit. */
 export interface PendingWatch extends Watch {

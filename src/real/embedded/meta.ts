@@ -1,0 +1,36 @@
+/** The numbers that describe a store as a whole, in its table `meta`. */
+import type { Transaction as Snapshot } from 'lmdb';
+import type { Bytes } from '../../core/ports.js';
+import { borrow, type ByteStore, sealed, unsealed } from './records.js';
+
+export const formatKey = Buffer.from('format');
+export const versionKey = Buffer.from('version');
+/** Size of all stored keys and records. */
+export const bytesKey = Buffer.from('bytes');
+/** Log entries up to this version may have been deleted. */
+export const floorKey = Buffer.from('floor');
+
+export function readNumber(meta: ByteStore, name: Buffer, snapshot?: Snapshot): number | undefined {
+  const record = borrow(meta, name, snapshot);
+  return record === undefined ? undefined : bytesNumber(Buffer.from(unsealed(name, record)));
+}
+
+/** Requires a write transaction. */
+export function writeNumber(meta: ByteStore, name: Buffer, value: number): void {
+  meta.putSync(name, sealed(name, numberBytes(value)));
+}
+
+export function numberBytes(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  bytes.writeBigUInt64BE(BigInt(value), 0);
+  return bytes;
+}
+
+export const bytesNumber = (bytes: Buffer): number => Number(bytes.readBigUInt64BE(0));
+
+/** The versionstamp of a commit. Its last two bytes order the commits of one version, of which there is only one here. */
+export function stampOf(version: number): Bytes {
+  const stamp = new Uint8Array(10);
+  stamp.set(numberBytes(version));
+  return stamp;
+}

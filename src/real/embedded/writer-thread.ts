@@ -1,0 +1,31 @@
+/** The thread of `writer.ts`. It must not print: the output of a worker passes through the main thread. */
+import { parentPort, workerData } from 'node:worker_threads';
+import type { Micros } from '../../core/ports.js';
+import { Committer } from './committer.js';
+import { openStore } from './open-store.js';
+import { type PackedChanges, unpackChanges } from './packed-changes.js';
+
+export interface WriterSettings {
+  /** An absolute path. */
+  readonly directory: string;
+  readonly bytesMax: number;
+}
+
+/** The thread sends `open` first, and responds to each batch with its results. */
+export type WriterRequest = { readonly changes: PackedChanges; readonly wallMicros: Micros } | 'close';
+
+const { directory, bytesMax } = workerData as WriterSettings;
+const files = openStore(directory, bytesMax);
+const committer = new Committer(files, bytesMax);
+parentPort?.postMessage('open');
+
+parentPort?.on('message', (request: WriterRequest) => {
+  if (request === 'close') {
+    void files.root.close().then(() => parentPort?.close());
+    return;
+  }
+  const received = performance.now();
+  // The batch may wait long for the lock.
+  const wallMicros = (): Micros => request.wallMicros + Math.round(1_000 * (performance.now() - received));
+  parentPort?.postMessage(committer.commit(unpackChanges(request.changes), wallMicros));
+});
