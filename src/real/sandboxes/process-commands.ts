@@ -4,8 +4,10 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { dirname } from 'node:path';
 import { type SandboxCommand, SandboxError } from '../../core/ports.js';
 import type { CommandRunner, Finished } from './command-runner.js';
+import { BECOME_OTHER_USER, handOver, isRealRoot, mapUsers, NOBODY, OTHER_USER_OPTIONS } from './other-user.js';
 import type { ProcessSettings } from './sandbox-settings.js';
 import { messageOf } from '../../core/values.js';
 
@@ -13,14 +15,15 @@ import { messageOf } from '../../core/values.js';
 const LIMITED = `
 ulimit -c 0 && ulimit -v "$1" && ulimit -f "$2" || exit 125
 if [ "$3" != 0 ]; then { ulimit -u "$3" || ulimit -p "$3"; } 2>/dev/null || exit 125; fi
+cd "$HOME" && unset OLDPWD || exit 125
 shift 3
 exec "$@"
 `;
 const KILOBYTE = 1_024;
 /** The shell counts files in blocks of POSIX. */
 const BLOCK = 512;
-/** A user that owns nothing. */
-const NOBODY = '65534';
+/** Size of `/dev/shm`, as in Docker. */
+const SHARED_BYTES_MAX = 64 * KILOBYTE * KILOBYTE;
 const HOME = '/home/sandbox';
 const CHECK_MICROS = 10_000_000;
 
@@ -29,70 +32,114 @@ export class ProcessCommands implements CommandRunner {
   readonly #settings: ProcessSettings;
   /** The program of bubblewrap. */
   readonly #bubblewrap: string;
+  /** 0 for no limit. */
+  readonly #processesMax: number;
+  readonly #changesUser: boolean;
 
   constructor(settings: ProcessSettings, bubblewrap = 'bwrap') {
     this.#settings = settings;
     this.#bubblewrap = bubblewrap;
+    this.#processesMax = settings.isolation === 'bubblewrap' ? (settings.processesMax ?? 0) : 0;
+    this.#changesUser = this.#processesMax > 0 && isRealRoot();
     this.programs = Object.keys(settings.programs).sort();
   }
 
   /** Runs a command that does nothing, in the same way as all others. Errors: `unavailable`, with the reason and what to do. */
   async check(home: string): Promise<void> {
     const { isolation } = this.#settings;
-    const limits = { program: 'true', timeoutMicros: CHECK_MICROS, outputBytesMax: 10_000 };
-    const why = await this.#start(home, ['/bin/sh', '-c', ':'], limits, new AbortController().signal).then(
-      ({ exitCode, errors }) => (exitCode === 0 ? undefined : Buffer.from(errors).toString().trim() || `exit code ${exitCode}`),
-      (error: unknown) => messageOf(error),
-    );
-    if (why === undefined) return;
-    const advice =
-      isolation === 'bubblewrap'
-        ? 'install bubblewrap and allow user namespaces, or use WebAssembly programs with the isolation wasm'
-        : 'this machine cannot limit processes; use WebAssembly programs with the isolation wasm';
-    throw new SandboxError('unavailable', `sandboxes with the isolation ${isolation} cannot start here: ${why}; ${advice}`);
+    const refuse = (why: string, advice: string): never => {
+      throw new SandboxError('unavailable', `sandboxes with the isolation ${isolation} cannot start here: ${why}; ${advice}`);
+    };
+    const why = await this.#whyFails(home, ['/bin/sh', '-c', ':'], this.#processesMax);
+    if (why !== undefined) {
+      if (isolation === 'limits-only') refuse(why, 'this machine cannot limit processes; use WebAssembly programs with the isolation wasm');
+      const asRoot = this.#changesUser
+        ? `. As root, processesMax also needs setpriv (util-linux) in \`readable\` and the right to become user ${NOBODY}; otherwise run the node as another user, or set processesMax to null`
+        : '';
+      refuse(
+        why,
+        `install bubblewrap 0.7 or later and allow user namespaces, or use WebAssembly programs with the isolation wasm${asRoot}`,
+      );
+    }
+    // `timeout` starts a second process. A shell may retry that for seconds.
+    if (this.#processesMax > 0 && (await this.#whyFails(home, ['timeout', '5', 'true'], 1)) === undefined) {
+      refuse('the kernel does not enforce processesMax', 'set it to null to run without that limit, or use the isolation wasm');
+    }
   }
 
   run(home: string, command: SandboxCommand, signal: AbortSignal): Promise<Finished> {
     const program = this.#settings.programs[command.program] ?? [];
-    return this.#start(home, [...program, ...(command.args ?? [])], command, signal);
+    return this.#start(home, [...program, ...(command.args ?? [])], command, signal, this.#processesMax);
   }
 
-  #start(home: string, program: readonly string[], command: SandboxCommand, signal: AbortSignal): Promise<Finished> {
+  /** Undefined when the program succeeds. */
+  #whyFails(home: string, program: readonly string[], processesMax: number): Promise<string | undefined> {
+    const limits = { program: 'true', timeoutMicros: CHECK_MICROS, outputBytesMax: 10_000 };
+    return this.#start(home, program, limits, new AbortController().signal, processesMax).then(
+      ({ exitCode, errors }) => (exitCode === 0 ? undefined : Buffer.from(errors).toString().trim() || `exit code ${exitCode}`),
+      (error: unknown) => messageOf(error),
+    );
+  }
+
+  async #start(
+    home: string,
+    program: readonly string[],
+    command: SandboxCommand,
+    signal: AbortSignal,
+    processesMax: number,
+  ): Promise<Finished> {
+    if (this.#changesUser) {
+      await handOver(home).catch((error: unknown) => Promise.reject(notStarted(command.program, error)));
+      if (signal.aborted) throw ended(command.program);
+    }
     const { memoryBytesMax, fileBytesMax } = this.#settings;
-    const processes = this.#settings.isolation === 'bubblewrap' ? this.#settings.processesMax : 0;
-    const limits = [Math.floor(memoryBytesMax / KILOBYTE), Math.ceil(fileBytesMax / BLOCK), processes].map(String);
+    const limits = [Math.floor(memoryBytesMax / KILOBYTE), Math.ceil(fileBytesMax / BLOCK), processesMax].map(String);
     const [file = '', ...args] = [...this.#walls(home), '/bin/sh', '-c', LIMITED, 'sh', ...limits, ...program];
     const child = spawn(file, args, {
       cwd: home,
       env: { HOME: this.#settings.isolation === 'bubblewrap' ? HOME : home, PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8' },
       // A process group of its own, so that everything it has started can be ended with it.
       detached: true,
-      stdio: 'pipe',
+      stdio: this.#changesUser ? ['pipe', 'pipe', 'pipe', 'pipe', 'pipe'] : 'pipe',
     });
-    return finished(child, command, signal);
+    return finished(child, command, signal, this.#changesUser ? mapUsers(child) : undefined);
   }
 
   #walls(home: string): readonly string[] {
     if (this.#settings.isolation === 'limits-only') return [];
-    const { readable, network } = this.#settings;
+    const { readable, network, memoryBytesMax } = this.#settings;
+    const inMemory = (path: string, bytes: number): readonly string[] => ['--perms', '1777', '--size', String(bytes), '--tmpfs', path];
     return [
       this.#bubblewrap,
       '--unshare-all',
       ...(network ? ['--share-net'] : []),
-      ...['--uid', NOBODY, '--gid', NOBODY, '--hostname', 'sandbox'],
-      ...['--die-with-parent', '--new-session', '--cap-drop', 'ALL'],
+      ...['--hostname', 'sandbox', '--die-with-parent', '--new-session', '--cap-drop', 'ALL'],
+      ...(this.#changesUser ? OTHER_USER_OPTIONS : ['--uid', String(NOBODY), '--gid', String(NOBODY)]),
+      // Bubblewrap would create the directories above a mount for its own user alone.
+      ...[...readable, HOME].flatMap((path) => ['--dir', dirname(path)]),
       ...readable.flatMap((path) => ['--ro-bind-try', path, path]),
-      ...['--proc', '/proc', '--dev', '/dev', '--tmpfs', '/tmp'],
-      ...['--bind', home, HOME, '--chdir', HOME, '--'],
+      ...['--proc', '/proc', '--dev', '/dev'],
+      ...inMemory('/tmp', memoryBytesMax),
+      ...inMemory('/dev/shm', Math.min(memoryBytesMax, SHARED_BYTES_MAX)),
+      ...['--bind', home, HOME, '--chdir', '/'],
+      // Both are file systems in memory, without a size.
+      ...['--remount-ro', '/dev', '--remount-ro', '/', '--'],
+      ...(this.#changesUser ? BECOME_OTHER_USER : []),
     ];
   }
 }
 
-/** Passes input and output on until the command has ended. Ends it at a limit. */
+const notStarted = (program: string, error: unknown): SandboxError =>
+  new SandboxError('not-started', `${program} could not be started: ${messageOf(error)}`);
+
+const ended = (program: string): SandboxError => new SandboxError('ended', `the sandbox of ${program} was ended`);
+
+/** Passes input and output on until the command has ended. Ends it at a limit, and when `prepared` rejects. */
 function finished(
   child: ChildProcess,
   { program, input, timeoutMicros, outputBytesMax }: SandboxCommand,
   signal: AbortSignal,
+  prepared: Promise<void> | undefined,
 ): Promise<Finished> {
   const { stdin, stdout, stderr } = child;
   const written: Record<'output' | 'errors', Buffer[]> = { output: [], errors: [] };
@@ -110,9 +157,10 @@ function finished(
     const fail = (error: SandboxError): void => {
       failure ??= error;
       endAll();
-      for (const stream of [stdin, stdout, stderr]) stream?.destroy();
+      for (const stream of child.stdio) stream?.destroy();
     };
-    const stopped = (): void => fail(new SandboxError('ended', `the sandbox of ${program} was ended`));
+    const stopped = (): void => fail(ended(program));
+    prepared?.catch((error: unknown) => fail(notStarted(program, error)));
     signal.addEventListener('abort', stopped);
     const deadline = setTimeout(
       () => fail(new SandboxError('timeout', `${program} has not ended within ${timeoutMicros} µs`)),
@@ -135,7 +183,7 @@ function finished(
     stdin?.on('error', () => undefined);
     stdin?.end(input);
     child.on('error', (error) => {
-      failure ??= new SandboxError('not-started', `${program} could not be started: ${error.message}`);
+      failure ??= notStarted(program, error);
       settle(0);
     });
     // What it has started in the background ends too, and lets go of the output.

@@ -14,10 +14,11 @@ import {
   type SandboxResult,
 } from '../../core/ports.js';
 import type { CommandRunner } from './command-runner.js';
-import { packHome, unpackHome } from './packed-home.js';
+import { packHome } from './packed-home.js';
 import { ProcessCommands } from './process-commands.js';
 import { removeHome } from './remove-home.js';
 import type { SandboxSettings } from './sandbox-settings.js';
+import { unpackHome } from './unpack-home.js';
 import { WasmCommands } from './wasm-commands.js';
 
 /** Most sandboxes of a node at once. */

@@ -40,7 +40,8 @@ export const sandboxSettings = z.discriminatedUnion('isolation', [
     readable: z.array(z.string().startsWith('/')).default(['/usr', '/bin', '/lib', '/lib64']),
     /** Whether programs reach the network of the node. */
     network: z.boolean().default(false),
-    processesMax: z.int().min(1).max(100_000).default(64),
+    /** Processes and threads of a command at once; null for no limit. */
+    processesMax: z.int().min(1).max(100_000).nullable().default(64),
   }),
   z.strictObject({
     ...common,

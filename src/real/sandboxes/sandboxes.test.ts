@@ -9,10 +9,10 @@ import { failsInSandbox, sandboxesContract, type SandboxesUnderTest } from '../.
 import type { SandboxCommand } from '../../core/ports.js';
 import { writeWasmPrograms } from '../fixtures/wasm-programs.js';
 import type { CommandRunner } from './command-runner.js';
-import { unpackHome } from './packed-home.js';
 import { ProcessCommands } from './process-commands.js';
 import { openSandboxes, RealSandboxes } from './real-sandboxes.js';
 import { sandboxSettings } from './sandbox-settings.js';
+import { unpackHome } from './unpack-home.js';
 import { WasmCommands } from './wasm-commands.js';
 
 const image = { name: 'test', version: '1.0.0' };
@@ -109,6 +109,41 @@ describe.skipIf(bubblewrap === undefined)('with bubblewrap', () => {
     server.close();
     await close();
   });
+
+  test('files outside of the home cannot fill the memory', async () => {
+    const { sandboxes, close } = await sandboxesOf(walled);
+    const script = `for at in /tmp /dev/shm /dev /home /; do head -c ${MEMORY + 4_096} /dev/zero > $at/f; cat $at/f | wc -c; done`;
+    const { output } = await (await sandboxes.create()).run(command('shell', script));
+    expect(Buffer.from(output).toString()).toBe(`${MEMORY}\n${MEMORY}\n0\n0\n0\n`);
+    await close();
+  });
+
+  test.each([
+    [8, false],
+    [64, true],
+    [null, true],
+  ])('with processesMax %s, twenty processes start: %s, in each of four sandboxes at once', async (processesMax, starts) => {
+    const settings = sandboxSettings.parse({ image, isolation: 'bubblewrap', programs, processesMax });
+    const sandboxes = await openSandboxes(join(folder, 'homes'), settings);
+    const crowd = command('shell', `${'timeout 9 '.repeat(19)}sleep 0.3`);
+    const results = await Promise.all([1, 2, 3, 4].map(async () => (await sandboxes.create()).run(crowd)));
+    expect(results.map(({ exitCode }) => exitCode === 0)).toEqual(Array(4).fill(starts));
+    await sandboxes.close();
+  });
+
+  test('a program has no capabilities, reads deep directories of `readable`, and changes the files that it was given', async () => {
+    const settings = sandboxSettings.parse({
+      image,
+      isolation: 'bubblewrap',
+      programs,
+      readable: ['/usr', '/bin', '/lib', '/lib64', '/etc/passwd'],
+    });
+    const sandboxes = await openSandboxes(join(folder, 'homes'), settings);
+    const sandbox = await sandboxes.create(gzipSync('[["a",448,null],["a/b",384,"eA=="]]'));
+    const script = 'echo y >> a/b; cat a/b; head -c 4 /etc/passwd; grep -cE "^Cap(Inh|Prm|Eff|Amb):.0+$" /proc/self/status';
+    expect(Buffer.from((await sandbox.run(command('shell', script))).output).toString()).toBe('xy\nroot4\n');
+    await sandboxes.close();
+  });
 });
 
 test('a node refuses to start where its sandboxes cannot keep programs in', async () => {
@@ -161,6 +196,14 @@ test('a WebAssembly program can neither signal the node, nor close its streams, 
   // The parent of its root is its root.
   await sandbox.run(command('append', '../outside'));
   expect([await readdir(directory), await readdir(join(directory, sandbox.id))]).toEqual([[sandbox.id], ['outside']]);
+  await close();
+});
+
+test('a WebAssembly program sleeps until its first timer, and can be ended meanwhile', async () => {
+  const { sandboxes, close } = await sandboxesOf(wasm);
+  const sandbox = await sandboxes.create();
+  for (const program of ['nap', 'nap-until']) expect((await sandbox.run(command(program))).exitCode).toBe(42);
+  await failsInSandbox('timeout', sandbox.run({ ...command('hibernate'), timeoutMicros: 500_000 }));
   await close();
 });
 

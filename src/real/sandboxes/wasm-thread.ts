@@ -11,6 +11,11 @@ const { parentPort, workerData: { module, args, home, input, outputBytesMax, wri
 const SUCCESS = 0;
 const NOT_SUPPORTED = 58;
 const TOO_BIG = 22;
+const INVALID = 28;
+const CLOCK = 0;
+const ABSOLUTE = 1;
+const SUBSCRIPTION_BYTES = 48;
+const EVENT_BYTES = 32;
 const nothing = openSync(devNull, 'r+');
 // A program that closes a standard stream closes one of these.
 const wasi = new WASI({
@@ -43,9 +48,9 @@ const answer = (at, count) => {
 };
 
 const imports = { ...system };
-// Links could lead out of the home, signals would reach the node, and a sleeping thread cannot be ended.
+// Links could lead out of the home, and signals would reach the node.
 for (const name of Object.keys(system)) {
-  if (/^(?:sock_|path_link$|path_symlink$|proc_raise$|poll_oneoff$|fd_allocate$)/.test(name)) imports[name] = () => NOT_SUPPORTED;
+  if (/^(?:sock_|path_link$|path_symlink$|proc_raise$|fd_allocate$)/.test(name)) imports[name] = () => NOT_SUPPORTED;
 }
 imports.fd_read = (fd, list, count, to) => {
   if (fd !== 0) return system.fd_read(fd, list, count, to);
@@ -77,6 +82,44 @@ imports.fd_pwrite = (fd, list, count, offset, to) => {
   return written > writtenBytesMax ? TOO_BIG : system.fd_pwrite(fd, list, count, offset, to);
 };
 imports.fd_filestat_set_size = (fd, length) => (length > BigInt(writtenBytesMax) ? TOO_BIG : system.fd_filestat_set_size(fd, length));
+
+// A thread that sleeps in the system's poll_oneoff cannot be ended, but one in Atomics.wait can.
+const asleep = new Int32Array(new SharedArrayBuffer(4));
+imports.poll_oneoff = (subscriptions, events, count, to) => {
+  if (count <= 0) return INVALID;
+  const view = new DataView(memory.buffer);
+  const begin = process.hrtime.bigint();
+  const waits = Array.from({ length: count }, (_, i) => {
+    const at = (subscriptions >>> 0) + SUBSCRIPTION_BYTES * i;
+    const type = view.getUint8(at + 8);
+    return {
+      userData: view.getBigUint64(at, true),
+      type,
+      error: SUCCESS,
+      // Files and the standard streams are always ready.
+      nanos: type === CLOCK ? view.getBigUint64(at + 24, true) : 0n,
+      absoluteOn: type === CLOCK && view.getUint16(at + 40, true) & ABSOLUTE ? view.getUint32(at + 16, true) : undefined,
+    };
+  });
+  for (const wait of waits) {
+    if (wait.absoluteOn === undefined) continue;
+    // The place of the events is free until they are written.
+    wait.error = system.clock_time_get(wait.absoluteOn, 0n, events);
+    wait.nanos = wait.error === SUCCESS ? wait.nanos - view.getBigUint64(events >>> 0, true) : 0n;
+  }
+  const first = waits.reduce((least, { nanos }) => (nanos < least ? nanos : least), waits[0].nanos);
+  let waited;
+  while ((waited = process.hrtime.bigint() - begin) < first) Atomics.wait(asleep, 0, 0, Math.min(Number(first - waited) / 1e6, 1e6));
+  const due = waits.filter(({ nanos }) => nanos <= waited);
+  for (const [i, { userData, type, error }] of due.entries()) {
+    const at = (events >>> 0) + EVENT_BYTES * i;
+    new Uint8Array(memory.buffer, at, EVENT_BYTES).fill(0);
+    view.setBigUint64(at, userData, true);
+    view.setUint16(at + 8, error, true);
+    view.setUint8(at + 10, type);
+  }
+  return answer(to >>> 0, due.length);
+};
 
 let instance;
 try {
