@@ -1,6 +1,6 @@
 /**
  * The adapter to FoundationDB. Its package cannot be installed everywhere, so the contract runs on a stand-in for the package with the
- * embedded store behind it, which tests only the adapter, and on a real cluster if `FDB_CLUSTER_FILE` names one.
+ * embedded store behind it, which tests only the adapter. `fdb-cluster.test.ts` runs it on a real cluster.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,6 @@ import {
   type StreamingMode,
   type Transaction,
   type TransactionOptions,
-  transact,
 } from '../core/ports.js';
 import { RealClock } from './clock.js';
 import { openEmbeddedDatabase } from './embedded-database.js';
@@ -32,10 +31,6 @@ import {
 } from './fdb-module.js';
 import { HurriedClock } from './fixtures/clocks.js';
 import { RealRandom } from './random.js';
-
-const clock = new RealClock();
-const FIRST = new Uint8Array(0);
-const END = Uint8Array.of(0xff);
 
 /** Like the errors of the package. */
 class FakeFdbError extends Error {
@@ -305,33 +300,6 @@ databaseContract('the FoundationDB adapter (on a stand-in for its package)', {
     };
   },
 });
-
-const clusterFile = process.env['FDB_CLUSTER_FILE'];
-if (clusterFile === undefined) {
-  const reason = 'FDB_CLUSTER_FILE is not set, so there is no FoundationDB cluster to test on';
-  console.info(`skipped: the Database contract on FoundationDB: ${reason}`);
-  test.skip(`FoundationDB fulfils the Database contract (${reason})`, () => undefined);
-} else {
-  databaseContract('FoundationDB', {
-    make: async () => {
-      const database = await openFoundationDatabase({ clusterFile });
-      // The contract clears the whole key space, so the cluster must be empty.
-      const present = await transact(database, async (tx) => (await tx.getRange(FIRST, END, { limit: 1 })).items.length);
-      if (present > 0) throw new Error(`the cluster of ${clusterFile} holds data; the contract clears all of it, so name an empty one`);
-      return {
-        database,
-        clock,
-        run: (body) => body(),
-        close: async () => {
-          await database.close();
-          const cleaner = await openFoundationDatabase({ clusterFile });
-          await transact(cleaner, async (tx) => tx.clearRange(FIRST, END));
-          await cleaner.close();
-        },
-      };
-    },
-  });
-}
 
 describe('loading FoundationDB', () => {
   const failing = (message: string, errorCode?: string) => () => {

@@ -1,0 +1,46 @@
+/** The Database contract on a real FoundationDB, which `FDB_CLUSTER_FILE` names. `.github/workflows/foundationdb.yml` sets one up. */
+import { beforeAll, test } from 'vitest';
+import { databaseContract } from '../fixtures/database-contract.js';
+import { type Transaction, transact } from '../core/ports.js';
+import { SECOND } from '../core/time.js';
+import { RealClock } from './clock.js';
+import { openFoundationDatabase } from './fdb-database.js';
+
+const FIRST = new Uint8Array(0);
+const END = Uint8Array.of(0xff);
+/** The client waits forever for a cluster that does not respond. */
+const RESPONSE_MICROS_MAX = 30 * SECOND;
+/** Each commit of a real cluster takes several syncs, and the random histories have thousands. */
+const TEST_MILLIS_MAX = 120_000;
+
+async function onCluster<T>(clusterFile: string, body: (transaction: Transaction) => Promise<T>): Promise<T> {
+  const database = await openFoundationDatabase({ clusterFile });
+  try {
+    return await transact(database, body, { timeoutMicros: RESPONSE_MICROS_MAX });
+  } finally {
+    await database.close();
+  }
+}
+
+const clusterFile = process.env['FDB_CLUSTER_FILE'];
+if (clusterFile === undefined) {
+  test.skip('FoundationDB keeps the Database contract (FDB_CLUSTER_FILE is not set, so there is no cluster to test on)', () => undefined);
+} else {
+  const clear = (): Promise<void> => onCluster(clusterFile, async (transaction) => transaction.clearRange(FIRST, END));
+
+  // Only once: a commit that a test has abandoned may arrive after the end of that test.
+  beforeAll(async () => {
+    const { items } = await onCluster(clusterFile, (transaction) => transaction.getRange(FIRST, END, { limit: 1 }));
+    if (items.length > 0) throw new Error(`the cluster of ${clusterFile} holds data; the contract clears all of it, so name an empty one`);
+    return clear;
+  }, TEST_MILLIS_MAX);
+
+  databaseContract('FoundationDB', {
+    testMillisMax: TEST_MILLIS_MAX,
+    make: async () => {
+      await clear();
+      const database = await openFoundationDatabase({ clusterFile });
+      return { database, clock: new RealClock(), run: (body) => body(), close: () => database.close() };
+    },
+  });
+}
