@@ -99,6 +99,18 @@ describe('a call that blocks its node', () => {
     expect(result.other.kind).toBe('ok');
   });
 
+  test('is started again after the length of a lease, and then refused for longer', async () => {
+    const { result, eventLog } = await cluster(3, SHORT_LEASES, async ({ call, starts, platform }) => {
+      await call('a', 'block', 'the-request');
+      await platform.clock.sleep(6 * SECOND);
+      await call('a', 'block', 'the-request');
+      return starts;
+    });
+    expect(result).toHaveLength(3);
+    const refusals = eventsOf(eventLog, 'invoke.suspected').map(({ body }) => Math.ceil(body.refusedMicros / SECOND));
+    expect([refusals[0], refusals.at(-1)]).toEqual([6, 24]);
+  });
+
   test('that is alone in its cluster is started twice at most', async () => {
     const { result } = await cluster(1, SHORT_LEASES, async ({ call, starts }) => ({ answer: await call('a', 'block'), starts }));
     expect(result).toMatchObject({ answer: { kind: 'unknown', error: { code: 'actor-error' } }, starts: ['n1', 'n1'] });

@@ -270,7 +270,8 @@ export class Executor {
     const isEarly = this.#runtime.platform.clock.monotonicMicros() < this.#earlyUntilMicros;
     if (trials === 'none' || (trials === 'early' && !isEarly)) return undefined;
     this.#trial = await this.#leases.trials.begin(this.#held, request);
-    return this.#trial.refused ? { kind: 'failed', error: refusedAfterTrial(operation, this.#actor) } : undefined;
+    const { refusedMicros } = this.#trial;
+    return refusedMicros > 0 ? { kind: 'failed', error: refusedAfterTrial(operation, this.#actor, refusedMicros) } : undefined;
   }
 
   #repeat(outcome: Uint8Array, request: RequestId): Execution {

@@ -17,6 +17,12 @@ export interface Placement {
   readonly generation: number;
 }
 
+/**
+ * A call on trial, and the token of the claim that started it. `lostBefore` counts its earlier trials in which a node was lost. `foundMicros`
+ * is the wall clock when a later claim found that this trial never ended. Earlier versions know only the first two.
+ */
+export type NamedTrial = readonly [request: RequestId, token: number, lostBefore?: number, foundMicros?: Micros];
+
 /** How long the owner may serve. Kept after a release, with an empty `holder`, so that the token never decreases. */
 export interface Lease {
   readonly holder: NodeId;
@@ -31,8 +37,8 @@ export interface Lease {
   readonly expires: Micros;
   /** A holder failed before the actor was released or moved. */
   readonly lost?: true;
-  /** Calls that were started again after the loss of a holder, with the token of the claim that did: see `trials.ts`. */
-  readonly trials?: readonly (readonly [request: RequestId, token: number])[];
+  /** Calls that were started again after the loss of a holder: see `trials.ts`. */
+  readonly trials?: readonly NamedTrial[];
 }
 
 /** `failed`: other members failed this incarnation, which may no longer claim or renew. */

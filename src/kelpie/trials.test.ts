@@ -1,9 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { inside } from './fixtures/inside.js';
 import { eventsOf, lab, labActor } from './fixtures/lab.js';
 import { registryKeys } from './keys.js';
 import { correctParts } from './parts.js';
-import { leaseRecord } from './records.js';
+import { leaseRecord, type NamedTrial } from './records.js';
+import { judgeTrial } from './trials.js';
 import { SECOND } from '../core/time.js';
 
 test('calls on trial in a row do not keep a slow renewal from committing', async () => {
@@ -53,3 +54,35 @@ test.each([
     { nodes: 1, config: { invocationMicros: 2 * SECOND } },
   ),
 );
+
+describe('a suspicion', () => {
+  const leaseMicros = 30 * SECOND;
+  const judge = (before: readonly NamedTrial[], token: number, seconds: number, request = 'r') =>
+    judgeTrial(before, { request, token, now: seconds * SECOND, leaseMicros });
+
+  test('lasts for a lease, four times as long after each further loss, and at most an hour', () => {
+    let { trials } = judge([], 1, 0);
+    const refusals: number[] = [];
+    for (let token = 2, seconds = 100; token < 14; token += 2) {
+      const found = judge(trials, token, seconds);
+      refusals.push(found.refusedMicros / SECOND);
+      seconds += found.refusedMicros / SECOND;
+      // The actor moves meanwhile.
+      expect(judge(found.trials, token + 1, seconds - 1).refusedMicros).toBe(SECOND);
+      const again = judge(found.trials, token + 1, seconds);
+      expect(again.refusedMicros).toBe(0);
+      ({ trials } = again);
+    }
+    expect(refusals).toEqual([30, 120, 480, 1_920, 3_600, 3_600]);
+  });
+
+  test('is not prolonged by a clock that was an hour ahead', () => {
+    expect(judge(judge([['r', 1]], 2, 3_600).trials, 3, 0).refusedMicros).toBe(0);
+  });
+
+  test('begins with any trial of the actor, and is forgotten when its call never comes again', () => {
+    const { trials } = judge([['r', 1]], 2, 0, 'other');
+    expect(judge(trials, 2, 30).refusedMicros).toBe(0);
+    expect(judge(trials, 2, 7_200, 'other').trials).toEqual([['other', 2]]);
+  });
+});

@@ -1,18 +1,23 @@
 /**
  * A call whose code blocks its node for longer than a lease, or makes it crash, would be started again on one node after the other. So a
  * call that a lost node may have been serving is on trial where it is started again: the lease of its actor names it, and no other call is
- * on trial on this node. If this node is lost as well before the trial ends, the name stays, and no node starts the call again.
+ * on trial on this node. If this node is lost as well before the trial ends, the name stays, and the call is suspected.
  *
  * A trial ends with the call, or when the node has shown life beside it for a while. So only a call that takes its node down at once is
  * refused, and not a long one whose nodes failed for other reasons.
+ *
+ * That is no proof: a busy node that is killed has some innocent call on trial too. So a suspected call is refused only for the length of a
+ * lease, and then gets another trial. Each further loss makes the refusal longer. This time counts on wall clocks, because the actor may move
+ * meanwhile. A wrong clock changes only how long the call is refused.
  */
 import type { Micros } from '../core/ports.js';
+import { SECOND } from '../core/time.js';
 import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';
 import { KelpieError } from './errors.js';
 import type { ActorRef, RequestId } from './ids.js';
 import type { LeaseParts } from './lease-judge.js';
-import { type Lease, leaseRecord } from './records.js';
+import { leaseRecord, type NamedTrial } from './records.js';
 import type { Runtime } from './runtime.js';
 import { inTransaction } from './store.js';
 
@@ -26,10 +31,15 @@ const LATE_MICROS: Micros = 1_000_000;
 const TURN_MICROS: Micros = 1_000_000;
 /** Trials that a lease names: those that took their nodes down, newest last. */
 const NAMED_MAX = 8;
+/** Each further lost trial multiplies the time of the refusal by this. */
+const REFUSAL_GROWTH = 4;
+const REFUSAL_MICROS_MAX: Micros = 3_600 * SECOND;
+/** After this time a lost trial is forgotten, so that the calls of its actor need no trials any more. */
+const REMEMBERED_MICROS: Micros = 2 * REFUSAL_MICROS_MAX;
 
 export interface Trial {
-  /** A node was lost in an earlier trial of this call, so it must not start. */
-  readonly refused: boolean;
+  /** A node was lost in an earlier trial of this call, so it must not start for this long. 0 when it may start. */
+  readonly refusedMicros: Micros;
   /** The call has ended. Resolves when its name is gone. */
   end(): Promise<void>;
 }
@@ -40,7 +50,33 @@ export interface TrialLeases {
   renewal(held: HeldClaim): Promise<void> | undefined;
 }
 
-const NO_TRIAL: Trial = { refused: false, end: () => Promise.resolve() };
+const NO_TRIAL: Trial = { refusedMicros: 0, end: () => Promise.resolve() };
+
+/** Decides whether a call may start under this token at this wall time, and what the lease names afterwards. */
+export function judgeTrial(
+  before: readonly NamedTrial[],
+  {
+    request,
+    token,
+    now,
+    leaseMicros,
+  }: { readonly request: RequestId; readonly token: number; readonly now: Micros; readonly leaseMicros: Micros },
+): { readonly trials: readonly NamedTrial[]; readonly refusedMicros: Micros } {
+  // A time in the future comes from a clock that is wrong. It must not prolong a refusal by the error of that clock.
+  const age = ([, , , foundMicros = now]: NamedTrial): Micros => Math.abs(now - foundMicros);
+  const trials = before
+    .map((trial): NamedTrial => (trial[1] === token ? trial : [trial[0], trial[1], trial[2] ?? 0, trial[3] ?? now]))
+    .filter((trial) => age(trial) < REMEMBERED_MICROS);
+  const earlier = trials.find(([name]) => name === request);
+  let lost = earlier?.[2] ?? 0;
+  if (earlier !== undefined && earlier[1] !== token) {
+    const refusedMicros = Math.min(leaseMicros * REFUSAL_GROWTH ** lost, REFUSAL_MICROS_MAX) - age(earlier);
+    if (refusedMicros > 0) return { trials, refusedMicros };
+    lost += 1;
+  }
+  const own: NamedTrial = lost === 0 ? [request, token] : [request, token, lost];
+  return { trials: [...trials.filter(([name]) => name !== request), own].slice(-NAMED_MAX), refusedMicros: 0 };
+}
 
 export class Trials {
   readonly #runtime: Runtime<LeaseParts>;
@@ -56,17 +92,20 @@ export class Trials {
 
   /** Begins the trial of a call that is about to start. Never rejects: without the database there is none. */
   async begin(held: HeldClaim, request: RequestId): Promise<Trial> {
-    const { deadlines, platform } = this.#runtime;
+    const { config, deadlines, emitter, platform } = this.#runtime;
     const { clock } = platform;
     if (!(await this.#turn())) return NO_TRIAL;
-    let refused = false;
-    await this.#change(held, (trials) => {
-      refused = trials.some(([name, token]) => name === request && token !== held.token);
-      return refused ? trials : [...trials, [request, held.token] as const].slice(-NAMED_MAX);
+    let refusedMicros = 0;
+    await this.#change(held, (before) => {
+      const judged = judgeTrial(before, { request, token: held.token, now: clock.wallMicros(), leaseMicros: config.leaseMicros });
+      ({ refusedMicros } = judged);
+      // Repeated refusals write nothing, so they do not conflict with renewals.
+      return refusedMicros > 0 && JSON.stringify(judged.trials) === JSON.stringify(before) ? before : judged.trials;
     });
-    if (refused) {
+    if (refusedMicros > 0) {
+      emitter.emit({ type: 'invoke.suspected', actor: held.actor.key, request, refusedMicros });
       this.#next();
-      return { ...NO_TRIAL, refused };
+      return { ...NO_TRIAL, refusedMicros };
     }
     const endMicros = clock.monotonicMicros() + (buggified(platform, 'trial/long') ? LONG_TRIAL_MICROS : TRIAL_MICROS);
     let ended: Promise<void> | undefined;
@@ -76,7 +115,7 @@ export class Trials {
       return ended;
     };
     const lives = deadlines.at(endMicros, () => void end());
-    return { refused, end };
+    return { refusedMicros, end };
   }
 
   async #end(held: HeldClaim, request: RequestId, endMicros: Micros): Promise<void> {
@@ -121,7 +160,7 @@ export class Trials {
    * Changes the trials that the lease names, also when another claim holds it by now: that says nothing about who may serve. The version of the
    * lease stays, because other nodes judge by it whether the holder lives.
    */
-  async #change(held: HeldClaim, change: (trials: NonNullable<Lease['trials']>) => NonNullable<Lease['trials']>): Promise<void> {
+  async #change(held: HeldClaim, change: (trials: readonly NamedTrial[]) => readonly NamedTrial[]): Promise<void> {
     const { actor, keys } = held;
     // Both write the lease. Trials in a row would make a renewal conflict until the lease is over, and that loss causes further trials.
     await this.#leases.renewal(held);
@@ -140,9 +179,9 @@ export class Trials {
 }
 
 /** Why a call is not started again. The earlier runs may have called other actors, which may have taken effect. */
-export const refusedAfterTrial = (operation: string, { key }: ActorRef): KelpieError =>
+export const refusedAfterTrial = (operation: string, { key }: ActorRef, refusedMicros: Micros): KelpieError =>
   new KelpieError(
     'actor-error',
-    `${operation} of ${key} is not started again: each node that started it was lost at once. Its code may block the node for longer than a lease, or make it crash`,
+    `${operation} of ${key} is not started again for ${Math.ceil(refusedMicros / SECOND)} s: a node was lost just after it started this call. Its code may block the node for longer than a lease, or make it crash. If the node failed for another reason, repeat the call with the same key after that time`,
     { unsure: true },
   );

@@ -36,6 +36,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
     level: 'warn',
     text: `code of ${String(actor)} runs on ${Number(waitedMicros) / 1_000_000} s after its call was stopped; it must end when ctx.signal is aborted`,
   }),
+  'invoke.suspected': ({ actor, request, refusedMicros }) => ({
+    level: 'warn',
+    text: `request ${String(request)} of ${String(actor)} is refused for ${Math.ceil(Number(refusedMicros) / 1_000_000)} s: a node was lost just after it started this call`,
+  }),
   'transport.refused': ({ peer, detail }) => ({
     level: 'warn',
     text: `refused a connection${peer === '' ? '' : ` of ${String(peer)}`}: ${String(detail)}`,

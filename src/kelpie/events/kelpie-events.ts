@@ -33,7 +33,7 @@ import {
 import type { Micros, NodeId } from '../../core/ports.js';
 import { REMINDER_SENTENCES, type ReminderEvent } from './reminder-events.js';
 import { SANDBOX_SENTENCES, type SandboxEvent, type SandboxState } from './sandbox-events.js';
-import { type Sentences, type TraceEvent, WORLD_SENTENCES, type WorldEvent } from '../../core/trace.js';
+import { roughly, type Sentences, type TraceEvent, WORLD_SENTENCES, type WorldEvent } from '../../core/trace.js';
 
 /** An actor as `namespace:id`. */
 type ActorName = string;
@@ -177,6 +177,8 @@ export type InvocationEvent =
   | { readonly type: 'invoke.code-end'; readonly actor: ActorName; readonly token: number }
   /** Code that was stopped has not ended in all this time, so the actor goes on beside it. */
   | { readonly type: 'invoke.overrun'; readonly actor: ActorName; readonly token: number; readonly waitedMicros: Micros }
+  /** A call is not started for this long, because a node was lost just after it started the call. */
+  | { readonly type: 'invoke.suspected'; readonly actor: ActorName; readonly request: string; readonly refusedMicros: Micros }
   /** A read from the database and not from the buffer. `value` is the checksum of the stored value, null when there is none. */
   | { readonly type: 'kv.read'; readonly actor: ActorName; readonly token: number; readonly key: string; readonly value: number | null }
   /** `keys` is the merged result. */
@@ -212,6 +214,8 @@ const INVOCATION_SENTENCES: Sentences<InvocationEvent> = {
   'invoke.code-end': ({ actor }) => `ends the code of a call of ${actor} that was stopped before`,
   'invoke.overrun': ({ actor, waitedMicros }) =>
     `stops waiting for a call of ${actor}, whose code runs on ${waitedMicros / 1_000_000} s after its end`,
+  'invoke.suspected': ({ actor, refusedMicros }) =>
+    `refuses a call of ${actor} for ${roughly(refusedMicros)}: it may have taken a node down`,
   'kv.read': ({ actor, key, value }) => `reads key ${key} of ${actor}${value === null ? ': not there' : ''}`,
   'kv.list': ({ actor, keys }) => `lists ${keys.length} keys of ${actor}`,
   'kv.write': ({ actor, key, value }) => `${value === null ? 'deletes' : 'sets'} key ${key} of ${actor}, in memory`,
