@@ -15,6 +15,7 @@ import { fewActors, manyActors } from './many-actors.js';
 import { memory } from './memory.js';
 import { httpRequests, processStarts } from './node-programs.js';
 import { postgresCosts } from './postgres.js';
+import { realFailover } from './real-failover.js';
 import { kernelAsync, kernelSync, peersTime, pingPong, seams } from './kernel.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
@@ -27,6 +28,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   invocations,
   activation,
   failover,
+  'real-failover': realFailover,
   'few-actors': fewActors,
   'many-actors': manyActors,
   'full-run': fullRun,
@@ -42,7 +44,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   guided,
 };
 
-const ONLY_BY_NAME: ReadonlySet<string> = new Set(['many-actors', 'storms', 'growth', 'memory', 'guided']);
+const ONLY_BY_NAME: ReadonlySet<string> = new Set(['real-failover', 'many-actors', 'storms', 'growth', 'memory', 'guided']);
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in benches));

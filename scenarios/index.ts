@@ -8,6 +8,7 @@ import { backpressure } from './backpressure.js';
 import { checkpointRestore } from './checkpoint-restore.js';
 import { clusterSandboxes } from './cluster-sandboxes.js';
 import { crowdedNode } from './crowded-node.js';
+import { fastFailoverCluster } from './fast-failover-cluster.js';
 import { forwarding } from './forwarding.js';
 import { heartbeatFailover } from './heartbeat-failover.js';
 import { idleDeactivation } from './idle-deactivation.js';
@@ -31,6 +32,7 @@ import { slowCalls } from './slow-calls.js';
 import { snapshotDisks } from './snapshot-disks.js';
 import { splitBrain } from './split-brain.js';
 import { teleport } from './teleport.js';
+import { twoKills } from './two-kills.js';
 import { walRecovery } from './wal-recovery.js';
 import { withoutConflicts } from './without-conflicts.js';
 import { withoutFence } from './without-fence.js';
@@ -49,6 +51,7 @@ export const scenarios: readonly Scenario[] = [
   checkpointRestore,
   clusterSandboxes,
   crowdedNode,
+  fastFailoverCluster,
   forwarding,
   heartbeatFailover,
   idleDeactivation,
@@ -72,6 +75,7 @@ export const scenarios: readonly Scenario[] = [
   snapshotDisks,
   splitBrain,
   teleport,
+  twoKills,
   walRecovery,
   withoutConflicts,
   withoutFence,

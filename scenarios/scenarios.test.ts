@@ -31,6 +31,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'checkpoint-restore': [],
   'cluster-sandboxes': [],
   'crowded-node': ['many actors claimed in one transaction'],
+  'fast-failover-cluster': [],
   forwarding: [
     'call forwarded',
     'repeated request joined to the one under way',
@@ -79,6 +80,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'snapshot-disks': ['suspended sandbox restored from the disk'],
   'split-brain': [],
   teleport: ['actor moved', 'sandbox ended for a teleport'],
+  'two-kills': ['innocent call suspected', 'suspected call served later'],
   'wal-recovery': [],
   'without-conflicts': [],
   'without-fence': [],

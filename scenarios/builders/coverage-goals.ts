@@ -339,3 +339,15 @@ export const outageOf = (micros: number): CoverageGoal =>
       return body.type === 'boot' && killedAt.delete(node) && downMicros > micros;
     };
   });
+
+/** Calls that are suspected of taking their node down. No actor of a scenario does that. */
+export const trialGoals = {
+  'innocent call suspected': seen('invoke.suspected'),
+  'suspected call served later': overEvents(['invoke.suspected', 'invoke.end'], () => {
+    const suspected = new Set<string>();
+    return (body) => {
+      if (body.type === 'invoke.suspected') suspected.add(body.request);
+      return body.type === 'invoke.end' && body.outcome === 'ok' && suspected.has(body.request);
+    };
+  }),
+};

@@ -9,7 +9,7 @@ import { type KelpieScenarioOptions, kelpieScenario } from './kelpie-scenario.js
 import { allInvariantsExcept, type KelpieProgram } from './kelpie-system.js';
 import { notebookActors } from '../workloads/notebook-actors.js';
 import { drawNoteOrRead, NotebookClient, type NotebookOperation } from '../workloads/notebook-client.js';
-import type { Scenario } from '../../src/core/scenario.js';
+import type { Scenario, Stage } from '../../src/core/scenario.js';
 import { drawOperations, pickHot, evenMoments } from '../workloads/draw-operations.js';
 
 type Design<Sizes extends Workload> = KelpieScenarioOptions<Sizes, NotebookOperation, NotebookClient>;
@@ -23,7 +23,7 @@ export interface NotebookScenarioOptions<Sizes extends Workload>
   /** How many notebooks are read back at once; 1 when absent. The nodes must have room for so many. */
   readonly readAtOnce?: number;
   /** What nodes run besides notebooks, and their settings. */
-  program?(platform: Platform, stage: { readonly workload: Sizes; readonly parts: KelpieParts }): Partial<KelpieProgram>;
+  program?(platform: Platform, stage: Stage<KelpieParts> & { readonly workload: Sizes }): Partial<KelpieProgram>;
 }
 
 export function notebookScenario<Sizes extends Workload>(design: NotebookScenarioOptions<Sizes>): Scenario<KelpieParts> {

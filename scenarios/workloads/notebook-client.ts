@@ -4,6 +4,7 @@ import type { ActorRef } from '../../src/kelpie/ids.js';
 import type { Json } from '../../src/kelpie/json.js';
 import { CALL_DEPTH_MAX } from '../../src/kelpie/limits.js';
 import type { Micros, Random } from '../../src/core/ports.js';
+import { SECOND } from '../../src/core/time.js';
 import { hasFormOf, isExactly, mustFail } from './answer-checks.js';
 import { type HistoryEntry, MIGRATION_REFUSALS, combineOutcomes, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
 import type { WorkloadClient } from '../builders/kelpie-scenario.js';
@@ -19,6 +20,8 @@ export type NotebookOperation = BaseOperation &
     | { readonly kind: 'jot'; readonly book: string }
     /** A note that takes this long between a read and the writes. */
     | { readonly kind: 'ponder'; readonly book: string; readonly micros: Micros }
+    /** A slow note under an id of the client's choice, sent again after every failure until it succeeds. */
+    | { readonly kind: 'insist'; readonly book: string; readonly micros: Micros }
     /** One request, sent several times at once. */
     | { readonly kind: 'repeat'; readonly book: string; readonly times: number }
     /** One request, sent again this long after its answer. */
@@ -75,6 +78,20 @@ export class NotebookClient implements WorkloadClient<NotebookOperation> {
         await history.record({ op, kind: 'write', args: { book }, writes: [book], answer: isExactly(null) }, () =>
           client.invoke(bookRef(book), 'ponder', { op, micros } satisfies SlowNote, { deadlineMicros }),
         );
+        return;
+      }
+      case 'insist': {
+        const { book, micros } = operation;
+        await history.record({ op, kind: 'write', args: { book }, writes: [book], answer: isExactly(null) }, async () => {
+          for (;;) {
+            const outcome = await client.invoke(bookRef(book), 'ponder', { op, micros } satisfies SlowNote, {
+              requestId: op,
+              deadlineMicros: LONG_DEADLINE_MICROS,
+            });
+            if (outcome.kind === 'ok') return outcome;
+            await this.#context.platform.clock.sleep(SECOND);
+          }
+        });
         return;
       }
       case 'burst': {
