@@ -4,7 +4,8 @@
  */
 import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FAST_FAILOVER, FAST_FAILOVER_ATTEMPT_MICROS } from '../scenarios/builders/fast-failover.js';
+import { FAST_FAILOVER } from '../scenarios/builders/fast-failover.js';
+import { ATTEMPT_MICROS } from '../scenarios/builders/kelpie-system.js';
 import { NodeCluster } from '../src/fixtures/node-cluster.js';
 import { connectFromHere } from '../src/kelpie/hosting/connect.js';
 import { actorRef } from '../src/kelpie/ids.js';
@@ -21,7 +22,7 @@ const STOPPED_MS_MAX = 30_000;
 
 async function failoverMs(victim: string, signal: NodeJS.Signals): Promise<number> {
   const cluster = await NodeCluster.open(PROGRAM, NODES);
-  const client = await connectFromHere({ nodes: Object.fromEntries(cluster.addresses), attemptMicros: FAST_FAILOVER_ATTEMPT_MICROS });
+  const client = await connectFromHere({ nodes: Object.fromEntries(cluster.addresses), attemptMicros: ATTEMPT_MICROS });
   let resume: NodeJS.Timeout | undefined;
   try {
     const node = (await cluster.start({ kelpie: { ...FAST_FAILOVER, placement: 'round-robin' } })).get(victim);

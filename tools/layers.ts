@@ -65,7 +65,7 @@ export const LAYERS: readonly Layer[] = [
   { path: 'runner/pages/simulator/library.ts', imports: [...FRAMEWORK, RUNNER] },
   { path: 'runner/pages/simulator/kelpie-simulator.ts', imports: EVERYTHING },
   { path: 'tools/', imports: EVERYTHING },
-  { path: 'bench/', imports: EVERYTHING },
+  { path: 'bench/', imports: [...EVERYTHING, 'src/fixtures/'] },
   // They import the package by its name, as a user does.
   { path: 'examples/', imports: [] },
 ];

@@ -12,9 +12,6 @@ export const FAST_FAILOVER = {
   forwardMicros: SECOND,
 } satisfies Partial<KelpieConfig>;
 
-/** For clients. A node that works on a call says so twice a second. */
-export const FAST_FAILOVER_ATTEMPT_MICROS = 2 * SECOND;
-
 const { heartbeatsMissedSuspect, heartbeatsMissedFailed, suspectMicros, storeMicros } = DEFAULT_CONFIG;
 
 /** Every seed has exactly these settings, and the defaults of the others that decide about failover. */

@@ -70,8 +70,8 @@ export interface ClientContext {
   readonly history: History;
 }
 
-/** How long a client waits for one node before it asks another one. */
-const ATTEMPT_MICROS: Micros = 2 * SECOND;
+/** How long a client waits for one node before it asks another one. The manual recommends it for a fast failover. */
+export const ATTEMPT_MICROS: Micros = 2 * SECOND;
 
 /** The history series of the client that reads everything back. The client that sets up has the same name and no series. */
 export const VERIFY_SERIES = 'verify-';

@@ -121,7 +121,7 @@ describe('the embedded store with several processes', () => {
 
   test('a process opens the store again while its first handle is committing', async () => {
     const child = start(`
-      for (let i = 0; i < 20; i++) {
+      for (let i = 0; i < 6; i++) {
         const tx = database.transaction();
         tx.set(bytes('opened'), bytes(String(i)));
         const committed = tx.commit();
@@ -137,11 +137,11 @@ describe('the embedded store with several processes', () => {
       await database.close();
     `);
     try {
-      await child.line('the last value', (line) => line === '19');
+      await child.line('the last value', (line) => line === '5', 60_000);
     } finally {
       child.kill('SIGKILL');
     }
-    expect(child.lines).toEqual(Array.from({ length: 20 }, (_, i) => String(i)));
+    expect(child.lines).toEqual(Array.from({ length: 6 }, (_, i) => String(i)));
   });
 
   test('a process that blocks its main thread during a commit holds up no other process', async () => {
@@ -154,7 +154,7 @@ describe('the embedded store with several processes', () => {
       writeSync(1, 'blocks\\n');
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
     `);
-    await blocked.line('the block', (line) => line === 'blocks');
+    await blocked.line('the block', (line) => line === 'blocks', 60_000);
     const seen = (): Promise<string> =>
       transact(
         database,

@@ -18,7 +18,6 @@ import {
   type Transaction,
   type TransactionOptions,
 } from '../core/ports.js';
-import { RealClock } from './clock.js';
 import { openEmbeddedDatabase } from './embedded-database.js';
 import { openFoundationDatabase } from './fdb-database.js';
 import {
