@@ -106,6 +106,9 @@ import { timeoutsAreEnforced } from './limits/timeouts-are-enforced.js';
 import { transactionAtomicity } from './actor-state/transaction-atomicity.js';
 import { untouchedJournalsAreUsable } from './liveness/untouched-journals-are-usable.js';
 import { waitsAreKept } from './limits/waits-are-kept.js';
+import { waitsEndUnderFaults } from './limits/waits-end-under-faults.js';
+import { countersAreTrue } from './limits/counters-are-true.js';
+import { readsSeeOneVersion } from './safety/reads-see-one-version.js';
 import { workSucceeds } from './liveness/work-succeeds.js';
 
 export const invariants: readonly Invariant[] = [
@@ -215,5 +218,8 @@ export const invariants: readonly Invariant[] = [
   transactionAtomicity,
   untouchedJournalsAreUsable,
   waitsAreKept,
+  waitsEndUnderFaults,
+  countersAreTrue,
+  readsSeeOneVersion,
   workSucceeds,
 ];

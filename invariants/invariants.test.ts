@@ -24,6 +24,7 @@ import { sandboxes } from './fixtures/sandboxes.js';
 import { settings } from './fixtures/settings.js';
 import { singleActivation } from './fixtures/single-activation.js';
 import { success } from './fixtures/success.js';
+import { underFaults } from './fixtures/under-faults.js';
 import { checkpoint, wal } from './fixtures/wal.js';
 import { invariants } from './index.js';
 import type { EventBody } from '../src/kelpie/events/kelpie-events.js';
@@ -52,6 +53,7 @@ const EXAMPLES: Examples = {
   ...settings,
   ...singleActivation,
   ...success,
+  ...underFaults,
   ...wal,
 };
 
@@ -63,9 +65,9 @@ const SHOWN_BY_ONE_EVENT: ReadonlySet<string> = new Set([
   'calls-end-in-time',
   'capacity-bounds',
   'configuration-atomicity',
+  'counters-are-true',
   'counts-match-settings',
   'failover-waits-cheaply',
-  'lease-margins-are-kept',
   'memory-returns',
   'no-lost-wake-up',
   'registry-placement-consistency',

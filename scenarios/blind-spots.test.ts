@@ -7,8 +7,9 @@ import { commitWrites, readFence } from '../src/kelpie/commit.js';
 import { PLACEMENT_STRATEGIES } from '../src/kelpie/config.js';
 import { KelpieError } from '../src/kelpie/errors.js';
 import { CountingAdmission, CountingIntake } from '../src/kelpie/intake.js';
+import { StoreView } from '../src/kelpie/kv.js';
 import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
-import { DatabaseError, databaseErrorCode } from '../src/core/ports.js';
+import { DatabaseError, databaseErrorCode, type ProgramEvent } from '../src/core/ports.js';
 import type { Violation } from '../src/core/run.js';
 import { simulate } from '../src/sim/simulate.js';
 import { scenarios } from './index.js';
@@ -29,26 +30,32 @@ async function firstViolation(scenario: Scenario<KelpieParts>, options: Partial<
 
 const withParts = (id: string, parts: Partial<KelpieParts>) => ({ ...named(id), parts: { ...named(id).parts, ...parts } });
 
-/** Its nodes report another value than they obey. */
-function ignoring(id: string, setting: string, factor: number): Scenario<KelpieParts> {
+/** Its nodes emit changed events. */
+function reporting(id: string, changed: (event: ProgramEvent & Record<string, unknown>) => ProgramEvent): Scenario<KelpieParts> {
   const scenario = named(id);
   return {
     ...scenario,
     serve(platform, stage) {
-      const emit = (event: { type: string; settings?: Record<string, number> }): void => {
-        const value = event.settings?.[setting];
-        platform.tracer.emit(value === undefined ? event : { ...event, settings: { ...event.settings, [setting]: value * factor } });
-      };
+      const emit = (event: ProgramEvent): void => platform.tracer.emit(changed(event));
       return scenario.serve(Object.create(platform, { tracer: { value: { ...platform.tracer, emit } } }), stage);
     },
   };
 }
+
+/** Its nodes report another value than they obey. */
+const ignoring = (id: string, setting: string, factor: number): Scenario<KelpieParts> =>
+  reporting(id, (event) => {
+    const settings = event['settings'] as Record<string, number> | undefined;
+    const value = settings?.[setting];
+    return value === undefined ? event : { ...event, settings: { ...settings, [setting]: value * factor } };
+  });
 
 test.each([
   ['invocationMicros', 1 / 4, 'slow-calls', NONE],
   ['forwardMicros', 1 / 4, 'forwarding', only('crash/kill', 'network/isolate')],
   ['storeMicros', 1 / 4, 'placement', only('database/stuck-commits')],
   ['idleMicros', 1 / 2, 'idle-deactivation', NONE],
+  ['idleMicros', 4, 'idle-deactivation', NONE],
   ['migrationStepMicros', 1 / 2, 'migration', only('network/loss')],
   ['agents.peerMicros', 1 / 2, 'agent-loop', {}],
   ['drainMicros', 4, 'shutdown-restart', {}],
@@ -68,6 +75,46 @@ test.each([
   ['reminderPollMicros', 1 / 8, 'reminders', NONE],
 ])('a node that ignores %s, by a factor of %d, fails %s', async (setting, factor, id, options) => {
   expect((await firstViolation(ignoring(id, setting, factor), options))?.seen).toContain(`it ignores ${setting}`);
+});
+
+test.each([
+  ['forward', 'hops', 'forwarding', {}],
+  ['call.start', 'depth', 'forwarding', NONE],
+  ['invoke.start', 'tries', 'ledger', only('database/conflict')],
+])('a node whose counter in %s stays at 1 (%s) fails %s', async (type, field, id, options) => {
+  const scenario = reporting(id, (event) => (event.type === type ? { ...event, [field]: 1 } : event));
+  expect(await firstViolation(scenario, options)).toMatchObject({ invariant: 'counters-are-true' });
+});
+
+describe('while faults are active, a node fails', () => {
+  const conflicts = only('database/conflict');
+
+  test('if it pauses for 15 s after a conflict', async () => {
+    const commit: KelpieParts['commit'] = async (runtime, ...rest) => {
+      const result = await commitWrites(runtime, ...rest);
+      if (result.kind === 'conflict') await runtime.platform.clock.sleep(15_000_000);
+      return result;
+    };
+    expect(await firstViolation(withParts('ledger', { commit }), conflicts)).toMatchObject({ invariant: 'waits-end-under-faults' });
+  });
+
+  test('if it takes a conflict for an unknown result', async () => {
+    const commit: KelpieParts['commit'] = async (...given) => {
+      const result = await commitWrites(...given);
+      return result.kind === 'conflict'
+        ? { kind: 'unknown', error: new DatabaseError(databaseErrorCode.commitUnknownResult, 'doubted') }
+        : result;
+    };
+    expect(await firstViolation(withParts('ledger', { commit }), conflicts)).toMatchObject({ invariant: 'failures-have-a-cause' });
+  });
+});
+
+test('a node that replaces the transaction of a call at once fails', async () => {
+  const kv: KelpieParts['kv'] = (runtime, held, view, check) => {
+    Object.defineProperty(view, 'isRenewed', { value: true });
+    return correctParts.kv(runtime, held, new StoreView(runtime), check);
+  };
+  expect((await firstViolation(withParts('kv-state-atomicity', { kv }), NONE))?.seen).toContain('it ignores storeMicros');
 });
 
 describe('a node that leaves something behind', () => {

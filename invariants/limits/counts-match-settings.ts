@@ -18,9 +18,20 @@ class CountsMatchSettingsChecker implements Checker {
     switch (body.type) {
       case 'request.accept': {
         const open = this.#openOf(event);
-        if (open.push(body) <= this.#nodes.of(event, 'mailbox')) return undefined;
-        return this.#atMost(event, 'mailbox', open.filter(({ depth }) => depth === body.depth).length, 'open calls');
+        const count = open.push(body);
+        if (count <= Math.min(this.#nodes.of(event, 'mailbox'), this.#nodes.of(event, 'pendingPerActor'))) return undefined;
+        return (
+          this.#atMost(event, 'mailbox', open.filter(({ depth }) => depth === body.depth).length, 'open calls') ??
+          this.#atMost(event, 'pendingPerActor', open.filter(({ actor }) => actor === body.actor).length, `open calls of ${body.actor}`)
+        );
       }
+      case 'forward':
+        return this.#atMost(event, 'hops', body.hops, 'hops in a call');
+      case 'call.start':
+        return (
+          this.#atMost(event, 'callDepth', body.depth, 'calls in a chain') ??
+          this.#atMost(event, 'callsInFlight', body.inFlight, `open calls from ${body.actor}`)
+        );
       case 'request.answer': {
         const open = this.#openOf(event);
         const index = open.findIndex(({ actor, request }) => request === body.request && actor === body.actor);
@@ -74,6 +85,8 @@ export const countsMatchSettings: Invariant<EventBody> = {
     'request.accept',
     'request.answer',
     'request.refuse',
+    'forward',
+    'call.start',
     'heartbeat.suspect',
     'member.join-fail',
     'node.forget',

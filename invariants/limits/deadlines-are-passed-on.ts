@@ -1,13 +1,14 @@
 /**
  * Nodes share no clock, so each message carries the time that is left. A deadline thus moves by the time that the messages of a call
- * travel, and by no more.
+ * travel, and by no more. Before the first fault the network bounds that time; under faults it is measured.
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
-import { type Invariant, violationAt } from '../../src/core/invariant.js';
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 
 /** A sender that does not know the incarnation of the receiver learns it and sends again. */
 const MESSAGES_PER_DELIVERY = 3;
@@ -18,32 +19,84 @@ interface Request {
   timedOut?: TraceEvent;
 }
 
+/** A monotonic clock is off by less than one part in this many, and deadlines and events are rounded. */
+const DRIFT_ONE_IN = 10;
+const GRAIN_MICROS: Micros = 30_000;
+
+const late = (event: TraceEvent, request: string, timedOut: TraceEvent, boundMicros: Micros): ViolationDetails | undefined =>
+  event.at - timedOut.at <= boundMicros
+    ? undefined
+    : violationAt(
+        event,
+        `the work on ${request} ends at most ${boundMicros} us after the deadline of its client`,
+        `${event.node} ${event.body.type === 'invoke.start' ? 'starts' : 'commits'} it ${event.at - timedOut.at} us after the deadline`,
+        undefined,
+        [timedOut.index],
+      );
+
+function withinTravel(boundMicros: Micros): Checker {
+  const requests = new Map<string, Request>();
+  return {
+    observe(event) {
+      const body = bodyOf(event);
+      if (!('request' in body) || typeof body.request !== 'string') return undefined;
+      const request = getOrInsert(requests, body.request, (): Request => ({ calls: 0 }));
+      if (body.type === 'client.invoke') request.calls += 1;
+      if (body.type === 'client.answer' && body.code === 'timeout') request.timedOut = event;
+      const { calls, timedOut } = request;
+      const isWork = body.type === 'invoke.start' || body.type === 'commit.start';
+      return isWork && calls === 1 && timedOut !== undefined ? late(event, body.request, timedOut, boundMicros) : undefined;
+    },
+  };
+}
+
+interface Journey extends Request {
+  readonly begunMicros: Micros;
+  /** When it was first sent to each node. */
+  readonly sent: Map<string, Micros>;
+  /** The longest time that its messages can have taken together. */
+  travelMicros: Micros;
+}
+
+/** A node looks at its clock before it starts a call, so not even a pause excuses a late start. */
+function withinMeasuredTravel(): Checker {
+  const journeys = new Map<string, Journey>();
+  return {
+    observe(event) {
+      const body = bodyOf(event);
+      if (!('request' in body) || typeof body.request !== 'string') return undefined;
+      if (body.type === 'client.invoke')
+        getOrInsert(journeys, body.request, (): Journey => ({ calls: 0, begunMicros: event.at, sent: new Map(), travelMicros: 0 })).calls +=
+          1;
+      const journey = journeys.get(body.request);
+      if (journey === undefined) return undefined;
+      if (body.type === 'client.attempt' || body.type === 'forward') getOrInsert(journey.sent, body.to, () => event.at);
+      if (body.type === 'request.accept') journey.travelMicros += event.at - (journey.sent.get(event.node) ?? journey.begunMicros);
+      if (body.type === 'client.answer' && body.code === 'timeout') journey.timedOut = event;
+      const { calls, timedOut, travelMicros, begunMicros } = journey;
+      if (body.type !== 'invoke.start' || calls !== 1 || timedOut === undefined) return undefined;
+      return late(event, body.request, timedOut, travelMicros + Math.ceil((timedOut.at - begunMicros) / DRIFT_ONE_IN) + GRAIN_MICROS);
+    },
+  };
+}
+
 export const deadlinesArePassedOn: Invariant<EventBody> = {
   id: 'deadlines-are-passed-on',
-  statement: 'Before the first fault, no node starts or commits a call whose client has given up at its deadline.',
+  statement: 'No node starts a call whose client has given up at its deadline. Before the first fault, none commits such a call either.',
   kind: 'always',
-  eventTypes: [...DISTURBANCES, 'client.invoke', 'client.answer', 'invoke.start', 'commit.start'],
-  start: ({ hops = KNOB_MAXIMA.hops } = {}, messageMicros) =>
-    whileUndisturbed(messageMicros, (micros) => {
-      const boundMicros = (hops + 1) * MESSAGES_PER_DELIVERY * micros;
-      const requests = new Map<string, Request>();
-      return {
-        observe(event) {
-          const body = bodyOf(event);
-          if (!('request' in body) || typeof body.request !== 'string') return undefined;
-          const request = getOrInsert(requests, body.request, (): Request => ({ calls: 0 }));
-          if (body.type === 'client.invoke') request.calls += 1;
-          if (body.type === 'client.answer' && body.code === 'timeout') request.timedOut = event;
-          const { calls, timedOut } = request;
-          if (calls !== 1 || timedOut === undefined || event.at - timedOut.at <= boundMicros) return undefined;
-          return violationAt(
-            event,
-            `the work on ${body.request} ends at most ${boundMicros} us after the deadline of its client`,
-            `${event.node} ${body.type === 'invoke.start' ? 'starts' : 'commits'} it ${event.at - timedOut.at} us after the deadline`,
-            undefined,
-            [timedOut.index],
-          );
-        },
-      };
-    }),
+  eventTypes: [
+    ...DISTURBANCES,
+    'client.invoke',
+    'client.attempt',
+    'client.answer',
+    'forward',
+    'request.accept',
+    'invoke.start',
+    'commit.start',
+  ],
+  start({ hops = KNOB_MAXIMA.hops } = {}, messageMicros) {
+    const undisturbed = whileUndisturbed(messageMicros, (micros) => withinTravel((hops + 1) * MESSAGES_PER_DELIVERY * micros));
+    const always = withinMeasuredTravel();
+    return { observe: (event) => undisturbed.observe(event) ?? always.observe(event) };
+  },
 };

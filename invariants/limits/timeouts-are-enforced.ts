@@ -1,14 +1,13 @@
 /**
  * Each setting that says "at most this long" is a time between two events of a node. Lost messages and a slow database are no excuse, since
- * time-outs exist for them. Late timers are, so the check ends with the first fault that may delay a process.
+ * timeouts exist for them. Late timers are, so a wait is not judged if a fault may have delayed its process.
  */
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
+import { DELAY_TYPES, ProcessDelays } from '../bookkeeping/process-delays.js';
 import type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
-
-const DELAYS_PROCESSES = /^(?:schedule\/|clock\/timer|resource\/cpu)/;
 
 interface ActorUse {
   calls: number;
@@ -24,17 +23,12 @@ class TimeoutsAreEnforcedChecker implements Checker {
   readonly #accepted = new Set<string>();
   /** By incarnation and actor. */
   readonly #actors = new Map<string, ActorUse>();
-  #delayed = false;
+  readonly #delays = new ProcessDelays();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
-    if (this.#delayed) return undefined;
     const body = bodyOf(event);
     const nodes = this.#nodes;
     switch (body.type) {
-      case 'fault':
-      case 'pause':
-        this.#delayed = body.type === 'pause' || DELAYS_PROCESSES.test(body.fault);
-        return undefined;
       case 'request.accept':
         this.#accepted.add(`${event.node} ${body.request}`);
         this.#use(event, body.actor).calls += 1;
@@ -64,7 +58,7 @@ class TimeoutsAreEnforcedChecker implements Checker {
         return this.#atMost(event, body.request, 'works on a call', 'invocationMicros');
       case 'forward.fail':
         if (this.#accepted.has(`${body.to} ${body.request}`)) return undefined;
-        // A sender that learns the incarnation of the receiver sends again and waits anew.
+        // A sender that learns the incarnation of the receiver sends again and waits once more.
         return this.#atMost(event, `forward ${body.request}`, 'waits for a silent node', 'forwardMicros', 2);
       case 'claim.read':
         return nodes.begun(event, body.claim) === undefined ? nodes.begin(event, body.claim) : undefined;
@@ -82,6 +76,7 @@ class TimeoutsAreEnforcedChecker implements Checker {
       case 'peer.answer':
         return this.#atMost(event, body.key, 'waits for a service', 'agents.peerMicros');
       default:
+        this.#delays.observe(event);
         return nodes.observe(event);
     }
   }
@@ -98,22 +93,23 @@ class TimeoutsAreEnforcedChecker implements Checker {
     use.isActive = stays;
     if (use.calls > 0) return undefined;
     const own = use.idleMicros === undefined ? {} : { times: 0, plus: use.idleMicros };
-    return this.#nodes.atMost(use.last, event, 'keeps an actor without calls', { setting: 'idleMicros', ...own });
+    return this.#nodes.atMost(this.#delays.punctualSince(use.last), event, 'keeps an actor without calls', {
+      setting: 'idleMicros',
+      ...own,
+    });
   }
 
   #atMost(event: TraceEvent, key: string, what: string, setting: string, times = 1): ViolationDetails | undefined {
-    return this.#nodes.atMost(this.#nodes.begun(event, key), event, what, { setting, times });
+    return this.#nodes.atMost(this.#delays.punctualSince(this.#nodes.begun(event, key)), event, what, { setting, times });
   }
 }
 
 export const timeoutsAreEnforced: Invariant<EventBody> = {
   id: 'timeouts-are-enforced',
-  statement: 'A node obeys its time-outs: for calls, forwards, transactions, moves, services and idle actors.',
+  statement: 'A node obeys its timeouts: for calls, forwards, transactions, moves, services and idle actors.',
   kind: 'always',
   eventTypes: [
-    ...SETTINGS_TYPES,
-    'fault',
-    'pause',
+    ...new Set([...SETTINGS_TYPES, ...DELAY_TYPES]),
     'request.accept',
     'request.answer',
     'activate.start',

@@ -64,8 +64,21 @@ class WaitsAreKeptChecker implements Checker {
           value: term.leaseMicros,
         });
       }
+      case 'choice':
+        return body.site === 'actor/idle-now' ? nodes.begin(event, body.site) : undefined;
+      case 'invoke.start':
+        return nodes.begin(event, `run ${body.actor} ${body.token}`);
+      case 'activate.done':
+        return nodes.begin(event, `active ${body.actor}`);
+      case 'deactivate.start':
+        return body.reason === 'idle' ? this.#judgeIdle(event, body.actor, body.token) : undefined;
       case 'commit.start': {
-        if (body.epoch === undefined) return undefined;
+        const started = body.renewed === true && body.request !== null ? nodes.begun(event, `run ${body.actor} ${body.token}`) : undefined;
+        const early = nodes.atLeast(started, event, 'keeps the transaction in which a call reads', {
+          setting: 'storeMicros',
+          times: 1 / 2,
+        });
+        if (early !== undefined || body.epoch === undefined) return early;
         this.#note(event, `epoch ${body.actor} ${body.epoch}`);
         const before = this.#first.get(`epoch ${body.actor} ${body.epoch - 1}`);
         return nodes.atLeast(before, event, 'keeps the outcomes of requests', { setting: 'outcomeKeptMicros' });
@@ -96,6 +109,16 @@ class WaitsAreKeptChecker implements Checker {
     }
   }
 
+  /** `idle-timeout-respected` takes the time from the runtime's word. This takes it from the settings. */
+  #judgeIdle(event: TraceEvent, actor: string, token: number): ViolationDetails | undefined {
+    const activated = this.#nodes.begun(event, `active ${actor}`);
+    const body = activated === undefined ? undefined : bodyOf(activated);
+    const own = body?.type === 'activate.done' && body.idleMicros !== undefined ? { value: body.idleMicros } : {};
+    const used = this.#nodes.begun(event, `run ${actor} ${token}`) ?? activated;
+    if ((this.#nodes.begun(event, 'actor/idle-now')?.index ?? -1) > (used?.index ?? -1)) return undefined;
+    return this.#nodes.atLeast(used, event, `keeps ${actor} without calls`, { setting: 'idleMicros', ...own });
+  }
+
   #note(event: TraceEvent, key: string): undefined {
     if (!this.#first.has(key)) this.#first.set(key, event);
   }
@@ -120,6 +143,10 @@ export const waitsAreKept: Invariant<EventBody> = {
     'claim.commit',
     'lease.renew',
     'failover.free',
+    'choice',
+    'invoke.start',
+    'activate.done',
+    'deactivate.start',
     'commit.start',
     'agent.delete',
     'agent.forget',

@@ -34,7 +34,6 @@ class FailuresHaveACauseChecker implements Checker {
   readonly #certain = new Map<string, { readonly actor: string; readonly index: number }>();
   /** Actors that have called others, which may have taken effect. */
   readonly #callers = new Set<string>();
-  readonly #commits = new Map<string, number>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
@@ -55,14 +54,6 @@ class FailuresHaveACauseChecker implements Checker {
         const expected = `${event.node} learns that its only attempt at ${call.actor} had no effect`;
         return violationAt(event, expected, `the refusal '${body.code}' leaves that open`, undefined, [call.index]);
       }
-      case 'commit.start':
-        return void this.#commits.set(body.actor, event.index);
-      case 'commit.unknown': {
-        // A transaction may also run out of time during its commit, which has another code.
-        if (body.code !== databaseErrorCode.commitUnknownResult) return undefined;
-        const expected = `${event.node} believes the answer of the database to its commit of ${body.actor}`;
-        return violationAt(event, expected, 'it takes the result for unknown', undefined, [this.#commits.get(body.actor)]);
-      }
       case 'migrate.abort': {
         if (ABORT_CODES[body.step].includes(body.code)) return undefined;
         return violationAt(event, `the migration of ${body.actor} gets past the step ${body.step}`, `it fails with ${body.code}`);
@@ -73,10 +64,31 @@ class FailuresHaveACauseChecker implements Checker {
   }
 }
 
+/** Under any fault, only the database or a buggify point can make the result of a commit unknown. */
+function unknownCommits(): Checker {
+  /** Indices of events: the start of each commit, and the latest cause on each node. */
+  const started = new Map<string, number>();
+  const causes = new Map<string, number>();
+  return {
+    observe(event) {
+      const body = bodyOf(event);
+      if (body.type === 'commit.start') started.set(`${body.actor} ${body.commit}`, event.index);
+      if (body.type === 'choice' && body.site === 'commit/doubt') causes.set(event.node, event.index);
+      if (body.type === 'database' && body['code'] === databaseErrorCode.commitUnknownResult) causes.set(event.node, event.index);
+      // A transaction may also run out of time during its commit, which has another code.
+      if (body.type !== 'commit.unknown' || body.code !== databaseErrorCode.commitUnknownResult) return undefined;
+      const start = started.get(`${body.actor} ${body.commit}`);
+      if ((causes.get(event.node) ?? -1) > (start ?? -1)) return undefined;
+      const expected = `${event.node} believes the answer of the database to its commit of ${body.actor}`;
+      return violationAt(event, expected, 'it takes the result for unknown', undefined, [start]);
+    },
+  };
+}
+
 export const failuresHaveACause: Invariant<EventBody> = {
   id: 'failures-have-a-cause',
   statement:
-    'Before the first fault, commits have a known result, refusals are certain, and migrations fail only for a cause in the cluster.',
+    'A commit has an unknown result only if the database says so. Before the first fault, refusals are certain, and migrations fail only for a cause in the cluster.',
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,
@@ -85,9 +97,13 @@ export const failuresHaveACause: Invariant<EventBody> = {
     'client.answer',
     'forward.fail',
     'call.start',
+    'database',
     'commit.start',
     'commit.unknown',
     'migrate.abort',
   ],
-  start: (_, messageMicros) => whileUndisturbed(messageMicros, () => new FailuresHaveACauseChecker()),
+  start(_, messageMicros) {
+    const [always, undisturbed] = [unknownCommits(), whileUndisturbed(messageMicros, () => new FailuresHaveACauseChecker())];
+    return { observe: (event) => always.observe(event) ?? undisturbed.observe(event) };
+  },
 };

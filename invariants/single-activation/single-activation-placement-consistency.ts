@@ -1,7 +1,7 @@
 /**
  * Placement and lease change together. After a claim was released, failed over or moved, no read finds the actor placed under its token.
  * Reads and removals are compared by database version. A node that cannot activate an actor must release it. It may not renew the lease
- * again, except for a renewal that it had already sent.
+ * again, except for a renewal that it had already sent, and so it cannot lose the lease either.
  */
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
 import { PLACEMENT_TYPES, PlacementTracker, type Removal } from '../bookkeeping/placements.js';
@@ -18,23 +18,41 @@ export const singleActivationPlacementConsistency: Invariant<EventBody> = {
     'The registry and the lease of an actor agree: a claim that was released or taken away has no placement any more, and a node that cannot activate an actor releases it.',
   kind: 'always',
   spec: 'KelpieSingleActivation!PlacementConsistency',
-  eventTypes: [...PLACEMENT_TYPES, 'claim.read', 'activate.start', 'activate.fail', 'lease.renew'],
+  eventTypes: [...PLACEMENT_TYPES, 'claim.read', 'activate.start', 'activate.fail', 'lease.renew', 'lease.lost', 'lease.expire-local'],
   start() {
     const placements = new PlacementTracker();
     /** The latest version at which a read found a placement under each token, and its node. */
     const placed = new Map<string, { version: number; node: string; event: number }>();
     /** Renewals since the activation failed, by incarnation and actor. */
     const renewals = new Map<string, { count: number; readonly failed: number }>();
+    /** The token of the claim that each activation has made, and the failures by token. A later activation does not end a leaked claim. */
+    const claimed = new Map<string, number>();
+    const failed = new Map<string, number>();
     const judgeFailedActivation = (event: TraceEvent): ViolationDetails | undefined => {
       const body = bodyOf(event);
       switch (body.type) {
         case 'activate.start':
+          renewals.delete(localKey(event, body.actor));
+          claimed.delete(localKey(event, body.actor));
+          return undefined;
         case 'claim.commit':
           renewals.delete(localKey(event, body.actor));
+          claimed.set(localKey(event, body.actor), body.token);
+          failed.delete(localKey(event, body.actor, body.token));
           return undefined;
-        case 'activate.fail':
+        case 'activate.fail': {
           renewals.set(localKey(event, body.actor), { count: 0, failed: event.index });
+          const token = claimed.get(localKey(event, body.actor));
+          if (token !== undefined) failed.set(localKey(event, body.actor, token), event.index);
           return undefined;
+        }
+        case 'lease.lost':
+        case 'lease.expire-local': {
+          const failure = failed.get(localKey(event, body.actor, body.token));
+          if (failure === undefined) return undefined;
+          const expected = `${event.node} releases ${body.actor}, because it could not activate it under token ${body.token}`;
+          return violationAt(event, expected, 'it has kept the lease until it lost it', undefined, [failure]);
+        }
         case 'lease.renew': {
           const key = localKey(event, body.actor);
           const before = renewals.get(key);

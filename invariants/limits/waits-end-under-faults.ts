@@ -1,0 +1,131 @@
+/**
+ * `steps-are-prompt` ends with the first fault, and the checks of liveness begin after healing. In between, a pause of a minute before a retry
+ * would break nothing else. But whatever the network and the database do, each of these waits ends with a timer of the process that waits.
+ */
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { type Bound, NodeSettings, SETTINGS_TYPES } from '../bookkeeping/node-settings.js';
+import { DELAY_TYPES, ProcessDelays } from '../bookkeeping/process-delays.js';
+import type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
+
+/** The longest pause of the database's client after a conflict, and of Kelpie's client after an attempt. */
+const BACK_OFF_MICROS: Micros = 1_000_000;
+/** The default of `attemptMicros`. A client that learns the incarnation of the node sends again and waits once more. */
+const SILENCE_MICROS: Micros = 2 * 5_000_000;
+/** The pause before the next request to a service doubles from the first value to the second, which also limits `Retry-After`. */
+const PEER_PAUSE_MICROS = [500_000, 20_000_000] as const;
+/** At its deadline a call may still look for its outcome, begin a trial, commit, and end the trial. */
+const TRANSACTIONS_AFTER_DEADLINE = 4;
+/** The buggify points before a load and a commit. */
+const MOMENT_MICROS: Micros = 20_000;
+const TRANSACTION: Bound = { setting: 'storeMicros', plus: MOMENT_MICROS };
+
+class WaitsEndUnderFaultsChecker implements Checker {
+  readonly #nodes = new NodeSettings();
+  readonly #delays = new ProcessDelays();
+  /** The latest attempt of each client at each request. */
+  readonly #attempts = new Map<string, { readonly event: TraceEvent; readonly to: string }>();
+  /** Requests with the nodes that have accepted them. Such a node says that it works on the call, which extends the wait. */
+  readonly #accepted = new Set<string>();
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    const nodes = this.#nodes;
+    switch (body.type) {
+      case 'client.attempt':
+      case 'client.answer': {
+        const key = `${event.node} ${body.request}`;
+        const before = this.#attempts.get(key);
+        if (body.type === 'client.attempt') this.#attempts.set(key, { event, to: body.to });
+        else this.#attempts.delete(key);
+        if (before === undefined || this.#accepted.has(`${before.to} ${body.request}`)) return undefined;
+        const bound = { setting: 'the longest pause', value: SILENCE_MICROS + BACK_OFF_MICROS };
+        return nodes.atMost(this.#delays.punctualSince(before.event), event, 'waits for a node that has not accepted its call', bound);
+      }
+      case 'request.accept':
+        this.#accepted.add(`${event.node} ${body.request}`);
+        return nodes.begin(event, `call ${body.request}`);
+      case 'request.answer': {
+        const accepted = nodes.begun(event, `call ${body.request}`);
+        const excused = Math.max(nodes.begun(event, `unknown ${body.actor}`)?.at ?? -1, nodes.begun(event, 'late commit')?.at ?? -1);
+        if (accepted === undefined || excused >= accepted.at) return undefined;
+        const plus = TRANSACTIONS_AFTER_DEADLINE * nodes.of(event, 'storeMicros');
+        return this.#atMost(event, `call ${body.request}`, 'leaves a call without a response', { setting: 'invocationMicros', plus });
+      }
+      case 'choice':
+        return body.site === 'commit/late' ? nodes.begin(event, 'late commit') : undefined;
+      case 'claim.commit':
+        return nodes.begin(event, `load ${body.actor} ${body.token}`);
+      case 'activate.load':
+        return this.#atMost(event, `load ${body.actor} ${body.token}`, 'loads an actor', TRANSACTION);
+      case 'commit.start':
+        return nodes.begin(event, `commit ${body.actor} ${body.commit}`);
+      case 'commit.unknown':
+      case 'commit.done':
+      case 'commit.conflict':
+      case 'commit.fenced': {
+        // Its resolution goes on for as long as the lease lasts.
+        if (body.type === 'commit.unknown') nodes.begin(event, `unknown ${body.actor}`);
+        const key = `commit ${body.actor} ${body.commit}`;
+        const isLate = (nodes.begun(event, 'late commit')?.index ?? -1) > (nodes.begun(event, key)?.index ?? -1);
+        const violation = isLate ? undefined : this.#atMost(event, key, 'waits for a commit', TRANSACTION);
+        nodes.forget(event, key);
+        return violation;
+      }
+      case 'rollback':
+        return nodes.begin(event, `conflict ${body.actor} ${body.token}`);
+      case 'invoke.start': {
+        const bound = { setting: 'the longest pause', value: BACK_OFF_MICROS };
+        return body.tries > 1 ? this.#atMost(event, `conflict ${body.actor} ${body.token}`, 'pauses after a conflict', bound) : undefined;
+      }
+      case 'peer.answer':
+        return nodes.begin(event, `peer ${body.key}`);
+      case 'peer.call':
+        return body.attempt > 1 ? this.#judgePeerPause(event, `peer ${body.key}`, body.attempt) : undefined;
+      default:
+        this.#delays.observe(event);
+        return nodes.observe(event);
+    }
+  }
+
+  #judgePeerPause(event: TraceEvent, key: string, attempt: number): ViolationDetails | undefined {
+    const before = this.#nodes.begun(event, key);
+    const answer = before === undefined ? undefined : bodyOf(before);
+    const [min, max] = PEER_PAUSE_MICROS;
+    const mayHaveHeader = answer?.type === 'peer.answer' && answer.outcome.startsWith('status-');
+    const value = mayHaveHeader ? max : Math.min(max, min * 2 ** (attempt - 2));
+    return this.#atMost(event, key, 'pauses before it calls a service again', { setting: 'the longest pause', value });
+  }
+
+  #atMost(event: TraceEvent, key: string, what: string, bound: Bound): ViolationDetails | undefined {
+    return this.#nodes.atMost(this.#delays.punctualSince(this.#nodes.begun(event, key)), event, what, bound);
+  }
+}
+
+export const waitsEndUnderFaults: Invariant<EventBody> = {
+  id: 'waits-end-under-faults',
+  statement:
+    'Even while faults are active, responses, loads, commits and the pauses before retries take no longer than their timers allow.',
+  kind: 'always',
+  eventTypes: [
+    ...new Set([...SETTINGS_TYPES, ...DELAY_TYPES]),
+    'client.attempt',
+    'client.answer',
+    'request.accept',
+    'request.answer',
+    'choice',
+    'claim.commit',
+    'activate.load',
+    'commit.start',
+    'commit.unknown',
+    'commit.done',
+    'commit.conflict',
+    'commit.fenced',
+    'rollback',
+    'invoke.start',
+    'peer.answer',
+    'peer.call',
+  ],
+  start: () => new WaitsEndUnderFaultsChecker(),
+};
