@@ -3,12 +3,14 @@ import { faults } from '../faults/index.js';
 import { invariants } from '../invariants/index.js';
 import { bugs } from './bugs/index.js';
 import { scenarios } from './index.js';
+import { weights } from './builders/weights.js';
 import { mappings } from '../specs/index.js';
 import type { Catalogue } from '../src/core/catalogue.js';
 import { kelpieEvents } from '../src/kelpie/events/descriptions.js';
 
 export const catalogue: Catalogue = {
   scenarios,
+  weights,
   faults,
   invariants,
   bugs,

@@ -14,9 +14,10 @@ import {
 } from '../campaigns/known-bugs/detection.js';
 import { baseOf, hunt } from '../campaigns/known-bugs/hunt.js';
 import type { HuntOptions } from '../campaigns/known-bugs/known-bug.js';
+import { spreadOf } from '../campaigns/storm/plan.js';
 import { find } from '../cases/catalogue.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
-import { WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
+import { RUNS_FLAG, runsAsked, WORKERS_FLAG, once, wholeNumber, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
 import { WatchedPool } from '../runs/watched-pool.js';
@@ -47,6 +48,7 @@ const BUGS_FLAGS = {
     describe: `The most seeds of one storm, each run in every scenario; ${SEEDS_DEFAULT} by default`,
     coerce: once('seeds'),
   },
+  runs: RUNS_FLAG,
   storms: {
     type: 'string',
     describe: `Storms against each bug, with different first seeds; ${STORMS_DEFAULT} by default`,
@@ -105,6 +107,9 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   const narrowed = new Map(
     args.scenario === undefined ? asked.flatMap((bug) => (bug.scenarios === undefined ? [] : [[bug.id, bug.scenarios]])) : [],
   );
+  // The page and the gate count seeds that run in every scenario.
+  const excluded = { seeds: args.seeds, gate: args.gate, out: args.out };
+  const spread = args.runs === undefined ? undefined : spreadOf(runsAsked(args.runs, scenarios.length, excluded), scenarios, catalogue);
   const workers = workersOf(args.workers);
   await exploreFirst(signal, catalogue);
   const pool = new WatchedPool({ workers, signal });
@@ -113,6 +118,7 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
     scenarios,
     storms: args.storms === undefined ? STORMS_DEFAULT : wholeNumber('storms', args.storms, 1, STORMS_MAX),
     seeds,
+    ...(spread === undefined ? {} : { spread: new Map(scenarios.map((id, at) => [id, spread[at] ?? 1])) }),
     from: parseSeed(args.from ?? FROM_DEFAULT),
     ...(args['specs-only'] ? { verdict: 'spec-divergence', catalogueUrl: specsOnly(catalogueUrl) } : { catalogueUrl }),
     pool,

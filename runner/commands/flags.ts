@@ -32,6 +32,24 @@ export const WORKERS_FLAG = {
 export const workersOf = (text: string | undefined): number =>
   text === undefined ? availableParallelism() : wholeNumber('workers', text, 1, WORKERS_MAX);
 
+const RUNS_MAX = 100_000_000;
+
+export const RUNS_FLAG = {
+  type: 'string',
+  describe: "Instead of --seeds: so many runs in all, divided among the scenarios; Kelpie's get more where bugs take longer to find",
+  coerce: once('runs'),
+} as const;
+
+/** The value of `--runs`. Throws UsageError when it is not valid, or one of these other flags is given too. */
+export function runsAsked(text: string, scenarios: number, excluded: Readonly<Record<string, unknown>>): number {
+  const other = Object.keys(excluded).find((flag) => excluded[flag] !== undefined);
+  if (other !== undefined)
+    throw new UsageError(
+      `--runs gives each scenario its own number of seeds, and --${other} needs the same for all; leave one of the two out`,
+    );
+  return wholeNumber('runs', text, scenarios, RUNS_MAX);
+}
+
 export const JSON_FLAG = { type: 'boolean', default: false, describe: 'Print only one JSON document on stdout' } as const;
 
 export const HTML_FLAG = {

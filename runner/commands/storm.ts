@@ -19,6 +19,8 @@ import { parseDuration } from './duration.js';
 import {
   COLOUR_FLAG,
   JSON_FLAG,
+  RUNS_FLAG,
+  runsAsked,
   STORM_VERBOSE_FLAG,
   WORKERS_FLAG,
   once,
@@ -37,7 +39,7 @@ import { batchSize } from '../campaigns/storm/batches.js';
 import { Gathered } from '../campaigns/storm/gathered.js';
 import { GuidedBatches } from '../campaigns/guided/guided-batches.js';
 import { guidedCommandOf, saveGuidedFailures } from '../campaigns/guided/guided-failures.js';
-import { GUIDED_MAX, type Plan, runAt, runCommandOf, runsOf } from '../campaigns/storm/plan.js';
+import { GUIDED_MAX, type Plan, runAt, runCommandOf, runsOf, spreadOf } from '../campaigns/storm/plan.js';
 import { FaultEffectsPool } from '../campaigns/storm/fault-effects-pool.js';
 import { potencies, type FaultEffect, FAULT_EFFECT_SCHEMA } from '../campaigns/storm/fault-effects.js';
 import { progressView } from '../campaigns/storm/progress-view.js';
@@ -77,6 +79,7 @@ const STORM_FLAGS = {
   },
   all: { type: 'boolean', default: false, describe: 'Every scenario, in turns' },
   seeds: { type: 'string', describe: `How many seeds, each in every scenario; ${SEEDS_DEFAULT} by default`, coerce: once('seeds') },
+  runs: RUNS_FLAG,
   from: {
     type: 'string',
     describe: 'The first seed, a number or a git hash; seeds count up from it; 0 by default',
@@ -136,7 +139,7 @@ export const stormCommand: Command<StormArguments> = {
       .options(STORM_FLAGS)
       .example('$0 storm --seeds 200', '200 seeds of each simulation')
       .example('$0 storm --scenario ./bank.sim.ts --out found', 'keep and shrink its failures')
-      .example('$0 storm --all --from-git --budget 10m', 'as CI does for a commit')
+      .example('$0 storm --all --runs 1000 --from-git', 'as CI does for a commit')
       .example('$0 storm --queue redis://redis.lan:6379', 'one storm on several machines'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => storm(args, signal));
@@ -362,12 +365,18 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
     throw new UsageError(
       '--guided learns from all runs so far, and --queue and --shard divide them; give each machine a --from of its own',
     );
+  const ids = [...new Set(scenarios.map(({ id }) => id))];
+  const spread =
+    args.runs === undefined
+      ? undefined
+      : spreadOf(runsAsked(args.runs, ids.length, { seeds: args.seeds, shard: args.shard }), ids, catalogue);
   const plan: Plan = {
-    scenarios: [...new Set(scenarios.map(({ id }) => id))],
+    scenarios: ids,
     profile: args.profile === undefined ? profileOf(scenarios) : oneOf('profile', PROFILES, args.profile),
     bug: args.bug === undefined ? null : find('bug', catalogue.bugs, args.bug).id,
     from: args['from-git'] ? await headCommit() : args.from === undefined ? 0 : parseSeed(args.from),
     seeds: args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX),
+    ...(spread === undefined ? {} : { seeds: Math.max(...spread), spread }),
     shard: args.shard === undefined ? { index: 1, of: 1 } : shardOf(args.shard),
     ...(guided === 0 ? {} : { guided }),
     ...(workers.catalogueUrl === BUILT_IN_URL

@@ -1,6 +1,6 @@
 /**
  * Every known bug replaces existing parts and names an existing spec. Three bugs that show within few seeds are also searched here, in the
- * default scenario. `npm run bugs:gate` searches all bugs of docs/reports/detection.md.
+ * default scenario. `npm run bugs:gate` searches all bugs in the storm of CI.
  */
 import { describe, expect, it } from 'vitest';
 import { faults } from '../../faults/index.js';

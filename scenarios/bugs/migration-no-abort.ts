@@ -8,5 +8,6 @@ export const migrationNoAbort = kelpieBug({
   id: 'migration-no-abort',
   summary: 'A failed migration leaves the actor stopped on both nodes',
   spec: { module: 'KelpieMigration', config: 'NoAbort' },
+  scenarios: ['cluster-sandboxes', 'migration', 'reminders', 'teleport'],
   parts: ({ migrate }) => ({ migrate: (steps) => migrate({ ...steps, abort: () => {} }) }),
 });

@@ -9,6 +9,8 @@ import type { EventDescriptions } from './event-descriptions.js';
 
 export interface Catalogue {
   readonly scenarios: readonly Scenario[];
+  /** How many times the runs of other scenarios each one gets in a storm with `--runs`, by its id; 1 for one that is not listed. */
+  readonly weights?: ReadonlyMap<string, number>;
   readonly faults: readonly Fault[];
   readonly invariants: readonly Invariant[];
   readonly bugs: readonly KnownBug[];

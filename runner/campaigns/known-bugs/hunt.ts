@@ -4,7 +4,7 @@
  */
 import type { Seed } from '../../../src/core/run.js';
 import { seedAfter } from '../../cases/seed.js';
-import { type Plan, runsOf } from '../storm/plan.js';
+import { type Plan, runAt, runsOf } from '../storm/plan.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import { runStorm } from '../storm/storm.js';
 import type { BugStorm, Finding, HuntOptions } from './known-bug.js';
@@ -19,7 +19,8 @@ export const baseOf = (from: Seed, storm: number): Seed => seedAfter(from, storm
 async function stormAgainst(bug: string, storm: number, options: HuntOptions): Promise<BugStorm> {
   const { catalogue, scenarios, seeds, signal } = options;
   const from = baseOf(options.from, storm);
-  const plan: Plan = { scenarios, profile: 'swarm', bug, from, seeds, shard: { index: 1, of: 1 } };
+  const spread = options.spread === undefined ? undefined : scenarios.map((id) => options.spread?.get(id) ?? 1);
+  const plan: Plan = { scenarios, profile: 'swarm', bug, from, seeds, spread, shard: { index: 1, of: 1 } };
   const done = new Set<number>();
   const alsoWithout: SeedResult[] = [];
   const begunMs = performance.now();
@@ -46,7 +47,7 @@ async function stormAgainst(bug: string, storm: number, options: HuntOptions): P
   const ended = (found: Finding | undefined, runs: number): BugStorm => ({
     from,
     found,
-    seeds: Math.ceil(runs / scenarios.length),
+    seeds: new Set(Array.from({ length: runs }, (_, position) => runAt(plan, position).seed)).size,
     runs,
     seconds: (performance.now() - begunMs) / 1_000,
     alsoWithout,
@@ -56,7 +57,7 @@ async function stormAgainst(bug: string, storm: number, options: HuntOptions): P
     if (failure === undefined) return ended(undefined, runsOf(plan));
     const { position, scenario, seed, verdict, invariant } = failure;
     if (options.verdict !== undefined && options.verdict !== verdict) continue;
-    const control = await run({ ...plan, scenarios: [scenario], bug: null, from: seed, seeds: 1 }, new Set());
+    const control = await run({ ...plan, scenarios: [scenario], bug: null, from: seed, seeds: 1, spread: undefined }, new Set());
     if (control === undefined) return ended({ scenario, seed, verdict, invariant }, position + 1);
     alsoWithout.push(failure);
   }

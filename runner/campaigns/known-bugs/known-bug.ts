@@ -15,6 +15,8 @@ export interface HuntOptions {
   readonly storms: number;
   /** The most seeds of one storm. Each is run in every scenario, in turns. */
   readonly seeds: number;
+  /** With `--runs`: the seeds of each scenario, by its id, instead of `seeds`. */
+  readonly spread?: ReadonlyMap<string, number>;
   /** The first seed of the first storm. */
   readonly from: Seed;
   /** Counts only runs with this verdict. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seedAfter } from '../../cases/seed.js';
-import { type Plan, runAt, runsOf } from './plan.js';
+import { type Plan, runAt, runsOf, spreadOf } from './plan.js';
 import { signatureOf } from '../../runs/signature.js';
 
 const plan: Plan = { scenarios: ['a', 'b'], profile: 'swarm', bug: null, from: 10, seeds: 7, shard: { index: 1, of: 1 } };
@@ -13,6 +13,18 @@ test('scenarios take turns, seeds count up', () => {
     { scenario: 'a', seed: 11 },
     { scenario: 'b', seed: 11 },
   ]);
+});
+
+test('runs are divided by weight, and every scenario gets one', () => {
+  const weights = new Map([['b', 8]]);
+  expect(spreadOf(103, ['a', 'b', 'c'], { weights })).toEqual([11, 81, 11]);
+  expect(spreadOf(3, ['a', 'b', 'c'], { weights })).toEqual([1, 1, 1]);
+  expect(spreadOf(10, ['a', 'b', 'c'], {})).toEqual([3, 4, 3]);
+});
+
+test('a scenario drops out of the turns after its last seed', () => {
+  const runs = all({ ...plan, scenarios: ['a', 'b', 'c', 'd'], seeds: 4, spread: [2, 4, 1, 2] });
+  expect(runs.map(({ scenario, seed }) => `${scenario}${seed}`).join(' ')).toBe('a10 b10 c10 d10 a11 b11 d11 b12 b13');
 });
 
 test('shards together have every run once', () => {

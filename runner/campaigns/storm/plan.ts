@@ -15,6 +15,8 @@ export interface Plan {
   readonly from: Seed;
   /** Seeds of all shards together. Each seed is run in every scenario. */
   readonly seeds: number;
+  /** With `--runs`: the seeds of each scenario, in their order. `seeds` is the largest of them. Such a storm has one shard. */
+  readonly spread?: readonly number[] | undefined;
   /** `index` counts from 1. */
   readonly shard: { readonly index: number; readonly of: number };
   /** Values of `--scenario`, if the scenarios are a user's own. */
@@ -35,6 +37,7 @@ export const PLAN_SCHEMA = z.strictObject({
   bug: z.string().nullable(),
   from: SEED_SCHEMA,
   seeds: z.int().min(1),
+  spread: z.array(z.int().min(1)).optional(),
   shard: z.strictObject({ index: z.int().min(1), of: z.int().min(1) }),
   modules: z.array(z.string()).optional(),
   ownFaults: z.boolean().optional(),
@@ -53,14 +56,44 @@ export function settingThatDiffers(
   return undefined;
 }
 
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
+
+/** Divides at least as many runs as there are scenarios: each gets one, and the others go by the weights of the catalogue. */
+export function spreadOf(runs: number, scenarios: readonly string[], { weights }: Pick<Catalogue, 'weights'>): readonly number[] {
+  const own = scenarios.map((id) => weights?.get(id) ?? 1);
+  const upTo = (count: number): number => Math.round(((runs - own.length) * sum(own.slice(0, count))) / sum(own));
+  return own.map((_, at) => 1 + upTo(at + 1) - upTo(at));
+}
+
+/** Scenarios take turns, and each drops out after its last seed. */
+function spreadRunAt(
+  { scenarios, from }: Plan,
+  spread: readonly number[],
+  position: number,
+): { readonly scenario: string; readonly seed: Seed } {
+  let left = position;
+  let begin = 0;
+  for (const end of [...new Set(spread)].sort((a, b) => a - b)) {
+    const taking = scenarios.filter((_, at) => (spread[at] ?? 0) >= end);
+    const scenario = taking[left % taking.length];
+    const nth = begin + Math.floor(left / taking.length);
+    if (nth < end && scenario !== undefined) return { scenario, seed: seedAfter(from, nth) };
+    left -= (end - begin) * taking.length;
+    begin = end;
+  }
+  throw new RangeError(`a storm of ${sum(spread)} runs has no position ${position}`);
+}
+
 /** Number of runs of this shard. */
-export function runsOf({ scenarios, seeds, shard }: Plan): number {
+export function runsOf({ scenarios, seeds, spread, shard }: Plan): number {
+  if (spread !== undefined) return sum(spread);
   return scenarios.length * Math.ceil((seeds - (shard.index - 1)) / shard.of);
 }
 
 /** The run at a position of this shard. Scenarios take turns, so that a storm that ends early has run all of them. */
 export function runAt(plan: Plan, position: number): { readonly scenario: string; readonly seed: Seed } {
-  const { scenarios, from, shard } = plan;
+  const { scenarios, from, spread, shard } = plan;
+  if (spread !== undefined) return spreadRunAt(plan, spread, position);
   const scenario = scenarios[position % scenarios.length] as string; // a remainder of the length is an index
   const nth = Math.floor(position / scenarios.length);
   return { scenario, seed: seedAfter(from, nth * shard.of + shard.index - 1) };

@@ -329,3 +329,11 @@ describe('the command', () => {
     expect(kelpie('storm', '--from-git')).toMatchObject({ code: 2, stderr: expect.stringContaining('git finds no commit here') as string });
   });
 });
+
+test('--runs spreads a storm by weight, and `report` reads it', { timeout: 120_000 }, () => {
+  const asked = ['storm', '--scenario', 'checkpoint-restore', '--scenario', 'phantom-list', '--runs', '11', '--workers', '1'];
+  const seedsIn = ({ stdout }: { stdout: string }) => (JSON.parse(stdout) as StormReport).scenarios.map(({ seeds }) => seeds);
+  expect(seedsIn(kelpie(...asked, '--out', 'spread', '--json'))).toEqual([9, 2]);
+  expect(seedsIn(kelpie('report', 'spread', '--json'))).toEqual([9, 2]);
+  expect(kelpie(...asked, '--shard', '1/2')).toMatchObject({ code: 2, stderr: expect.stringContaining('--shard needs the same for all') });
+});
