@@ -70,6 +70,7 @@ function transactionText(invocation: Invocation): string {
 const anomalyDocument = (anomaly: Anomaly, invocationOf: CheckedTransactions['invocationOf']): object => ({
   name: anomaly.name,
   needsRealtime: anomaly.needsRealtime,
+  ...(anomaly.needsSession === true ? { needsSession: true } : {}),
   transactions: anomaly.transactions.map((index) => {
     const invocation = invocationOf(index);
     const { file, line, process } = invocation.call;

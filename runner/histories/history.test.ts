@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseEdn, parseJsonValues } from './edn.js';
 import { readHistory } from './history-file.js';
 import type { HistoryValue } from '../../src/checkers/histories/history.js';
+import type { Invocation } from '../../src/checkers/histories/history.js';
 import { checkTransactionHistory } from '../../src/checkers/histories/transaction-history.js';
 import { areTransactions, checkHistory, type HistoryModelName } from '../../src/checkers/histories/history-models.js';
 
@@ -367,6 +368,17 @@ describe('transactions as Elle writes them', () => {
     const { result } = checkTransactionHistory('h', invocations, { consistency: 'strict-serializable', stepsMax: 10_000, initial: null });
     return result.anomalies.map(({ name }) => name);
   };
+
+  it('are a session for each process, even without invocations', () => {
+    const check = (invocations: readonly Invocation[]) =>
+      checkTransactionHistory('h', invocations, { consistency: 'strong-session-serializable', stepsMax: 10_000, initial: null });
+    const staleRead = (reader: number) =>
+      read('{:type :ok, :process 0, :value [[:append :a 1]]}', `{:type :ok, :process ${reader}, :value [[:r :a nil]]}`).invocations;
+    expect(check(staleRead(1)).result.verdict).toBe('yes');
+    expect(check(staleRead(0)).evidence?.reasons).toContain('T2 comes before T1: the same client ran T2 first.');
+    const overlapping = staleRead(0).map((one) => ({ ...one, call: { ...one.call, line: 9 } }));
+    expect(() => check(overlapping)).toThrow('client 0 runs two transactions at once');
+  });
 
   it('need no f', () => {
     const skew = ['invoke', 'ok'].flatMap((type) => [

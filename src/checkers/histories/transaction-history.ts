@@ -4,7 +4,7 @@ import { UsageError } from '../../core/usage-error.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
 import { checkTransactions, type TransactionsBounds, type TransactionsResult } from '../transactions/check-transactions.js';
 import { RepeatedWriteError } from '../transactions/dependencies.js';
-import type { Anomaly, Dependency, MicroOperation, Transaction } from '../transactions/transaction.js';
+import { type Anomaly, type Dependency, hasSessions, type MicroOperation, type Transaction } from '../transactions/transaction.js';
 import { type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
 
 export interface CheckedTransactions {
@@ -45,12 +45,14 @@ export function checkTransactionHistory(file: string, invocations: readonly Invo
       writing.line,
       'this transaction writes a register, and the history also appends to lists; use one of the two',
     );
+  if (hasSessions(bounds.consistency)) refuseOverlaps(file, invocations);
   const transactions = invocations.map(({ call, answer, callAt, answerAt }): Transaction => {
     const outcome = answer?.type === 'ok' ? 'ok' : answer?.type === 'fail' ? 'fail' : 'info';
     const operations = microsOf(file, outcome === 'ok' && answer !== undefined && answer.value !== null ? answer : call);
     return {
       operations: isList ? operations.map((one) => (one.kind === 'read' ? { ...one, value: one.value ?? [] } : one)) : operations,
       outcome,
+      process: call.process,
       call: callAt,
       end: outcome === 'ok' ? answerAt : undefined,
     };
@@ -73,6 +75,21 @@ export function checkTransactionHistory(file: string, invocations: readonly Invo
       call.line,
       `${error.message}; a read does not show then which transaction it saw, so write each value only once for each key`,
     );
+  }
+}
+
+/** A session has no order if its client begins a transaction before it gets the response to a committed one. */
+function refuseOverlaps(file: string, invocations: readonly Invocation[]): void {
+  const returned = new Map<string, number>();
+  for (const { call, answer, callAt, answerAt = callAt } of invocations) {
+    if (callAt < (returned.get(call.process) ?? callAt))
+      throw misread(
+        call.file ?? file,
+        call.line,
+        `client ${call.process} runs two transactions at once, so its session has no order; give each concurrent caller its own name`,
+      );
+    // In a history without invocations, an entry is both the call and the response.
+    if (answer?.type === 'ok' && answer.line !== call.line) returned.set(call.process, answerAt);
   }
 }
 
@@ -113,8 +130,8 @@ const MEANINGS: Readonly<Record<Anomaly['name'], string>> = {
 };
 
 /** `G-single in real time: a transaction saw ...`. */
-export const anomalyTitle = ({ name, needsRealtime }: Anomaly): string =>
-  `${name}${needsRealtime ? ' in real time' : ''}: ${MEANINGS[name]}`;
+export const anomalyTitle = ({ name, needsRealtime, needsSession }: Anomaly): string =>
+  `${name}${needsRealtime ? ' in real time' : needsSession === true ? ' in session order' : ''}: ${MEANINGS[name]}`;
 
 /** Why each transaction of a cycle comes before the next, or what shows an anomaly without a cycle. Names them `T1`, `T2` and so on. */
 export function anomalySentences({ name, cycle, transactions, key = '', value = null }: Anomaly): readonly string[] {
@@ -133,6 +150,8 @@ function dependencySentence({ kind, key, value }: Dependency, from: string, to: 
       return `${from} comes before ${to}: ${to} read ${text} in key ${key}, which ${from} wrote.`;
     case 'rw':
       return `${from} comes before ${to}: ${from} read ${text} in key ${key}, and did not see the write of ${to}.`;
+    case 'process':
+      return `${from} comes before ${to}: the same client ran ${from} first.`;
     case 'realtime':
       return `${from} comes before ${to}: ${from} returned before ${to} was called.`;
   }

@@ -4,7 +4,7 @@ import type { Random } from '../../core/ports.js';
 import { randomOf } from '../../sim/random.js';
 import { type Json, sameValue } from '../linearizability/value-text.js';
 import { checkTransactions } from './check-transactions.js';
-import { CONSISTENCY_MODELS, type ConsistencyModel, type MicroOperation, type Transaction } from './transaction.js';
+import { CONSISTENCY_MODELS, type ConsistencyModel, hasSessions, type MicroOperation, type Transaction } from './transaction.js';
 
 type State = ReadonlyMap<string, Json>;
 
@@ -15,8 +15,17 @@ const written = (state: State, { kind, key, value }: MicroOperation): State =>
   kind === 'read' ? state : new Map(state).set(key, kind === 'write' ? value : [...listOf(state.get(key)), value]);
 const keysOf = ({ operations }: Transaction): string[] => operations.filter(({ kind }) => kind !== 'read').map(({ key }) => key);
 
-/** Whether the transaction can commit after those in `done`. `states` has the state before each of them, and the current one. */
-function mayCommit(model: ConsistencyModel, own: Transaction, done: readonly Transaction[], states: readonly State[]): boolean {
+/**
+ * Whether the transaction can commit after those in `done`. `states` has the state before each of them, and the current one. A snapshot must
+ * show the transactions of `session`.
+ */
+function mayCommit(
+  model: string,
+  own: Transaction,
+  done: readonly Transaction[],
+  states: readonly State[],
+  session: readonly Transaction[],
+): boolean {
   const { operations, outcome } = own;
   const view = (from: State, at: number): State => operations.slice(0, at).reduce(written, from);
   const readsFrom = (from: State): boolean => operations.every((one, at) => one.kind !== 'read' || shows(view(from, at), one));
@@ -28,7 +37,7 @@ function mayCommit(model: ConsistencyModel, own: Transaction, done: readonly Tra
   }
   if (model !== 'snapshot-isolation') return readsFrom(current);
   const conflicts = (other: Transaction): boolean => keysOf(other).some((key) => keysOf(own).includes(key));
-  return states.some((snapshot, at) => readsFrom(snapshot) && !done.slice(at).some(conflicts));
+  return states.some((snapshot, at) => readsFrom(snapshot) && !done.slice(at).some((other) => conflicts(other) || session.includes(other)));
 }
 
 /** Read uncommitted only orders the appends: no list has an element twice, and the longest read of each follows the order of commits. */
@@ -54,7 +63,10 @@ function ordersAppends(all: readonly Transaction[], done: readonly Transaction[]
 }
 
 /** Tries every order of commits. Transactions with an unknown result may be left out. */
-function isValid(model: ConsistencyModel, all: readonly Transaction[]): boolean {
+function isValid(consistency: ConsistencyModel, all: readonly Transaction[]): boolean {
+  const model = consistency.replace('strong-session-', '');
+  const sessionBefore = (own: Transaction): readonly Transaction[] =>
+    all.slice(0, all.indexOf(own)).filter(({ process, outcome }) => model !== consistency && process === own.process && outcome === 'ok');
   const isWeakest = model === 'read-uncommitted';
   const extend = (done: readonly Transaction[], states: readonly State[]): boolean => {
     const left = all.filter((one) => one.outcome !== 'fail' && !done.includes(one));
@@ -62,7 +74,8 @@ function isValid(model: ConsistencyModel, all: readonly Transaction[]): boolean 
     return left.some(
       (next) =>
         (model !== 'strict-serializable' || left.every(({ end }) => end === undefined || end >= next.call)) &&
-        (isWeakest || mayCommit(model, next, done, states)) &&
+        sessionBefore(next).every((one) => done.includes(one)) &&
+        (isWeakest || mayCommit(model, next, done, states, sessionBefore(next))) &&
         extend([...done, next], [...states, next.operations.reduce(written, states.at(-1) ?? new Map<string, Json>())]),
     );
   };
@@ -144,26 +157,30 @@ describe.each([
       const keyOf = (): string => `k${random.int(keys)}`;
       const commits = random.chance(1, 2) ? 'all' : 'without conflicts';
       const honest = historyOf(random, { isList, count: random.between(1, 6), keyOf, lag: 3, commits, spread: 25 });
-      const history = random.chance(1, 2) ? honest : falsified(random, honest, isList);
+      const recorded = random.chance(1, 2) ? honest : falsified(random, honest, isList);
+      const history = hasSessions(consistency) ? recorded.map((own) => ({ ...own, process: `p${random.int(2)}` })) : recorded;
       const { verdict } = checkTransactions(history, { consistency, stepsMax: 1_000_000, initial: null });
       expect(verdict, JSON.stringify(history)).toBe(isValid(consistency, history) ? 'yes' : 'no');
       seen[verdict]++;
     }
     expect(seen.yes).toBeGreaterThan(200);
     // Registers have no anomaly that read uncommitted forbids.
-    expect(seen.no > 50).toBe(isList || consistency !== 'read-uncommitted');
+    expect(seen.no > 50).toBe(isList || !consistency.endsWith('read-uncommitted'));
   });
 
   it.each([
     ['strict-serializable', 0, 'all'],
     ['serializable', 0, 'all'],
+    ['strong-session-serializable', 0, 'all'],
     ['serializable', 30, 'read-only'],
     ['snapshot-isolation', 10, 'without conflicts'],
   ] as const)('5,000 valid transactions of about 10 clients are %s, with snapshots up to %i commits old', (consistency, lag, commits) => {
     const random = randomOf(2).fork(name);
     // Tests of lists move on to new keys, so that reads stay short.
     const keyOf = (index: number): string => `k${random.int(10) + (isList ? Math.floor(index / 20) : 0)}`;
-    const history = historyOf(random, { isList, count: 5_000, keyOf, lag, commits, spread: 100 });
+    const recorded = historyOf(random, { isList, count: 5_000, keyOf, lag, commits, spread: 100 });
+    // Transactions that are this far apart do not overlap.
+    const history = recorded.map((own, index) => ({ ...own, process: `p${index % 40}` }));
     expect(checkTransactions(history, { consistency, stepsMax: 5_000_000, initial: null }).verdict).toBe('yes');
   });
 });

@@ -130,3 +130,27 @@ describe('where the reads leave the order of writes open', () => {
     expect(checkTransactions(skew, { ...BOUNDS, stepsMax: 1, consistency: 'serializable' }).verdict).toBe('unknown');
   });
 });
+
+describe('sessions', () => {
+  const by = (processes: string, transactions: readonly Transaction[]): Transaction[] =>
+    transactions.map((one, at) => ({ ...one, process: processes.charAt(at) }));
+  const verdictOf = (consistency: ConsistencyModel, history: readonly Transaction[]) =>
+    checkTransactions(history, { ...BOUNDS, consistency });
+
+  it.each<readonly [ConsistencyModel, AnomalyName, readonly Transaction[]]>([
+    ['strong-session-read-uncommitted', 'G0', concurrent([append('x', 1)], [append('x', 2)], [read('x', [2, 1])])],
+    ['strong-session-read-committed', 'G1c', concurrent([read('x', [1])], [append('x', 1)])],
+    ['strong-session-snapshot-isolation', 'G-single', concurrent([write('x', 1)], [read('x', null)])],
+    ['strong-session-serializable', 'G2', concurrent([append('x', 1)], [read('y', [])], [read('x', []), append('y', 1)])],
+  ])('%s forbids %s within a session, and allows it between clients', (consistency, name, transactions) => {
+    expect(verdictOf(consistency, by('aab', transactions))).toMatchObject({ verdict: 'no', anomalies: [{ name, needsSession: true }] });
+    expect(verdictOf(consistency, by('abc', transactions)).verdict).toBe('yes');
+    expect(weakest(by('aab', transactions))).toEqual([consistency, name]);
+  });
+
+  it('a client need not see its transaction whose result is unknown', () => {
+    const unknown: Transaction = { ...failed(append('x', 1)), outcome: 'info' };
+    const history = by('aab', [unknown, later(read('x', [])), later(read('x', [1]))]);
+    expect(verdictOf('strong-session-serializable', history).verdict).toBe('yes');
+  });
+});

@@ -1,9 +1,17 @@
 /** Looks for every anomaly in a history of transactions, from the worst to the mildest. */
 import type { Json } from '../linearizability/value-text.js';
 import { type CycleBudget, type CycleKind, DependencyGraph } from './cycles.js';
-import { dependenciesOf } from './dependencies.js';
+import { dependenciesOf, sessionOrder } from './dependencies.js';
 import { searchOrder } from './order-search.js';
-import { type Anomaly, type AnomalyName, type ConsistencyModel, type Dependency, forbids, type Transaction } from './transaction.js';
+import {
+  type Anomaly,
+  type AnomalyName,
+  type ConsistencyModel,
+  type Dependency,
+  forbids,
+  hasSessions,
+  type Transaction,
+} from './transaction.js';
 
 export interface TransactionsResult {
   readonly verdict: 'yes' | 'no' | 'unknown';
@@ -39,7 +47,7 @@ export function checkTransactions(
 ): TransactionsResult {
   const { after, accesses, anomalies, ...dependencies } = dependenciesOf(transactions, initial);
   const found = [...anomalies];
-  const graph = new DependencyGraph(transactions, after);
+  const graph = new DependencyGraph(transactions, after, hasSessions(consistency) ? sessionOrder(transactions) : []);
   const isStrict = consistency === 'strict-serializable';
   const isForbidden = (name: AnomalyName, needsRealtime = false): boolean => forbids(consistency, { name, needsRealtime });
   const orderBudget: CycleBudget = { left: stepsMax };
@@ -54,19 +62,31 @@ export function checkTransactions(
   const explained = new Set<number>();
   const budget: CycleBudget = { left: stepsMax };
   let isComplete = dependencies.isComplete && order?.verdict !== 'unknown';
-  for (const usesTime of isStrict ? [false, true] : [false]) {
+  // Cycles that need no order besides the data come first.
+  const orders: readonly CycleKind['others'][] = isStrict ? [[], ['realtime']] : hasSessions(consistency) ? [[], ['process']] : [[]];
+  for (const added of orders) {
+    const usesTime = added.includes('realtime');
+    const usesSessions = added.includes('process');
+    if (usesSessions) {
+      // A permitted cycle must not hide a forbidden one among the same transactions.
+      explained.clear();
+      for (const one of found)
+        if (one.cycle.length > 0 && forbids(consistency, one)) for (const index of one.transactions) explained.add(index);
+    }
     for (const { name, ...kind } of KINDS) {
+      if (usesSessions && !isForbidden(name)) continue;
       if (order?.verdict === 'yes' && isForbidden(name, usesTime)) continue;
       // A lost update is a cycle with a read too, which needs no second name.
       if (kind.has === 'rw')
         for (const one of anomalies) if (one.name === 'lost update') for (const index of one.transactions) explained.add(index);
-      const others: CycleKind['others'] = usesTime ? [...kind.others, 'realtime'] : kind.others;
+      const others = [...kind.others, ...added];
       const cycles = graph.cycles({ ...kind, others, usesTime }, explained, budget);
       if (cycles === undefined && isForbidden(name, usesTime)) isComplete = false;
       for (const cycle of cycles ?? []) {
         found.push({
           name: isWriteSkew(cycle) ? 'write skew' : name,
           needsRealtime: usesTime,
+          ...(cycle.some((one) => one.kind === 'process') ? { needsSession: true } : {}),
           transactions: cycle.map(({ from }) => from),
           cycle,
         });

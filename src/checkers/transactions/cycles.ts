@@ -23,9 +23,10 @@ export class DependencyGraph {
   readonly #after: Dependency[][];
   readonly #transactions: number;
 
-  constructor(transactions: readonly Transaction[], after: readonly (readonly Dependency[])[]) {
+  constructor(transactions: readonly Transaction[], after: readonly (readonly Dependency[])[], sessions: readonly Dependency[]) {
     this.#transactions = transactions.length;
     this.#after = after.map((own) => [...own]);
+    for (const dependency of sessions) this.#after[dependency.from]?.push(dependency);
     this.#addMoments(transactions);
   }
 

@@ -34,6 +34,17 @@ export class RepeatedWriteError extends Error {
   }
 }
 
+/** From each committed transaction to the next ones of its client. One with an unknown result may still commit later, so nothing follows it. */
+export function sessionOrder(transactions: readonly Transaction[]): readonly Dependency[] {
+  const last = new Map<string, number>();
+  return transactions.flatMap(({ process, outcome }, to) => {
+    if (process === undefined || outcome === 'fail') return [];
+    const from = last.get(process);
+    if (outcome === 'ok') last.set(process, to);
+    return from === undefined ? [] : [{ from, to, kind: 'process', key: '', value: null, needsRealtime: false } as const];
+  });
+}
+
 interface Write {
   readonly transaction: number;
   /** The write of the same transaction to the key before this one. */

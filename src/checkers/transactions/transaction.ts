@@ -17,6 +17,8 @@ export interface Transaction {
   readonly operations: readonly MicroOperation[];
   /** `info` when the client does not know whether it was committed. */
   readonly outcome: 'ok' | 'info' | 'fail';
+  /** The client. Its transactions are a session, in the order of the history. */
+  readonly process?: string;
   /** Positions on one time line. `end` is undefined without an answer. */
   readonly call: number;
   readonly end: number | undefined;
@@ -24,9 +26,9 @@ export interface Transaction {
 
 /**
  * Why a transaction comes before another one: `ww` writes a value that the other replaces, `wr` writes a value that the other reads, `rw`
- * reads a value that the other replaces, `realtime` returned before the other was called.
+ * reads a value that the other replaces, `realtime` returned before the other was called, `process` did so in the same session.
  */
-export type DependencyKind = 'ww' | 'wr' | 'rw' | 'realtime';
+export type DependencyKind = 'ww' | 'wr' | 'rw' | 'realtime' | 'process';
 
 export interface Dependency {
   /** Indices of transactions. */
@@ -62,6 +64,8 @@ export interface Anomaly {
   readonly name: AnomalyName;
   /** Whether it exists only because of the order in time, which only strict serializability demands. */
   readonly needsRealtime: boolean;
+  /** Present if it exists only because of the order within sessions. */
+  readonly needsSession?: true;
   /** Indices of the transactions, those of a cycle in its order. */
   readonly transactions: readonly number[];
   /** The dependencies of a cycle. */
@@ -71,36 +75,33 @@ export interface Anomaly {
   readonly value?: Json;
 }
 
-const COMMITTED = [
-  'G0',
-  'duplicate elements',
-  'G1a',
-  'G1b',
-  'G1c',
-  'garbage read',
-  'incompatible order',
-  'future read',
-  'reordered appends',
-] as const;
+const UNCOMMITTED = ['G0', 'duplicate elements'] as const;
+const COMMITTED = [...UNCOMMITTED, 'G1a', 'G1b', 'G1c', 'garbage read', 'incompatible order', 'future read', 'reordered appends'] as const;
 const SNAPSHOT = [...COMMITTED, 'internal', 'G-single', 'G-nonadjacent', 'lost update', 'no valid order'] as const;
 const SERIALIZABLE = [...SNAPSHOT, 'G2', 'write skew'] as const;
 
 /**
  * The anomalies that each model forbids, weakest model first. Repeatable read differs from serializability only for predicates, which these
- * transactions do not have.
+ * transactions do not have. A strong-session model also orders the transactions of each client (Daudjee and Salem, 2004 and 2006).
  */
 const FORBIDDEN = {
-  'read-uncommitted': ['G0', 'duplicate elements'],
+  'read-uncommitted': UNCOMMITTED,
   'read-committed': COMMITTED,
   'snapshot-isolation': SNAPSHOT,
   'repeatable-read': SERIALIZABLE,
   serializable: SERIALIZABLE,
+  'strong-session-read-uncommitted': UNCOMMITTED,
+  'strong-session-read-committed': COMMITTED,
+  'strong-session-snapshot-isolation': SNAPSHOT,
+  'strong-session-serializable': SERIALIZABLE,
   'strict-serializable': SERIALIZABLE,
 } as const satisfies Readonly<Record<string, readonly AnomalyName[]>>;
 
 export type ConsistencyModel = keyof typeof FORBIDDEN;
 export const CONSISTENCY_MODELS = Object.keys(FORBIDDEN) as readonly ConsistencyModel[];
 export const CONSISTENCY_DEFAULT: ConsistencyModel = 'strict-serializable';
+
+export const hasSessions = (model: ConsistencyModel): boolean => model.startsWith('strong-session-');
 
 export const forbids = (model: ConsistencyModel, { name, needsRealtime }: Pick<Anomaly, 'name' | 'needsRealtime'>): boolean =>
   (FORBIDDEN[model] as readonly AnomalyName[]).includes(name) && (!needsRealtime || model === 'strict-serializable');
