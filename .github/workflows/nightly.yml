@@ -1,4 +1,4 @@
-# Every night a hundred thousand seeds, over eight machines.
+# Every night a hundred thousand seeds, over eight machines, and every recorded verdict of TLC.
 name: nightly
 on:
   schedule:
@@ -9,6 +9,22 @@ permissions:
   contents: read
 
 jobs:
+  tlc:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - run: npm ci
+      - run: bash .ci/install-tlc "$HOME/.cache"
+      - run: npx vitest run runner/spec-checking
+        env:
+          KELPIE_DST_REQUIRE_TLC: 1
+          KELPIE_DST_ALL_VERDICTS: 1
+
   storm:
     runs-on: ubuntu-latest
     timeout-minutes: 240

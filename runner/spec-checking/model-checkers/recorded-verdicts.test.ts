@@ -1,10 +1,11 @@
-/** Starts TLC once for each model, which takes minutes. */
+/** Starts TLC once for each model, which takes minutes for all. So this checks a sample, and the nightly workflow sets KELPIE_DST_ALL_VERDICTS. */
 import { expect, test } from 'vitest';
+import { tlc } from '../../fixtures/installed-tlc.js';
 import { TLC_VERDICTS, verdictOf } from '../../fixtures/tlc-verdicts.js';
-import { findTlc, tlcChecker } from './tlc.js';
 
-const tlc = await findTlc().then(tlcChecker, () => undefined);
+const ONE_IN = (process.env['KELPIE_DST_ALL_VERDICTS'] ?? '') === '' ? 20 : 1;
+const sample = TLC_VERDICTS.filter((_, at) => at % ONE_IN === 0);
 
-test.skipIf(tlc === undefined).each(TLC_VERDICTS.map((one) => [one.name, one] as const))('%s', async (_, { model, verdict }) => {
+test.skipIf(tlc === undefined).each(sample.map((one) => [one.name, one] as const))('%s', async (_, { model, verdict }) => {
   expect(tlc && (await verdictOf(tlc, model))).toBe(verdict);
 });

@@ -5,14 +5,9 @@ import { cachedGraph, packagedGraphs } from './graph-cache.js';
 import { encodeGraph } from './graph-file.js';
 import type { ModelChecker } from './model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from './spec-catalogue.js';
-import { findTlc, tlcChecker, tlcVersion } from './tlc.js';
+import { tlc } from '../../fixtures/installed-tlc.js';
 
 const specs = readSpecs();
-
-/** TLC, or the reason why it is missing. */
-const tlc = await findTlc()
-  .then(async (place) => ({ checker: tlcChecker(place), name: `TLC ${await tlcVersion(place)}` }))
-  .catch((error: unknown) => ({ checker: undefined, name: `no TLC: ${(error as Error).message}` }));
 
 /** The invariants and bugs that each module must have at least. */
 const REQUIRED: Readonly<Record<string, { readonly invariants: readonly string[]; readonly bugs: readonly string[] }>> = {
@@ -152,7 +147,7 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
     'holds, is finite and small, and takes every action',
     async () => {
       // The graph exists only if every invariant holds and there is no deadlock.
-      const [graph, byTlc] = await Promise.all([embeddedChecker.graph(good.model), tlc.checker?.check(good.model)]);
+      const [graph, byTlc] = await Promise.all([embeddedChecker.graph(good.model), tlc?.check(good.model, { traceless: true })]);
       const packaged = await cachedGraph(good.model, { folder: packagedGraphs(), checker: noExploration });
       expect(encodeGraph(packaged).equals(encodeGraph(graph)), 'specs/graphs/ is old; run npm run graphs').toBe(true);
       expect(graph.size).toBeGreaterThanOrEqual(STATES_MIN);
@@ -170,7 +165,7 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
   test.each(bugs.map((config) => ({ config, name: config.variant, expects: config.parsed.expects })))(
     '$name violates $expects',
     async ({ config, expects }) => {
-      const [embedded, byTlc] = await Promise.all([embeddedChecker.check(config.model), tlc.checker?.check(config.model)]);
+      const [embedded, byTlc] = await Promise.all([embeddedChecker.check(config.model), tlc?.check(config.model)]);
       expect(embedded).toMatchObject({ verdict: 'violated', invariant: expects });
       expect(embedded.trace.slice(1).every(({ action }) => action !== null)).toBe(true);
       if (byTlc === undefined) return;
@@ -180,11 +175,11 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
     TIMEOUT_MS,
   );
 
-  describe.skipIf(tlc.checker === undefined)(tlc.name, () => {
+  describe.skipIf(tlc === undefined)('liveness', () => {
     test.each(liveness.map((config) => ({ config, name: config.variant, properties: config.parsed.properties.join(', ') })))(
       '$name: $properties',
       async ({ config }) => {
-        expect(await tlc.checker?.check(config.model)).toMatchObject({ verdict: 'holds' });
+        expect(await tlc?.check(config.model)).toMatchObject({ verdict: 'holds' });
       },
       TIMEOUT_MS,
     );

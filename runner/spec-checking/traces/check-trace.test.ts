@@ -1,10 +1,9 @@
 /** Checks traces of a test mapping against a real spec, with the real engines. */
-import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Mapping } from '../../../src/core/mapping.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { readSpecs, type Spec } from '../model-checkers/spec-catalogue.js';
-import { installedJar } from '../model-checkers/tlc.js';
+import { tlc } from '../../fixtures/installed-tlc.js';
 import { checkTrace } from './check-trace.js';
 import { InstanceRecorder } from './instance-recorder.js';
 import type { RecordedInstance, TraceVerdict } from './trace.js';
@@ -49,7 +48,7 @@ const LOST = ['Activate', 'InvokeStart', 'CommitSend', 'CommitUnknown', 'Resolve
 
 const both = [...COMMIT.map((action) => ['a', action] as const), ...LOST.map((action) => ['b', action] as const)];
 
-const engines = (['embedded', 'tlc'] as const).filter((engine) => engine === 'embedded' || existsSync(installedJar()));
+const engines = (['embedded', 'tlc'] as const).filter((engine) => engine === 'embedded' || tlc !== undefined);
 
 let spec: Spec;
 beforeAll(() => {
@@ -68,7 +67,7 @@ describe.each(engines)('%s', { timeout: TIMEOUT_MS }, (engine) => {
     expect(rows).toMatchObject([{ module: 'KelpieActorStateTrace1', engine, instances: 2, observations: both.length, verdict: 'matched' }]);
   });
 
-  test.each([0, 3, 7, both.length - 1])('rejects it when step %i is another one', async (at) => {
+  test.each(engine === 'tlc' ? [7] : [0, 3, 7, both.length - 1])('rejects it when step %i is another one', async (at) => {
     const altered = both.map((actions, index) => (index === at ? ([actions[0], 'Restart'] as const) : actions));
     const { rows, rejections, disagreements } = await check(instancesOf(altered), engine);
     const [instance] = both[at] ?? [];

@@ -4,10 +4,9 @@ import { embeddedChecker } from '../embedded.js';
 import type { ModelChecker } from '../model-checker.js';
 import { parenthesize } from './parenthesize.js';
 import { TlaSyntaxError } from './tokens.js';
-import { findTlc, tlcChecker } from '../tlc.js';
+import { tlc } from '../../../fixtures/installed-tlc.js';
 import type { Model } from '../../../../src/core/tla.js';
 
-const tlc = await findTlc().then(tlcChecker, () => undefined);
 const TIMEOUT_MS = 60_000;
 
 /** A guard of an action is a list, with `=>` in its column. A decision is possible after a refusal, if the refusing node has died. */
