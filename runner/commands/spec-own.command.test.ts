@@ -1,11 +1,12 @@
 /** Tests `spec check` of the built command with modules of a user. */
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { jarOf } from '../fixtures/jar.js';
 import { bin } from '../fixtures/built.js';
-import { installedJar } from '../spec-checking/model-checkers/tlc.js';
+import { tlcPlace } from '../fixtures/installed-tlc.js';
 
 const COUNTER = `---- MODULE Counter ----
 EXTENDS Naturals
@@ -33,10 +34,20 @@ Free == held # Names
 ====
 `;
 
+const DOUBLES = '---- MODULE Doubles ----\nEXTENDS Naturals\nDouble(n) == 2 * n\n====\n';
+/** A class file of a Java release that does not exist. */
+const FUTURE_CLASS = Buffer.from('cafebabe0000ffff0000', 'hex');
+
 let folder: string;
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-spec-own-'));
+  mkdirSync(join(folder, 'library'));
   const files = {
+    'library/Doubles.tla': DOUBLES,
+    'doubles.jar': jarOf({ 'Doubles.tla': DOUBLES }),
+    'newer.jar': jarOf({ 'tlc2/overrides/TLCOverrides.class': FUTURE_CLASS, 'Doubles.tla': DOUBLES }),
+    'Uses.tla': "---- MODULE Uses ----\nEXTENDS Doubles\nVARIABLE x\nInit == x = 1\nNext == x' = Double(x) % 7\n====\n",
+    'Uses.cfg': 'INIT Init\nNEXT Next\nALIAS Init\n',
     'Counter.tla': COUNTER,
     'Counter.cfg': 'SPECIFICATION Spec\nINVARIANT Small\n',
     'Whole.cfg': 'SPECIFICATION Spec\n',
@@ -88,6 +99,9 @@ test.each([
   [['None.tla'], /'None\.tla' cannot be read as a TLA\+ module/],
   [['Names.tla'], /'Names\.cfg' cannot be read as a configuration; name it with --config/],
   [['Other.tla'], /'Other\.tla' has the module Counter, and TLC needs equal names/],
+  [['Uses.tla', '--library', 'none'], /--library 'none' cannot be read: ENOENT/],
+  [['Uses.tla', '--library', 'Uses.cfg'], /--library 'Uses\.cfg' cannot be read: it is not a jar/],
+  [['wal', '--library', 'library'], /--library needs a module of your own/],
   [['wal', '--config', 'Whole.cfg'], /--config needs a module of your own/],
   [['Counter.tla', '--config', 'Done.cfg', '--engine', 'embedded'], /Done\.cfg has temporal properties \(Done\), which only TLC can check/],
 ])('%s is wrong usage', (args, message) => {
@@ -106,7 +120,7 @@ test.each([
   expect(check('Counter.tla', ...args)).toMatchObject({ code, stdout: expect.stringMatching(message) });
 });
 
-describe.skipIf(!existsSync(installedJar()))('with TLC', () => {
+describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test('TLC gets what the embedded engine refuses', () => {
     const { code, stdout } = check('Counter.tla', '--config', 'Replaced.cfg');
     expect(code).toBe(1);
@@ -114,12 +128,24 @@ describe.skipIf(!existsSync(installedJar()))('with TLC', () => {
   }, 60_000);
 
   test('modules beside it, a constraint and symmetry are given to TLC, whose jar may have a relative path', () => {
-    copyFileSync(installedJar(), join(folder, 'tlc.jar'));
+    copyFileSync(tlcPlace?.jar ?? '', join(folder, 'tlc.jar'));
     const { code, stdout } = check('Tickets.tla', '--tlc-jar', 'tlc.jar');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Tickets +tlc +violated Free /m);
     expect(stdout).toMatch(/3 Take\n +held = \{a, b\}\n +last = 2\n/);
   }, 60_000);
+
+  test('TLC gets a model with which the embedded engine reaches a bound', () => {
+    expect(check('Counter.tla', '--timeout', '1ms').stdout).toMatch(/^ ✗ Counter +tlc +error .*TLC did not finish/m);
+  });
+
+  test.each(['library', 'doubles.jar', 'newer.jar'])('modules are found in the library %s', (path) => {
+    expect(check('--library', path, 'Uses.tla')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^ ✓ Uses +tlc +holds +3 /m) });
+  });
+
+  test('a missing module is named, with a remedy', () => {
+    expect(check('Uses.tla')).toMatchObject({ code: 2, stdout: expect.stringMatching(/uses the module Doubles.*--library/) });
+  });
 
   test('a violated temporal property is printed with the states that repeat', () => {
     const { code, stdout } = check('Counter.tla', '--config', 'Done.cfg');

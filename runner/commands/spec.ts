@@ -12,6 +12,7 @@ import { InstallError, installTlc, TLC_RELEASE } from '../spec-checking/model-ch
 import { ModelCheckError } from '../spec-checking/model-checkers/model-check-error.js';
 import { DEFAULT_BOUNDS } from '../spec-checking/model-checkers/model-checker.js';
 import { readModel, specOf } from '../spec-checking/model-checkers/model-file.js';
+import { libraryOf } from '../spec-checking/model-checkers/tla-library.js';
 import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { COVERAGE_FLAGS, specCoverageCommand } from './spec-coverage.js';
@@ -34,6 +35,13 @@ const CHECK_FLAGS = {
     type: 'string',
     describe: 'Configuration of a module of your own; by default the .cfg file with its name',
     coerce: once('config'),
+  },
+  library: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    requiresArg: true,
+    describe: 'Directory or jar with modules for TLC, such as CommunityModules-deps.jar; can be repeated; searched before TLA_LIBRARY',
   },
   counterexamples: { type: 'boolean', describe: 'Also print the counterexamples of violations that are expected' },
   json: JSON_FLAG,
@@ -98,7 +106,10 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
   const wish = args.engine === undefined ? undefined : oneOf('engine', ENGINES, args.engine);
   const seconds = args.timeout === undefined ? DEFAULT_BOUNDS.seconds : parseDuration('--timeout', args.timeout) / 1_000_000;
   const { specs, engine, isOwn } = chosen(args, wish);
-  const tlc = args['tlc-jar'] === undefined ? {} : { jar: args['tlc-jar'] };
+  const tlc = {
+    ...(args['tlc-jar'] === undefined ? {} : { jar: args['tlc-jar'] }),
+    library: isOwn ? await libraryOf(args.library ?? []) : [],
+  };
   const options = { tlc, bounds: { ...DEFAULT_BOUNDS, seconds }, signal };
   let isFirst = true;
   const onRow = (row: CheckRow): void => {
@@ -109,6 +120,7 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
     const { counterexample, ok } = row;
     if (isOwn && isRefused(row) && row.engine === 'embedded')
       printText('   The embedded engine does not know all of TLA+; --engine tlc checks the module with TLC.\n');
+    if (isOwn && row.error === 'states-bound') printText('   --engine tlc has no bound on states.\n');
     if (counterexample !== null && (!ok || args.counterexamples === true)) printText(printableLines(errorTraceText(counterexample)));
   };
   const isOpen = isOwn && wish === undefined && engine === 'embedded';
@@ -131,10 +143,10 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
 /** Whether the engine could not read or evaluate the model, and did not just reach a bound. */
 const isRefused = ({ error }: CheckRow): boolean => error !== undefined && !error.endsWith('-bound');
 
-/** TLC gets what the embedded engine refuses, if the machine has it. */
+/** TLC gets what the embedded engine refuses or cannot finish, if the machine has it. */
 async function withEitherEngine(specs: readonly Spec[], options: CheckAllOptions): Promise<readonly CheckRow[]> {
   const rows = await checkSpecs(specs, 'embedded', options);
-  if (!rows.some(isRefused)) return rows;
+  if (rows.every(({ verdict }) => verdict !== 'error')) return rows;
   try {
     return await checkSpecs(specs, 'tlc', options);
   } catch (error) {
@@ -145,12 +157,13 @@ async function withEitherEngine(specs: readonly Spec[], options: CheckAllOptions
 
 /** The specs with these names, or the module in this file. Throws UsageError. */
 function chosen(
-  { names = [], config }: CheckArguments,
+  { names = [], config, library }: CheckArguments,
   wish: EngineChoice | undefined,
 ): { readonly specs: readonly Spec[]; readonly engine: EngineChoice; readonly isOwn: boolean } {
   const [file = '', ...rest] = names;
   if (!names.some((name) => name.endsWith('.tla'))) {
     if (config !== undefined) throw new UsageError('--config needs a module of your own, such as: spec check Lock.tla --config Lock.cfg');
+    if (library !== undefined) throw new UsageError('--library needs a module of your own, such as: spec check Lock.tla --library modules');
     return { specs: specsAsked(names), engine: wish ?? 'embedded', isOwn: false };
   }
   if (rest.length > 0) throw new UsageError(`a module of your own is checked alone; leave out ${rest.join(', ')}`);

@@ -7,7 +7,7 @@ import type { TlaState, Model, ActionCall } from '../../../src/core/tla.js';
 
 /** When a bound is reached, the check rejects with a `ModelCheckError` that names it. */
 export interface Bounds {
-  /** Distinct states. */
+  /** Distinct states that this process holds. TLC keeps its own, so there it bounds only a graph. */
   readonly states: number;
   /** Wall time. */
   readonly seconds: number;

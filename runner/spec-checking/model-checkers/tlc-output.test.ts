@@ -53,7 +53,7 @@ test.each([
   [
     'a missing module',
     'Fatal errors while parsing TLA+ spec in file P\n\nUnknown location\n\nCannot find source file for module TLAPS imported in module Q.\n',
-    ': Q uses the module TLAPS, which TLC does not have; put TLAPS.tla beside it',
+    ': Q uses the module TLAPS, which TLC does not have; put TLAPS.tla beside it, or name a directory or jar that has it with --library',
   ],
   ['an error without a place', 'Parsing file P.tla\nsomething else\n', ': something else'],
 ])('%s has its position', (_, loose, expected) => expect(parseFailure({ messages: [], loose })).toBe(expected));

@@ -38,8 +38,8 @@ export interface TlcOutput {
   readonly loose: string;
 }
 
-const START = /^(.*)@!@!@STARTMSG (\d+):(\d+) @!@!@$/;
-const END = /^@!@!@ENDMSG (\d+) @!@!@$/;
+const START = /^(.*)@!@!@STARTMSG (-?\d+):(\d+) @!@!@$/;
+const END = /^@!@!@ENDMSG (-?\d+) @!@!@$/;
 
 /** Messages may be nested. An inner message comes first, and is an error if its outer message is one. */
 export function parseOutput(output: string): TlcOutput {
@@ -107,7 +107,7 @@ export function parseFailure({ loose }: TlcOutput): string {
   const text = loose.replaceAll(/^(?:Parsing file|Semantic processing of module|Starting|SANY).*$/gm, '').trim();
   const missing = /Cannot find source file for module (\w+)(?: imported in module (\w+))?/.exec(text);
   if (missing !== null)
-    return `: ${missing[2] ?? 'it'} uses the module ${missing[1]}, which TLC does not have; put ${missing[1]}.tla beside it`;
+    return `: ${missing[2] ?? 'it'} uses the module ${missing[1]}, which TLC does not have; put ${missing[1]}.tla beside it, or name a directory or jar that has it with --library`;
   const syntax = /(Encountered [\s\S]*?|Was expecting [\s\S]*?) at line (\d+), column (\d+)( and token [^\n]*)?/.exec(text);
   if (syntax !== null) return `:${syntax[2]}:${syntax[3]}: ${oneLine(`${syntax[1]}${syntax[4] ?? ''}`)}`;
   const lexical = /Lexical error at line (\d+), column (\d+)\.\s*([^\n]*)/.exec(text);

@@ -3,16 +3,12 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { tlcPlace as place } from '../../fixtures/installed-tlc.js';
 import { checksSmallModels, COUNTER, smallModel } from '../../fixtures/small-models.js';
 import { type ModelCheckErrorCode } from './model-check-error.js';
 import { DEFAULT_BOUNDS } from './model-checker.js';
 import { findTlc, installedJar, tlcChecker, type TlcPlace, tlcVersion } from './tlc.js';
 import type { Model } from '../../../src/core/tla.js';
-
-const installed = await findTlc()
-  .then(async (place) => ({ place, version: await tlcVersion(place), why: '' }))
-  .catch((error: unknown) => ({ place: undefined, version: '', why: String(error) }));
-if (installed.place === undefined) console.warn(`the tests with TLC are skipped: ${installed.why}`);
 
 const model = (body: string, config: string): Model => smallModel(body, config, 'M_Bug.cfg');
 
@@ -152,14 +148,15 @@ The second argument of %% is 0
   });
 });
 
-const { place } = installed;
 /** Java starts slowly on a busy machine. */
 const TLC_TIMEOUT_MS = 60_000;
 
-describe.skipIf(place === undefined)(`TLC ${installed.version}`, { timeout: TLC_TIMEOUT_MS }, () => {
+describe.skipIf(place === undefined)('TLC', { timeout: TLC_TIMEOUT_MS }, () => {
   const tlc = tlcChecker(place ?? { jar: '', java: '' });
 
   checksSmallModels(tlc);
+
+  test('has a version', async () => expect(place && (await tlcVersion(place))).toMatch(/^\d+\.\d+/));
 
   test('a deadlock, and a temporal property that fails', async () => {
     const stuck = "Init == x = 0\nStep == x < 1 /\\ x' = 1\nNext ==\n    \\/ Step\n\nLive == <>(x = 1)";
@@ -193,7 +190,9 @@ describe.skipIf(place === undefined)(`TLC ${installed.version}`, { timeout: TLC_
     await expect(tlc.check(model(body, config))).rejects.toMatchObject({ code, message: expect.stringMatching(message) as string });
   });
 
-  test('no verdict: more states than the bound', async () => {
-    await expect(tlc.check(ANY, { bounds: { ...DEFAULT_BOUNDS, states: 5 } })).rejects.toMatchObject({ code: 'states-bound' });
+  test('the bound of states limits a graph, and not a verdict', async () => {
+    const bounds = { ...DEFAULT_BOUNDS, states: 5 };
+    expect(await tlc.check(ANY, { bounds })).toMatchObject({ verdict: 'holds', distinctStates: 6 });
+    await expect(tlc.graph(ANY, { bounds })).rejects.toMatchObject({ code: 'states-bound' });
   });
 });

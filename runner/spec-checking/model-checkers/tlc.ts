@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { mkdtemp, open, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve as absolute } from 'node:path';
+import { delimiter, join, resolve as absolute } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cacheFolder } from '../../files/cache-folder.js';
 import { labelSteps, notAList, refuseIncomplete } from './embedded.js';
@@ -14,6 +14,10 @@ import { type LabelledModel, withModelValues } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
 import { type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type ModelChecker, type TraceStep } from './model-checker.js';
 import { StateGraph } from './state-graph.js';
+import { type LibraryEntry, unpacked } from './tla-library.js';
+import { admit } from './tla/admit.js';
+import { TlaSyntaxError } from './tla/tokens.js';
+import { TlaValueError } from './tla-value.js';
 import { parseConfig } from './tla-config.js';
 import { loopOf, messageOf, oneLine, parseFailure, parseOutput, parseState, TLC_CODE, type TlcOutput, traceOf } from './tlc-output.js';
 import type { TlaState, ActionCall, Model } from '../../../src/core/tla.js';
@@ -27,6 +31,8 @@ export interface TlcPlace {
   readonly jar: string;
   /** The `java` command. */
   readonly java: string;
+  /** Searched in order for modules that are neither standard nor part of the model. */
+  readonly library?: readonly LibraryEntry[];
 }
 
 /** Where to look for the jar: `jar` first, then the environment. */
@@ -34,12 +40,13 @@ export interface TlcWish {
   /** Value of `--tlc-jar`. */
   readonly jar?: string;
   readonly environment?: NodeJS.ProcessEnv;
+  readonly library?: readonly LibraryEntry[];
 }
 
 const INSTALL = "install it with 'kelpie-dst spec install-tlc', or name another file with --tlc-jar or TLA2TOOLS_JAR";
 
 /** Finds the jar and checks that it contains TLC. Rejects with `jar-missing` or `jar-invalid`. */
-export async function findTlc({ jar, environment = process.env }: TlcWish = {}): Promise<TlcPlace> {
+export async function findTlc({ jar, environment = process.env, library = [] }: TlcWish = {}): Promise<TlcPlace> {
   const home = environment['JAVA_HOME'];
   const java = home === undefined || home === '' ? 'java' : join(home, 'bin', 'java');
   const named = jar ?? environment['TLA2TOOLS_JAR'];
@@ -50,7 +57,7 @@ export async function findTlc({ jar, environment = process.env }: TlcWish = {}):
     throw new ModelCheckError('jar-invalid', `${path} is not tla2tools.jar, because it does not contain tlc2/TLC.class; ${INSTALL}`);
   }
   // TLC runs in another folder.
-  return { jar: absolute(path), java };
+  return { jar: absolute(path), java, ...(library.length === 0 ? {} : { library }) };
 }
 
 const ENTRY = 'tlc2/TLC.class';
@@ -87,9 +94,7 @@ export function tlcChecker(place: TlcPlace): ModelChecker {
   return {
     name: 'tlc',
     check: async (model, options = {}) => {
-      // Temporal properties need the original specification, and the embedded engine reads only one module.
-      const isWhole = parseConfig(model.config, model.configName).properties.length === 0 && (model.others ?? []).length === 0;
-      const labelled = isWhole && options.traceless !== true ? await labelSteps(model, options).catch(leaveToTlc) : undefined;
+      const labelled = options.traceless === true ? undefined : await namedSteps(model, options);
       return inFolder((folder) => check(place, folder, model, labelled, options));
     },
     graph: async (model, options = {}) => {
@@ -101,10 +106,22 @@ export function tlcChecker(place: TlcPlace): ModelChecker {
   };
 }
 
-/** TLC may parse a model that the embedded engine cannot, or explain the error better. */
-function leaveToTlc(error: unknown): undefined {
-  const isOfModel = error instanceof ModelCheckError && ['parse', 'config', 'evaluation', 'unsupported'].includes(error.code);
-  if (!isOfModel) throw error;
+/** Names of steps only make a counterexample easier to read, so they may take little time. */
+const NAMING_SECONDS_MAX = 10;
+
+/** The model with arguments in the names of its steps, if the embedded engine is known to read it as TLC does. */
+async function namedSteps(model: Model, options: CheckOptions): Promise<LabelledModel | undefined> {
+  const { bounds = DEFAULT_BOUNDS } = options;
+  // Temporal properties need the original specification, and the embedded engine reads only one module.
+  if (parseConfig(model.config, model.configName).properties.length > 0 || (model.others ?? []).length > 0) return undefined;
+  try {
+    admit(model, 'graph');
+    return await labelSteps(model, { ...options, bounds: { ...bounds, seconds: Math.min(bounds.seconds, NAMING_SECONDS_MAX) } });
+  } catch (error) {
+    // TLC may check the model all the same, or explain the error better.
+    if (error instanceof ModelCheckError || error instanceof TlaSyntaxError || error instanceof TlaValueError) return undefined;
+    throw error;
+  }
 }
 
 async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
@@ -165,6 +182,14 @@ async function graph(place: TlcPlace, folder: string, labelled: LabelledModel, o
     if (broken === undefined) throw errorOf(output, model);
     throw new ModelCheckError('violated', `${model.configName}: ${oneLine(broken.text)} The state graph of ${model.module} is incomplete.`);
   }
+  const { distinctStates } = figures(output);
+  const { states: statesMax } = options.bounds ?? DEFAULT_BOUNDS;
+  if (distinctStates > statesMax) {
+    throw new ModelCheckError(
+      'states-bound',
+      `${model.module} with ${model.configName} has ${distinctStates} states, more than the bound of ${statesMax} for a state graph; use a smaller model`,
+    );
+  }
   const calls = [...actions.values()];
   const actionIds = new Map([...actions.keys()].map((name, id) => [name, id]));
   const numbers = new Map<string, number>();
@@ -207,21 +232,24 @@ const EDGE = /^(-?\d+) -> (-?\d+) \[label="((?:[^"\\]|\\.)*)"/;
 
 const OUTPUT_BYTES_MAX = 50_000_000;
 
+/** It only changes how states are printed, and older releases do not know it. */
+const ALIAS = /^[ \t]*ALIAS\s+\w+/m;
 const DEADLOCK = /^[ \t]*CHECK_DEADLOCK\s+(?:TRUE|FALSE)\b/m;
 
+/** The Java classes of a library were built for another release of TLC or Java. Its modules define most operators in TLA+ too. */
+const UNLINKED =
+  /unable\s+to\s+read\s+it\s+as\s+a\s+Java\s+class|NoClassDefFoundError|NoSuch(?:Method|Field)Error|UnsupportedClassVersionError|IncompatibleClassChangeError/;
+
 /** Runs TLC until it ends or reaches a bound. */
-async function run(
-  place: TlcPlace,
-  folder: string,
-  model: Model,
-  { bounds = DEFAULT_BOUNDS, signal }: CheckOptions,
-  flags: readonly string[],
-): Promise<TlcOutput> {
+async function run(place: TlcPlace, folder: string, model: Model, options: CheckOptions, flags: readonly string[]): Promise<TlcOutput> {
+  const { bounds = DEFAULT_BOUNDS, signal } = options;
   signal?.throwIfAborted();
   for (const { module, source } of [...(model.others ?? []), model]) await writeFile(join(folder, `${module}.tla`), source);
   // The first releases of 2.15 do not know CHECK_DEADLOCK. All releases know the flag.
-  await writeFile(join(folder, `${model.module}.cfg`), model.config.replace(DEADLOCK, ''));
+  await writeFile(join(folder, `${model.module}.cfg`), model.config.replace(DEADLOCK, '').replace(ALIAS, ''));
   const deadlock = parseConfig(model.config, model.configName).checkDeadlock ? [] : ['-deadlock'];
+  const { library = [] } = place;
+  const paths = (isJar: boolean): readonly string[] => library.filter((entry) => entry.isJar === isJar).map(({ path }) => path);
   const child = spawn(
     place.java,
     [
@@ -230,7 +258,8 @@ async function run(
       `-Xmx${bounds.megabytes}m`,
       // TLC unpacks its standard modules there and does not delete them.
       `-Djava.io.tmpdir=${folder}`,
-      ...['-cp', place.jar, 'tlc2.TLC'],
+      ...(paths(false).length === 0 ? [] : [`-DTLA-Library=${paths(false).join(delimiter)}`]),
+      ...['-cp', [place.jar, ...paths(true)].join(delimiter), 'tlc2.TLC'],
       // Without -fp, TLC chooses a random fingerprint function, and results could differ between runs.
       ...['-tool', '-nowarning', '-workers', '1', '-fp', '0', '-metadir', join(folder, 'states'), ...deadlock, ...flags],
       ...['-config', `${model.module}.cfg`, `${model.module}.tla`],
@@ -273,16 +302,12 @@ async function run(
     );
   if (tooMuch)
     throw new ModelCheckError('engine-failed', `TLC printed more than ${OUTPUT_BYTES_MAX} bytes for ${model.configName} and was ended`);
-  if (!output.includes('@!@!@STARTMSG')) throw noTlc(place, errors + output);
-  const parsed = parseOutput(output);
-  const { distinctStates } = figures(parsed);
-  if (distinctStates > bounds.states) {
-    throw new ModelCheckError(
-      'states-bound',
-      `${model.module} with ${model.configName} has ${distinctStates} states, more than the bound of ${bounds.states}; check a smaller model`,
-    );
+  if (paths(true).length > 0 && UNLINKED.test(errors + output)) {
+    await rm(join(folder, 'states'), { recursive: true, force: true });
+    return run({ ...place, library: await unpacked(library, folder) }, folder, model, options, flags);
   }
-  return parsed;
+  if (!output.includes('@!@!@STARTMSG')) throw noTlc(place, errors + output);
+  return parseOutput(output);
 }
 
 function startError({ java }: TlcPlace, error: NodeJS.ErrnoException): ModelCheckError {
