@@ -15,10 +15,17 @@ export const BUILT_IN_SOURCES = /^[\\/](?:dist[\\/])?((?:scenarios|src[\\/]kelpi
 /** Called only where it is needed, since loading it takes longer than most runs of a user's program. */
 export const loadBuiltIn = async (): Promise<Catalogue> => (await import('../../scenarios/kelpie-catalogue.js')).catalogue;
 
-/** The specs and descriptions that a scenario brings itself. One with the former field `runsKelpie` gets the built-in ones. */
-export async function ownPartsOf(scenario: Scenario & FormerScenarioFields): Promise<Required<Pick<Scenario, 'mappings' | 'events'>>> {
-  const { mappings = [], events = {} } = scenario;
-  if (scenario.runsKelpie !== true) return { mappings, events };
-  const builtIn = await loadBuiltIn();
-  return { mappings: builtIn.mappings ?? [], events: { ...builtIn.events, ...events } };
+/**
+ * The specs and descriptions that a scenario brings itself. One with the former field `runsKelpie` gets the built-in ones. Rejects with
+ * UsageError for a spec that cannot be read.
+ * @param file the module that exports it
+ */
+export async function ownPartsOf(
+  scenario: Scenario & FormerScenarioFields,
+  file?: string,
+): Promise<Required<Pick<Scenario, 'mappings' | 'events'>>> {
+  const builtIn = scenario.runsKelpie === true ? await loadBuiltIn() : undefined;
+  const named = scenario.specs === undefined ? [] : (await import('../spec-checking/spec-mapping.js')).namedMappings(scenario, file);
+  const mappings = [...new Set([...(builtIn?.mappings ?? scenario.mappings ?? []), ...named])];
+  return { mappings, events: builtIn === undefined ? (scenario.events ?? {}) : { ...builtIn.events, ...scenario.events } };
 }

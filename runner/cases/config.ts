@@ -5,10 +5,10 @@ import type { Invariant } from '../../src/core/invariant.js';
 import type { KnownBug } from '../../src/core/known-bug.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
 import type { Scenario } from '../../src/core/scenario.js';
-import type { SpecOptions } from '../spec-checking/own-spec.js';
+import type { SpecOptions } from '../../src/core/mapping.js';
 
 /** A spec of the project. Its paths are relative to the config file. */
-export interface ConfigSpec extends SpecOptions<never> {
+export interface ConfigSpec extends SpecOptions {
   /** Ids of the scenarios that it describes; all of the project by default. */
   readonly scenarios?: readonly string[];
 }

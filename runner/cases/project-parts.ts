@@ -5,6 +5,7 @@ import type { Catalogue } from '../../src/core/catalogue.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { isObject } from '../../src/core/values.js';
 import { prepareHere } from '../testing/run-here.js';
 import { loadBuiltIn, ownPartsOf } from './built-in.js';
 import type { Config } from './config.js';
@@ -59,7 +60,9 @@ async function exportsOf(
       if (pathOf.has(one.id)) throw new UsageError(`'${path}' has a second scenario '${one.id}'; give each a name of its own`);
       // Before it is translated: what a simulation offers and its coverage goals are known only then.
       await prepareHere(one);
-      const scenario = Object.assign(currentScenario<Scenario>(one), await ownPartsOf(one));
+      const { mappings, events } = await ownPartsOf(one, resolve(path));
+      const loaded = one.startsHosts === true ? await loadedSpecsIn(exported) : [];
+      const scenario = Object.assign(currentScenario<Scenario>(one), { mappings: [...mappings, ...loaded], events });
       scenarios.push(own === undefined ? scenario : withOwnModules(scenario, own));
       pathOf.set(scenario.id, path);
     }
@@ -67,10 +70,34 @@ async function exportsOf(
   return { scenarios, configs, pathOf };
 }
 
+/** A result of `loadSpec` that a module exports describes the simulations of that module. */
+async function loadedSpecsIn(exported: readonly unknown[]): Promise<readonly Mapping[]> {
+  const candidates = [...new Set(exported)].filter(isObject).filter((value) => 'states' in value && 'run' in value);
+  if (candidates.length === 0) return [];
+  const { loadedMappings } = await import('../spec-checking/spec-mapping.js');
+  return candidates.flatMap((value) => loadedMappings.get(value) ?? []);
+}
+
+/** Coverage is added up by module. Throws UsageError if that would mix two state graphs. */
+function checkModels(scenarios: readonly Scenario[]): void {
+  const first = new Map<string, { readonly id: string; readonly text: string }>();
+  for (const { id, mappings = [] } of scenarios) {
+    for (const { module, model } of mappings) {
+      const own = { id, text: `${model?.source}${model?.config}` };
+      const other = first.get(module) ?? own;
+      first.set(module, other);
+      if (other.text === own.text) continue;
+      throw new UsageError(
+        `'${other.id}' and '${id}' have different specs or configurations with the name ${module}; use the same for both, or give one a module of its own that extends ${module}`,
+      );
+    }
+  }
+}
+
 /** Each spec of the configs, with the ids of its scenarios if it names any. */
 async function specsOf(configs: readonly ConfigAt[]): Promise<readonly (readonly [Mapping, ids: readonly string[] | undefined])[]> {
   if (configs.every(({ specs = [] }) => specs.length === 0)) return [];
-  const { mappingOf } = await import('../spec-checking/own-spec.js');
+  const { mappingOf } = await import('../spec-checking/spec-mapping.js');
   return configs.flatMap(({ specs = [], path }) =>
     specs.map(({ scenarios, module, config, ...options }) => {
       const paths = { module: resolve(dirname(path), module), ...(config === undefined ? {} : { config: resolve(dirname(path), config) }) };
@@ -108,13 +135,14 @@ export async function partsOf({ modules, withBuiltIn }: ProjectModules): Promise
   const builtIn = withBuiltIn ? await loadBuiltIn() : undefined;
   const { mappings = [], events: builtInEvents = {} } = builtIn ?? {};
   const all = [...own, ...(builtIn?.scenarios ?? []).map((scenario) => ({ ...scenario, mappings, events: builtInEvents }))];
+  checkModels(all);
   const catalogue: Catalogue = {
     scenarios: all,
     faults: [...faults, ...configs.flatMap((config) => config.faults ?? [])],
     invariants: [...invariants, ...(builtIn?.invariants ?? [])],
     bugs: [...configs.flatMap((config) => config.bugs ?? []), ...(builtIn?.bugs ?? [])],
-    mappings: [...new Map(all.flatMap((scenario) => scenario.mappings.map((mapping) => [mapping.module, mapping] as const))).values()],
-    specified: new Map(all.map((scenario) => [scenario.id, scenario.mappings.map(({ module }) => module)])),
+    mappings: [...new Set(all.flatMap((scenario) => scenario.mappings))],
+    specified: new Map(all.map((scenario) => [scenario.id, scenario.mappings])),
   };
   return { catalogue, pathOf };
 }

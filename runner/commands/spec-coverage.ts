@@ -2,7 +2,7 @@
 import type { CommandModule, InferredOptionTypes } from 'yargs';
 import { EXIT } from '../../src/core/run.js';
 import { counted } from '../../reports/text.js';
-import { find } from '../cases/catalogue.js';
+import { openProject } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { leastVisited, type VisitedWhere } from '../spec-checking/conformance/unreached.js';
 import { VisitCounts } from '../spec-checking/conformance/visits.js';
@@ -15,12 +15,12 @@ import { cachedGraph } from '../spec-checking/model-checkers/graph-cache.js';
 import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../spec-checking/model-checkers/state-graph.js';
 import { formatState } from '../spec-checking/model-checkers/tla-value.js';
-import { specsAsked } from './spec-names.js';
+import { mappingsOf, projectWithSpecs, specsAsked, specsOfMappings } from './spec-names.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import { printBuiltInNotice } from './built-in-notice.js';
 import type { TlaState } from '../../src/core/tla.js';
-import { BUILT_IN_URL, DEFAULT_SCENARIO, loadBuiltIn } from '../cases/built-in.js';
+import { DEFAULT_SCENARIO } from '../cases/built-in.js';
 import type { Stopped } from '../campaigns/storm/storm-options.js';
 
 const SEEDS_DEFAULT = 200;
@@ -34,7 +34,7 @@ export const COVERAGE_FLAGS = {
     type: 'string',
     array: true,
     requiresArg: true,
-    describe: `Scenario to run; can be repeated; 'list scenarios' shows them; ${DEFAULT_SCENARIO} by default`,
+    describe: `A file that exports simulations, or the id of a scenario; can be repeated; by default those with a spec of your own, or ${DEFAULT_SCENARIO}`,
   },
   seeds: { type: 'string', describe: `Number of seeds, each run in every scenario; ${SEEDS_DEFAULT} by default`, coerce: once('seeds') },
   from: { type: 'string', describe: 'First seed; 0 by default', coerce: once('from') },
@@ -75,17 +75,21 @@ interface ModuleCoverage {
 }
 
 async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<number> {
-  const specs = specsAsked(args.names);
-  if (args.scenario === undefined) printBuiltInNotice(`Using the built-in scenario ${DEFAULT_SCENARIO}, not your code.`, args.json);
-  const catalogue = await loadBuiltIn();
-  const asked = (args.scenario ?? [DEFAULT_SCENARIO]).map((id) => find('scenario', catalogue.scenarios, id).id);
+  const own = args.scenario === undefined ? await projectWithSpecs(args.names ?? []) : await openProject(args.scenario);
+  const project = own ?? (await openProject([DEFAULT_SCENARIO]));
+  const { catalogue } = project;
+  const scenarios = [...new Set(project.scenarios.map(({ id }) => id))];
+  const mappings = scenarios.flatMap((id) => mappingsOf(catalogue, id));
+  const specs = specsAsked(args.names, specsOfMappings(mappings, scenarios));
+  if (own === undefined) printBuiltInNotice(`Using the built-in scenario ${DEFAULT_SCENARIO}, not your code.`, args.json);
   const plan: Plan = {
-    scenarios: [...new Set(asked)],
+    scenarios,
     profile: 'swarm',
     bug: null,
     from: args.from === undefined ? 0 : parseSeed(args.from),
     seeds: args.seeds === undefined ? SEEDS_DEFAULT : wholeNumber('seeds', args.seeds, 1, SEEDS_MAX),
     shard: { index: 1, of: 1 },
+    ...(scenarios.some((id) => project.moduleOf(id) !== undefined) ? { ownFaults: true } : {}),
   };
   const workers = workersOf(args.workers);
   await exploreFirst(signal, catalogue);
@@ -94,7 +98,7 @@ async function coverage(args: CoverageArguments, signal: AbortSignal): Promise<n
   let failed = 0;
   const stopped: Stopped | undefined = await runStorm(plan, {
     catalogue,
-    catalogueUrl: BUILT_IN_URL,
+    ...project.workers,
     workers,
     signal,
     onResults(results, visited) {

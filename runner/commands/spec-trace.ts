@@ -5,27 +5,36 @@ import type { CommandModule, InferredOptionTypes } from 'yargs';
 import { EXIT, type Violation } from '../../src/core/run.js';
 import { InvariantChecker } from '../../src/sim/invariant-checker.js';
 import { counted, printable } from '../../reports/text.js';
-import type { TraceEvent } from '../../src/core/trace.js';
+import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { nearest } from '../../src/core/nearest.js';
 import { formerName, JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { checkTrace } from '../spec-checking/traces/check-trace.js';
-import { readSavedRun, type Rerun } from '../spec-checking/traces/saved-run.js';
+import { type Rerun, rerunCase, savedCaseIn } from '../spec-checking/traces/saved-run.js';
+import { readStoredTrace } from '../spec-checking/traces/stored-trace.js';
 import { writeWhole } from '../files/write-whole.js';
 import { InstanceRecorder } from '../spec-checking/traces/instance-recorder.js';
 import type { ModuleInstances, RecordedInstance, Rejection, TraceRow } from '../spec-checking/traces/trace.js';
 import { ENGINES, shortName, specsNamed } from '../spec-checking/model-checkers/check-all.js';
 import { ModelCheckError } from '../spec-checking/model-checkers/model-check-error.js';
-import { readSpecs, type Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
+import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { formatState } from '../spec-checking/model-checkers/tla-value.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Model } from '../../src/core/tla.js';
-import { loadBuiltIn } from '../cases/built-in.js';
-import type { Catalogue } from '../../src/core/catalogue.js';
+import { DEFAULT_SCENARIO, loadBuiltIn } from '../cases/built-in.js';
+import { onlyScenario, openProject } from '../cases/project.js';
+import { mappingsOf, projectWithSpecs, specsOfMappings } from './spec-names.js';
+import type { Mapping } from '../../src/core/mapping.js';
+import type { Invariant } from '../../src/core/invariant.js';
 
 export const TRACE_FLAGS = {
+  scenario: {
+    type: 'string',
+    describe: 'File or id of the simulation that made the trace; by default the one with a spec of your own',
+    coerce: once('scenario'),
+  },
   module: { type: 'string', describe: 'Check only this spec, such as KelpieWAL or wal', coerce: once('module') },
   instance: {
     alias: formerName('walk'),
@@ -64,10 +73,9 @@ export const specTraceCommand: CommandModule<object, Arguments> = {
 
 async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
   const engine = oneOf('engine', ENGINES, args.engine ?? 'embedded');
-  const catalogue = await loadBuiltIn();
-  const specs = specsOf(catalogue, args.module);
   const { file = '', instance, out } = args;
-  const { modules, rerun, violations } = await instancesOf(catalogue, file, specs, instance, signal);
+  const source = await sourceOf(file, args, signal);
+  const { modules, rerun, violations } = await instancesOf(source, file, specsOf(source, args.module), instance);
   const { json } = args;
   if (rerun !== undefined && !json) printText(`${rerunText(rerun)}\n`);
   let isFirst = true;
@@ -85,6 +93,7 @@ async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
     }),
   );
   const { rows, rejections, disagreements } = verdict;
+  const violated = rows.filter((row) => row.violation !== undefined);
   const left = modules.flatMap(({ instances }) => instances.filter((one) => one.left !== undefined));
   if (json) {
     const document = {
@@ -102,17 +111,46 @@ async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
     const instances = modules.reduce((sum, one) => sum + one.instances.length, 0);
     const steps =
       rejections.length === 0
-        ? `${counted(instances, 'instance')} checked, all ${violations.length === 0 ? '' : 'steps '}allowed by their specs\n`
+        ? `${counted(instances, 'instance')} checked, all ${violations.length + violated.length === 0 ? '' : 'steps '}allowed by their specs\n`
         : `${rejections.length} of ${counted(instances, 'instance')} rejected\n`;
-    printText(violations.map(violationText).join(''));
+    printText([...new Set(violated.map(violatedText)), ...violations.map(violationText)].join(''));
     printText(steps);
   }
-  return rejections.length + disagreements.length + violations.length === 0 ? EXIT.clean : EXIT.bug;
+  return rejections.length + disagreements.length + violations.length + violated.length === 0 ? EXIT.clean : EXIT.bug;
+}
+
+/** A saved run, and what judges it. */
+interface Source {
+  readonly scenario: string;
+  readonly invariants: readonly Invariant[];
+  readonly mappings: readonly Mapping[];
+  read(take: TraceListener): Promise<Rerun | undefined>;
+}
+
+/** A case file names its scenario, and a trace does not. Throws UsageError if several simulations may have made a trace. */
+async function sourceOf(file: string, { scenario: named, module }: Arguments, signal: AbortSignal): Promise<Source> {
+  const saved = await savedCaseIn(file, named);
+  const own =
+    saved?.project ?? (await (named === undefined ? projectWithSpecs(module === undefined ? [] : [module]) : openProject([named])));
+  const project = own ?? (await openProject([DEFAULT_SCENARIO]));
+  const { catalogue } = project;
+  const scenario = saved?.file.case.scenario ?? onlyScenario(project).id;
+  const mappings = mappingsOf(catalogue, scenario);
+  const isOwn = ({ spec }: Invariant): boolean =>
+    mappings.some(({ module: name, model }) => model !== undefined && spec?.startsWith(`${name}!`));
+  const ofUser = catalogue.scenarios.find(({ id }) => id === scenario)?.invariants.filter(isOwn) ?? [];
+  const builtIn = mappings.some(({ model }) => model === undefined) ? (await loadBuiltIn()).invariants : [];
+  return {
+    scenario,
+    invariants: [...builtIn, ...ofUser],
+    mappings,
+    read: (take) => (saved === undefined ? readStoredTrace(file, take).then(() => undefined) : rerunCase(file, saved, take, signal)),
+  };
 }
 
 /** The specs that have a mapping, or the one with this name. Throws UsageError for an unknown name. */
-function specsOf({ mappings = [] }: Catalogue, name: string | undefined): readonly Spec[] {
-  const mapped = readSpecs().filter(({ module }) => mappings.some((mapping) => mapping.module === module));
+function specsOf({ mappings, scenario }: Source, name: string | undefined): readonly Spec[] {
+  const mapped = specsOfMappings(mappings, [scenario]);
   if (name === undefined) return mapped;
   const { specs } = specsNamed([name], mapped);
   if (specs.length > 0) return specs;
@@ -126,7 +164,7 @@ function specsOf({ mappings = [] }: Catalogue, name: string | undefined): readon
 }
 
 /** The values in a run, such as those in the store, are no part of the steps. The invariants of the specs compare them in the events. */
-const checkerOf = ({ invariants }: Catalogue, specs: readonly Spec[]): InvariantChecker =>
+const checkerOf = ({ invariants }: Source, specs: readonly Spec[]): InvariantChecker =>
   new InvariantChecker(
     invariants.filter(({ kind, spec }) => kind === 'always' && specs.some(({ module }) => spec?.startsWith(`${module}!`) === true)),
     {},
@@ -134,25 +172,30 @@ const checkerOf = ({ invariants }: Catalogue, specs: readonly Spec[]): Invariant
 
 /** Records the instances of the run. Rejects with UsageError when none has an observation. */
 async function instancesOf(
-  catalogue: Catalogue,
+  source: Source,
   file: string,
   specs: readonly Spec[],
   name: string | undefined,
-  signal: AbortSignal,
 ): Promise<{ readonly modules: readonly ModuleInstances[]; readonly rerun: Rerun | undefined; readonly violations: readonly Violation[] }> {
   const recorders = specs.flatMap((spec) => {
-    const mapping = catalogue.mappings?.find(({ module }) => module === spec.module);
+    const mapping = source.mappings.find(({ module }) => module === spec.module);
     return mapping === undefined ? [] : [{ spec, mapping, recorder: new InstanceRecorder(mapping) }];
   });
-  const invariants = checkerOf(catalogue, specs);
+  const invariants = checkerOf(source, specs);
   let events = 0;
   const take = (event: TraceEvent): void => {
     events++;
     // An invariant concerns the whole run.
     if (name === undefined) invariants.observe(event);
-    for (const { recorder } of recorders) recorder.observe(event);
+    for (const { recorder } of recorders) {
+      try {
+        recorder.observe(event);
+      } catch (error) {
+        throw new UsageError(`the mapping of ${recorder.mapping.module} fails at event ${event.index} of '${file}': ${String(error)}`);
+      }
+    }
   };
-  const rerun = await readSavedRun(file, take, signal);
+  const rerun = await source.read(take);
   const all = recorders.map(({ spec, mapping, recorder }) => ({ spec, mapping, instances: recorder.instances() }));
   const known = all.flatMap(({ instances }) => instances);
   const modules = all.map((one) => ({
@@ -163,7 +206,9 @@ async function instancesOf(
     return { modules, rerun, violations: invariants.violations };
   const among = specs.map(shortName).join(', ');
   if (known.length === 0) {
-    throw new UsageError(`none of the ${events} events in '${file}' belongs to ${among}; is it the run of another program?`);
+    throw new UsageError(
+      `none of the ${events} events in '${file}' belongs to ${among}; is it the run of another program? Name its simulation with --scenario`,
+    );
   }
   if (name === undefined)
     throw new UsageError(`'${file}' has nothing to check: its instances of ${among} end before their first observation`);
@@ -182,12 +227,12 @@ function rerunText({ verdict, traceHash, before }: Rerun): string {
   return `the case was run again: ${how}${same ? '' : '; its events differ, so the code has changed since it was saved'}`;
 }
 
-/** Reports errors of the model checkers like wrong usage: only the message, and exit code 2. */
+/** Reports errors of the model checkers, and steps that a spec does not have, like wrong usage: only the message, and exit code 2. */
 async function checked<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    if (error instanceof ModelCheckError) throw new UsageError(error.message);
+    if (error instanceof ModelCheckError || error instanceof RangeError) throw new UsageError(error.message);
     throw error;
   }
 }
@@ -253,6 +298,9 @@ function rejectionText({ module, instance, observations, stop }: Rejection): str
 
 const violationText = ({ spec = '', expected, seen, event }: Violation): string =>
   `✗ the run violates ${spec} in event ${event}\n    expected ${printable(expected)}\n    seen ${printable(seen)}\n`;
+
+const violatedText = ({ module, violation }: TraceRow): string =>
+  `✗ ${module}: ${printable(`instance '${violation?.instance}' violates the invariant ${violation?.invariant} at ${violation?.observation}`)}, in event ${violation?.event}\n`;
 
 const leftDocument = ({ module, name, left }: RecordedInstance): object => ({ module, instance: name, why: left });
 

@@ -68,6 +68,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   network: true,
   events: true,
   mappings: true,
+  specs: true,
   definedIn: true,
   declaredIn: true,
 };

@@ -8,8 +8,6 @@ export {
   type ExportedTrace,
   type LoadedSpec,
   loadSpec,
-  type SpecMapping,
-  type SpecOptions,
   type SpecRun,
 } from '../spec-checking/own-spec.js';
 export type { Convergence, CoverageGoal, GoalPredicate, KnobRange, RunnableScenario, Scenario, Stage } from '../../src/core/scenario.js';
@@ -59,5 +57,5 @@ export type { Simulation } from '../../src/simulation/simulation.js';
 export type { ProgramOptions } from '../../src/core/environment.js';
 export type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 export { canonical, encodeEvent, type TraceEvent, type TraceListener, type WorldEvent } from '../../src/core/trace.js';
-export type { Instances, Observation, SpecState, Step } from '../../src/core/mapping.js';
+export type { Instances, Observation, SpecMapping, SpecOptions, SpecState, Step } from '../../src/core/mapping.js';
 export { UsageError } from '../../src/core/usage-error.js';

@@ -2,8 +2,9 @@
 import type { Fault } from '../../src/core/fault.js';
 import { faults as allFaults } from '../../faults/index.js';
 import { type DrawableScenario, DRAWN_STRATEGIES, type DrawOptions, draw as drawCase } from '../cases/draw.js';
-import { inTurn, watched } from '../testing/run-here.js';
-import type { RunnableScenario } from '../../src/core/scenario.js';
+import { ownPartsOf } from '../cases/built-in.js';
+import { conformanceOf, inTurn, watched } from '../testing/run-here.js';
+import type { RunnableScenario, Scenario } from '../../src/core/scenario.js';
 import {
   type AcceptedFault,
   type AcceptedOptions,
@@ -106,7 +107,7 @@ export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Pro
   checkOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });
   const { muted, keeper, explorer, scenario, faults: known = allFaults, ...current } = options;
   const complete = currentScenario<RunnableScenario<Parts>>(checkedScenario(scenario));
-  const simulated = (watching: Watching): Promise<Simulated> =>
+  const simulated = (watching: Watching & Pick<SimulateOptions, 'conformance'>): Promise<Simulated> =>
     simulateCase<Parts>(run, {
       ...watching,
       ...(muted === undefined ? {} : { disabled: muted }),
@@ -116,7 +117,11 @@ export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Pro
       scenario: complete,
       faults: known.map((fault) => currentFault(fault)),
     });
-  return inTurn(() => watched(simulated));
+  if (!('specs' in scenario) || current.conformance !== undefined) return inTurn(() => watched(simulated));
+  return inTurn(async () => {
+    const conformance = await conformanceOf((await ownPartsOf(scenario as Scenario)).mappings);
+    return watched((watching) => simulated({ ...watching, conformance }));
+  });
 }
 
 /** Checks the fields that a run needs. `defineScenario` fills them in. */

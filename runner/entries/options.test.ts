@@ -100,6 +100,9 @@ const SPEC = (name: string, last: number): string =>
   );
 const CONFIG = (name: string, n: number): string => file(`${name}.cfg`, `INIT Init\nNEXT Next\nCONSTANT N = ${n}\n`);
 
+/** Its mapping observes nothing, which fails a run. */
+const silentSpec = { module: SPEC('Silent', 0), config: CONFIG('Silent', 1), mapping: { start: () => ({ observe: () => undefined }) } };
+
 const Counter = kelpie.defineActor({ name: 'counter', state: () => ({ sum: 0 }), operations: { add: (ctx) => ++ctx.state.sum } });
 const Other = kelpie.defineActor({ name: 'other', state: () => ({}), operations: {} });
 type Client = actorSimulation.SimulatedClient<unknown>;
@@ -127,7 +130,7 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
       return seen;
     },
     base: { ...CRASHES, lossPercent: 20 },
-    changes: { ...SETTINGS, timeoutMs: 1, invariants: [violated] },
+    changes: { ...SETTINGS, timeoutMs: 1, invariants: [violated], specs: [silentSpec] },
   },
   check: {
     async observe(options) {
@@ -386,6 +389,7 @@ const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts',
     timeoutMs: 'runner/entries/options.test.ts',
     invariants: 'runner/entries/options.test.ts',
+    specs: 'runner/spec-checking/spec-mapping.test.ts',
   },
   simulate: { drain: 'src/sim/simulate.test.ts', prints: 'runner/testing/sim-test.command.test.ts' },
   connect: {
@@ -492,6 +496,9 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
     return { observe: () => undefined };
   };
   declare('invariants', { seeds: 1, invariants: [{ id: 'own', statement: 'It holds.', kind: 'always', start: started }] }, pings());
+  let mapped = 0;
+  const mapping = { start: () => ({ observe: () => void mapped++ }) };
+  declare('specs', { seeds: 1, specs: [{ ...silentSpec, mapping, allowEmptyRuns: true }] }, pings());
   // Without its option, this simulation would exceed the default of a minute.
   declare('timeoutMs', { seeds: 1, timeoutMs: 10_000_000 }, (sim) => sim.sleep(5_000_000));
 
@@ -499,9 +506,10 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
     expect(seen.get('nothing again')).toEqual(seen.get('nothing'));
     for (const option of Object.keys(changes)) expect(seen.get(option), option).not.toEqual(seen.get('nothing'));
     expect(starts).toBeGreaterThan(0);
+    expect(mapped).toBeGreaterThan(0);
     const message = await settled(() => declare('wrong', { seed: 1 }, pings()));
     expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
-    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'tcpTimeoutMs', 'timeoutMs'].sort());
+    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'specs', 'tcpTimeoutMs', 'timeoutMs'].sort());
   });
 });
 

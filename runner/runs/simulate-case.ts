@@ -72,12 +72,11 @@ export async function simulateCase(
   const bug = catalogue.bugs.find(({ id }) => id === run.bug);
   if (run.bug !== undefined && bug === undefined) return `there is no known bug '${run.bug}'`;
   await scenario.prepareCase?.(run, watching.onProgress === undefined ? {} : { onProgress: watching.onProgress });
-  const modules = catalogue.specified?.get(scenario.id);
-  const all: readonly (Tracker | LateTracker)[] =
-    judged && modules?.length !== 0 ? (own ?? (await trackersOf(catalogue.mappings ?? []))) : [];
-  const trackers = all.filter(
-    ({ mapping: { module } }) => modules?.includes(module) !== false && scenario.withoutSpecs?.includes(module) !== true,
+  const mappings = (judged ? (catalogue.specified?.get(scenario.id) ?? catalogue.mappings ?? []) : []).filter(
+    ({ module }) => scenario.withoutSpecs?.includes(module) !== true,
   );
+  const trackers: readonly (Tracker | LateTracker)[] =
+    own?.filter(({ mapping }) => mappings.includes(mapping)) ?? (await trackersOf(mappings));
   const once = async (invariantBatch: number): Promise<SimulatedCase> => {
     const conformance = new Conformance(trackers);
     const simulated = await simulate(run, {
@@ -86,10 +85,7 @@ export async function simulateCase(
       ...(bug === undefined ? {} : { parts: bug.parts(scenario.parts) }),
       ...(watching.record === true ? recordingOf(scenario, catalogue) : {}),
       ...watching,
-      conformance: withEmptyRunCheck(
-        conformance,
-        trackers.map(({ mapping }) => mapping),
-      ),
+      conformance: withEmptyRunCheck(conformance, mappings),
       invariantBatch,
     });
     const { reason } = simulated.run;

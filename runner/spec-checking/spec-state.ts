@@ -15,11 +15,11 @@ import type { Catalogue } from '../../src/core/catalogue.js';
  */
 export async function specStateOf(
   { run, trace }: { readonly run: Run; readonly trace: readonly TraceEvent[] },
-  { mappings = [] }: Pick<Catalogue, 'mappings'>,
+  { mappings = [], specified }: Pick<Catalogue, 'mappings' | 'specified'>,
 ): Promise<{ readonly specState?: SpecState }> {
   const violation = run.violations.find(({ spec }) => spec !== undefined);
   const [module = ''] = violation?.spec?.split('!') ?? [];
-  const mapping = mappings.find((one) => one.module === module);
+  const mapping = (specified?.get(run.scenario) ?? mappings).find((one) => one.module === module);
   if (violation === undefined || mapping === undefined || trace.length === 0) return {};
   const recorder = new InstanceRecorder(mapping);
   for (const event of trace) {

@@ -25,9 +25,9 @@ export async function checkApart(simulation: Scenario, test: Omit<CheckOrder, 's
       `check '${summary}': Jest needs the simulation in a module of its own; export it there, and import it in the test`,
     );
   }
-  if (test.options.invariants !== undefined) {
-    throw new UsageError(`check '${summary}': under Jest, give invariants to simulation() instead of check()`);
-  }
+  const unsendable = (['invariants', 'specs'] as const).find((name) => test.options[name] !== undefined);
+  if (unsendable !== undefined)
+    throw new UsageError(`check '${summary}': under Jest, give ${unsendable} to simulation() instead of check()`);
   const child = fork(new URL('./check-apart-process.js', import.meta.url), { execArgv: ['--enable-source-maps'], env: process.env });
   let answer: CheckAnswer | undefined;
   child.once('message', (message) => (answer = message as CheckAnswer));

@@ -43,14 +43,22 @@ export function checkOf(
   const scenario = withSettings(`${caller} '${name}'`, given, settings);
   seedsOf(options, process.env);
   // A case has its faults and its network, but `replay` would take these settings from the module.
-  const isReplayable = isExported && [settings.timeoutMs, settings.crashesMax, settings.invariants].every((one) => one === undefined);
+  const isReplayable =
+    isExported && [settings.timeoutMs, settings.crashesMax, settings.invariants, settings.specs].every((one) => one === undefined);
   const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
+
+  // The paths of the test's own specs start at its file, which is known only when it runs.
+  const besideTest = async (file: string): Promise<Scenario> => {
+    if (settings.specs === undefined) return scenario;
+    const { located } = await import('../spec-checking/spec-mapping.js');
+    return withSettings(`${caller} '${name}'`, given, { ...settings, specs: settings.specs.map((spec) => located(spec, [file])) });
+  };
 
   return async (test) => {
     const { file } = test;
     const caveats = new CaveatCounts();
     const context = { directory: dirname(file), onRun: (run: Run) => caveats.add(run.caveats) };
-    const failure = await checkSeeds(await withFreshModules(scenario, file), options, process.env, context);
+    const failure = await checkSeeds(await withFreshModules(await besideTest(file), file), options, process.env, context);
     if (failure === undefined) {
       for (const caveat of caveats.all()) console.warn(caveatMessage(name, caveat));
       return;

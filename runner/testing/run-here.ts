@@ -56,12 +56,13 @@ export async function watched<T>(work: (options: Watching) => Promise<T>): Promi
 }
 
 /** Loaded only here: most simulations have no spec. */
-async function conformanceOf(mappings: readonly Mapping[]): Promise<RunConformance> {
-  const [{ Conformance }, { trackersOf }] = await Promise.all([
+export async function conformanceOf(mappings: readonly Mapping[]): Promise<RunConformance> {
+  const [{ Conformance }, { trackersOf }, { withEmptyRunCheck }] = await Promise.all([
     import('../spec-checking/conformance/conformance.js'),
     import('../spec-checking/conformance/trackers.js'),
+    import('../spec-checking/conformance/empty-runs.js'),
   ]);
-  return new Conformance(await trackersOf(mappings));
+  return withEmptyRunCheck(new Conformance(await trackersOf(mappings)), mappings);
 }
 
 async function simulateHere(

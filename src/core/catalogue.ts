@@ -16,8 +16,8 @@ export interface Catalogue {
   readonly bugs: readonly KnownBug[];
   /** The specs against which runs are checked. None for a program without a spec. */
   readonly mappings?: readonly Mapping[];
-  /** The modules that describe each scenario, by its id. Without it, every spec describes every scenario. */
-  readonly specified?: ReadonlyMap<string, readonly string[]>;
+  /** The specs that describe each scenario, by its id. Without it, every spec describes every scenario. */
+  readonly specified?: ReadonlyMap<string, readonly Mapping[]>;
   /** Describes the events of all scenarios for reports. */
   readonly events?: EventDescriptions;
   /** Loads what plays counterexamples of the specs, for `spec replay`. */

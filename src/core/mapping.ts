@@ -5,6 +5,7 @@
  * starting at an initial state. Hidden actions have no event and may happen before any observation. So an instance has a set of candidate
  * states, and diverges when no candidate is left.
  */
+import type { ProgramEvent } from './ports.js';
 import type { Model } from './tla.js';
 import type { TraceEvent } from './trace.js';
 
@@ -41,6 +42,8 @@ export interface Mapping<Type extends string = string> {
   readonly module: string;
   /** The module with its configuration. Absent for a spec in `specs/`, which is found by its name. */
   readonly model?: Model;
+  /** The invariants in the configuration of `model`, which has none itself: a violation would leave its graph incomplete. */
+  readonly invariants?: readonly string[];
   /** Fails a run in which it observes no step. */
   readonly mustObserve?: boolean;
   /** Actions without an event. All other actions must be observed whenever they happen. */
@@ -49,4 +52,25 @@ export interface Mapping<Type extends string = string> {
   readonly eventTypes?: readonly Type[];
   /** Starts the mapping of one run. It keeps what the run has shown so far, such as which node has which place in the model. */
   start(instances: Instances): { observe(event: TraceEvent): void };
+}
+
+/** Translates the events of a run into steps of a module. `Body` is the type of the events that it reads. */
+export interface SpecMapping<Body extends ProgramEvent = ProgramEvent> {
+  /** Actions without an event. They may happen between two events. All other actions must be observed whenever they happen. */
+  readonly hidden?: readonly string[];
+  /** The types of events that the mapping receives. All if absent. */
+  readonly eventTypes?: readonly Body['type'][];
+  /** Starts the mapping of one run. */
+  start(instances: Instances): { observe(event: TraceEvent<Body>): void };
+}
+
+/** A TLA+ spec of a user, and how the events of a run are its steps. */
+export interface SpecOptions<Body extends ProgramEvent = ProgramEvent> {
+  /** Path of the module: `./Lock.tla`. */
+  readonly module: string;
+  /** Path of its configuration; by default the `.cfg` file with the name of the module. */
+  readonly config?: string;
+  readonly mapping: SpecMapping<Body>;
+  /** Lets a run pass in which the mapping observes no step, for scenarios in which faults can prevent all of them. */
+  readonly allowEmptyRuns?: boolean;
 }

@@ -10,7 +10,7 @@ import type { Hosts, RestartPolicy } from './hosts.js';
 import type { Peer } from './peer.js';
 import type { Watching } from './watching.js';
 import type { EventDescriptions } from './event-descriptions.js';
-import type { Mapping } from './mapping.js';
+import type { Mapping, SpecOptions } from './mapping.js';
 
 /** Follows the trace and says what has not converged yet, in one sentence each. */
 export interface Convergence {
@@ -166,6 +166,8 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   readonly network?: Partial<NetworkShape>;
   /** Specs that its runs are checked against, in addition to those of its project. */
   readonly mappings?: readonly Mapping[];
+  /** More specs, by their files. Paths are relative to the module that declares or exports the scenario. */
+  readonly specs?: readonly SpecOptions[];
   /** The module that defines it, where each process of a run needs module variables of its own. Tests reload that module for each. */
   readonly definedIn?: string;
   /** The file that called `simulation()`. A case that a test saves names it, so that `replay` finds the simulation. */

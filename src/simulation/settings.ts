@@ -5,6 +5,7 @@ import { type NetworkShape, PROFILES } from '../core/run.js';
 import type { Scenario } from '../core/scenario.js';
 import { UsageError } from '../core/usage-error.js';
 import { withInvariants } from './given-invariants.js';
+import { withSpecs } from './given-specs.js';
 import { micros, type SimulationOptions } from './sim.js';
 
 export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
@@ -15,6 +16,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   tcpTimeoutMs: true,
   crashesMax: true,
   invariants: true,
+  specs: true,
 };
 
 /** Loss is counted in thousandths. */
@@ -67,11 +69,12 @@ const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions):
 /** A copy of the scenario in which the given options replace its own settings. Throws UsageError for a wrong value. */
 export function withSettings<S extends Scenario>(owner: string, scenario: S, options: SimulationOptions): S {
   checkValues(owner, options);
-  const { faults, timeoutMs, crashesMax, invariants } = options;
+  const { faults, timeoutMs, crashesMax, invariants, specs } = options;
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
     ...(faults === undefined ? {} : { faults }),
     ...(invariants === undefined ? {} : { invariants: withInvariants(owner, scenario.invariants, invariants) }),
+    ...(specs === undefined ? {} : { specs: withSpecs(owner, scenario.specs ?? [], specs) }),
     ...(timeoutMs === undefined ? {} : { convergenceMicros: micros(timeoutMs) }),
     ...(crashesMax === undefined ? {} : { budget: (...given) => ({ ...scenario.budget(...given), downMax: crashesMax }) }),
   };

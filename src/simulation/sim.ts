@@ -2,6 +2,7 @@
 import type { Arbitrary } from 'fast-check';
 import type { HistoryModelName } from '../checkers/histories/history-models.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
+import type { SpecOptions } from '../core/mapping.js';
 import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../core/environment.js';
@@ -135,6 +136,8 @@ export interface SimulationOptions {
   readonly crashesMax?: number;
   /** Invariants that read the events of every run: groups of 'kelpie-dst/invariants', or your own. */
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
+  /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */
+  readonly specs?: readonly SpecOptions[];
 }
 
 /** The body of a simulation. */

@@ -54,12 +54,12 @@ export class Conformance {
     return this.#divergences;
   }
 
-  /** The divergences as violations of the run. */
+  /** The divergences as violations of the run, and the events that a mapping of a user could not translate. */
   violations(): readonly Violation[] {
-    return this.divergences.map(violationOf);
+    return [...this.divergences.map(violationOf), ...this.#parts.flatMap((part) => part.mistake ?? [])];
   }
 
-  /** Throws the error of a wrong mapping, such as a RangeError for a step that its module does not have. */
+  /** Throws the error of a wrong mapping of the package, such as a RangeError for a step that its module does not have. */
   report(): Record<string, SpecReport> {
     this.#catchUp();
     if (this.#mappingError !== undefined) throw this.#mappingError.error;
@@ -91,6 +91,8 @@ export class Conformance {
 class Part implements Instances {
   readonly module: string;
   readonly eventTypes: Mapping['eventTypes'];
+  /** What a mapping of a user threw. It reads no further event then. */
+  mistake: Violation | undefined;
   readonly #follower: { observe(event: TraceEvent): void };
   readonly #diverged: (found: Found) => void;
   readonly #source: Tracker | LateTracker;
@@ -122,9 +124,15 @@ class Part implements Instances {
   }
 
   follow(events: readonly TraceEvent[]): void {
-    for (const event of events) {
-      this.#event = event;
-      this.#follower.observe(event);
+    if (this.mistake !== undefined) return;
+    try {
+      for (const event of events) {
+        this.#event = event;
+        this.#follower.observe(event);
+      }
+    } catch (error) {
+      if (this.#source.mapping.model === undefined || this.#event === undefined) throw error;
+      this.mistake = mistakeOf(this.module, this.#event, error);
     }
   }
 
@@ -207,6 +215,20 @@ class Part implements Instances {
     });
     this.#diverged({ event, describe });
   }
+}
+
+function mistakeOf(module: string, { body, text, at, node, index }: TraceEvent, error: unknown): Violation {
+  const statement = `The mapping translates every event that it reads into steps of the spec ${module}.`;
+  return {
+    invariant: module,
+    statement,
+    promise: statement,
+    expected: `a step of ${module}, or an event that the mapping skips`,
+    seen: `an error at the event ${body.type}${text === undefined ? '' : ` '${text}'`}: ${error instanceof Error ? error.message : String(error)}; correct the mapping, or add the step to the spec or its constants`,
+    atMicros: at,
+    nodes: node === '' ? [] : [node],
+    event: index,
+  };
 }
 
 function violationOf({ module, instance, observation, steps, after, variables, states, allowed, event }: Divergence): Violation {

@@ -1,10 +1,15 @@
 /** Explores specs without a graph before a command starts its threads, and shows the user why it takes time. */
-import { prepareGraphs } from './trackers.js';
+import { prepareGraphs, trackersOf } from './trackers.js';
+import { ModelCheckError } from '../model-checkers/model-check-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import { printError } from '../../output/print.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 
-/** Rejects as `ModelChecker.graph` does. */
-export function exploreFirst(signal: AbortSignal, { mappings = [] }: Pick<Catalogue, 'mappings'>): Promise<void> {
+/** Rejects with UsageError for a spec that cannot be explored, and for a mapping of a user that does not fit its spec. */
+export async function exploreFirst(
+  signal: AbortSignal,
+  { mappings = [], specified }: Pick<Catalogue, 'mappings' | 'specified'>,
+): Promise<void> {
   const onExplore = (module: string): void => printError(`exploring the spec ${module}`);
   let warned = false;
   const onUnstored = (folder: string, { message }: Error): void => {
@@ -14,5 +19,11 @@ export function exploreFirst(signal: AbortSignal, { mappings = [] }: Pick<Catalo
       );
     warned = true;
   };
-  return prepareGraphs(mappings, { onExplore, onUnstored, signal });
+  try {
+    await prepareGraphs(mappings, { onExplore, onUnstored, signal });
+  } catch (error) {
+    throw error instanceof ModelCheckError ? new UsageError(`runs cannot be checked against a spec: ${error.message}`) : error;
+  }
+  // In a thread, the error would look like a crash of the run.
+  for (const own of specified?.values() ?? []) await trackersOf(own.filter(({ model }) => model !== undefined));
 }

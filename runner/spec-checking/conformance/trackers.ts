@@ -6,37 +6,43 @@ import type { Mapping } from '../../../src/core/mapping.js';
 import { loading } from '../../../src/sim/guard/gate.js';
 import { type CacheOptions, cachedGraph, graphFile, hasGraph, packagedGraphs } from '../model-checkers/graph-cache.js';
 import { decodeGraph } from '../model-checkers/graph-file.js';
+import { ModelCheckError } from '../model-checkers/model-check-error.js';
+import { UsageError } from '../../../src/core/usage-error.js';
 import { readMainSpecs, type Spec } from '../model-checkers/spec-catalogue.js';
 import type { StateGraph } from '../model-checkers/state-graph.js';
 import { type LateTracker, Tracker } from './tracker.js';
 import type { Model } from '../../../src/core/tla.js';
 
-const made = new WeakMap<readonly Mapping[], Promise<readonly Tracker[]>>();
+const made = new WeakMap<Mapping, Promise<Tracker>>();
 
-/**
- * The trackers of this thread, in the order of the mappings. Rejects when `ModelChecker.graph` does, and with a RangeError when a mapping
- * does not fit its spec.
- */
-export function trackersOf(mappings: readonly Mapping[]): Promise<readonly Tracker[]> {
-  const known = made.get(mappings);
-  if (known !== undefined) return known;
-  const making = makeTrackers(mappings);
-  made.set(mappings, making);
-  // After an error, the next call tries again.
-  making.catch(() => made.delete(mappings));
-  return making;
-}
-
-async function makeTrackers(mappings: readonly Mapping[]): Promise<readonly Tracker[]> {
+/** The trackers of this thread for the mappings of one run, in their order. Rejects when `trackerOf` does, and for a module that is named twice. */
+export async function trackersOf(mappings: readonly Mapping[]): Promise<readonly Tracker[]> {
   const trackers: Tracker[] = [];
-  for (const { mapping, model } of withModels(mappings)) trackers.push(new Tracker(await cachedGraph(model), mapping));
+  for (const mapping of mappings) {
+    if (trackers.some(({ module }) => module === mapping.module))
+      throw new UsageError(`a scenario has the spec ${mapping.module} twice; name it only once, in the simulation, its test or the config`);
+    trackers.push(await trackerOf(mapping));
+  }
   return trackers;
 }
 
-/** The tracker of one mapping. Rejects when `trackersOf` does. */
-export async function trackerOf(mapping: Mapping): Promise<Tracker> {
-  const [only] = await makeTrackers([mapping]);
-  return only as Tracker; // one for each mapping
+/** The tracker of this thread. Rejects with UsageError when the spec has no graph, and when the mapping does not fit it. */
+export function trackerOf(mapping: Mapping): Promise<Tracker> {
+  const known = made.get(mapping);
+  if (known !== undefined) return known;
+  const making = makeTracker(mapping);
+  made.set(mapping, making);
+  // After an error, the next call tries again.
+  making.catch(() => made.delete(mapping));
+  return making;
+}
+
+async function makeTracker(mapping: Mapping): Promise<Tracker> {
+  try {
+    return new Tracker(await cachedGraph(modelOf(mapping)), mapping);
+  } catch (error) {
+    throw error instanceof ModelCheckError || error instanceof RangeError ? new UsageError(error.message) : error;
+  }
 }
 
 /**
@@ -54,12 +60,12 @@ export async function prepareGraphs(
 ): Promise<void> {
   const failing = new AbortController();
   const ends = signal === undefined ? failing.signal : AbortSignal.any([signal, failing.signal]);
-  const models = withModels(mappings).values();
+  const models = new Map(mappings.map(modelOf).map((model) => [model.module, model])).values();
   const explore = async (): Promise<void> => {
-    for (const { mapping, model } of models) {
+    for (const model of models) {
       ends.throwIfAborted();
       if (await hasGraph(model, cache)) continue;
-      onExplore(mapping.module);
+      onExplore(model.module);
       await cachedGraph(model, { ...cache, signal: ends });
     }
   };
@@ -76,8 +82,8 @@ export class DamagedGraph extends Error {}
  * for a spec that was changed. `make` throws DamagedGraph for one that cannot be read.
  */
 export function packagedTrackers(mappings: readonly Mapping[]): readonly LateTracker[] {
-  return withModels(mappings).map(({ mapping, model }) => {
-    const file = join(packagedGraphs(), graphFile(model));
+  return mappings.map((mapping) => {
+    const file = join(packagedGraphs(), graphFile(modelOf(mapping)));
     const bytes = readFileSync(file);
     const unpack = (): StateGraph => {
       try {
@@ -93,13 +99,12 @@ export function packagedTrackers(mappings: readonly Mapping[]): readonly LateTra
 /** Of this thread. */
 let specs: readonly Spec[] | undefined;
 
-function withModels(mappings: readonly Mapping[]): readonly { readonly mapping: Mapping; readonly model: Model }[] {
-  return mappings.map((mapping) => {
-    if (mapping.model !== undefined) return { mapping, model: mapping.model };
-    specs ??= readMainSpecs();
-    const spec = specs.find(({ module }) => module === mapping.module);
-    if (spec === undefined)
-      throw new RangeError(`the mapping of ${mapping.module} has no module in specs/; add ${mapping.module}.tla, or remove the mapping`);
-    return { mapping, model: spec.good.model };
-  });
+/** Throws RangeError for a mapping without a model that names no spec of the package. */
+function modelOf({ model, module }: Mapping): Model {
+  if (model !== undefined) return model;
+  specs ??= readMainSpecs();
+  const spec = specs.find((one) => one.module === module);
+  if (spec === undefined)
+    throw new RangeError(`the mapping of ${module} has no module in specs/; add ${module}.tla, or remove the mapping`);
+  return spec.good.model;
 }

@@ -95,7 +95,10 @@ export async function labelledModel(model: Model, evaluate: Evaluate): Promise<L
 }
 
 /** The names of `Init` and `Next`: those of the configuration, or those of the specification that it names. */
-function initAndNext(model: Model, { specification, init, next }: TlaConfig): { readonly init: string; readonly next: string } | undefined {
+export function initAndNext(
+  model: Model,
+  { specification, init, next }: TlaConfig,
+): { readonly init: string; readonly next: string } | undefined {
   if (init !== undefined && next !== undefined) return { init, next };
   if (specification === undefined)
     throw new ModelCheckError('config', `${model.configName} has neither SPECIFICATION nor INIT and NEXT; add one of them`);

@@ -11,7 +11,7 @@ import { type Bounds, type CheckOptions, DEFAULT_BOUNDS, type ModelChecker } fro
 import { findTlc, tlcChecker, type TlcWish } from '../model-checkers/tlc.js';
 import { type Followed, follow } from './follow.js';
 import { StateFormulas } from './state-formula.js';
-import { TRACE_INCOMPLETE, type TracedInstance, traceModule } from './trace-module.js';
+import { TRACE_INCOMPLETE, type TracedInstance, type TraceModule, traceModule } from './trace-module.js';
 import type { ModuleInstances, RecordedInstance, Rejection, TraceRow, TraceVerdict } from './trace.js';
 import type { Model } from '../../../src/core/tla.js';
 
@@ -45,16 +45,17 @@ export async function checkTrace(
   for (const one of modules) {
     const { spec } = one;
     const graph = await cachedGraph(spec.good.model, { bounds, ...(signal === undefined ? {} : { signal }) });
-    const traced = traceModulesOf(one, new Tracker(graph, one.mapping));
+    const traced = traceModulesOf(one, new Tracker(graph, one.mapping), one.mapping.invariants ?? spec.good.parsed.invariants);
     rejections.push(...traced.rejections);
-    for (const { model, expected, instances, observations } of traced.modules) {
+    for (const module of traced.modules) {
+      const { model, expected, instances, observations } = module;
       await onModule?.(model);
       for (const checker of checkers) {
-        const found = await verdictOf(checker, model, checking, expected);
+        const found = await verdictOf(checker, module, checking);
         const row: TraceRow = { module: model.module, engine: checker.name, instances, observations, ...found };
         rows.push(row);
         onRow?.(row);
-        if (row.verdict !== expected && row.verdict !== 'undecided') {
+        if (row.verdict !== 'undecided' && (row.verdict === 'rejected') !== (expected === 'rejected')) {
           disagreements.push(
             `${model.module}: the engine ${checker.name} gives the verdict '${row.verdict}', and the state graph of ${spec.module} gives '${expected}'`,
           );
@@ -67,16 +68,20 @@ export async function checkTrace(
 
 /** A trace module, and what a model checker must say about it. */
 export interface TracedModule {
-  readonly model: Model;
+  readonly model: TraceModule;
+  readonly group: readonly TracedInstance[];
+  /** Writes a module like this one for other instances. */
+  write(group: readonly TracedInstance[]): TraceModule;
   readonly expected: 'matched' | 'rejected';
   readonly instances: number;
   readonly observations: number;
 }
 
-/** Writes the instances of one spec as trace modules, and finds those that the spec does not allow. */
+/** Writes the instances of one spec as trace modules that also evaluate these invariants, and finds those that the spec does not allow. */
 export function traceModulesOf(
   { spec, mapping, instances }: ModuleInstances,
   tracker: Tracker,
+  invariants: readonly string[] = [],
 ): { readonly modules: readonly TracedModule[]; readonly rejections: readonly Rejection[] } {
   const { graph } = tracker;
   const formulas = new StateFormulas(graph);
@@ -84,33 +89,58 @@ export function traceModulesOf(
   const rejections = followed.flatMap(({ instance, followed: one }) =>
     one.kind === 'stopped' ? [{ module: spec.module, instance: instance.name, observations: instance.seen.length, stop: one.stop }] : [],
   );
-  const modules = grouped(followed).map(
-    (group, at): TracedModule => ({
-      model: traceModule(group, { good: spec.good, graph, formulas, hidden: mapping.hidden, suffix: String(at + 1) }),
-      expected: group.some(({ execution }) => execution === undefined) ? 'rejected' : 'matched',
+  const modules = grouped(followed).map((group, at): TracedModule => {
+    const isRejected = group.some(({ execution }) => execution === undefined);
+    // The search for an execution of a rejected instance must prove that the steps alone allow none.
+    const options = { good: spec.good, graph, formulas, hidden: mapping.hidden, invariants: isRejected ? [] : invariants };
+    const write = (some: readonly TracedInstance[]): TraceModule => traceModule(some, { ...options, suffix: String(at + 1) });
+    return {
+      model: write(group),
+      group,
+      write,
+      expected: isRejected ? 'rejected' : 'matched',
       instances: group.length,
       observations: group.reduce((sum, { instance }) => sum + instance.seen.length, 0),
-    }),
-  );
+    };
+  });
   return { modules, rejections };
 }
 
-async function verdictOf(
-  checker: ModelChecker,
-  model: Model,
-  options: CheckOptions,
-  expected: 'matched' | 'rejected',
-): Promise<Pick<TraceRow, 'verdict' | 'distinctStates' | 'seconds'>> {
+type Found = Pick<TraceRow, 'verdict' | 'violation' | 'distinctStates' | 'seconds'>;
+
+async function verdictOf(checker: ModelChecker, module: TracedModule, options: CheckOptions): Promise<Found> {
   const begun = performance.now();
+  const seconds = (): number => (performance.now() - begun) / 1_000;
   try {
-    const { verdict, invariant, distinctStates, seconds } = await checker.check(model, options);
-    return { verdict: verdict === 'violated' && invariant === TRACE_INCOMPLETE ? 'matched' : 'rejected', distinctStates, seconds };
+    return { ...(await checked(checker, module, options)), seconds: seconds() };
   } catch (error) {
     const isBound = error instanceof ModelCheckError && error.code.endsWith('-bound');
     // Only the search for an execution may reach a bound; following a known one may not.
-    if (!isBound || expected === 'matched') throw error;
-    return { verdict: 'undecided', distinctStates: 0, seconds: (performance.now() - begun) / 1_000 };
+    if (!isBound || module.expected === 'matched') throw error;
+    return { verdict: 'undecided', distinctStates: 0, seconds: seconds() };
   }
+}
+
+/** The known execution guesses what no event shows. So a violation counts only if no other execution of that instance avoids it. */
+async function checked(checker: ModelChecker, module: TracedModule, options: CheckOptions): Promise<Omit<Found, 'seconds'>> {
+  const { model, group } = module;
+  const { invariant, depth, distinctStates } = await checker.check(model, options);
+  if (invariant === undefined || invariant === TRACE_INCOMPLETE)
+    return { verdict: invariant === undefined ? 'rejected' : 'matched', distinctStates };
+  const place = model.places[depth - 1];
+  const instance = group[place?.instance ?? -1]?.instance;
+  const seen = instance?.seen[place?.observation ?? -1];
+  if (place === undefined || instance === undefined || seen === undefined)
+    throw new ModelCheckError('engine-failed', `the engine ${checker.name} reports ${invariant} after the end of ${model.module}`);
+  const avoiding = await checker.check(module.write([{ instance, execution: undefined }]), options);
+  if (avoiding.invariant !== TRACE_INCOMPLETE) {
+    const violation = { invariant, instance: instance.name, observation: seen.observation.key, event: seen.event.index };
+    return { verdict: 'violated', violation, distinctStates };
+  }
+  const rest = group.slice(place.instance + 1);
+  return rest.length === 0
+    ? { verdict: 'matched', distinctStates }
+    : checked(checker, { ...module, group: rest, model: module.write(rest) }, options);
 }
 
 /**

@@ -1,12 +1,11 @@
-/** Reads the events of a saved run: from a trace that `run --trace` wrote, or from a case file, which is run again. */
+/** Tells a case file from a trace that `run --trace` wrote, and gets the events of a case by running it again. */
 import type { Verdict } from '../../../src/core/run.js';
 import type { TraceListener } from '../../../src/core/trace.js';
 import { exploreFirst } from '../conformance/explore-first.js';
 import { runCase } from '../../runs/run-case.js';
-import { readSavedCase } from '../../cases/saved-case.js';
+import { readSavedCase, type SavedCase } from '../../cases/saved-case.js';
 import { readLines } from '../../../src/real/text-file.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { readStoredTrace } from './stored-trace.js';
 import { pathWord, toolCommand } from '../../../reports/shell-command.js';
 
 /** The result of a case that was run again. */
@@ -17,16 +16,12 @@ export interface Rerun {
   readonly before: { readonly verdict: Verdict; readonly traceHash: string };
 }
 
-/**
- * Calls `take` with each event in order. Resolves to the result of a case file, and to undefined for a trace. Rejects with UsageError when
- * the file is neither, and when the case cannot run or does not finish.
- */
-export async function readSavedRun(path: string, take: TraceListener, signal: AbortSignal): Promise<Rerun | undefined> {
-  if (!(await isDocument(path))) {
-    await readStoredTrace(path, take);
-    return undefined;
-  }
-  const { file, project } = await readSavedCase(path);
+/** The case in the file; undefined for a trace. Rejects with UsageError. @param named the module that has its scenario */
+export const savedCaseIn = async (path: string, named: string | undefined): Promise<SavedCase | undefined> =>
+  (await isDocument(path)) ? readSavedCase(path, named) : undefined;
+
+/** Runs the case, and calls `take` with each event in order. Rejects with UsageError when it does not finish. */
+export async function rerunCase(path: string, { file, project }: SavedCase, take: TraceListener, signal: AbortSignal): Promise<Rerun> {
   const { case: saved, expected } = file;
   await exploreFirst(signal, project.catalogue);
   const { run, trace, completed } = await runCase(saved, { ...project.workers, record: true, signal });

@@ -12,6 +12,8 @@ const EVENT = z.object({
   life: z.int().min(0),
   cause: z.int().min(-1),
   body: z.looseObject({ type: z.string() }),
+  details: z.record(z.string(), z.json()).optional(),
+  text: z.string().optional(),
 });
 
 const HOW = "write one with 'kelpie-dst run --trace FILE', or use a case file of 'kelpie-dst storm --out DIR'";
@@ -47,7 +49,7 @@ function parseLine(text: string): TraceEvent | string {
     return 'is not JSON';
   }
   const parsed = EVENT.safeParse(data);
-  if (parsed.success) return { ...parsed.data, incarnation: parsed.data.life };
+  if (parsed.success) return { ...parsed.data, incarnation: parsed.data.life } as TraceEvent;
   const [issue] = parsed.error.issues;
   return `is not an event: ${issue?.path.join('.') || 'the line'}: ${issue?.message ?? 'unknown error'}`;
 }

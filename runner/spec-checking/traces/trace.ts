@@ -35,8 +35,13 @@ export interface TraceRow {
   readonly engine: EngineName;
   readonly instances: number;
   readonly observations: number;
-  /** `undecided`: the state graph rejects the trace, and the engine reached a bound while it searched for an execution. */
-  readonly verdict: 'matched' | 'rejected' | 'undecided';
+  /**
+   * `violated`: the spec allows the steps, but only through a state that violates an invariant. `undecided`: the state graph rejects the trace,
+   * and the engine reached a bound while it searched for an execution.
+   */
+  readonly verdict: 'matched' | 'violated' | 'rejected' | 'undecided';
+  /** Present with the verdict `violated`: the first instance that has such a state. */
+  readonly violation?: { readonly invariant: string; readonly instance: string; readonly observation: string; readonly event: number };
   readonly distinctStates: number;
   readonly seconds: number;
 }
