@@ -1,4 +1,6 @@
 /** The contract of a benchmark: a result of this project and a reference, measured in the same process where possible. */
+import { spawnSync } from 'node:child_process';
+
 export interface BenchRow {
   readonly bench: string;
   /** The result of this project, in `unit`. */
@@ -50,4 +52,15 @@ export async function processorMs(work: () => Promise<unknown>): Promise<number>
   await work();
   const { user, system } = process.cpuUsage(begun);
   return (user + system) / 1_000;
+}
+
+/** CPU time of Node with these arguments, and of all processes that it has waited for. Node does not report that, but a shell does. */
+export function nodeCpuMs(cwd: string, args: readonly string[]): number {
+  const { status, stdout, stderr } = spawnSync('sh', ['-c', '"$@" >&2 && times', 'sh', process.execPath, ...args], {
+    cwd,
+    encoding: 'utf8',
+  });
+  if (status !== 0) throw new Error(`node ${args.join(' ')} failed in ${cwd}:\n${stderr}`);
+  const times = [...stdout.matchAll(/(\d+)m([\d.]+)s/g)];
+  return times.reduce((ms, [, minutes, seconds]) => ms + 60_000 * Number(minutes) + 1_000 * Number(seconds), 0);
 }

@@ -16,6 +16,7 @@ import { memory } from './memory.js';
 import { httpRequests, processStarts } from './node-programs.js';
 import { postgresCosts } from './postgres.js';
 import { realFailover } from './real-failover.js';
+import { firstFinding, service, serviceGrowth } from './service.js';
 import { kernelAsync, kernelSync, peersTime, pingPong, seams } from './kernel.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
@@ -38,13 +39,26 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   conformance,
   linearizability,
   start,
+  service,
+  'first-finding': firstFinding,
+  'service-growth': serviceGrowth,
   storms,
   growth,
   memory,
   guided,
 };
 
-const ONLY_BY_NAME: ReadonlySet<string> = new Set(['real-failover', 'many-actors', 'storms', 'growth', 'memory', 'guided']);
+const ONLY_BY_NAME: ReadonlySet<string> = new Set([
+  'real-failover',
+  'many-actors',
+  'service',
+  'first-finding',
+  'service-growth',
+  'storms',
+  'growth',
+  'memory',
+  'guided',
+]);
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !(name in benches));

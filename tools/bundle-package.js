@@ -29,6 +29,7 @@ const BENCH_ENTRIES = [
   'bench/node-process.ts',
   'bench/postgres-process.ts',
   'bench/search/main.ts',
+  'bench/wallet/real-stack.ts',
   'bench/porcupine/compare.ts',
   'bench/porcupine/measure.ts',
 ];
