@@ -73,25 +73,31 @@ export class Cluster implements System, Scheduler {
 
   /** Returns the function that puts the whole server back. There must be no backends now. */
   snapshot(): () => void {
-    const { shared, files } = this.machine;
-    const [memory, putFilesBack, segments, forked, nextPid] = [
-      shared.save(),
-      files.snapshot(),
+    const { machine } = this;
+    const [shared, putFilesBack, segments, forked] = [
+      machine.shared.save(),
+      machine.files.snapshot(),
       this.#segments,
-      this.#forked,
-      this.#nextPid,
+      this.#postmasterImage(),
     ];
+    machine.memory.pool.keep();
     return () => {
       this.#dropProcesses();
-      shared.load(memory);
+      machine.shared.load(shared);
+      machine.load(fork(forked));
+      machine.memory.pool.reuse();
       putFilesBack();
-      [this.#segments, this.#forked, this.#nextPid] = [segments, forked, nextPid];
+      [this.#segments, this.#forked, this.#nextPid] = [segments, forked, FIRST_PID];
     };
   }
 
-  connect(client: Client): Session {
+  #postmasterImage(): ProcessImage {
     if (this.#forked === undefined) throw new Error('the cluster has no data');
-    const backend = new Backend(this, this.#nextPid++, fork(this.#forked), client);
+    return this.#forked;
+  }
+
+  connect(client: Client): Session {
+    const backend = new Backend(this, this.#nextPid++, fork(this.#postmasterImage()), client);
     this.#backends.set(backend.pid, backend);
     return {
       pid: backend.pid,

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Build } from '../binary/builds.js';
-import { type Addresses, editPostgres } from '../binary/edits.js';
-import { WasmModule } from '../binary/wasm-module.js';
-import { PAGE_BYTES, withWriteBarrier } from '../binary/write-barrier.js';
+import type { Addresses } from '../binary/edits.js';
+import { PAGE_BYTES } from '../binary/write-barrier.js';
+import { editedBinary } from './edited-binary.js';
 import { extensionFiles } from './extensions.js';
 import { type EmscriptenFiles, Files, inherit, type OpenFiles } from './files.js';
 import { Libraries } from './libraries.js';
@@ -96,10 +96,10 @@ export class Machine implements CallContext {
     this.addresses = addresses;
   }
 
-  static async start({ directory }: Build, system: System): Promise<Machine> {
-    const binary = new WasmModule(readFileSync(join(directory, 'pglite.wasm')));
-    const machine = new Machine(system, editPostgres(binary));
-    await machine.#instantiate(directory, new Wasm.Module(binary.encode((body) => withWriteBarrier(body, LAYOUT.dirtyMap))));
+  static async start(build: Build, system: System): Promise<Machine> {
+    const { code, addresses } = await editedBinary(build);
+    const machine = new Machine(system, addresses);
+    await machine.#instantiate(build.directory, new Wasm.Module(code));
     return machine;
   }
 

@@ -34,7 +34,35 @@ function differences(from: Image, to: Image): readonly number[] {
   return pages;
 }
 
+/** 64 MB. A longer run leaves its further pages to the garbage collector. */
+const REUSED_PAGES_MAX = 16_384;
+
+/** Pages for images. A run takes thousands, and V8 collects garbage early whenever that many buffers are new, so the next run gets the same ones. */
+class PagePool {
+  readonly #pages: Uint8Array[] = [];
+  #taken = 0;
+
+  copyOf(page: Uint8Array): Uint8Array {
+    if (this.#taken === REUSED_PAGES_MAX) return page.slice();
+    const copy = (this.#pages[this.#taken++] ??= new Uint8Array(PAGE_BYTES));
+    copy.set(page);
+    return copy;
+  }
+
+  /** The images so far stay valid. */
+  keep(): void {
+    this.#pages.splice(0, this.#taken);
+    this.#taken = 0;
+  }
+
+  /** Invalidates the images since the last `keep`. No region may have one of them loaded. */
+  reuse(): void {
+    this.#taken = 0;
+  }
+}
+
 export class Memory {
+  readonly pool = new PagePool();
   readonly wasm = new Wasm.Memory({
     initial: (LAYOUT.heap + FIRST_HEAP_BYTES) / WASM_PAGE_BYTES,
     maximum: LAYOUT.end / WASM_PAGE_BYTES,
@@ -100,7 +128,7 @@ export class Region {
     const { buffer } = this.#memory.wasm;
     for (const nth of marked) {
       const page = new Uint8Array(buffer, (this.#first + nth) * PAGE_BYTES, PAGE_BYTES);
-      if (Buffer.compare(page, pages[nth] ?? ZERO) !== 0) pages[nth] = page.slice();
+      if (Buffer.compare(page, pages[nth] ?? ZERO) !== 0) pages[nth] = this.#memory.pool.copyOf(page);
     }
     this.#image = { pages, id: ++images };
     return this.#image;

@@ -72,6 +72,7 @@ export class Postmaster {
     exports.pgl_set_system_fn(machine.pointerTo('ii', () => 1));
     exports.pgl_setPGliteActive(1);
     this.#program = fork(machine.save());
+    memory.pool.keep();
   }
 
   /** Starts on the files as they are, with crash recovery if they need it. Returns the image of the postmaster. */

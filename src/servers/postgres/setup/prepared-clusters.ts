@@ -1,18 +1,16 @@
 /** The clusters of this thread. Each serves one run after another, and begins each from a snapshot that was taken after the schema. */
-import { join } from 'node:path';
+import { MAIN_DATABASE } from '../accounts.js';
 import type { Build } from '../binary/builds.js';
+import { cachedData, cacheOf } from '../data-cache.js';
+import { DirectSession } from '../direct-session.js';
 import { Cluster } from '../engine/cluster.js';
 import type { FileTree } from '../engine/files.js';
 import { InstantWorld } from '../engine/instant-world.js';
-import { cachedData } from './data-cache.js';
 import { initdb } from './initdb.js';
 import type { Setup } from './scripts.js';
 
 /** Each takes about 25 MB. */
 const SNAPSHOTS_MAX = 3;
-
-/** Beside the other caches of the project: `dist` lies three levels below `node_modules`. */
-const cacheOf = ({ directory }: Build): string => join(directory, '..', '..', '..', '.cache', 'kelpie-dst-postgres');
 
 export class PreparedCluster {
   readonly cluster: Cluster;
@@ -46,6 +44,8 @@ export class PreparedCluster {
     // A thread that has just made the data starts from it like any other, so that all have the same state.
     cluster.world = new InstantWorld();
     cluster.open(data);
+    // The first backend of a database reads the catalog into shared memory, and writes a summary of it for the others.
+    for (const database of ['template1', MAIN_DATABASE]) new DirectSession(cluster, database).session.close();
     return cluster.snapshot();
   }
 }

@@ -1,11 +1,12 @@
-/** Data directories on disk, by a hash of what they were made from. A cache that is missing, damaged or not writable only costs time. */
+/** Data directories and the edited binary on disk, by a hash of what they were made from. A cache that is missing, damaged or not writable only costs time. */
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { FileTree } from '../engine/files.js';
+import type { Build } from './binary/builds.js';
+import type { FileTree } from './engine/files.js';
 
-/** Raise it when the same inputs give other data, such as after a change of the settings or of the setup. */
+/** Raise it when the same inputs give other data, such as after a change of the settings, the setup or the edits. */
 const FORMAT = 1;
 /** Files of about 3 MB. Those that were used last are kept. */
 const ENTRIES_MAX = 32;
@@ -75,6 +76,9 @@ function write(directory: string, file: string, packed: Buffer): void {
     // The next thread makes the data again.
   }
 }
+
+/** Beside the other caches of the project: `dist` lies three levels below `node_modules`. */
+export const cacheOf = ({ directory }: Build): string => join(directory, '..', '..', '..', '.cache', 'kelpie-dst-postgres');
 
 export async function cachedData(directory: string, inputs: readonly string[], make: () => Promise<FileTree>): Promise<FileTree> {
   const file = join(directory, `${sha256(JSON.stringify([FORMAT, ...inputs]))}.gz`);
