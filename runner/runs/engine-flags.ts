@@ -23,6 +23,8 @@ const COMPILER_OF_NODE_20 = [
   '--no-flush-bytecode',
   // A function has seen more kinds of objects by then, so it is compiled again less often.
   '--interrupt-budget=250000',
+  // As in later versions. Node 20 would optimise much of PostgreSQL that runs only at its start.
+  '--wasm-tiering-budget=13000000',
 ];
 
 /** Where all processors run threads of the pool, helpers of the collector wait for each other, and runs wait for the compiler. */

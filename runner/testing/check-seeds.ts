@@ -14,6 +14,7 @@ import { shrink } from '../campaigns/shrink/shrink.js';
 import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed } from '../cases/seed.js';
 import { type CaseVerdict, verdictOf } from '../runs/case-verdict.js';
+import { cpuMs } from '../runs/stall.js';
 import { prepareHere, runHere } from './run-here.js';
 import { differenceOf } from '../../src/core/printed-output.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
@@ -50,6 +51,7 @@ const CHECKED_ONE_IN = 20;
 /** A test that has failed should say so soon. */
 const SHRINK_RUNS = 150;
 const SHRINK_MS = 10_000;
+const SLOW_RUN_MS = 100;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -82,6 +84,8 @@ export interface TestContext {
   readonly directory?: string;
   /** Called with the first run of each seed and kept case. */
   readonly onRun?: (run: Run) => void;
+  /** Called with a failing run that is slow enough for shrinking and explaining to take seconds, before they begin. */
+  readonly onSlowFailure?: (run: Run) => void;
 }
 
 /** Loaded only where a test has case files. */
@@ -92,7 +96,7 @@ export async function checkSeeds(
   scenario: Scenario,
   options: SeedOptions,
   environment: Environment = process.env,
-  { directory = process.cwd(), onRun }: TestContext = {},
+  { directory = process.cwd(), onRun, onSlowFailure }: TestContext = {},
 ): Promise<SeedFailure | undefined> {
   const seeds = seedsOf(options, environment);
   await prepareHere(scenario);
@@ -102,8 +106,10 @@ export async function checkSeeds(
   for (const [index, entry] of seeds.entries()) {
     const file = isCaseFile(entry) ? entry : undefined;
     const run = file === undefined ? draw(entry, scenario, drawing) : await (await keptCases()).readKeptCase(file, directory, scenario);
+    const begunMs = cpuMs();
     const first = (await runHere(run, { scenario, faults: allFaults, prints: seeds.length === 1 })).run;
     onRun?.(first);
+    if (first.verdict !== 'pass' && first.verdict !== 'hang' && cpuMs() - begunMs >= SLOW_RUN_MS) onSlowFailure?.(first);
     // The case of the result lacks a fault that has chosen steps.
     for (const { id } of [...first.case.faults, ...run.faults.filter(({ dormant }) => dormant === undefined)]) asleep.delete(id);
     const failure = await failureOf(first, scenario, index % CHECKED_ONE_IN === CHECKED_ONE_IN - 1, file === undefined);

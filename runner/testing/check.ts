@@ -6,8 +6,9 @@ import type { Scenario } from '../../src/core/scenario.js';
 import { SIMULATION_OPTIONS, withSettings } from '../../src/simulation/settings.js';
 import type { SimulationOptions } from '../../src/simulation/sim.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
+import { tuneEngine } from '../runs/engine-flags.js';
 import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
-import { caveatMessage, failureMessage } from './failure-message.js';
+import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
 
 export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults'> {}
@@ -57,7 +58,12 @@ export function checkOf(
   return async (test) => {
     const { file } = test;
     const caveats = new CaveatCounts();
-    const context = { directory: dirname(file), onRun: (run: Run) => caveats.add(run.caveats) };
+    const context = {
+      directory: dirname(file),
+      onRun: (run: Run) => caveats.add(run.caveats),
+      onSlowFailure: (run: Run) => console.warn(earlyMessage(name, run)),
+    };
+    tuneEngine(1);
     const failure = await checkSeeds(await withFreshModules(await besideTest(file), file), options, process.env, context);
     if (failure === undefined) {
       for (const caveat of caveats.all()) console.warn(caveatMessage(name, caveat));

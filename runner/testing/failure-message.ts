@@ -1,7 +1,7 @@
 /** A failing simulation as the message of a test: what went wrong, what led there, and how to run it again. */
 import { plainFailure, plainLog } from '../../reports/plain-log.js';
 import { counted, describeFault } from '../../reports/text.js';
-import type { Case } from '../../src/core/run.js';
+import type { Case, Run } from '../../src/core/run.js';
 import { isPlainNetwork } from '../cases/plain-world.js';
 import type { SeedFailure } from './check-seeds.js';
 import type { CountedCaveat } from '../runs/caveat-counts.js';
@@ -26,6 +26,10 @@ export function failureMessage(name: string, { run, seed, file, tried, trace, sh
     `Run it again: ${again}`,
   ].join('\n');
 }
+
+/** What a test prints while its report is being made. */
+export const earlyMessage = (name: string, run: Run): string =>
+  [`${name}: seed ${run.case.seed} fails, and the report follows`, ...plainFailure(run)].join('\n');
 
 /** What a test prints about a caveat of its passing runs. */
 export const caveatMessage = (name: string, { text, runs }: CountedCaveat): string => `${name}: caveat in ${counted(runs, 'run')}: ${text}`;
