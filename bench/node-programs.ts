@@ -1,4 +1,4 @@
-/** Unmodified Node programs: a request over simulated `http` beside one between host functions, and the start of a process with its modules. */
+/** Unmodified Node programs: simulated requests beside real ones, and the start of a process with its modules. */
 import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -59,30 +59,22 @@ const simulated =
     await sim.host('client', () => repeated(count, ask, 'http://server:8080')).finished;
   };
 
-async function overPorts(sim: Sim): Promise<void> {
-  sim.host('server', (host) => host.handle(() => '0'));
-  await sim.host('client', async (host) => {
-    for (let nth = 0; nth < REQUESTS; nth++) await host.request('server', null);
-  }).finished;
-}
-
 export async function httpRequests(): Promise<readonly BenchRow[]> {
   const server = http.createServer((_request, response) => void response.end('0')).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const real = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const [requests, fetches, ports] = [
-    await speedOf(REQUESTS, simulated(REQUESTS, byHttp)),
-    await speedOf(FETCHES, simulated(FETCHES, byFetch)),
-    await speedOf(REQUESTS, overPorts),
-  ];
-  const beside = await sideBySide(ROUNDS, requests, ports);
-  const fetching = await sideBySide(ROUNDS, fetches, () => perSecond(FETCHES, () => repeated(FETCHES, byFetch, real)));
+  const rows: BenchRow[] = [];
+  for (const [bench, count, ask] of [
+    ['http', REQUESTS, byHttp],
+    ['fetch', FETCHES, byFetch],
+  ] as const) {
+    const overLoopback = (): Promise<number> => perSecond(count, () => repeated(count, ask, real));
+    const rates = await sideBySide(ROUNDS, await speedOf(count, simulated(count, ask)), overLoopback);
+    rows.push({ bench, unit: 'requests/s', against: 'Node over a real loopback', goal: 1.5, ...rates });
+  }
   server.close();
   server.closeAllConnections();
-  return [
-    { bench: 'http', unit: 'requests/s', against: 'requests between host functions', goal: 0.2, ...beside },
-    { bench: 'fetch', unit: 'requests/s', against: 'Node over a real loopback', goal: 0.5, ...fetching },
-  ];
+  return rows;
 }
 
 /** A run in which a server starts and handles one request. */
