@@ -13,6 +13,9 @@ import type { StepAddress } from '../src/core/steps.js';
 export const STEP_ACTIONS = ['kill', 'power-loss', 'pause', 'isolate'] as const;
 export type StepAction = (typeof STEP_ACTIONS)[number];
 
+/** The duration of a crash after which the server restarts at once. */
+export const AT_ONCE_MICROS: Micros = 1_000;
+
 export interface StepFault {
   readonly action: StepAction;
   /** Until the host restarts, resumes or is reachable again. */

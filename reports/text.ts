@@ -90,10 +90,11 @@ export function fieldsOf(record: object, except: readonly string[]): string {
 }
 
 /** The episode and the parameters of a drawn fault. */
-export function describeFault({ params, before }: FaultDraw): string {
+export function describeFault({ params, before, untilNext }: FaultDraw): string {
   if (before !== undefined) {
     const rest = fieldsOf(params, ['startMicros', 'durationMicros', 'nodes', 'aim']);
-    return `for ${duration(params.durationMicros)} on ${before.host} at step '${before.step}' #${before.occurrence}  ${rest}`.trimEnd();
+    const length = `${untilNext === true ? 'until the next one, or ' : ''}for ${duration(params.durationMicros)}`;
+    return `${length} on ${before.host} at step '${before.step}' #${before.occurrence}  ${rest}`.trimEnd();
   }
   const until = params.startMicros + params.durationMicros;
   const episode = `${duration(params.startMicros)} to ${duration(until)}`;

@@ -8,7 +8,8 @@ import type { Micros, NodeId, Random } from '../../src/core/ports.js';
 import type { Budget, CrashBehaviour } from '../../src/core/seams.js';
 import { STEP_KINDS, type Step, type StepContext, type StepCounts, type StepKind } from '../../src/core/steps.js';
 import { type Field, nodeNames, parameters, setting } from '../parameters.js';
-import { faultOfAction, STEP_ACTIONS, type StepAction } from '../step-actions.js';
+import { Rotation } from '../rotation.js';
+import { AT_ONCE_MICROS, faultOfAction, STEP_ACTIONS, type StepAction } from '../step-actions.js';
 
 const SECOND: Micros = 1_000_000;
 
@@ -25,6 +26,8 @@ interface Style {
   readonly followUps: readonly number[];
   /** Faults end when the run is this many times as long as without them, in steps. This bounds its cost. */
   readonly stretch: number;
+  /** Whether `Rotation` chooses the steps. */
+  readonly rotates?: true;
   /** How many seeds have the style, compared with the others. */
   share(steps: StepCounts, servers: number): number;
 }
@@ -74,9 +77,19 @@ const TURMOIL: Style = {
   hitsMax: 60,
   followUps: [16],
   stretch: 15,
-  share: (steps) => (isCluster(steps) ? 2 : 0),
+  share: (steps) => (isCluster(steps) ? 1 : 0),
 };
-const STYLES: readonly Style[] = [CRASHES, STALLS, OUTAGES, BURSTS, TURMOIL];
+const ROTATION: Style = {
+  actions: ['isolate'],
+  hits: [12],
+  longest: [LEASE_MICROS],
+  followUps: [1],
+  stretch: 6,
+  rotates: true,
+  share: (steps) => (isCluster(steps) ? 1 : 0),
+};
+const ROTATION_WITH_CRASHES: Style = { ...ROTATION, actions: ['isolate', 'power-loss'] };
+const STYLES: readonly Style[] = [CRASHES, STALLS, OUTAGES, BURSTS, TURMOIL, ROTATION, ROTATION_WITH_CRASHES];
 
 /**
  * How well an action suits a kind of step. A crash matters most between two effects. A pause matters before a host acts on what it knew: a
@@ -100,7 +113,6 @@ const STEPS_MIN = 100;
 const FIRST_START_RARITY = 4;
 /** After a fault, this many steps are likelier by the parameter `followUp`. */
 const FOLLOW_UP_STEPS = 6;
-const AT_ONCE_MICROS: Micros = 1_000;
 /** Shorter timers pace a program, and are no timeouts. */
 const TIMEOUT_MICROS_MIN: Micros = 50_000;
 const DISKS: readonly CrashBehaviour[] = ['lose', 'lose', 'lose-names', 'mixed'];
@@ -118,6 +130,7 @@ const actionList: Field<string> = {
 const fields = parameters({
   nodes: nodeNames((_, budget) => budget.nodes),
   actions: actionList,
+  rotates: setting(0, 1),
   oneIn: setting(1, 1_000_000),
   hitsMax: setting(1, 1_000),
   followUp: setting(1, 100),
@@ -130,10 +143,11 @@ export type RareStepsParams = ReturnType<typeof fields.draw>;
 /** @param allowed at least one action. */
 export function drawRareSteps(random: Random, budget: Budget, allowed: readonly StepAction[] = STEP_ACTIONS): RareStepsParams {
   const { steps = UNKNOWN_STEPS } = budget;
-  const styles = STYLES.filter(({ actions }) => actions.some((action) => allowed.includes(action)));
+  const isAllowed = (action: StepAction): boolean => allowed.includes(action);
+  const styles = STYLES.filter(({ actions, rotates }) => (rotates === true ? actions.every(isAllowed) : actions.some(isAllowed)));
   const shareOf = (one: Style): number => one.share(steps, budget.nodes.length);
   const style = random.fork('style').pick(styles.flatMap((one) => Array.from({ length: shareOf(one) }, () => one)));
-  const actions = style.actions.filter((action) => allowed.includes(action));
+  const actions = style.actions.filter(isAllowed);
   const hits = random.fork('hits').pick(style.hits);
   let weight = 0;
   for (const kind of STEP_KINDS) for (const action of actions) weight += WEIGHTS[kind][action] * steps.rare[kind];
@@ -142,7 +156,8 @@ export function drawRareSteps(random: Random, budget: Budget, allowed: readonly 
     durationMicros: budget.chaosMicros,
     nodes: budget.nodes,
     actions: actions.join(),
-    oneIn: Math.max(ONE_IN_MIN, Math.round(weight / WEIGHT_UNIT / hits)),
+    rotates: style.rotates === true ? 1 : 0,
+    oneIn: style.rotates === true ? ONE_IN_MIN : Math.max(ONE_IN_MIN, Math.round(weight / WEIGHT_UNIT / hits)),
     hitsMax: style.hitsMax ?? hits + (hits >> 1),
     followUp: random.fork('follow-up').pick(style.followUps),
     stepsMax: Math.max(STEPS_MIN, Math.floor(style.stretch * steps.all)),
@@ -259,7 +274,10 @@ export const rareSteps: Fault<RareStepsParams> = {
   ...fields,
   draw: (random, budget) => drawRareSteps(random, budget),
   chooseSteps(params, random, context) {
-    const chooser = new Chooser(params, random, context);
+    const chooser =
+      params.rotates === 1
+        ? new Rotation(params, params.actions.includes('power-loss'), random, context)
+        : new Chooser(params, random, context);
     return (step) => chooser.choose(step);
   },
 };

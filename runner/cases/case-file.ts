@@ -52,6 +52,7 @@ export const CASE_SCHEMA = z.strictObject({
         })
         .optional(),
       before: z.strictObject({ host: z.string(), step: z.string(), occurrence: z.int().min(1) }).optional(),
+      untilNext: z.literal(true).optional(),
     }),
   ),
   network: z

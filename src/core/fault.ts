@@ -25,6 +25,8 @@ export type RoleOf = World['role'];
 export interface CompanionFault {
   readonly id: Fault['id'];
   readonly params: FaultParams;
+  /** See `FaultDraw`. */
+  readonly untilNext?: true;
 }
 
 /** Called before each step of the chaos phase. Returns the fault that begins there, if any. */

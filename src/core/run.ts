@@ -39,6 +39,8 @@ export interface FaultDraw {
   readonly dormant?: Dormancy;
   /** The episode begins directly before this step, and `startMicros` is ignored. */
   readonly before?: StepAddress;
+  /** The episode ends early when another one with this mark begins. */
+  readonly untilNext?: true;
 }
 
 /**

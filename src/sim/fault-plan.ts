@@ -57,6 +57,8 @@ export class FaultPlan implements Judge {
   readonly #scripted = new Map<string, Instance[]>();
   readonly #choosers: { readonly instance: Instance; readonly choose: StepChooser }[] = [];
   #placed = 0;
+  /** The latest episode with `untilNext`. */
+  #relayed: Instance | undefined;
   readonly #active = new Map<Seam, Instance[]>();
   #lastHolder: Instance | undefined;
   #world: SharedWorld | undefined;
@@ -309,6 +311,10 @@ export class FaultPlan implements Judge {
   }
 
   #run(instance: Instance, world: SharedWorld, durationMicros: Micros, at?: AtStep): void {
+    if (instance.draw.untilNext === true) {
+      if (this.#relayed !== undefined) this.#heal(this.#relayed);
+      this.#relayed = instance;
+    }
     this.#start(instance, world, at);
     this.#kernel.after(durationMicros, undefined, 'fault heals', () => {
       this.#heal(instance);
