@@ -61,7 +61,6 @@ export const racesCommand: Command<RacesArguments> = {
 };
 
 async function save({ finding, recorded }: Found, path: string, project: Project): Promise<Pick<RaceFinding, 'saved' | 'reproduce'>> {
-  if (recorded === undefined) return {};
   const { run, log } = recorded;
   const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
   const files = run.files === undefined ? {} : { files: run.files };

@@ -64,7 +64,8 @@ export function compare(trial: Trial, { problem, outcome, expected }: Objection,
   } of expected) {
     if (first !== undefined && !serial.has(labelOf(one, trial))) serial.set(labelOf(one, trial), first);
   }
-  const wrong = trial.kind === 'concurrent' ? 'at the same time' : problem === 'retry' ? 'retried' : 'interrupted';
+  const isRetry = problem === 'retry' || problem === 'repeated';
+  const wrong = trial.kind === 'concurrent' ? 'at the same time' : isRetry ? 'retried' : 'interrupted';
   const all = [...serial, [wrong, outcome] as const];
   const showsBodies = trial.kind === 'concurrent' && problem !== 'state';
   const isShown = ([source]: Fact): boolean => trial.kind === 'concurrent' || !comparer.rules.journals.includes(source);
@@ -102,7 +103,7 @@ export function compare(trial: Trial, { problem, outcome, expected }: Objection,
 
 /** The message of a saved case, on one line. */
 export function objectionText(trial: Trial, objection: Objection, comparer: Comparer): string {
-  const subject = trial.sent.map(({ name }) => name).join(' and ');
+  const subject = (trial.kind === 'serial' ? trial.sent.slice(1) : trial.sent).map(({ name }) => name).join(' and ');
   const lines = compare(trial, objection, comparer).map(
     ({ label, statuses, facts }) => `${label}: ${[statuses.join(', '), ...facts].filter(Boolean).join('; ')}`,
   );

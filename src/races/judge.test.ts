@@ -36,6 +36,14 @@ describe('two requests at the same time', () => {
   ])('are %s: case %#', (problem, seen) => expect(judge(trial, seen, baselines, comparer)?.problem).toBe(problem));
 });
 
+test.each([
+  [undefined, outcome({ stock: 4, audit: 2 }, [200], [200])],
+  ['repeated', outcome({ stock: 3, audit: 2 }, [200], [200])],
+])('a request that is sent twice with one idempotency key is %s', (problem, seen) => {
+  const once = baselinesOf(outcome({ stock: 4, audit: 1 }, [200]));
+  expect(judge(serialOf(['take', 'take']), seen, once, comparer)?.problem).toBe(problem);
+});
+
 describe('a request that is killed and retried', () => {
   const CALL = 'call POST bank/charges';
   const [none, once, twice] = [

@@ -14,6 +14,7 @@ export const PROBLEMS = {
   'half-done': { level: 'error', says: 'left a state that is neither done nor not done' },
   'lost-after-response': { level: 'error', says: 'was acknowledged, and its work was lost' },
   retry: { level: 'error', says: 'was retried, and is then done neither once nor twice' },
+  repeated: { level: 'error', says: 'had its effect twice' },
   body: { level: 'warning', says: 'got a body that fits no serial order' },
   bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one' },
   rejected: { level: 'warning', says: 'failed without an effect, with a status that does not ask for a retry' },
@@ -63,6 +64,7 @@ export function baselinesOf(
       some.map(({ name }) => name),
       before,
     );
+  if (kind === 'serial') return { usual: [plain(sent.slice(1))], all: [plain(sent.slice(1))] };
   if (kind !== 'concurrent') {
     const usual = [[], sent, [...sent, ...sent]].map(plain);
     // A restart may lose memory without any fault of the request.
@@ -152,6 +154,15 @@ class Judge {
     return { problem: 'retry', outcome: retry, expected: [...this.#of(once), ...this.#of(twice)] };
   }
 
+  /** One request twice in turn, with one idempotency key. */
+  repeated(outcome: Outcome): Objection | undefined {
+    const once = outcome.results.slice(1);
+    const stored = ({ state }: Outcome): readonly Fact[] =>
+      without(state, (source) => kindOf(source) === 'read' || this.#comparer.rules.journals.includes(source));
+    const isOnce = this.#any(once, (other) => this.#comparer.isEqual(stored(outcome), stored(other)));
+    return isOnce ? undefined : { problem: 'repeated', outcome, expected: this.#of(once) };
+  }
+
   #of(results: readonly Result[]): readonly Baseline[] {
     return this.#baselines.filter(({ serial }) => namesOf(serial.sent) === namesOf(results));
   }
@@ -196,5 +207,6 @@ class Judge {
 /** Undefined if the outcome is acceptable. */
 export function judge(trial: Trial, observation: Observation, baselines: readonly Baseline[], comparer: Comparer): Objection | undefined {
   const own = new Judge(comparer, baselines);
+  if (trial.kind === 'serial') return own.repeated(observation);
   return trial.kind === 'concurrent' ? own.concurrent(observation) : own.interrupted(observation);
 }

@@ -83,8 +83,10 @@ export class Explorer {
     const edges = await this.#edges(writers);
     this.#total += edges.length;
     for (const round of [edges, ...later]) await this.#round(round);
-    for (const profile of profiles.filter((one) => one.hasIdempotencyKey && one.isRepeated))
-      await this.#options.onFinding(this.findings.repeated(profile));
+    for (const profile of profiles.filter((one) => one.hasIdempotencyKey && one.isRepeated)) {
+      const experiment = { trial: serialOf([profile.name, profile.name]), profiles: [profile] };
+      await this.#confirm({ experiment, observed: await this.#observe(experiment) });
+    }
     for (const suspicion of this.findings.warnings()) await this.#confirm(suspicion);
   }
 
@@ -220,7 +222,7 @@ export class Explorer {
   }
 
   /** Repeats the serial orders, to learn what rarely varies. What is still wrong then becomes a finding. */
-  async #confirm({ experiment, observed }: Suspicion): Promise<void> {
+  async #confirm({ experiment, observed }: Omit<Suspicion, 'objection'>): Promise<void> {
     const current = await this.#suspect(experiment, observed);
     if (current === undefined || !this.findings.isDue(current, this.#comparer)) return;
     const { trial, nth = 0, faults } = experiment;

@@ -22,7 +22,7 @@ export interface Suspicion {
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
 export interface Found {
   readonly finding: Omit<RaceFinding, 'count' | 'alsoWith'> & { count: number; readonly alsoWith: string[] };
-  readonly recorded: Recorded | undefined;
+  readonly recorded: Recorded;
 }
 
 interface Cause extends Diagnosis {
@@ -52,6 +52,7 @@ function causeOf({ experiment, observed, objection }: Suspicion, comparer: Compa
 function explains(known: Cause, cause: Cause): boolean {
   const isAlike = known.kind === cause.kind;
   if (!known.routes.some((route) => cause.routes.includes(route))) return false;
+  if ([known.kind, cause.kind].includes('repeated despite its idempotency key')) return isAlike;
   // Writes without a transaction also show as races.
   if (known.kind === 'partial write' && ['race', 'visible intermediate state', 'read after the write'].includes(cause.kind)) return true;
   if (known.isRace !== cause.isRace) return isAlike;
@@ -76,10 +77,14 @@ function howOf({ experiment: { trial, profiles }, observed, objection }: Suspici
       : `${first.name} was held before ${shown(first.holdAt.signature)} while ${names} ran`;
   const lost =
     trial.kind === 'lose' && trial.lostAt !== undefined ? `lost the response to ${shown(trial.lostAt.signature)}` : 'lost its client';
+  const interruption =
+    trial.kind === 'serial'
+      ? 'was sent again with the same key, as after a lost response'
+      : trial.kind === 'kill'
+        ? 'was killed halfway'
+        : lost;
   const start =
-    trial.kind === 'concurrent'
-      ? `${race}${trial.instances === 2 ? ' on a second instance' : ''}`
-      : `${first?.name} ${trial.kind === 'kill' ? 'was killed halfway' : lost}`;
+    trial.kind === 'concurrent' ? `${race}${trial.instances === 2 ? ' on a second instance' : ''}` : `${first?.name} ${interruption}`;
   const edge = trial.before.length === 0 ? '' : `After ${trial.before.length} earlier ${trial.before.length === 1 ? 'one' : 'ones'}, `;
   const { reason = observed.run.pending.join('; ') } = observed.run;
   return `${edge}${start}. ${objection === undefined ? reason.split('\n').slice(0, 3).join('\n') : `${trial.kind === 'concurrent' ? 'They' : 'It'} ${PROBLEMS[objection.problem].says}.`}`;
@@ -122,39 +127,24 @@ export class Findings {
   add(suspicion: Suspicion, recorded: Recorded, comparer: Comparer): Found {
     const { experiment, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
-    const found = this.#add(cause, recorded, {
-      requests: [cause.culprit, ...experiment.profiles.toSpliced(experiment.profiles.indexOf(cause.culprit), 1)].map(({ name }) => name),
+    const { level, kind, culprit } = cause;
+    const name = `${kind.replaceAll(' ', '-')}/${culprit.name}`;
+    const nth = this.all.filter(({ finding }) => finding.id.replace(/#\d+$/, '') === name).length + 1;
+    const finding = {
+      id: nth === 1 ? name : `${name}#${nth}`,
+      level,
+      kind,
+      requests: [culprit, ...experiment.profiles.toSpliced(experiment.profiles.indexOf(culprit), 1)].map((one) => one.name),
       how: howOf(suspicion),
       steps: recorded.steps,
       outcomes: objection === undefined ? [] : compare(experiment.trial, objection, comparer),
-    });
-    this.#causes.set(found, cause);
-    return found;
-  }
-
-  /** A request with an idempotency key whose serial repetition has an effect. */
-  repeated({ name }: Profile): Found {
-    const how = `${name} was sent again with the same key, as after a lost response. It had its effect twice.`;
-    return this.#add({ level: 'error', kind: 'repeated despite its idempotency key' }, undefined, {
-      requests: [name],
-      how,
-      steps: [],
-      outcomes: [],
-    });
-  }
-
-  #add(
-    { level, kind }: Pick<Cause, 'level' | 'kind'>,
-    recorded: Recorded | undefined,
-    rest: Pick<RaceFinding, 'requests' | 'how' | 'steps' | 'outcomes'>,
-  ): Found {
-    const name = `${kind.replaceAll(' ', '-')}/${rest.requests[0]}`;
-    const nth = this.all.filter(({ finding }) => finding.id.replace(/#\d+$/, '') === name).length + 1;
-    const found = {
-      finding: { id: nth === 1 ? name : `${name}#${nth}`, level, kind, ...rest, remedy: KINDS[kind], count: 1, alsoWith: [] },
-      recorded,
+      remedy: KINDS[kind],
+      count: 1,
+      alsoWith: [],
     };
+    const found = { finding, recorded };
     this.all.push(found);
+    this.#causes.set(found, cause);
     return found;
   }
 }

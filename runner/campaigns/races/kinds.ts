@@ -113,6 +113,7 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
     'half-done': () => 'partial write',
     'lost-after-response': () => 'work lost after the response',
     retry: () => (calls.length > 0 ? ofCalls : 'partial write'),
+    repeated: () => 'repeated despite its idempotency key',
     body() {
       if (held.writes.size === 0) return 'inconsistent read';
       if (others.every(({ writes }) => writes.size === 0)) return 'visible intermediate state';

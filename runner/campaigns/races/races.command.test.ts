@@ -25,11 +25,13 @@ const project = new UserProject({
   'service/desk.js': readFileSync(join(import.meta.dirname, 'fixtures', 'desk.js'), 'utf8'),
   'service/desk.races.js': DESK,
   'small.js': `import http from 'node:http';
+    import fs from 'node:fs';
     let count = 0;
     http.createServer(async (request, response) => {
       if (request.url === '/fails') { console.log('no such thing'); return response.writeHead(500).end('sorry'); }
       if (request.url === '/secret' && request.headers.authorization !== 'ann') return response.writeHead(401).end();
       if (request.method === 'GET') return response.end(String(count));
+      if (request.url === '/file') return response.end(fs.appendFileSync('added', 'x'));
       const seen = count;
       await new Promise((resolve) => setTimeout(resolve, 5));
       count = seen + 1;
@@ -98,6 +100,12 @@ describe('a small description', () => {
     const [one, two] = [1, 2].map((workers) => ({ ...races(`small.races.js --workers ${workers}`), wallMs: 0 }));
     expect(one.findings).toMatchObject([{ id: 'race-in-the-app/add' }]);
     expect(two).toEqual(one);
+  });
+
+  test('has a case for a request that ignores its idempotency key', () => {
+    describing("requests: { add: ['POST', '/file', {}, { 'idempotency-key': 'k' }] }");
+    const { reproduce } = races('small.races.js').findings.find(({ id }: { id: string }) => id.startsWith('repeated-despite'));
+    expect(project.shell(reproduce)).toMatchObject({ code: 1, output: expect.stringContaining('add had its effect twice') });
   });
 
   test('stays quiet about a finding that is accepted with a reason', () => {
