@@ -132,6 +132,29 @@ test('it pauses in the source of the user at a command and at a request, while t
   }
 });
 
+test('it pauses in the case of a race, and not in the serial runs before it', async () => {
+  const cwd = programs({
+    'app.races.js': "export default { app: './app.ts', instances: 1, requests: { add: ['POST', '/'], count: ['GET', '/'] } };",
+    'app.ts': `import http from 'node:http';
+      let count = 0;
+      let open = 0;
+      http.createServer(async ({ method }, response) => {
+        const seen = count;
+        open++;
+        await new Promise((resolve) => setTimeout(resolve, 5));
+        if (method === 'POST') count = seen + 1;
+        response.end(method === 'GET' ? String(count) : '');
+        open--;
+      }).listen(80);`,
+  })('.');
+  const cli = (...args: string[]) => spawnSync(process.execPath, [CLI, ...args], { cwd, encoding: 'utf8' }).stdout;
+  const [{ saved }] = JSON.parse(cli('races', 'app.races.js', '--json')).findings;
+  const [, second] = cli('replay', saved, '--verbose').matchAll(/handles POST.*event (\d+)/g);
+  const debugged = await paused(cwd, [CLI, 'replay', saved, '--debug', '--debug-port', '0', '--at', String(second?.[1])]);
+  expect(await debugged.evaluate('[method, open].join()')).toBe('POST,1');
+  expect(await debugged.detach()).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });
+});
+
 test('under node --inspect, a thread that stands still is no hang', async () => {
   const cwd = programs({
     'slow.sim.ts': `import { simulation } from 'kelpie-dst';
