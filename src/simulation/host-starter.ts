@@ -76,7 +76,8 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
       return handles() || process.tcp.isServing() ? await new Promise<never>(() => undefined) : value;
     };
     const handle = start(name, run, options);
-    return Object.assign(handle, (program as Partial<ServerProgram<object>>).methodsOf?.(handle));
+    const methods = (program as Partial<ServerProgram<object>>).methodsOf?.(handle) ?? {};
+    return Object.defineProperties(handle, Object.getOwnPropertyDescriptors(methods));
   }
   return host;
 }

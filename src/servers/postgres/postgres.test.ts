@@ -100,3 +100,15 @@ test('the run that starts a server has the trace of the runs that reuse it', asy
   const [first, second] = [await run(), await run()];
   expect([first.verdict, first.traceHash]).toEqual(['pass', second.traceHash]);
 });
+
+test('the test keeps its timers when the server that it has waited for crashes', async () => {
+  const scenario = simulation('ready', async (sim) => {
+    const database = sim.host('database', postgres({ schema: SCHEMA }));
+    await database.ready;
+    const timer = new Promise((resolve) => setTimeout(resolve, 10));
+    void sim.sleep(1).then(() => database.crash());
+    await timer;
+  });
+  await prepareHere(scenario);
+  expect((await runHere(draw(0, scenario, { faults }), { scenario, faults })).run.verdict).toBe('pass');
+});

@@ -83,7 +83,6 @@ interface Host {
   /** Its latest incarnation. */
   process?: RunningProcess;
   server?: Server;
-  onReady?: () => void;
 }
 
 /**
@@ -113,16 +112,16 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
     const listener = net.createServer();
     host.server.serve(running, listener);
     listener.listen(port);
-    host.onReady?.();
   };
 
   const methodsOf = (handle: HostHandle<unknown>): PostgresMethods => {
     const host: Host = {};
     hosts.set(handle.name, host);
     return {
-      ready: new Promise((resolve) => {
-        host.onReady = resolve;
-      }),
+      // If the server resolved it, the caller would go on as that host, and lose its timers and connections in a crash.
+      get ready() {
+        return host.server === undefined ? handle.listening(port) : Promise.resolve();
+      },
       query: <Row>(sql: string, values: readonly unknown[] = [], queryOptions: QueryOptions = {}): Row[] => {
         checkOptions('query()', queryOptions, QUERY_OPTIONS);
         if (typeof sql !== 'string' || !Array.isArray(values))
