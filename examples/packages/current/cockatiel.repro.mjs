@@ -17,6 +17,6 @@ const policy = bulkhead(1, 1);
 const event = Promise.resolve('running');
 const work = async () => 'came later';
 const calls = [policy.execute(() => event), policy.execute(async () => 'queued')];
-event.then(() => calls.push(policy.execute(work), policy.execute(work)));
+void event.then(() => calls.push(policy.execute(work), policy.execute(work)));
 await event;
 for (const { value, reason } of await Promise.allSettled(calls)) console.log(value ?? reason.message);

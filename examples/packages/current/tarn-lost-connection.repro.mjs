@@ -15,7 +15,7 @@ const pool = new Pool({ create: async () => ({}), destroy() {}, min: 0, max: 1, 
 const connection = await pool.acquire().promise;
 const next = pool.acquire();
 pool.release(connection);
-for (let turn = 0; turn < 3; turn++) await undefined;
+for (let turn = 0; turn < 3; turn++) await Promise.resolve();
 next.abort();
 await next.promise.catch((error) => console.log(`the only caller was ${error.message}`));
 await pool.acquire().promise.catch((error) => console.log(`${error.message}; used: ${pool.numUsed()}`));
