@@ -15,8 +15,8 @@ const database = await new DataSource({
   url: DATABASE_URL,
   entities: [Account, Deposit],
   connectTimeoutMS: TIMEOUT_MS,
+  // No `query_timeout`: when the rollback times out too, the connection returns to the pool within its transaction, and the next request commits it.
   extra: {
-    query_timeout: TIMEOUT_MS,
     idle_in_transaction_session_timeout: TIMEOUT_MS,
     keepAlive: true,
     keepAliveInitialDelayMillis: 5_000,
