@@ -107,6 +107,8 @@ export class RoutedCall {
           if (call.hops >= config.hops) {
             return this.#fail('not-owner', `${call.actor.key} is on ${delivery.node}, and the call has made ${call.hops} hops`);
           }
+          // The deadline may have passed during the lookup. The next node would start the call as if it had time left.
+          if (platform.clock.monotonicMicros() >= call.deadlineMicros) continue;
           this.#forwarded = true;
           const forwarded = await this.#forward(call, delivery.node, delivery.place);
           this.#forwarded = false;
