@@ -1,5 +1,5 @@
 /**
- * Nodes are replaced for good by nodes with new names, as deployments with generated names do: one after the other in an upgrade, or all at
+ * Nodes are permanently replaced by nodes with new names, as deployments with generated names do: one after the other in an upgrade, or all at
  * once after they were lost. The new nodes must become the cluster, and the actors of the old ones must answer again.
  */
 import { Attached } from '../src/core/attached.js';
@@ -73,7 +73,7 @@ const REPLACEMENTS_MAX = 2;
 
 const notebooks = notebookScenario({
   id: 'replaced-nodes',
-  summary: 'Nodes are replaced for good by nodes with new names, one by one or all at once',
+  summary: 'Nodes are permanently replaced by nodes with new names, one by one or all at once',
   sometimes: {
     'cluster taken over from members that are gone': seen('primary.takeover'),
     'record of a node that is gone removed': seen('node.forget'),
