@@ -30,7 +30,11 @@ const RUN_FLAGS = {
     coerce: once('scenario'),
   },
   seed: { type: 'string', describe: 'Integer from 0, or a 40-digit git hash; drawn and printed by default', coerce: once('seed') },
-  profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm by default`, coerce: once('profile') },
+  profile: {
+    type: 'string',
+    describe: `Which faults are drawn: ${PROFILES.join(', ')}; by default those of the scenario`,
+    coerce: once('profile'),
+  },
   fault: { type: 'string', array: true, requiresArg: true, describe: "Only these faults ('list faults'); may be repeated" },
   strategy: { type: 'string', describe: `Schedule: ${DRAWN_STRATEGIES.join(', ')}; drawn by default`, coerce: once('strategy') },
   'sim-time': {

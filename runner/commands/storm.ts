@@ -123,7 +123,11 @@ const STORM_FLAGS = {
     default: false,
     describe: `Write the code coverage of the runs to lcov.info in --out or ${COVERAGE_DIRECTORY}, and list the catch blocks that no seed reached`,
   },
-  profile: { type: 'string', describe: `Which faults are drawn: ${PROFILES.join(', ')}; swarm by default`, coerce: once('profile') },
+  profile: {
+    type: 'string',
+    describe: `Which faults are drawn: ${PROFILES.join(', ')}; by default those of the scenario`,
+    coerce: once('profile'),
+  },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
   verbose: STORM_VERBOSE_FLAG,
   json: JSON_FLAG,

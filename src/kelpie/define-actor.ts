@@ -12,8 +12,8 @@ export interface Context<State> extends Omit<ActorContext<State>, 'actor'> {
   /** The actor itself. */
   readonly self: ActorRef;
   /**
-   * Calls another actor: `await ctx.actor(Cart, 'c1').add(item)`. As for `call`, the call takes effect at most once for this place in the code,
-   * even if this one runs again after a conflict.
+   * Calls another actor: `await ctx.actor(Cart, 'c1').add(item)`. If this operation runs again after a conflict, its calls are
+   * recognised by their order, and each takes effect at most once. They are not rolled back when it throws.
    */
   readonly actor: ActorCalls<ProxyCallOptions>;
 }
