@@ -2,6 +2,7 @@
 import type { Platform } from '../core/ports.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { UsageError } from '../core/usage-error.js';
+import type { Callers } from './callers.js';
 import { hostContext } from './host-context.js';
 import type { HostProgram, ServerProgram, Sim } from './sim.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
@@ -49,11 +50,12 @@ function checkHostOptions(name: string, program: unknown, options: (HostOptions 
   );
 }
 
-export function hostStarter(hosts: Hosts, environment: Environment | undefined): Sim['host'] {
+export function hostStarter(hosts: Hosts, environment: Environment | undefined, callers?: Callers): Sim['host'] {
   const started: string[] = [];
   const start = <T>(name: string, run: HostStart<T>, options: HostOptions | undefined): HostHandle<T> => {
     const handle = hosts.start(name, run, options);
     started.push(name);
+    callers?.share(handle);
     return handle;
   };
   function host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;
@@ -72,6 +74,7 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined):
     }
     const run = async (own: Platform, process: RunningProcess): Promise<T> => {
       const { context, handles } = hostContext(own, () => started, process.judgeRequest);
+      callers?.add(own, (ms) => context.sleep(ms));
       const value = await program(context);
       return handles() || process.tcp.isServing() ? await new Promise<never>(() => undefined) : value;
     };

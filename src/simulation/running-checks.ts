@@ -3,7 +3,7 @@ import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
 import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transactions/transaction.js';
 import { type HistoryOptions, NotReadyError } from './sim.js';
-import type { Micros, Platform } from '../core/ports.js';
+import type { Clock, Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import type { HistoryEvidence } from '../core/run.js';
 import { keepEvidence } from './checks.js';
@@ -59,9 +59,8 @@ export class Checks {
     this.#always.set(name, check);
   }
 
-  async eventually(name: string, check: () => boolean | string, withinMicros: Micros): Promise<void> {
+  async eventually(name: string, check: () => boolean | string, withinMicros: Micros, clock: Clock = this.#platform.clock): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
-    const { clock } = this.#platform;
     let quietMicros = 0;
     for (;;) {
       const seen = whenReady(check);

@@ -15,7 +15,7 @@ import { hostStarter } from './host-starter.js';
 import { addedMicros, NO_PACE } from './pace.js';
 import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
-import { sleeper } from './sleeper.js';
+import { Callers } from './callers.js';
 import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { SIMULATION_OPTIONS, withSettings } from './settings.js';
@@ -73,6 +73,13 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     values: {},
   });
 
+  async function runTestFunction(platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
+    const running = new Checks(platform, stage);
+    checks.set(stage, running);
+    await stage.parts.program(simOf(platform, stage, running, new Callers(platform, runTestFunction.name), scenario.environment));
+    running.ended();
+  }
+
   const defaults: Simulation = {
     id,
     name,
@@ -123,29 +130,30 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
       chaosMicros,
     }),
     serve: () => Promise.reject(new Error('a simulation starts its hosts itself')),
-    async client(platform, stage) {
-      const running = new Checks(platform, stage);
-      checks.set(stage, running);
-      await stage.parts.program(simOf(platform, stage, running, scenario.environment));
-      running.ended();
-    },
+    client: runTestFunction,
     settled: (stage) => checks.get(stage)?.step(),
   };
   const scenario = withSettings(owner, defaults, options ?? {});
   return scenario;
 }
 
-function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks, environment: Environment | undefined): Sim {
+function simOf(
+  platform: Platform,
+  stage: Stage<SimulationParts>,
+  checks: Checks,
+  callers: Callers,
+  environment: Environment | undefined,
+): Sim {
   const { clock, random, tracer } = platform;
   const { hosts } = stage;
   const begun = clock.monotonicMicros();
   const values = random.fork('values');
   let drawn = 0;
   return {
-    host: hostStarter(hosts, environment),
+    host: hostStarter(hosts, environment, callers),
     ...linkControl(hosts),
     buggify: (name) => hosts.buggify(name),
-    sleep: sleeper(platform),
+    sleep: (ms) => callers.current().sleep(ms),
     now: () => (clock.monotonicMicros() - begun) / 1_000,
     random: repeatingRandom(random),
     draw(arbitrary) {
@@ -158,7 +166,7 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     always: (name, check) => checks.always(name, check),
     eventually(name, check, options) {
       checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
-      return checks.eventually(name, check, micros(options?.withinMs));
+      return checks.eventually(name, check, micros(options?.withinMs), callers.current().platform.clock);
     },
     history: (model, options) => checks.history(model, options),
     sometimes: (name, condition = true) => checks.sometimes(name, condition),
