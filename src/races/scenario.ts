@@ -222,7 +222,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       };
       const simulated = await simulate(run, { ...options, scenario, onStep });
       const { observation, mistake, apps } = current;
-      return { ...simulated, observation, mistake, steps, output: outputOf(apps) };
+      return { ...simulated, observation, mistake: simulated.badInput ?? mistake, steps, output: outputOf(apps) };
     },
     assume(run, baselines) {
       known = { key: keyOf(run), baselines };

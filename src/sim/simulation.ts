@@ -30,6 +30,7 @@ import { resume, simulatedWorld } from './world.js';
 import { OutputHash } from '../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
+import { UsageError } from '../core/usage-error.js';
 import { BuggifyPoints } from './buggify-points.js';
 
 /** How often convergence is checked after healing. */
@@ -80,6 +81,7 @@ export class Simulation<Parts> {
   readonly #buggify: BuggifyPoints;
   readonly #busyClients = new Set<NodeId>();
   readonly #failedStarts = new FailedStarts();
+  #badInput: Pick<Simulated, 'badInput'> = {};
   #phase: Phase = 'setup';
   #isCut = false;
   #verdict: { verdict: Verdict; reason: string } | undefined;
@@ -206,7 +208,7 @@ export class Simulation<Parts> {
       this.#rejections.uninstall();
     }
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
-    return { run: this.#result(ending), trace: correctCauses(this.#trace), ...(timeouts && { timeouts }) };
+    return { run: this.#result(ending), trace: correctCauses(this.#trace), ...(timeouts && { timeouts }), ...this.#badInput };
   }
 
   #checkGuards(): void {
@@ -435,6 +437,7 @@ export class Simulation<Parts> {
     this.#kernel.emit(process, event, () => ({ error: text }));
     const machine = this.#machines.get(process.node);
     if (machine !== undefined && this.#hosts.failed(process, machine)) return this.#restarts(process, whole);
+    if (process.failsRun && error instanceof UsageError) this.#badInput = { badInput: error.message };
     this.#decide('crash', `${process.node} crashed: ${whole}`);
     this.#kernel.stop();
   }

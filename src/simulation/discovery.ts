@@ -8,6 +8,7 @@ import type { Capability } from '../core/seams.js';
 import { simulate } from '../sim/simulate.js';
 import type { TraceEvent } from '../core/trace.js';
 import type { Scenario } from '../core/scenario.js';
+import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
 import { type Pace, PaceMeter } from './pace.js';
 
@@ -56,6 +57,7 @@ export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'conv
   limits: { events: 5_000_000, simMicros: convergenceMicros, queueLength: 200_000 },
 });
 
+/** Throws UsageError if a server such as `postgres()` cannot start with what it was given. */
 export async function discover(simulation: Scenario, watching: Watching = {}): Promise<Discovery> {
   const booted = new Set<NodeId>();
   const outside = new Set<NodeId>();
@@ -81,7 +83,14 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
     if (shown !== undefined) offers.add(shown);
   };
   const meter = new PaceMeter(LATENCY_MICROS);
-  await simulate(plainCase(simulation), { scenario: simulation, faults: [], recorder, onStep: (step) => meter.see(step), ...watching });
+  const { badInput } = await simulate(plainCase(simulation), {
+    scenario: simulation,
+    faults: [],
+    recorder,
+    onStep: (step) => meter.see(step),
+    ...watching,
+  });
+  if (badInput !== undefined) throw new UsageError(`simulation '${simulation.summary}': ${badInput}`);
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
   return {

@@ -68,6 +68,14 @@ describe('the schema', () => {
     expect(await problemOf(async (sim) => void (await database(sim, { schema })))).toContain(message);
   });
 
+  test('with an error is bad input before any seed runs', async () => {
+    const scenario = simulation('shop', (sim) => sim.host('db', postgres({ schema: 'create tabel t' })).ready);
+    await expect(scenario.prepare?.()).rejects.toMatchObject({
+      name: 'UsageError',
+      message: `simulation 'shop': the schema of postgres() fails in line 1: syntax error at or near "tabel" (SQLSTATE 42601)`,
+    });
+  });
+
   test('of another type is rejected at once', () => {
     expect(() => postgres({ schema: { file: 'a.sql' } as never })).toThrow("has no option 'file'; did you mean 'files'?");
   });
