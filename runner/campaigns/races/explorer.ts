@@ -12,7 +12,7 @@ import { withLearned } from '../../../src/races/volatile.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { type Experiment, interruptions, onTwoInstances, pair, triples } from './experiments.js';
-import { type Found, Findings, type Suspicion } from './findings.js';
+import { type Found, Findings, type Suspicion, singleInstanceFirst } from './findings.js';
 import { conflict, type Profile } from './profile.js';
 import type { Runs } from './runs.js';
 import type { Study } from './study.js';
@@ -161,7 +161,10 @@ export class Explorer {
       this.#options.onProgress(++this.#done, this.#total);
       return found;
     });
-    for (const suspicion of suspicions.flatMap((found) => found ?? [])) {
+    for (const suspicion of singleInstanceFirst(
+      suspicions.flatMap((found) => found ?? []),
+      this.#comparer,
+    )) {
       const current = await this.#suspect(suspicion.experiment, suspicion.observed);
       if (current !== undefined && this.findings.isNewError(current, this.#comparer)) await this.#confirm(current);
     }

@@ -8,7 +8,7 @@ import { compare } from '../../../src/races/comparison.js';
 import { type Objection, PROBLEMS } from '../../../src/races/judge.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import type { Experiment } from './experiments.js';
-import { type Diagnosis, diagnose, KINDS } from './kinds.js';
+import { type Diagnosis, diagnose, remedyOf } from './kinds.js';
 import type { Profile } from './profile.js';
 import type { Recorded } from './races-worker.js';
 
@@ -90,6 +90,23 @@ function howOf({ experiment: { trial, profiles }, observed, objection }: Suspici
   return `${edge}${start}. ${objection === undefined ? reason.split('\n').slice(0, 3).join('\n') : `${trial.kind === 'concurrent' ? 'They' : 'It'} ${PROBLEMS[objection.problem].says}.`}`;
 }
 
+/**
+ * The first suspicion with a cause is the one reported. One on two instances would suggest that a single instance is safe, so one that shows
+ * the same on a single instance goes before it. A request that races with itself reads best without a hold, which is its last trial.
+ */
+export function singleInstanceFirst(suspicions: readonly Suspicion[], comparer: Comparer): readonly Suspicion[] {
+  const keys = new Map(
+    suspicions.map((one) => {
+      const { level, kind, culprit, routes } = causeOf(one, comparer);
+      return [one, JSON.stringify([level, kind, culprit.name, [...new Set(routes)]])];
+    }),
+  );
+  const single = new Map(suspicions.filter(({ experiment }) => experiment.trial.instances === 1).map((one) => [keys.get(one), one]));
+  return [
+    ...new Set(suspicions.flatMap((one) => (one.experiment.trial.instances === 1 ? [one] : [single.get(keys.get(one)) ?? one, one]))),
+  ];
+}
+
 export class Findings {
   readonly all: Found[] = [];
   readonly #causes = new Map<Found, Cause>();
@@ -138,7 +155,7 @@ export class Findings {
       how: howOf(suspicion),
       steps: recorded.steps,
       outcomes: objection === undefined ? [] : compare(experiment.trial, objection, comparer),
-      remedy: KINDS[kind],
+      remedy: remedyOf(cause),
       count: 1,
       alsoWith: [],
     };

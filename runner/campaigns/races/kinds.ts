@@ -7,7 +7,7 @@ import type { Experiment } from './experiments.js';
 import { joined, type Profile } from './profile.js';
 
 /** With the usual remedy of each. */
-export const KINDS = {
+const KINDS = {
   'lost update':
     'Compute the new value in the store (set n = n + $1, INCRBY), lock the row when it is read (select ... for update), or write only if a version is unchanged.',
   'check then insert':
@@ -41,6 +41,21 @@ export const KINDS = {
 } as const;
 
 export type Kind = keyof typeof KINDS;
+
+/** In place of the remedies that need SQL. */
+const IN_REDIS: Partial<Record<Kind, string>> = {
+  'lost update': 'Let Redis compute the new value (INCRBY, HINCRBY, RPUSH), or read and write in one Lua script.',
+  'check then insert': 'Write with SET NX, HSETNX or SADD and check the reply, or check and write in one Lua script.',
+  'check then update': 'Change the value first (DECRBY) and check the reply, or check and write in one Lua script.',
+  'write skew': 'Check and write in one Lua script.',
+  race: 'Run the commands of the first request in one MULTI or one Lua script.',
+  'partial write': 'Run all writes of the request in one MULTI or one Lua script.',
+};
+
+export function remedyOf({ kind, culprit }: Diagnosis): string {
+  const protocols = culprit.touches.map(({ message }) => message.protocol);
+  return (protocols.includes('redis') && !protocols.includes('sql') ? IN_REDIS[kind] : undefined) ?? KINDS[kind];
+}
 
 export interface Diagnosis {
   readonly kind: Kind;

@@ -61,13 +61,20 @@ describe('a service with bugs', () => {
     expect(project.read('.kelpie-dst/races/junit.xml')).toContain('tests="6" failures="5"');
   });
 
+  test('names a second instance only for a race that needs one, and gives a remedy for Redis', () => {
+    expect(finding('lost-update/like')).toMatchObject({
+      how: 'like ran together with another like. They left a state that no serial order leaves.',
+      remedy: expect.stringMatching(/^Let Redis compute/),
+    });
+  });
+
   test('shows the commands in their order with their lines, and the serial outcome', () => {
     const { steps, outcomes } = finding('lost-update/like');
     expect(steps.map(({ request, text }: Record<string, string>) => `${request} ${text.slice(0, 3).toLowerCase()}`)).toEqual([
       'like get',
       'like #2 get',
-      'like #2 set',
       'like set',
+      'like #2 set',
     ]);
     expect(steps[0].source).toMatch(/^service\/desk\.js:\d+$/);
     expect(outcomes.map(({ facts }: { facts: string[] }) => facts[0])).toEqual([
