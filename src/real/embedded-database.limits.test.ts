@@ -1,5 +1,5 @@
 /** The embedded store at its limits, damaged, full, and opened in unusual ways. */
-import { mkdtemp, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { open } from 'lmdb';
@@ -198,7 +198,8 @@ describe('the embedded store', () => {
     await put(database, 'last', 'one');
     await database.close();
     const data = join(directory, 'data.mdb');
-    await truncate(data, (await stat(data)).size - 1);
+    // Its last pages may be free, but not all after the header.
+    await truncate(data, 3 * 8_192 - 1);
     expect(() => openAt(directory)).toThrow(expect.objectContaining({ code: code.fileCorrupt }));
   });
 

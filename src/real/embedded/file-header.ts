@@ -5,12 +5,15 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { DatabaseError, databaseErrorCode } from '../../core/ports.js';
+import { hasUsedPages, ROOT_AT } from './used-pages.js';
 
 const MAGIC = 0xbeefc0de;
 const DATA_VERSION = 2;
 const MAGIC_AT = 24;
 const VERSION_AT = 28;
 const PAGE_BYTES_AT = 48;
+/** The records of the tree of free pages and of the main tree. */
+const TREES_AT = [48, 96];
 const LAST_PAGE_AT = 144;
 const TRANSACTION_AT = 152;
 const META_BYTES = 160;
@@ -19,6 +22,7 @@ interface Meta {
   readonly pageBytes: number;
   readonly lastPage: number;
   readonly transaction: bigint;
+  readonly roots: readonly bigint[];
 }
 
 /** Throws `fileCorrupt` if the file exists and is not a complete data file with pages of this size. */
@@ -41,7 +45,11 @@ export function refuseDamagedFile(path: string, pageBytes: number): void {
     }
     const newest = first.transaction > second.transaction ? first : second;
     const expected = (newest.lastPage + 1) * pageBytes;
-    if (size < expected) throw corrupt(path, `it has ${size} bytes, its header says ${expected}: it was truncated, or copied while in use`);
+    // LMDB counts the pages that a transaction took and freed again, but does not write them.
+    if (size >= expected || hasUsedPages(file, size, pageBytes, newest.roots)) return;
+    // A process that is writing may have reused pages during the walk. It has checked the file itself.
+    if ([0, pageBytes].some((at) => (readMeta(file, at)?.transaction ?? 0n) > newest.transaction)) return;
+    throw corrupt(path, `it has ${size} bytes, its header says ${expected}: it was truncated, or copied while in use`);
   } finally {
     closeSync(file);
   }
@@ -54,7 +62,8 @@ function readMeta(file: number, at: number): Meta | undefined {
   const int = (offset: number): number => (little ? bytes.readUInt32LE(offset) : bytes.readUInt32BE(offset));
   const long = (offset: number): bigint => (little ? bytes.readBigUInt64LE(offset) : bytes.readBigUInt64BE(offset));
   if (int(MAGIC_AT) !== MAGIC || (int(VERSION_AT) & 0xffff) !== DATA_VERSION) return undefined;
-  return { pageBytes: int(PAGE_BYTES_AT), lastPage: Number(long(LAST_PAGE_AT)), transaction: long(TRANSACTION_AT) };
+  const roots = TREES_AT.map((tree) => long(tree + ROOT_AT));
+  return { pageBytes: int(PAGE_BYTES_AT), lastPage: Number(long(LAST_PAGE_AT)), transaction: long(TRANSACTION_AT), roots };
 }
 
 const corrupt = (path: string, why: string): DatabaseError =>
