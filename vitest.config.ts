@@ -1,20 +1,27 @@
 import { defineConfig } from 'vitest/config';
+import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
 import { writerThreadPlugin } from './tools/writer-thread-plugin.js';
 
 /** Tests of the command as it is built: they read what a user would see, and alone need `dist/`. */
 const COMMAND_TESTS = ['{runner,docs}/**/*.command.test.ts'];
 /** They use the built package, as a user's project does. */
 const EXAMPLE_TESTS = ['examples/**/*.test.ts'];
-/** Tests of pure code leave nothing behind. They share their processes, which then load and compile the simulator once. */
+/**
+ * Tests of pure code leave nothing behind. They share their processes, which then load and compile the simulator once. Tests of Node programs
+ * do not belong here: one that uses AsyncLocalStorage changes how every later promise is printed.
+ */
 const PURE_TESTS = [
-  '{faults,invariants,specs}/**/*.test.ts',
+  '{faults,invariants,reports,specs,tools}/**/*.test.ts',
   'scenarios/{,bugs/,builders/,workloads/}*.test.ts',
-  'src/{checkers,database-client}/**/*.test.ts',
+  'runner/campaigns/{explore,known-bugs,likelihood,races,shrink,storm}/!(*.command).test.ts',
+  'runner/spec-checking/{conformance,counterexamples,model-checkers,traces}/!(tlc).test.ts',
+  'src/{checkers,core,database-client,races}/**/*.test.ts',
   'src/kelpie/*.test.ts',
   'src/kelpie/!(hosting)/**/*.test.ts',
-  'src/sim/{database,disk}/**/*.test.ts',
+  'src/sim/!(guard|rejections).test.ts',
+  'src/sim/{database,disk,tcp}/**/*.test.ts',
 ];
-/** Sweeps over a whole catalogue, and tests with whole storms or clusters of processes. They take most of the time, so `npm test` leaves them out. */
+/** Sweeps over a whole catalogue, and tests with whole storms, a browser, a debugger or clusters of processes. They take most of the time, so `npm test` leaves them out. */
 const SWEEPS = [
   'runner/testing/{check,sim-test}.command.test.ts',
   'runner/coverage/coverage.command.test.ts',
@@ -23,11 +30,14 @@ const SWEEPS = [
   'faults/fault-effects.test.ts',
   'runner/campaigns/{crash-points,explore,guided,races,shared-storm,shrink,storm}/*.command.test.ts',
   'runner/cases/{buggify,config.command}.test.ts',
-  'runner/commands/{bare-machine,bugs,check-history,cli,interrupt,node-programs,own-system,spec-both-ways}.command.test.ts',
+  'runner/commands/{bare-machine,bugs,check-history,cli,interrupt,node-programs,own-system}.command.test.ts',
+  'runner/commands/{spec-both-ways,spec-own,spec-simulation,user-project}.command.test.ts',
+  'runner/files/size-limit.command.test.ts',
+  'runner/output/printed-text.command.test.ts',
   'runner/compatibility/{dec4951,flags,stored}.command.test.ts',
-  'runner/pages/pages.command.test.ts',
+  'runner/pages/{pages,story-page}.command.test.ts',
   'runner/real-node/{kelpie-node,kelpie-nodes.command,real-workload}.test.ts',
-  'runner/runs/{fails-closed,young-worlds}.command.test.ts',
+  'runner/runs/{debug-run,fails-closed,young-worlds}.command.test.ts',
   'runner/spec-checking/model-checkers/{recorded-verdicts,specs}.test.ts',
   'scenarios/scenarios.test.ts',
   'src/kelpie/agents/agents-storm.test.ts',
@@ -44,6 +54,9 @@ export default defineConfig({
     pool: 'forks',
     // Vitest would leave one processor idle, which is half of a small machine.
     maxWorkers: '100%',
+    execArgv: [...BUSY_PROCESS_FLAGS, `--max-semi-space-size=${YOUNG_MB / 3}`],
+    // Tests start a thousand processes, none of which needs the network. Each would parse these certificates, for 50 ms.
+    env: { NODE_EXTRA_CA_CERTS: '' },
     // Tests are bounded by seeds. This only ends one that hangs.
     testTimeout: 120_000,
     reporters: ['default', './tools/closing-line.ts'],

@@ -32,8 +32,8 @@ const WITHOUT_HELPERS = ['--no-parallel-scavenge', '--no-concurrent-recompilatio
 
 const ALWAYS = [...COLLECTOR, ...(process.versions.node.startsWith('20.') ? COMPILER_OF_NODE_20 : [])];
 
-/** For the process of determinism checks, which runs beside the threads of a storm. */
-export const SECOND_PROCESS_FLAGS: readonly string[] = [...ALWAYS, ...WITHOUT_HELPERS];
+/** For a process that runs while all processors are busy, such as that of the determinism checks of a storm. */
+export const BUSY_PROCESS_FLAGS: readonly string[] = [...ALWAYS, ...WITHOUT_HELPERS];
 
 /** Call it before the threads start. */
 export function tuneEngine(workers: number): void {

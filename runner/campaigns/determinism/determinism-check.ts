@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
-import { SECOND_PROCESS_FLAGS } from '../../runs/engine-flags.js';
+import { BUSY_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import type { DeterminismOutcome, SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder, Seen } from './determinism.js';
 import { differenceOf } from '../../../src/core/printed-output.js';
 
@@ -144,7 +144,7 @@ class Forked {
       different,
     };
     this.#child = fork(new URL('second-process.js', import.meta.url), [JSON.stringify(settings)], {
-      execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MB_MAX}`, ...SECOND_PROCESS_FLAGS],
+      execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MB_MAX}`, ...BUSY_PROCESS_FLAGS],
       env: different ? { ...process.env, TZ: otherZone(), LANG: LOCALE, LC_ALL: LOCALE } : process.env,
       // With --json, stdout must have only the document, and not what programs under test print.
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
