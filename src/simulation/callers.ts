@@ -4,8 +4,9 @@
  */
 import { Attached } from '../core/attached.js';
 import type { HostHandle } from '../core/hosts.js';
-import type { NodeId, Platform } from '../core/ports.js';
+import type { Micros, NodeId, Platform } from '../core/ports.js';
 import { framesBelow, running } from '../sim/guard/gate.js';
+import { micros } from './sim.js';
 import { sleeper } from './sleeper.js';
 
 /** Including the functions that await. */
@@ -14,6 +15,12 @@ const FRAMES_MAX = 200;
 interface Caller {
   readonly platform: Platform;
   readonly sleep: (ms: number) => Promise<void>;
+}
+
+interface Host extends Caller {
+  readonly isAlive: () => boolean;
+  /** Each lets the test finish a wait of this host. Undefined when its function has returned. */
+  handovers: Set<() => void> | undefined;
 }
 
 const results = new Attached<object, () => Promise<unknown>>();
@@ -27,7 +34,7 @@ export class Callers {
   readonly #test: Caller;
   readonly #rootName: string;
   /** The latest incarnation of each host that runs a function. */
-  readonly #hosts = new Map<NodeId, Caller>();
+  readonly #hosts = new Map<NodeId, Host>();
 
   /** @param rootName of the function that awaits the function of the simulation. */
   constructor(test: Platform, rootName: string) {
@@ -35,31 +42,64 @@ export class Callers {
     this.#rootName = rootName;
   }
 
-  /** A function starts on this platform. */
-  add(platform: Platform, sleep: Caller['sleep']): void {
-    this.#hosts.set(platform.node, { platform, sleep });
+  /** The function of a host starts. Call the result when it has returned and the host ends. */
+  add(started: Omit<Host, 'handovers'>): () => void {
+    const host: Host = { ...started, handovers: new Set() };
+    this.#hosts.set(host.platform.node, host);
+    return () => {
+      for (const handOver of host.handovers ?? []) handOver();
+      host.handovers = undefined;
+    };
   }
 
-  /**
-   * The test also runs as a host after it has awaited a promise that the host resolved, and must not die with that host. Only the stack tells
-   * its code from the host's.
-   */
-  current(): Caller {
-    const host = this.#hosts.get(running()?.node ?? '');
-    if (host === undefined) return this.#test;
-    return framesBelow(Callers.prototype.current, FRAMES_MAX).some((frame) => frame.getFunctionName() === this.#rootName)
-      ? this.#test
-      : host;
+  sleep(ms: number): Promise<void> {
+    const host = this.#host();
+    return host === undefined ? this.#test.sleep(ms) : this.#wait(host, host.sleep(ms), micros(ms));
+  }
+
+  /** A plain sleep for the present caller, for a loop whose later rounds have another stack. */
+  pauser(): (duration: Micros) => Promise<void> {
+    const host = this.#host();
+    return (duration) => this.#pause(host, duration);
   }
 
   /** Lets other hosts than the one that has started this one await its `finished`. */
   share<T>(handle: HostHandle<T>): void {
     const [result, starter] = [handle.finished, running()?.node];
     results.set(handle, () => {
-      const caller = this.current();
-      if (caller === this.#test || caller.platform.node === starter) return result;
-      return result.then((value) => caller.platform.clock.sleep(0).then(() => value));
+      const host = this.#host();
+      if (host === undefined || host.platform.node === starter) return result;
+      return result.then((value) => this.#pause(host, 0).then(() => value));
     });
     Object.defineProperty(handle, 'finished', { get: finished });
+  }
+
+  /**
+   * Undefined for the test. It also runs as a host after it has awaited a promise that the host resolved, and must not die with that host.
+   * Only the stack tells its code from the host's.
+   */
+  #host(): Host | undefined {
+    const host = this.#hosts.get(running()?.node ?? '');
+    if (host?.handovers === undefined || !host.isAlive()) return undefined;
+    return framesBelow(framesBelow, FRAMES_MAX).some((frame) => frame.getFunctionName() === this.#rootName) ? undefined : host;
+  }
+
+  #pause(host: Host | undefined, duration: Micros): Promise<void> {
+    if (host?.handovers === undefined) return this.#test.platform.clock.sleep(duration);
+    return this.#wait(host, host.platform.clock.sleep(duration), duration);
+  }
+
+  /** The stack does not show a task of the test that nothing awaits yet. So only a kill ends a wait, and a host that returns leaves it to the test. */
+  #wait({ handovers }: Host, sleep: Promise<void>, duration: Micros): Promise<void> {
+    const { clock } = this.#test.platform;
+    const due = clock.monotonicMicros() + duration;
+    return new Promise((resolve, reject) => {
+      const handOver = (): void => void clock.sleep(Math.max(0, due - clock.monotonicMicros())).then(resolve);
+      handovers?.add(handOver);
+      sleep.then(() => {
+        handovers?.delete(handOver);
+        resolve();
+      }, reject);
+    });
   }
 }

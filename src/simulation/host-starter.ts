@@ -74,9 +74,11 @@ export function hostStarter(hosts: Hosts, environment: Environment | undefined, 
     }
     const run = async (own: Platform, process: RunningProcess): Promise<T> => {
       const { context, handles } = hostContext(own, () => started, process.judgeRequest);
-      callers?.add(own, (ms) => context.sleep(ms));
+      const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
-      return handles() || process.tcp.isServing() ? await new Promise<never>(() => undefined) : value;
+      if (handles() || process.tcp.isServing()) await new Promise<never>(() => undefined);
+      returned?.();
+      return value;
     };
     const handle = start(name, run, options);
     const methods = (program as Partial<ServerProgram<object>>).methodsOf?.(handle) ?? {};

@@ -3,7 +3,7 @@ import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
 import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transactions/transaction.js';
 import { type HistoryOptions, NotReadyError } from './sim.js';
-import type { Clock, Micros, Platform } from '../core/ports.js';
+import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import type { HistoryEvidence } from '../core/run.js';
 import { keepEvidence } from './checks.js';
@@ -59,7 +59,7 @@ export class Checks {
     this.#always.set(name, check);
   }
 
-  async eventually(name: string, check: () => boolean | string, withinMicros: Micros, clock: Clock = this.#platform.clock): Promise<void> {
+  async eventually(name: string, check: () => boolean | string, withinMicros: Micros, pause: (duration: Micros) => Promise<void>): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
     let quietMicros = 0;
     for (;;) {
@@ -70,7 +70,7 @@ export class Checks {
         this.#fail(name, message, seen === false ? 'it did not happen' : seen);
         throw new AssertionFailed(message);
       }
-      await clock.sleep(LOOK_MICROS);
+      await pause(LOOK_MICROS);
       if (this.#stage.quietSinceMicros() !== undefined) quietMicros += LOOK_MICROS;
     }
   }

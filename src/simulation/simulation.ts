@@ -153,7 +153,7 @@ function simOf(
     host: hostStarter(hosts, environment, callers),
     ...linkControl(hosts),
     buggify: (name) => hosts.buggify(name),
-    sleep: (ms) => callers.current().sleep(ms),
+    sleep: (ms) => callers.sleep(ms),
     now: () => (clock.monotonicMicros() - begun) / 1_000,
     random: repeatingRandom(random),
     draw(arbitrary) {
@@ -166,7 +166,7 @@ function simOf(
     always: (name, check) => checks.always(name, check),
     eventually(name, check, options) {
       checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
-      return checks.eventually(name, check, micros(options?.withinMs), callers.current().platform.clock);
+      return checks.eventually(name, check, micros(options?.withinMs), callers.pauser());
     },
     history: (model, options) => checks.history(model, options),
     sometimes: (name, condition = true) => checks.sometimes(name, condition),
