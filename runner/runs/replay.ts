@@ -33,7 +33,8 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
   const what = expected.invariant === 'assert' ? 'the failure' : (expected.invariant ?? expected.signature);
   if (run.verdict === 'pass' && expected.verdict !== 'pass') {
     const why = sameEvents ? 'the same events are no longer judged a failure' : 'other events happen now';
-    return { outcome: 'gone', explanation: `${what} is gone, the verdict is pass: ${why} (${hashes})` };
+    const limit = (run.caveats ?? []).length > 0 ? '. Its caveat limits what this pass shows' : '';
+    return { outcome: 'gone', explanation: `${what} is gone, the verdict is pass: ${why} (${hashes})${limit}` };
   }
   if (!failsAgain(expected, run)) {
     return { outcome: 'changed', explanation: `${what} is gone, and there is another failure: ${signatureOf(run)} (${hashes})` };

@@ -2,7 +2,7 @@
 import { type Comparer, MASKED, type Masked, render } from './comparer.js';
 import { type Objection, PROBLEMS } from './judge.js';
 import type { Fact, Outcome, Serial, Trial } from './plan.js';
-import { kindOf } from './sources.js';
+import { kindOf, type SourceKind } from './sources.js';
 import { responseFacts } from './volatile.js';
 
 export interface ComparedOutcome {
@@ -17,6 +17,8 @@ export interface ComparedOutcome {
 const FACT_LENGTH_MAX = 110;
 const FACTS_MAX = 4;
 const ID_LENGTH = 9;
+/** For a source of which only other outcomes show something. */
+const LACKING: Partial<Record<SourceKind, string>> = { table: 'no such row', redis: 'no such key', file: 'no such file' };
 
 function labelOf({ sent }: Serial, { kind }: Trial): string {
   if (kind === 'concurrent') return sent.map(({ name }) => name).join(', then ');
@@ -91,7 +93,7 @@ export function compare(trial: Trial, { problem, outcome, expected }: Objection,
         return `${count > 1 ? `${count} times ` : ''}${textOf(fact, shown.toSpliced(at, 1).flat(), comparer)}`;
       });
     const lacking = [...new Set(shown.flat().map(([source]) => source))].filter((source) => !listed.some(([one]) => one === source));
-    const lines = [...texts, ...lacking.map((source) => `${source}: none of these`)];
+    const lines = [...texts, ...lacking.map((source) => `${source}: ${LACKING[kindOf(source)] ?? 'none'}`)];
     return {
       label,
       isWrong: at === all.length - 1,

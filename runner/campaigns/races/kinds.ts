@@ -4,7 +4,7 @@ import type { Objection } from '../../../src/races/judge.js';
 import type { Fact } from '../../../src/races/plan.js';
 import { kindOf } from '../../../src/races/sources.js';
 import type { Experiment } from './experiments.js';
-import { joined, type Profile } from './profile.js';
+import { joined, type Profile, type Touch } from './profile.js';
 
 /** With the usual remedy of each. */
 const KINDS = {
@@ -46,15 +46,28 @@ export type Kind = keyof typeof KINDS;
 const IN_REDIS: Partial<Record<Kind, string>> = {
   'lost update': 'Let Redis compute the new value (INCRBY, HINCRBY, RPUSH), or read and write in one Lua script.',
   'check then insert': 'Write with SET NX, HSETNX or SADD and check the reply, or check and write in one Lua script.',
-  'check then update': 'Change the value first (DECRBY) and check the reply, or check and write in one Lua script.',
+  'check then update': 'Change the value first (DECRBY, GETDEL) and check the reply, or check and write in one Lua script.',
   'write skew': 'Check and write in one Lua script.',
   race: 'Run the commands of the first request in one MULTI or one Lua script.',
   'partial write': 'Run all writes of the request in one MULTI or one Lua script.',
 };
 
-export function remedyOf({ kind, culprit }: Diagnosis): string {
-  const protocols = culprit.touches.map(({ message }) => message.protocol);
-  return (protocols.includes('redis') && !protocols.includes('sql') ? IN_REDIS[kind] : undefined) ?? KINDS[kind];
+const LOCKS_OR_ENDS = /\bfor\s+(?:no key\s+)?update\b|^(?:commit|rollback)\b/i;
+
+const ACROSS_STORES =
+  'PostgreSQL and Redis share no transaction. Keep what decides in one of them, and use the other as a cache or write it from a job that retries.';
+
+export function remedyOf({ kind, culprit }: Pick<Diagnosis, 'kind' | 'culprit'>): string {
+  const protocolsOf = (isPicked: (touch: Touch) => boolean): readonly string[] =>
+    culprit.touches.filter(isPicked).map(({ message }) => message.protocol);
+  const written = protocolsOf(({ message }) => message.isWrite);
+  if (kind === 'partial write' && written.includes('sql') && written.includes('redis')) return ACROSS_STORES;
+  // The gap is in the store in which it reads what it also writes.
+  const gaps = protocolsOf(
+    ({ message, reads }) => !message.isWrite && !LOCKS_OR_ENDS.test(message.text) && [...reads].some((one) => culprit.writes.has(one)),
+  );
+  const stores = gaps.length > 0 && kind !== 'partial write' ? gaps : written;
+  return (stores.includes('redis') && !stores.includes('sql') ? IN_REDIS[kind] : undefined) ?? KINDS[kind];
 }
 
 export interface Diagnosis {
@@ -64,8 +77,6 @@ export interface Diagnosis {
   /** Where the state differs from the nearest serial one. */
   readonly sources: readonly string[];
 }
-
-const LOCKS_OR_ENDS = /\bfor\s+(?:no key\s+)?update\b|^(?:commit|rollback)\b/i;
 
 const countIn = (facts: readonly Fact[], source: string): number => facts.filter(([one]) => one === source).length;
 
