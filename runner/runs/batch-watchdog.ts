@@ -13,7 +13,7 @@ export function watchBatch(batchProgress: BatchProgress, hangTimeoutMs: number, 
     const seen = batchProgress.read();
     const hasProgressed = seen.nth !== last.nth || seen.events !== last.events;
     last = seen;
-    if (stall.isStuck(hasProgressed, seen.nth < 0 || seen.events === 0, threads()) || seen.exited) stuck();
+    if (stall.isStuck(hasProgressed, seen.events === 0, threads()) || seen.exited) stuck();
   }, hangTimeoutMs / CHECKS_PER_TIMEOUT);
   return { end: () => clearInterval(timer) };
 }

@@ -79,6 +79,25 @@ test.each([
   expect(stdout, stderr).toMatch(new RegExp(`"(?:${verdict}|hang)","pass"\\]`));
 });
 
+test('a loop that needs no fault is a hang in its event, in a run and in a worker of a pool', () => {
+  // The main thread would take ten seconds to notice it.
+  const source = `import { simulation } from 'kelpie-dst';
+    const isWorker = !process.getBuiltinModule('node:worker_threads').isMainThread;
+    export default simulation('loop', (sim) => sim.host('app', async () => { while (isWorker); }).finished);`;
+  writeFileSync(join(folder, 'loop.sim.js'), source);
+  const script = `
+    import { openProject } from ${JSON.stringify(built('runner/cases/project.js'))};
+    import { draw } from ${JSON.stringify(built('runner/cases/draw.js'))};
+    import { CasePool } from ${JSON.stringify(built('runner/runs/case-pool.js'))};
+    const { catalogue, workers } = await openProject(['./loop.sim.js']);
+    const pool = new CasePool({ ...workers, workers: 1, hangTimeoutMs: 1_000 });
+    console.log((await pool.judge(draw(1, catalogue.scenarios.find(({ id }) => id === 'loop'), catalogue))).verdict);
+    await pool.end();`;
+  writeFileSync(join(folder, 'loop.js'), script);
+  expect(node(['loop.js']).stdout).toBe('hang\n');
+  expect(node([bin, 'run', '--scenario', './loop.sim.js', '--hang-timeout', '1s']).stdout).toMatch(/no progress for 1 s .* on app/);
+});
+
 test('no host leaves the simulation when a storm is interrupted', async () => {
   const args = ['storm', '--scenario', './ends.sim.js#long', '--seeds', '2000', '--workers', '1', '--out', 'interrupted'];
   const storm = spawn(process.execPath, [bin, ...args], { cwd: folder, stdio: 'ignore' });

@@ -1,5 +1,6 @@
 /** Prepares a thread of a watched pool. Loaded first, before any program under test. */
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
+import { preparation } from './progress.js';
 import { catchOutput } from '../output/program-output.js';
 
 catchOutput();
@@ -28,5 +29,6 @@ export function keepAlive(world: object): void {
 /** Reports the progress of an order in these buffers, which the watchdog reads. */
 export function startOrder(buffers: BatchProgressBuffers): BatchProgress {
   batchProgress = new BatchProgress(buffers);
+  preparation.progress = batchProgress.progress;
   return batchProgress;
 }

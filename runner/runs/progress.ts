@@ -44,3 +44,6 @@ export class Progress {
     return { events, simMicros, node: String.fromCharCode(...this.#node.subarray(0, length)) };
   }
 }
+
+/** Where this thread reports the run with which a simulation is prepared, since that may hang like any other. The main thread has none. */
+export const preparation: { progress?: Progress } = {};

@@ -6,7 +6,7 @@ import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { loadProject } from '../cases/project.js';
 import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/trackers.js';
-import { Progress } from './progress.js';
+import { preparation, Progress } from './progress.js';
 import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
 import { catchOutput } from '../output/program-output.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
@@ -27,6 +27,8 @@ export type FromWorker =
 
 const order = workerData as WorkOrder;
 catchOutput();
+const progress = new Progress(order.progress);
+preparation.progress = progress;
 
 interface Loaded {
   readonly run: Case;
@@ -55,7 +57,7 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
     ...own,
     record: order.record,
     prints: order.prints,
-    onProgress: progressReporter(new Progress(order.progress)),
+    onProgress: progressReporter(progress),
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   return { kind: 'simulated', run: simulated.run, trace: simulated.trace };

@@ -99,7 +99,9 @@ export class WatchedPool {
       };
     } catch (error) {
       signal?.throwIfAborted();
-      const { nth, exited } = batchProgress.read();
+      const { nth, exited, events } = batchProgress.read();
+      // The simulation did not get through the run that prepares it.
+      if (nth < 0 && events > 0) return { kind: 'died', nth: 0 };
       // The thread was too slow, as on a machine with much other work.
       if (nth < 0 && !exited && ending.signal.aborted) return 'never-began';
       // No run had begun, so the error is not caused by the program, and another attempt would fail too.

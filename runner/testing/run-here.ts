@@ -13,6 +13,7 @@ import type { RunConformance, Simulated } from '../../src/sim/simulate-options.j
 import type { Watching } from '../../src/core/watching.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Variation } from '../campaigns/explain/reruns.js';
+import { preparation } from '../runs/progress.js';
 import { ownPartsOf } from '../cases/built-in.js';
 
 // Simulations of a test file run through this module, with `simTest` or with `simulate`.
@@ -41,7 +42,14 @@ export function inTurn<T>(work: () => Promise<T>): Promise<T> {
 export const runHere = (run: Case, options: HereOptions): Promise<Simulated> => inTurn(() => simulateHere(run, options));
 
 /** Learns what a scenario is made of, before its first case is drawn. */
-export const prepareHere = (scenario: Scenario): Promise<void> => inTurn(() => watched(async (watching) => scenario.prepare?.(watching)));
+export function prepareHere(scenario: Scenario): Promise<void> {
+  const { progress } = preparation;
+  const outside: Watching = progress === undefined ? {} : { onProgress: progress.write.bind(progress) };
+  // What follows is loading again.
+  return inTurn(() => watched(async (watching) => scenario.prepare?.({ ...outside, ...watching }))).finally(() =>
+    progress?.write(0, 0, ''),
+  );
+}
 
 /** Hands over options that end a run which never returns. Other threads have a watchdog outside. */
 export async function watched<T>(work: (options: Watching) => Promise<T>): Promise<T> {

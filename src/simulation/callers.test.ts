@@ -45,16 +45,19 @@ test.each(Object.entries(WAITS))('the test survives the host that woke it before
   expect(outcome).toBe('survived');
 });
 
-test.each(Object.entries(WAITS))('a task of the test that nothing awaits yet survives the end of its waker during %s', async (_name, wait) => {
-  const outcome = await resultOf(async (sim) => {
-    const other = sim.host('other', (host) => host.sleep(100));
-    const woken = new Promise<void>((wake) => void sim.host('short-lived', (host) => Promise.resolve(wake()).then(() => host.sleep(10))));
-    const task = woken.then(() => wait(sim, other)).then(() => Math.floor(sim.now() / 100));
-    await sim.sleep(1_000);
-    return task;
-  });
-  expect(outcome).toBe(1);
-});
+test.each(Object.entries(WAITS))(
+  'a task of the test that nothing awaits yet survives the end of its waker during %s',
+  async (_name, wait) => {
+    const outcome = await resultOf(async (sim) => {
+      const other = sim.host('other', (host) => host.sleep(100));
+      const woken = new Promise<void>((wake) => void sim.host('short-lived', (host) => Promise.resolve(wake()).then(() => host.sleep(10))));
+      const task = woken.then(() => wait(sim, other)).then(() => Math.floor(sim.now() / 100));
+      await sim.sleep(1_000);
+      return task;
+    });
+    expect(outcome).toBe(1);
+  },
+);
 
 test('such a task may kill the host that woke it', async () => {
   const outcome = await resultOf(async (sim) => {

@@ -59,7 +59,12 @@ export class Checks {
     this.#always.set(name, check);
   }
 
-  async eventually(name: string, check: () => boolean | string, withinMicros: Micros, pause: (duration: Micros) => Promise<void>): Promise<void> {
+  async eventually(
+    name: string,
+    check: () => boolean | string,
+    withinMicros: Micros,
+    pause: (duration: Micros) => Promise<void>,
+  ): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
     let quietMicros = 0;
     for (;;) {
