@@ -16,12 +16,17 @@ export interface BenchRow {
   readonly lessIsBetter?: boolean;
 }
 
+/** With this flag, both sides run once and cold. That shows that the benchmarks work, and their figures mean nothing. */
+export const ONCE = '--once';
+export const isOnce = process.argv.includes(ONCE);
+
 /** Runs both alternately and returns the median of each, so that changes in the speed of the machine affect both. */
 export async function sideBySide(
   rounds: number,
   ours: () => number | Promise<number>,
   theirs: () => number | Promise<number>,
 ): Promise<{ readonly ours: number; readonly theirs: number }> {
+  if (isOnce) return { ours: await ours(), theirs: await theirs() };
   await ours();
   await theirs();
   const a: number[] = [];

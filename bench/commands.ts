@@ -1,12 +1,13 @@
 /** The CPU time of whole commands, with all their threads and child processes. */
-import { existsSync } from 'node:fs';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
 import { UsageError } from '../src/core/usage-error.js';
-import { type BenchRow, median, nodeCpuMs } from './bench.js';
+import { type BenchRow, isOnce, median, nodeCpuMs, sideBySide } from './bench.js';
+import { inUserProject } from './wallet/user-project.js';
 
 const CLI = join('dist', 'runner', 'cli.js');
-const STARTS = 9;
+const STARTS = isOnce ? 1 : 9;
 const COMMANDS = [
   { name: '--help', command: '--help', msMax: 150 },
   { name: 'list', command: 'list faults', msMax: 150 },
@@ -30,12 +31,40 @@ export async function start(): Promise<readonly BenchRow[]> {
   }));
 }
 
-/** Default storms here and in the built checkout that `KELPIE_BEFORE` names, in turn and with the same seeds. */
-export async function storms(): Promise<readonly BenchRow[]> {
+/** The built checkout that `KELPIE_BEFORE` names. */
+function otherCheckout(): string {
   const before = process.env['KELPIE_BEFORE'];
   if (before === undefined || !existsSync(join(before, CLI))) {
     throw new UsageError(`KELPIE_BEFORE is ${before ?? 'not set'}; set it to the directory of another checkout, after npm ci there`);
   }
+  return before;
+}
+
+const ONE_REQUEST = `import { simulation } from 'kelpie-dst';
+export default simulation('start', async (sim) => {
+  sim.host('server', './express.js');
+  await sim.sleep(1_000);
+  await sim.host('client', async () => (await fetch('http://server:8080')).text()).finished;
+});
+`;
+
+/** The first run of an express server in a new project, here and in the other checkout. Wall time, since nobody waits for esbuild's process. */
+export async function coldStart(): Promise<BenchRow> {
+  const firstRunMs = (checkout: string) => (): Promise<number> =>
+    inUserProject(async (project) => {
+      cpSync(join(packageRoot(), 'bench', 'servers', 'express.js'), join(project, 'express.js'));
+      writeFileSync(join(project, 'start.sim.js'), ONE_REQUEST);
+      const begun = performance.now();
+      nodeCpuMs(project, [join('node_modules', 'kelpie-dst', CLI), ...'run --scenario ./start.sim.js --seed 1'.split(' ')]);
+      return performance.now() - begun;
+    }, checkout);
+  const times = await sideBySide(STARTS, firstRunMs(packageRoot()), firstRunMs(otherCheckout()));
+  return { bench: 'cold-start', unit: 'ms', against: 'the other checkout', goal: 1, lessIsBetter: true, ...times };
+}
+
+/** Default storms here and in the other checkout, in turn and with the same seeds. */
+export async function storms(): Promise<readonly BenchRow[]> {
+  const before = otherCheckout();
   // An older checkout explores its specs at the first run.
   commandMs(before, 'run --seed 0');
   const seedMs = (checkout: string): number => commandMs(checkout, `storm --seeds ${SEEDS}`) / SEEDS;

@@ -1,10 +1,10 @@
 /**
- * `npm run bench [-- NAME...]` prints each result and its reference. A result that misses its goal is marked and does not fail the command.
+ * `npm run bench [-- NAME... --once]` prints each result and its reference. A result that misses its goal is marked and does not fail the command.
  * Long benchmarks run only by name.
  */
 import { UsageError } from '../src/core/usage-error.js';
-import type { BenchRow } from './bench.js';
-import { start, storms } from './commands.js';
+import { type BenchRow, ONCE } from './bench.js';
+import { coldStart, start, storms } from './commands.js';
 import { conformance } from './conformance.js';
 import { databaseBench } from './database.js';
 import { growth } from './growth.js';
@@ -35,6 +35,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'full-run': fullRun,
   http: httpRequests,
   'process-start': processStarts,
+  'cold-start': coldStart,
   postgres: postgresCosts,
   conformance,
   linearizability,
@@ -51,6 +52,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
 const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'real-failover',
   'many-actors',
+  'cold-start',
   'service',
   'first-finding',
   'service-growth',
@@ -60,7 +62,7 @@ const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'guided',
 ]);
 
-const wanted = process.argv.slice(2);
+const wanted = process.argv.slice(2).filter((name) => name !== ONCE);
 const unknown = wanted.filter((name) => !(name in benches));
 if (unknown.length > 0) {
   console.error(`no benchmark is called ${unknown.join(', ')}; choose from ${Object.keys(benches).join(', ')}`);

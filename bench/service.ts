@@ -93,11 +93,15 @@ async function costOf(sizes: Sizes): Promise<() => Promise<number>> {
     });
 }
 
+const hostsOf = (times: number): Partial<Sizes> => ({ instances: USUAL.instances * times, clients: USUAL.clients * times });
+
 /** Requests and rows start from sizes at which they cost more than the start of the processes. */
 const GROWING: Readonly<Record<string, (times: number) => Partial<Sizes>>> = {
   requests: (times) => ({ requestsEach: 100 * times }),
   rows: (times) => ({ rows: 20_000 * times }),
-  hosts: (times) => ({ instances: USUAL.instances * times, clients: USUAL.clients * times }),
+  hosts: (times) => ({ ...hostsOf(times), requestsEach: USUAL.requestsEach / times }),
+  // All of them wait for the locks of the same two rows.
+  'hosts and requests': hostsOf,
 };
 
 export async function serviceGrowth(): Promise<readonly BenchRow[]> {

@@ -12,8 +12,9 @@ simTest(wallet);
 /** Its caches lie beside its real path. */
 const COPIED = '@electric-sql';
 
-export async function inUserProject<T>(work: (directory: string) => Promise<T>): Promise<T> {
-  const [root, directory] = [packageRoot(), mkdtempSync(join(tmpdir(), 'kelpie-dst-bench-'))];
+/** @param root the built checkout that is installed in it. */
+export async function inUserProject<T>(work: (directory: string) => Promise<T>, root = packageRoot()): Promise<T> {
+  const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-bench-'));
   const packages = join(directory, 'node_modules');
   try {
     mkdirSync(packages);
@@ -21,8 +22,9 @@ export async function inUserProject<T>(work: (directory: string) => Promise<T>):
       if (name === COPIED) cpSync(join(root, 'node_modules', name), join(packages, name), { recursive: true });
       else symlinkSync(join(root, 'node_modules', name), join(packages, name));
     }
-    for (const name of ['package.json', 'dist']) cpSync(join(root, name), join(packages, 'kelpie-dst', name), { recursive: true });
-    for (const name of ['app.js', 'workload.ts', 'wallet.sim.ts']) cpSync(join(root, 'bench', 'wallet', name), join(directory, name));
+    for (const name of ['package.json', 'dist', 'specs']) cpSync(join(root, name), join(packages, 'kelpie-dst', name), { recursive: true });
+    for (const name of ['app.js', 'workload.ts', 'wallet.sim.ts'])
+      cpSync(join(packageRoot(), 'bench', 'wallet', name), join(directory, name));
     writeFileSync(join(directory, 'package.json'), JSON.stringify({ name: 'wallet', type: 'module' }));
     writeFileSync(join(directory, 'wallet.test.ts'), TEST);
     return await work(directory);
