@@ -12,6 +12,12 @@ import { Interrupted } from './interrupt.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { withSourceFiles } from '../runs/source-frames.js';
 
+/** What @types/yargs lacks. */
+interface Untyped {
+  usageConfiguration(options: object): void;
+  getInternalMethods(): { getUsageInstance(): { cacheHelpMessage(): void } };
+}
+
 const WIDTH = 110;
 const given = process.argv.slice(2);
 const [asked = ''] = given;
@@ -49,8 +55,11 @@ async function parseAndCall(): Promise<void> {
     .fail((message: string | null, error: Error | undefined) => {
       throw error ?? new UsageError(withSuggestion(message ?? 'wrong usage'));
     });
-  // Numbers and durations are parsed from strings, so the types would mislead. @types/yargs lacks this method.
-  (parser as unknown as { usageConfiguration(options: object): void }).usageConfiguration({ 'hide-types': true });
+  const untyped = parser as unknown as Untyped;
+  // Numbers and durations are parsed from strings, so the types would mislead.
+  untyped.usageConfiguration({ 'hide-types': true });
+  // yargs would lay out the help of every command that runs, in case its handler shows it. None does, and it takes 70 ms.
+  untyped.getInternalMethods().getUsageInstance().cacheHelpMessage = () => undefined;
   for (const [name, { command, describe }] of Object.entries(COMMANDS))
     parser.command({ command, describe, handler() {}, ...loaded.get(name) });
   await parser.parseAsync();
