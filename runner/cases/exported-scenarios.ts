@@ -3,8 +3,7 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { OwnModules } from '../../src/node/loader/own-modules.js';
 import { isObject } from '../../src/core/values.js';
 import { type Config, CONFIG_OPTIONS } from './config.js';
-import { isRaces } from '../../src/races/definition.js';
-import { racesScenario } from '../../src/races/scenario.js';
+import { isRaces, type RacesDefinition } from '../../src/races/definition.js';
 
 const isScenario = (value: unknown): value is Scenario => isObject(value) && 'client' in value && 'budget' in value && 'draw' in value;
 /** Modules export other objects with a field such as `events` too. */
@@ -13,11 +12,20 @@ const hasOnlyOptions = (value: object): boolean =>
 export const isConfig = (value: unknown): value is Config =>
   isObject(value) && !isScenario(value) && ('scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
 
-/** @param file the module with these exports */
-export const scenariosIn = (exported: readonly unknown[], file: string): readonly Scenario[] => [
+type OfRaces = (definition: RacesDefinition) => readonly Scenario[];
+
+const scenariosOf = (exported: readonly unknown[], ofRaces: OfRaces): readonly Scenario[] => [
   ...[...new Set([...exported, ...exported.filter(isConfig).flatMap((config) => config.scenarios ?? [])])].filter(isScenario),
-  ...[...new Set(exported)].filter(isRaces).map((definition) => racesScenario(definition, file) as Scenario),
+  ...[...new Set(exported)].filter(isRaces).flatMap(ofRaces),
 ];
+
+/** @param file the module with these exports */
+export async function scenariosIn(exported: readonly unknown[], file: string): Promise<readonly Scenario[]> {
+  if (!exported.some(isRaces)) return scenariosOf(exported, () => []);
+  // Only now, because its schemas add 70 ms to a start.
+  const { racesScenario } = await import('../../src/races/scenario.js');
+  return scenariosOf(exported, (definition) => [racesScenario(definition, file)]);
+}
 
 /** A scenario whose function can be taken from another evaluation of its module. */
 interface OfFunction extends Scenario {
@@ -30,8 +38,9 @@ const isOfFunction = (scenario: Scenario): scenario is OfFunction =>
 /** The same simulation, whose function begins with new module state each time. Other scenarios stay as they are. */
 export function withOwnModules(simulation: Scenario, modules: OwnModules): Scenario {
   if (!isOfFunction(simulation)) return simulation;
+  const ofRaces: OfRaces = (definition) => ('observe' in simulation ? [{ ...simulation, parts: { program: () => definition } }] : []);
   const program = async (...given: readonly unknown[]): Promise<unknown> => {
-    const found = scenariosIn(Object.values(await modules.exports()), modules.path).find(({ id }) => id === simulation.id);
+    const found = scenariosOf(Object.values(await modules.exports()), ofRaces).find(({ id }) => id === simulation.id);
     if (found === undefined || !isOfFunction(found)) throw new Error(`the module exports simulation '${simulation.id}' only sometimes`);
     return found.parts.program(...given);
   };

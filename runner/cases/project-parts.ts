@@ -50,7 +50,7 @@ async function exportsOf(
     configs.push(...exported.filter(isConfig).map((config) => ({ ...config, path })));
     if (withoutScenarios) continue;
     const own = entry === undefined || program === undefined ? undefined : await programModules(entry, program);
-    const found = scenariosIn(exported, entry ?? resolve(path));
+    const found = await scenariosIn(exported, entry ?? resolve(path));
     if (found.length === 0 && !exported.some(isConfig)) {
       throw new UsageError(
         `'${path}' exports no simulation and no scenario; export one, as in: export default simulation('name', async (sim) => { ... })`,

@@ -25,21 +25,21 @@ function compileBundle(path: string, { code, isAsync }: Bundle): CompiledBundle 
 }
 
 export class OwnModules {
-  readonly path: string;
+  readonly #path: string;
   readonly #bundle: Bundle;
   readonly #shared: ReadonlyMap<string, object>;
   #compiled: CompiledBundle | undefined;
 
   /** @param shared modules that all runs have in common, by the names under which the bundle requires them */
   constructor(path: string, bundle: Bundle, shared: ReadonlyMap<string, object>) {
-    this.path = path;
+    this.#path = path;
     this.#bundle = bundle;
     this.#shared = shared;
   }
 
   /** What the entry module exports. */
   async exports(): Promise<Readonly<Record<string, unknown>>> {
-    const path = this.path;
+    const path = this.#path;
     this.#compiled ??= loading(() => compileBundle(path, this.#bundle));
     const compiled = this.#compiled;
     const nodes = unguarded(() => createRequire(path));
