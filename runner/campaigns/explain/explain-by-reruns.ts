@@ -1,10 +1,12 @@
 /** Explains the failure of a simulation: which faults it needs, and where it parts from a passing run. */
 import { explain } from '../../../reports/explain.js';
-import type { Explanation } from '../../../reports/explanation.js';
+import type { Explanation, NeededFaults } from '../../../reports/explanation.js';
 import type { Simulated } from '../../../src/sim/simulate-options.js';
 import { nearestPass } from './nearest-pass.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
 import type { Budgeted } from './reruns.js';
+
+type Findings = Pick<Explanation, 'neededFaults' | 'failsWithoutFaults' | 'outOfBudget'>;
 
 export async function explainByReruns({ run, trace }: Pick<Simulated, 'run' | 'trace'>, runs: Budgeted): Promise<Explanation> {
   const suspects = suspectsOf(run, trace);
@@ -15,14 +17,24 @@ export async function explainByReruns({ run, trace }: Pick<Simulated, 'run' | 't
     suspects.filter(({ label }) => needed?.labels.includes(label) !== false),
     runs,
   );
+  const lacksPass = passing === undefined || (passing.change === 'without faults' && suspects.length > 1);
+  return { ...explain(run, trace, { needed: needed?.labels, passing }), ...findingsOf(suspects.length, needed, runs, lacksPass) };
+}
+
+/** Only the faults, for a failure whose invariant or spec names its own events. */
+export async function explainFaults({ run, trace }: Pick<Simulated, 'run' | 'trace'>, runs: Budgeted): Promise<Findings> {
+  const suspects = suspectsOf(run, trace);
+  return findingsOf(suspects.length, await neededFaults(run, suspects, runs), runs, false);
+}
+
+function findingsOf(suspects: number, needed: NeededFaults | undefined, runs: Budgeted, lacksPass: boolean): Findings {
   const undone = [
     ...(needed?.isSmallest === true ? [] : ['the smallest set of faults']),
-    ...(passing === undefined || (passing.change === 'without faults' && suspects.length > 1) ? ['the nearest passing run'] : []),
+    ...(lacksPass ? ['the nearest passing run'] : []),
   ];
   const outOfBudget = `The ${runs.budgetMs / 1_000} s of CPU time for explaining ran out before finding ${undone.join(' and ')}. A smaller case needs less.`;
   return {
-    ...explain(run, trace, { needed: needed?.labels, passing }),
-    ...(needed === undefined || suspects.length === 0 ? {} : { neededFaults: needed, failsWithoutFaults: needed.labels.length === 0 }),
+    ...(needed === undefined || suspects === 0 ? {} : { neededFaults: needed, failsWithoutFaults: needed.labels.length === 0 }),
     ...(runs.hasRunOut && undone.length > 0 ? { outOfBudget } : {}),
   };
 }

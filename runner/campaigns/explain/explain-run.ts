@@ -10,7 +10,7 @@ import type { CaseOutcome } from '../../runs/run-case.js';
 import { faultImpacts } from '../shrink/fault-impacts.js';
 import { likelihoodOf } from '../likelihood/likelihood.js';
 import { hasStory } from '../../../reports/story/tell.js';
-import { explainByReruns } from './explain-by-reruns.js';
+import { explainByReruns, explainFaults } from './explain-by-reruns.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
 import { Budgeted } from './reruns.js';
 
@@ -36,12 +36,15 @@ export async function explainRun(
   if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
   const runs = new Budgeted((variation, isRecorded) => pool.rerun(run.case, variation, isRecorded));
   const isTold = run.verdict !== 'pass' && hasStory(run, trace);
-  const explanation = isTold ? await explainByReruns(outcome, runs) : explain(run, trace);
+  const hasBudget = run.verdict !== 'pass' && 'hosts' in run.case.workload;
+  const explanation = isTold
+    ? await explainByReruns(outcome, runs)
+    : { ...explain(run, trace), ...(hasBudget && (await explainFaults(outcome, runs))) };
   // One run for each kind of fault is too slow for large programs, unless the user asks for it.
-  const isAffordable = !isTold || wantsEffects === true || runs.affords(run.faults.filter(({ fired }) => fired > 0).length + 2);
+  const isAffordable = !hasBudget || wantsEffects === true || runs.affords(run.faults.filter(({ fired }) => fired > 0).length + 2);
   const impacts = isAffordable ? await faultImpacts(run, pool) : {};
   const isOpen =
-    !isTold && impacts.failsWithoutFaults === false && impacts.faultEffects?.every(({ effect }) => effect !== 'verdict') === true;
+    !hasBudget && impacts.failsWithoutFaults === false && impacts.faultEffects?.every(({ effect }) => effect !== 'verdict') === true;
   const needed =
     isOpen && run.verdict !== 'pass'
       ? await neededFaults(run, suspectsOf(run, trace), new Budgeted((variation) => pool.rerun(run.case, variation, false)))

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { verdictOf } from '../../runs/case-verdict.js';
+import { explainFaults } from './explain-by-reruns.js';
+import { Budgeted } from './reruns.js';
+
+const drawn = ['network/delay', 'crash/kill'].map((id) => ({ id, label: id, params: {}, fired: 1 }));
+const run = { verdict: 'violation', violations: [{ invariant: 'own', seen: 'wrong' }], faults: drawn, case: { faults: drawn } };
+const failure = { run, trace: drawn.map(({ id, label }, index) => ({ index, body: { type: 'fault', fault: id, label } })) } as never;
+const within = (budgetMs: number) =>
+  new Budgeted(async ({ disabled = [] }) => {
+    const again = disabled.includes('crash/kill') ? { ...run, verdict: 'pass', violations: [] } : run;
+    return { verdict: verdictOf(again as never), trace: [] };
+  }, budgetMs);
+
+test("the failure of a user's invariant gets its faults within the budget, or says that it ran out", async () => {
+  expect(await explainFaults(failure, within(Infinity))).toEqual({
+    neededFaults: { labels: ['crash/kill'], names: ['crash/kill'], others: 1, isSmallest: true },
+    failsWithoutFaults: false,
+  });
+  expect(await explainFaults(failure, within(-1))).toEqual({ outOfBudget: expect.stringContaining('the smallest set of faults') });
+});
