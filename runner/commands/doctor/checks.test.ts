@@ -40,7 +40,7 @@ describe('doctor', () => {
     const text = doctorText(findings, false);
     expect(text).toMatch(/^java +missing +for the model checker TLC\n +spawn java ENOENT\n +to install it: apt install/m);
     expect(text).toMatch(/^node +MISSING/m);
-    expect(text).toMatch(/Missing and needed: node, lmdb\.\n$/);
+    expect(text).toMatch(/Missing and needed: node\.\n$/);
   });
 
   test('reads the versions that programs print', async () => {

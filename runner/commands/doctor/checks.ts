@@ -113,9 +113,9 @@ const CHECKS: readonly Check[] = [
   },
   {
     id: 'lmdb',
-    required: true,
+    required: false,
     purpose: 'the embedded store of real nodes (kelpie-node)',
-    remedy: 'npm ci',
+    remedy: 'npm install --include=optional',
     look: async ({ load }) => {
       await load('lmdb');
       return 'loads';
