@@ -40,7 +40,10 @@ export async function runRaces(races: string | object, options: CheckRacesOption
   process.off('exit', end);
   if (!output.includes('"findings"')) throw new UsageError(errors.replace(/^kelpie-dst: /, '').trim());
   const report = JSON.parse(output) as RacesReport;
-  if (report.verdict === 'pass') return report;
+  if (report.verdict === 'pass') {
+    for (const caveat of report.caveats) console.warn(`${report.file}: caveat: ${caveat.text}`);
+    return report;
+  }
   const open = report.findings.filter(({ accepted }) => accepted === undefined);
   throw new RacesFound(`${report.file}\n\n${open.map((finding) => findingText(finding, false)).join('')}${summaryText(report)}`);
 }

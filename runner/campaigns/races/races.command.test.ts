@@ -169,6 +169,18 @@ describe('a small description', () => {
     });
   });
 
+  test('prints its caveats in a test that passes', () => {
+    project.write({
+      'child.cjs': "throw new Error('nobody looks');",
+      'forks.cjs': `require('child_process').fork(__dirname + '/child.cjs');
+        let count = 0;
+        require('http').createServer((request, response) => response.end(String(request.method === 'POST' ? ++count && '' : count))).listen(80);`,
+      'forks.races.js': "export default { app: './forks.cjs', requests: { add: ['POST', '/'], count: ['GET', '/'] } };",
+      'passes.js': "import { checkRaces } from 'kelpie-dst'; await checkRaces('./forks.races.js', { triples: 0, workers: 1 });",
+    });
+    expect(project.shell('node passes.js')).toEqual({ code: 0, output: expect.stringContaining('forks.races.js: caveat: ') });
+  });
+
   test('without a request that writes has no result', () => {
     describing("requests: { count: ['GET', '/'] }");
     expect(races('small.races.js')).toMatchObject({ code: 3, verdict: 'unknown' });
