@@ -184,3 +184,12 @@ test.skipIf(isOldNode).each([
   );
   expect(lines).toEqual(['0 null true', '1 2 true']);
 });
+
+test('the default metrics of prom-client can be collected', async () => {
+  const main = `import { collectDefaultMetrics, register } from 'prom-client';
+    collectDefaultMetrics();
+    console.log((await register.metrics()).includes('nodejs_eventloop_lag_seconds'));`;
+  const { runs, logs } = await runsOf(join(projectWith({ ...PACKAGES, 'main.mjs': main }), 'main.mjs'));
+  expect(runs.map(({ verdict }) => verdict)).toEqual(['pass']);
+  expect(logs).toEqual([['true']]);
+});

@@ -39,7 +39,8 @@ const EVENTS = [
   'voluntaryContextSwitches',
   'involuntaryContextSwitches',
 ];
-const REFUSED = ['binding', '_linkedBinding', 'dlopen', 'execve', '_getActiveHandles', '_getActiveRequests'];
+/** `_getActiveHandles` and `_getActiveRequests` are absent instead, because packages such as prom-client call them if they exist. */
+const REFUSED = ['binding', '_linkedBinding', 'dlopen', 'execve'];
 
 /** The process is no superuser, so it can only stay who it is. */
 const setId =
