@@ -16,6 +16,11 @@ const filesRead = new Set<string>();
 /** The real paths of the files that the programs of this thread have loaded or read. */
 export const projectFilesRead = (): ReadonlySet<string> => filesRead;
 
+const pathsProbed = new Set<string>();
+
+/** The real paths of the directories that they have listed, and of what they have looked for in vain. */
+export const projectPathsProbed = (): ReadonlySet<string> => pathsProbed;
+
 export function readProjectFile(real: string): Buffer {
   filesRead.add(real);
   return readFileSync(real);
@@ -34,6 +39,11 @@ class Folder implements LowerDirectory {
   }
 
   names(): ReadonlySet<string> {
+    pathsProbed.add(this.#path);
+    return this.#shown();
+  }
+
+  #shown(): ReadonlySet<string> {
     // Beside packages there are caches, whose names begin with a dot.
     const isShown = (name: string): boolean => !CHANGING.test(name) && !(holdsPackages(this.#path) && /^\.(?!pnpm$)/.test(name));
     this.#names ??= new Set(this.#tried(() => readdirSync(this.#path).filter(isShown).sort()));
@@ -41,7 +51,7 @@ class Folder implements LowerDirectory {
   }
 
   entry(name: string): LowerEntry | undefined {
-    if (!this.names().has(name)) return undefined;
+    if (!this.#shown().has(name)) return void pathsProbed.add(join(this.#path, name));
     if (!this.#entries.has(name))
       this.#entries.set(
         name,

@@ -80,10 +80,15 @@ function write(directory: string, file: string, packed: Buffer): void {
 /** Beside the other caches of the project: `dist` lies three levels below `node_modules`. */
 export const cacheOf = ({ directory }: Build): string => join(directory, '..', '..', '..', '.cache', 'kelpie-dst-postgres');
 
-export async function cachedData(directory: string, inputs: readonly string[], make: () => Promise<FileTree>): Promise<FileTree> {
+export async function cachedData(
+  directory: string,
+  inputs: readonly string[],
+  make: () => Promise<FileTree>,
+  isCurrent?: (cached: FileTree) => boolean,
+): Promise<FileTree> {
   const file = join(directory, `${sha256(JSON.stringify([FORMAT, ...inputs]))}.gz`);
   const cached = read(file);
-  if (cached !== undefined) return cached;
+  if (cached !== undefined && isCurrent?.(cached) !== false) return cached;
   const packed = pack(await make());
   write(directory, file, packed);
   return unpack(packed);

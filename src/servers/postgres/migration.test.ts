@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { UserProject } from '../../../runner/fixtures/user-project.js';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const FILES = {
@@ -41,4 +42,25 @@ test('a migration program gives the same rows whenever it runs, and its error is
   const rows = [1, 2].map(() => /\[{"x":0\.\d+.*"past":true}]/.exec(runWith('create table t (x float, id uuid, at timestamptz)'))?.[0]);
   expect(rows).toEqual([expect.any(String), rows[0]]);
   expect(runWith('create tabel t ()')).toMatch(/the schema program '.\/migrate.js' of postgres\(\) has not exited with 0[^]*"tabel"/);
+});
+
+test('migrations that a program finds by itself run again when one is edited or added', () => {
+  const project = new UserProject({
+    'migrate.js': `import { readdirSync } from 'node:fs';
+      import pg from 'pg';
+      const client = new pg.Client(process.env.DATABASE_URL);
+      await client.connect();
+      for (const name of readdirSync('steps')) await client.query((await import(\`./steps/\${name}\`)).default);
+      await client.end();`,
+    'steps/1.js': "export default 'create table t as select 1 as x';",
+    'app.sim.js': FILES['app.sim.js'].replace(/, args:.*'\.\/sql'/, '').replace(/select \*.*from t/, 'select sum(x) from t'),
+  });
+  onTestFinished(() => project.remove());
+  const sum = (): string | undefined =>
+    /"sum":"?(\d+)/.exec(project.shell('npx kelpie-dst run --scenario ./app.sim.js --seed 0').output)?.[1];
+  expect(sum()).toBe('1');
+  project.write({ 'steps/1.js': "export default 'create table t as select 2 as x';" });
+  expect(sum()).toBe('2');
+  project.write({ 'steps/2.js': "export default 'insert into t values (5)';" });
+  expect(sum()).toBe('7');
 });

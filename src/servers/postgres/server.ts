@@ -70,7 +70,7 @@ async function openServer({ ambient, names: run }: RunningProcess, schema: Schem
       instance.putBack();
       return () => new SingleSessionServer(instance, scripts);
     }
-    const setup = isProgram(schema) ? await migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory));
+    const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory));
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(installed.build));
     afterRun(run, () => freeClusters.push(prepared));
     await prepared.reset(setup);

@@ -1,6 +1,8 @@
 /** The thread of `migration.ts`: a simulation without faults, with the server and the migration program as its hosts. */
 import net from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
+import { projectFilesRead, projectPathsProbed } from '../../../node/loader/project-files.js';
+import { isPackaged } from '../../../node/loader/resolution.js';
 import { currentProcess } from '../../../node/process/current-process.js';
 import { simulation } from '../../../node/simulation.js';
 import { WALL_EPOCH_MICROS } from '../../../sim/clock.js';
@@ -9,6 +11,7 @@ import { plainCase } from '../../../simulation/discovery.js';
 import { Database } from '../database.js';
 import { Cluster } from '../engine/cluster.js';
 import { InstantWorld, SETUP_MICROS } from '../engine/instant-world.js';
+import { withInputs } from './inputs.js';
 import type { Migration, MigrationResult } from './migration.js';
 import { finishSetup } from './scripts.js';
 
@@ -35,7 +38,11 @@ async function migrate({ build, empty, path, options, host, port }: Migration): 
     await server.stop();
   });
   const { run } = await simulate(plainCase(scenario), { scenario, faults: [] });
-  if (run.verdict === 'pass' && code === 0) return { data: finishSetup(cluster, new InstantWorld()) };
+  if (run.verdict === 'pass' && code === 0) {
+    // The lock file stands for the packages.
+    const inputs = [...projectFilesRead(), ...projectPathsProbed()].filter((one) => !isPackaged(one));
+    return { data: withInputs(finishSetup(cluster, new InstantWorld()), inputs) };
+  }
   const reason = run.violations[0]?.seen ?? run.reason ?? `exit code ${code}`;
   return { problem: [`has not exited with 0: ${reason}`, ...printed.slice(-LINES_MAX)].join('\n') };
 }

@@ -2,7 +2,7 @@
  * The application's own migration program as the schema. It runs in a simulation of its own, so that its result is the same on every machine. A
  * thread can have only one simulation at a time, so that one gets another thread.
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { ProgramOptions } from '../../../core/environment.js';
@@ -10,6 +10,7 @@ import { UsageError } from '../../../core/usage-error.js';
 import { projectFolder } from '../../../node/loader/project-folder.js';
 import type { Build } from '../binary/builds.js';
 import type { FileTree } from '../engine/files.js';
+import { digestOf, hasSameInputs } from './inputs.js';
 import { existingPath, type SchemaProgram } from './schema.js';
 import type { Setup } from './scripts.js';
 import { resultOfThread } from './thread.js';
@@ -33,7 +34,7 @@ export interface Migration extends Omit<Place, 'directory'> {
 
 export type MigrationResult = { readonly data: FileTree } | { readonly problem: string };
 
-/** By the options. To bundle a program takes too long for every run. */
+/** By the options. To read the lock file takes too long for every run. */
 const setups = new Map<string, Setup>();
 
 function filesBelow(path: string): readonly string[] {
@@ -50,19 +51,7 @@ function lockFileAbove(directory: string): string {
   return dirname(directory) === directory ? '' : lockFileAbove(dirname(directory));
 }
 
-/** The program without its packages. */
-async function ownCodeOf(path: string): Promise<string> {
-  const { buildSync } = await import('esbuild');
-  try {
-    const options = { bundle: true, packages: 'external', platform: 'node', format: 'esm', logLevel: 'silent' } as const;
-    return buildSync({ ...options, entryPoints: [path], absWorkingDir: dirname(path), write: false }).outputFiles[0]?.text ?? randomUUID();
-  } catch {
-    // No cached result fits then. If it cannot run either, the simulation says why.
-    return randomUUID();
-  }
-}
-
-async function newSetup({ program, files = [], args = [], env }: SchemaProgram, { directory, host, port }: Place): Promise<Setup> {
+function newSetup({ program, files = [], args = [], env }: SchemaProgram, { directory, host, port }: Place): Setup {
   // A module that is written in TypeScript may be named as it is imported.
   const source = program.replace(/\.([cm]?)js$/, '.$1ts');
   const path = existingPath(
@@ -77,9 +66,10 @@ async function newSetup({ program, files = [], args = [], env }: SchemaProgram, 
     env: { DATABASE_URL: `postgres://postgres@${host}:${port}/postgres`, ...address, ...env },
     files: Object.fromEntries(copied.map((file) => [relative(project, file).replaceAll('\\', '/'), readFileSync(file)])),
   };
-  const inputs = [await ownCodeOf(path), lockFileAbove(project), relative(project, path), options];
+  const inputs = [path, lockFileAbove(project), digestOf(join(project, 'tsconfig.json')), options];
   return {
     key: createHash('sha256').update(JSON.stringify(inputs)).digest('hex'),
+    isCurrent: hasSameInputs,
     async apply(empty, _cluster, build) {
       const workerData: Migration = { build, empty, path, options, host, port };
       const result = await resultOfThread<MigrationResult>(new URL('./migration-thread.js', import.meta.url), workerData);
@@ -89,9 +79,9 @@ async function newSetup({ program, files = [], args = [], env }: SchemaProgram, 
   };
 }
 
-export async function migrationSetup(schema: SchemaProgram, place: Place): Promise<Setup> {
+export function migrationSetup(schema: SchemaProgram, place: Place): Setup {
   const key = JSON.stringify([schema, place]);
-  const setup = setups.get(key) ?? (await newSetup(schema, place));
+  const setup = setups.get(key) ?? newSetup(schema, place);
   setups.set(key, setup);
   return setup;
 }

@@ -40,7 +40,12 @@ export class PreparedCluster {
   async #prepare(setup: Setup): Promise<() => void> {
     const [build, cluster] = [this.#build, this.cluster];
     const empty = (): Promise<FileTree> => cachedData(cacheOf(build), [build.version], () => initdb(build));
-    const data = await cachedData(cacheOf(build), [build.version, setup.key], async () => setup.apply(await empty(), cluster, build));
+    const data = await cachedData(
+      cacheOf(build),
+      [build.version, setup.key],
+      async () => setup.apply(await empty(), cluster, build),
+      setup.isCurrent,
+    );
     // A thread that has just made the data starts from it like any other, so that all have the same state.
     cluster.world = new InstantWorld();
     cluster.open(data);

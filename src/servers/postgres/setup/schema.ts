@@ -18,7 +18,7 @@ export interface SchemaProgram {
   readonly program: string;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Files or directories that it reads. They are copied to the same places in its project. */
+  /** Files or directories that are copied to its disk, relative to its project. It can read the project without this. */
   readonly files?: string | readonly string[];
 }
 
@@ -34,8 +34,6 @@ export interface Script {
 }
 
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
-/** Migration tools keep the way back beside the way forward. */
-const UNDOES = /(?:^|[/\\._-])down\.sql$/;
 /** Commands for psql that pg_dump writes around its output. */
 const PSQL_GUARDS = /^\\(?:un)?restrict \w+$/gm;
 
@@ -57,10 +55,17 @@ export function existingPath(given: string, directory: string): string {
   return path;
 }
 
+/** Migration tools keep the way back beside the way forward. `scale_down.sql` alone is a way forward. */
+const undoes = (name: string, all: readonly string[]): boolean =>
+  /(?:^|[/\\.])down\.sql$/.test(name) ||
+  (/[_-]down\.sql$/.test(name) &&
+    [name.replace(/down\.sql$/, 'up.sql'), name.replace(/.down\.sql$/, '.sql')].some((one) => all.includes(one)));
+
 function filesAt(given: string, directory: string): readonly string[] {
   const path = existingPath(given, directory);
   if (!statSync(path).isDirectory()) return [path];
-  const names = readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.sql') && !UNDOES.test(name));
+  const all = readdirSync(path, { recursive: true, encoding: 'utf8' });
+  const names = all.filter((name) => name.endsWith('.sql') && !undoes(name, all));
   if (names.length === 0) throw new UsageError(`the schema '${given}' of postgres() is a directory without .sql files: ${path}`);
   // So that V2 comes before V10.
   const key = (name: string): string => name.replace(/\d+/g, (digits) => digits.padStart(20, '0'));

@@ -9,8 +9,10 @@ import { InstantWorld } from '../engine/instant-world.js';
 import { type Script, scriptError } from './schema.js';
 
 export interface Setup {
-  /** Everything that the result depends on. */
+  /** What the result is known to depend on before it is made. */
   readonly key: string;
+  /** Whether a cached result with that key still fits. */
+  readonly isCurrent?: (data: FileTree) => boolean;
   /** @param cluster one that it may use. */
   apply(empty: FileTree, cluster: Cluster, build: Build): FileTree | Promise<FileTree>;
 }
