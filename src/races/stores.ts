@@ -14,7 +14,7 @@ import { redisSnapshot, type Restoring } from './snapshot.js';
 export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
 export const SPREAD_ID = /\b[789]\d\d00\d{4}\b/;
 /** A service that fetches an access token twice has done no harm. */
-const FETCHES_TOKEN = /\/(?:oauth\d?|token)\b/;
+const FETCHES_TOKEN = /\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 
 export interface Store {
