@@ -244,6 +244,18 @@ describe('kelpie-node', () => {
     expect(child.lines).toEqual([]);
   });
 
+  test.each([
+    [{ node: 'n 1!' }, 'node id must be'],
+    [
+      { services: { tools: { baseUrl: 'http://tools', headersFromEnvironment: { key: 'NOT_SET_ANYWHERE' } } } },
+      'NOT_SET_ANYWHERE is not set',
+    ],
+  ])('%j ends with exit code 2', async (change, message) => {
+    const child = run('--config', await configFile(change));
+    expect(await child.ended).toBe(2);
+    expect(child.errors()).toContain(message);
+  });
+
   test('contradictory settings of the runtime end with exit code 2 and name the setting', async () => {
     const child = run('--config', await configFile({ kelpie: { leaseMicros: 1_000_000, leaseRenewMicros: 2_000_000 } }));
     expect(await child.ended).toBe(2);

@@ -1,6 +1,6 @@
 /**
  * What operators read at the default log level: peers that cannot be reached, members that stop answering and come back, reminders that fail,
- * damaged leases, and a store that refuses commits. Everything else that happens in a node is logged at `debug`.
+ * damaged leases and journals, and a store that refuses commits. Everything else that happens in a node is logged at `debug`.
  */
 import type { Logger } from 'pino';
 import {
@@ -52,6 +52,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
   'lease.damaged': ({ actor }) => ({
     level: 'error',
     text: `the lease of actor ${String(actor)} cannot be renewed, because its record is damaged; the actor stops when the lease ends`,
+  }),
+  'journal.unusable': ({ what, code: why }) => ({
+    level: 'error',
+    text: `this node works without the ${String(what)} of its agents (${String(why)})`,
   }),
   'primary.elect': () => ({ level: 'info', text: 'this node is the primary now' }),
   'reminder.fail': ({ actor, name, code: why, failures }) => ({

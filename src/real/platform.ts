@@ -151,7 +151,8 @@ async function openDatabase({ database }: NodeConfig, clock: RealClock, random: 
   }
 }
 
-function httpServices(config: NodeConfig, clock: RealClock): Services {
+/** With the secrets from the environment. Errors: `invalid-argument` for a variable that is not set. */
+export function serviceAddresses(config: NodeConfig): Map<string, HttpService> {
   const services = new Map<string, HttpService>();
   for (const [name, service] of Object.entries(config.services)) {
     const { baseUrl, headers, headersFromEnvironment } = service;
@@ -164,7 +165,11 @@ function httpServices(config: NodeConfig, clock: RealClock): Services {
       key === undefined ? {} : { authorization: `Bearer ${fromEnvironment(key, `services.${name}.keyFromEnvironment`)}` };
     services.set(name, { baseUrl, headers: { ...headers, ...authorization, ...Object.fromEntries(secrets) } });
   }
-  const plain = new HttpServices({ services, clock });
+  return services;
+}
+
+function httpServices(config: NodeConfig, clock: RealClock): Services {
+  const plain = new HttpServices({ services: serviceAddresses(config), clock });
   const { model } = config.services;
   return model?.kind === 'openai' ? new ChatCompletions(plain, model) : plain;
 }
