@@ -145,7 +145,8 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const isFailure = outcome.run.verdict !== 'pass';
   const explanation = isFailure || args['fault-effects'] ? await (explainer ?? (await explainerOf())).explain(outcome) : undefined;
   const commands = { reproduce: commandOf(args, drawn), ...shrinkCommandOf(args, outcome.run) };
-  await page?.write({ outcome, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) }, await project());
+  const shown = { outcome, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) };
+  const withoutPage = page === undefined ? undefined : await errorOf(page.write(shown, await project()));
   print(
     reporter.report({
       ...outcome,
@@ -158,11 +159,12 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
       ...(args['fault-effects'] && explanation?.faultEffects !== undefined ? { faultEffects: explanation.faultEffects } : {}),
     }),
   );
-  if (page !== undefined && !args.json) printText(pageText(page.path));
+  if (page !== undefined && withoutPage === undefined && !args.json) printText(pageText(page.path));
   if (traceFile !== undefined && !outcome.completed) {
     printError(`${traceFile.path} is not written: the run did not come to its end, so its trace is lost`);
   }
   if (unwritten !== undefined) throw unwritten;
+  if (withoutPage !== undefined) throw withoutPage;
   return outcome.run.verdict === 'pass' ? EXIT.clean : EXIT.bug;
 }
 
