@@ -25,7 +25,7 @@ test.each([
   ['case file', `shrink 0 ${FAILING} --runs 2 --workers 1 --out old`],
 ])('a %s that does not fit leaves the old file as it was', (_, line) => {
   writeFileSync(join(folder, 'old'), 'before');
-  const printed = line.startsWith('run') ? { stdout: expect.stringContaining('verdict violation') as string } : {};
+  const printed = line.startsWith('run') ? { stdout: expect.stringContaining('Run it again') as string } : {};
   expect(limited(1, line)).toMatchObject({ ...REFUSED, ...printed });
   expect([readdirSync(folder), readFileSync(join(folder, 'old'), 'utf8')]).toEqual([['old'], 'before']);
 });
