@@ -28,6 +28,9 @@ const Cart = defineActor({
       for (const item of await ctx.actor(Cart, other).list()) ctx.state.items.push(item);
       return `${ctx.self.key} has ${ctx.state.items.length}`;
     },
+    clear(ctx) {
+      ctx.state = undefined as never;
+    },
     refuse: () => {
       throw new KelpieError('not-found', 'nothing here');
     },
@@ -78,6 +81,15 @@ describe('a defined actor', () => {
     expect(seen).toEqual([1, 2, 2, items, items.slice(1), 'cart:b has 2', 1]);
   });
 
+  test('may delete a state that has a schema', async () => {
+    const items = await withCarts(async (cart) => {
+      await cart('a').add({ sku: 'tea' });
+      await cart('a').clear();
+      return cart('a').list();
+    });
+    expect(items).toEqual([]);
+  });
+
   test('takes null for none in answers', async () => {
     expect(await withCarts((cart) => cart('a').find('tea'))).toBeUndefined();
   });
@@ -110,7 +122,7 @@ describe('a defined actor', () => {
     const failure = await failureOf(Promise.resolve(actor.invoke({} as never, 'remove', null)));
     expect(failure).toMatchObject({
       code: 'invalid-argument',
-      message: 'cart has no operation remove; it has add, list, find, activations, copyFrom, refuse, fail',
+      message: 'cart has no operation remove; it has add, list, find, activations, copyFrom, clear, refuse, fail',
     });
   });
 

@@ -109,7 +109,8 @@ export function defineActor<const Name extends string, State, Operations extends
   const within = async (ctx: ActorContext<State>, code: (context: Context<State>) => unknown): Promise<unknown> => {
     const context = new ActorCode(ctx);
     const answer = await code(context.context);
-    if (stateSchema !== undefined && context.usedState) await fittingState(stateSchema, ctx);
+    // `undefined` deletes the state.
+    if (stateSchema !== undefined && context.usedState && ctx.state !== undefined) await fittingState(stateSchema, ctx);
     return answer;
   };
 

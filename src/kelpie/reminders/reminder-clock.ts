@@ -6,7 +6,7 @@
  * - `earliest`: the time of a write was taken before the first read that showed it had ended.
  * - `latest`: every write also says when the one before was certainly stored. That was after the start of any read that did not show it.
  *
- * A reminder is set by `latest` and fires by the clock itself. So it never fires early, however slow the database is. A node that continues
+ * A reminder is set by `latest` and fires by the clock itself. So a slow database never makes it fire early. A node that continues
  * the clock of another one continues from `earliest`, which may delay reminders but never hastens them.
  *
  * The clock follows the wall clock of the node that counts, but is never more than a thousandth faster or slower than its monotonic clock.
