@@ -336,15 +336,15 @@ function textEntries(file: string, text: string): Entries {
   const entries = text.split('\n').flatMap((source, at): Entry[] => {
     if (source.trim() === '') return [];
     const [, process = '', type = '', f = '', value = ''] = TEXT_LINE.exec(source.trim()) ?? [];
-    if (type === '') throw misread(file, at + 1, 'this is not a line of history.txt; check history.edn of the same folder instead');
+    if (type === '') throw misread(file, at + 1, 'this is not a line of history.txt; check history.edn of the same directory instead');
     try {
       const { values, cut } = parseEdn(value);
       if (cut !== undefined) throw new EdnError(at + 1, 'the value is not complete');
       return [{ line: at + 1, value: { process: bare(process), type, f, value: values[0] ?? null } }];
     } catch (error) {
       if (!(error instanceof EdnError)) throw error;
-      throw misread(file, at + 1, `${error.message}; check history.edn of the same folder instead`);
+      throw misread(file, at + 1, `${error.message}; check history.edn of the same directory instead`);
     }
   });
-  return { entries, notes: [`${file} is a short form of a history. Jepsen writes the whole one to history.edn in the same folder.`] };
+  return { entries, notes: [`${file} is a short form of a history. Jepsen writes the whole one to history.edn in the same directory.`] };
 }

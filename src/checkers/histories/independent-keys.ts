@@ -5,6 +5,8 @@
 import { type Json, valueText } from '../linearizability/value-text.js';
 import type { HistoryEvent, Invocation } from './history.js';
 
+const WITHOUT_INPUT: ReadonlySet<string> = new Set(['read', 'dequeue', 'drain', 'acquire', 'release']);
+
 const isPair = (value: Json): value is readonly [Json, Json] => Array.isArray(value) && value.length === 2;
 
 /**
@@ -16,7 +18,7 @@ export function hasIndependentKeys(invocations: readonly Invocation[]): boolean 
   if (calls.length === 0) return false;
   if (calls.every(({ fields }) => fields['key'] !== undefined)) return true;
   if (!calls.every(({ value }) => isPair(value))) return false;
-  const withoutInput = calls.filter(({ f }) => f === 'read' || f === 'dequeue' || f === 'acquire' || f === 'release');
+  const withoutInput = calls.filter(({ f }) => WITHOUT_INPUT.has(f));
   const pairs = calls.filter(({ f }) => f === 'cas');
   return withoutInput.length > 0 || (pairs.length > 0 && pairs.every(({ value }) => isPair(value) && isPair(value[1])));
 }
