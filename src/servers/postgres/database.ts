@@ -4,7 +4,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
 import { unwatched } from '../../sim/guard/gate.js';
 import { NotReadyError } from '../../simulation/sim.js';
-import { nameOfMainDatabase } from './accounts.js';
+import { MAIN_DATABASE, nameOfMainDatabase } from './accounts.js';
 import { Connection, type Shared } from './connection.js';
 import { DirectSession, type Row } from './direct-session.js';
 import type { Cluster } from './engine/cluster.js';
@@ -67,7 +67,8 @@ export class Database {
 
   query(sql: string, values: readonly unknown[], database: string | undefined): Row[] {
     const known = this.#sessions.get(database);
-    const session = known ?? new DirectSession(this.#cluster, database ?? nameOfMainDatabase(this.#cluster));
+    const isMain = database === undefined || database === MAIN_DATABASE;
+    const session = known ?? new DirectSession(this.#cluster, isMain ? nameOfMainDatabase(this.#cluster) : database);
     this.#sessions.set(database, session);
     const result = session.run(sql, values);
     if (session.hasEnded) {

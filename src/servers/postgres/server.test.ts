@@ -26,9 +26,9 @@ describe('accounts', () => {
         return Promise.all([shop, ...others].map((client) => answer(client, 'select current_user, current_database(), count(*) from t')));
       }).finished;
       const count = 'select count(*) from t';
-      return [answers, db.query(count), db.query(count, [], { database: 'bill ing' })];
+      return [answers, db.query(count), db.query(count, [], { database: 'bill ing' }), db.query(count, [], { database: 'postgres' })];
     });
-    expect(seen).toEqual([['app,shop,1', 'postgres,shop,1', 'b"ill,bill ing,2'], [{ count: 1 }], [{ count: 2 }]]);
+    expect(seen).toEqual([['app,shop,1', 'postgres,shop,1', 'b"ill,bill ing,2'], [{ count: 1 }], [{ count: 2 }], [{ count: 1 }]]);
   });
 
   test('the server takes 100 connections, and query() works beside them', async () => {
