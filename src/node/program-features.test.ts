@@ -185,6 +185,20 @@ test.skipIf(isOldNode).each([
   expect(lines).toEqual(['0 null true', '1 2 true']);
 });
 
+test.skipIf(isOldNode)('two processes share a database of SQLite, whose timediff has the simulated time', async () => {
+  const entry = entryWithPackages(`import { fork } from 'node:child_process';
+    import { once } from 'node:events';
+    import { DatabaseSync } from 'node:sqlite';
+    const database = new DatabaseSync('notes.db');
+    database.exec('create table if not exists notes (at); insert into notes values (current_timestamp)');
+    if (process.argv[2] !== 'child') {
+      await once(fork(import.meta.filename, ['child']), 'exit');
+      const { rows, age } = database.prepare("select count(*) as rows, timediff('now', min(at)) as age from notes").get();
+      console.log(rows, age.slice(0, 17));
+    }`);
+  expect((await runsOf(entry)).logs).toEqual([['2 +0000-00-00 00:00']]);
+});
+
 test('the default metrics of prom-client can be collected', async () => {
   const main = `import { collectDefaultMetrics, register } from 'prom-client';
     collectDefaultMetrics();

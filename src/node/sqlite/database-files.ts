@@ -22,7 +22,7 @@ export interface DatabaseFile {
 
 interface Stored {
   readonly real: string;
-  connections: { readonly process: RunningProcess; readonly connection: Closable }[];
+  readonly connections: Closable[];
 }
 
 /** The files of this run, by host and path. */
@@ -39,7 +39,7 @@ function close(connection: Closable): void {
 }
 
 function removeAll(): void {
-  for (const { connections } of stored.values()) for (const { connection } of connections) close(connection);
+  for (const { connections } of stored.values()) for (const connection of connections) close(connection);
   stored.clear();
   if (directory !== undefined) loading(() => fs.rmSync(directory as string, { recursive: true, force: true }));
   directory = undefined;
@@ -63,13 +63,17 @@ export function databaseFile(process: RunningProcess, files: typeof fs, path: st
   if (!exists) createDurably(files, path);
   const known = stored.get(key);
   // Without its file, the program has removed the database.
-  const ended = known?.connections.filter((one) => !exists || one.process !== process) ?? [];
-  for (const { connection } of ended) close(connection);
-  const file = known !== undefined && exists ? known : { real: temporaryFile(files.readFileSync(path)), connections: [] };
-  file.connections = file.connections.filter((one) => !ended.includes(one));
+  if (!exists) for (const connection of known?.connections ?? []) close(connection);
+  const file: Stored = known !== undefined && exists ? known : { real: temporaryFile(files.readFileSync(path)), connections: [] };
   stored.set(key, file);
   atEndOfRun(removeAll);
-  return { real: file.real, opened: (connection) => void file.connections.push({ process, connection }) };
+  return {
+    real: file.real,
+    opened(connection) {
+      file.connections.push(connection);
+      process.onEnded(() => close(connection));
+    },
+  };
 }
 
 function temporaryFile(content: Uint8Array): string {

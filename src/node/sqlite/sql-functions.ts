@@ -30,6 +30,10 @@ export function simulateFunctions(driver: Driver, { ambient }: RunningProcess): 
       return driver.evaluate(`select ${name}(${args.map(() => '?').join()}) as result`, args) ?? null;
     });
   }
+  driver.define('timediff', true, (...args) => {
+    const times = args.map((time) => (/^now$/i.test(String(time)) ? now() : time));
+    return driver.evaluate(`select timediff(${args.map(() => '?').join()}) as result`, times) ?? null;
+  });
 }
 
 export function refuseRealFiles(database: Record<'exec' | 'prepare', (...args: never[]) => unknown>, process: RunningProcess): void {
