@@ -2,7 +2,10 @@
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
+import { Attached } from '../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../core/environment.js';
+import { UsageError } from '../core/usage-error.js';
+import type { Session } from '../sim/disk/session.js';
 import { childProcessModule } from './children/child-process.js';
 import { clusterModule } from './children/cluster.js';
 import type { ChildModules, Family, Script } from './children/family.js';
@@ -109,11 +112,26 @@ async function run(program: Program, own: OwnProcess, { main, preloads }: Script
   return loader;
 }
 
+/** The root of the project that the disk of a machine shows. */
+const shownProjects = new Attached<object, string>();
+
+function mountProject(running: RunningProcess, { project }: EntryFile): void {
+  const { device } = running.platform.disk as Session;
+  const shown = shownProjects.get(device);
+  if (shown === undefined) shownProjects.set(device, project.places.root);
+  else if (shown !== project.places.root) {
+    throw new UsageError(
+      `host '${running.platform.node}' cannot share machine '${running.node}', whose ${WORKING_DIRECTORY} is another project; leave its option 'machine' out`,
+    );
+  }
+  mount(running, WORKING_DIRECTORY, notingReads(running, WORKING_DIRECTORY, project.files.root));
+}
+
 /** Resolves to the exit code. */
 export async function runProgram(program: Program, running: RunningProcess): Promise<number> {
-  const { project, path } = program.entry;
+  const { path } = program.entry;
   const { env = {}, args = [], stdin, files } = program.options;
-  mount(running, WORKING_DIRECTORY, notingReads(running, WORKING_DIRECTORY, project.files.root));
+  mountProject(running, program.entry);
   const own = new OwnProcess(running, {
     args: [path, ...args],
     env: { HOSTNAME: running.node, ...env },

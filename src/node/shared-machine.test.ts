@@ -8,6 +8,7 @@ import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
+import { plainCase } from '../simulation/discovery.js';
 import { codeOf, resultOf } from './fixtures/result-of.js';
 import { projectWith } from './loader/fixtures/projects.js';
 import { simulation } from './simulation.js';
@@ -103,4 +104,14 @@ test('they share its address and ports, and reach each other on localhost', asyn
     ]);
   });
   expect(seen).toEqual(['no error', 'ECONNREFUSED', 'no error', 'EADDRINUSE']);
+});
+
+test('programs of two projects cannot share a machine', async () => {
+  const [one, other] = [1, 2].map((nth) => join(projectWith({ 'main.cjs': `// ${nth}` }), 'main.cjs')) as [string, string];
+  const scenario = simulation('two projects', async (sim) => {
+    await sim.host('first', one).finished;
+    await sim.host('second', other, { machine: 'first' }).finished;
+  });
+  const { run } = await runHere(plainCase(scenario), { scenario, faults: [] });
+  expect(run.reason).toContain("host 'second' cannot share machine 'first', whose /app is another project");
 });
