@@ -3,10 +3,11 @@
 import { writeOutputWhole } from './output/whole-output.js';
 
 writeOutputWhole();
-// A pipe that closes early, such as `| head`, is no error.
+// A pipe that closes early, such as `| head`, is no error. The command goes on, because its files and its exit code still matter.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
-  process.exit();
 });
+// Nothing could report an error of stderr.
+process.stderr.on('error', () => {});
 
 await import('./commands/command-line.js');

@@ -320,6 +320,8 @@ describe('list', () => {
   });
 
   test('a reader that closes the pipe early causes no error', () => {
+    const failing = `'${process.execPath}' '${bin}' run --scenario wal-recovery --bug wal-no-fsync --seed 0`;
+    expect(spawnSync('bash', ['-c', `set -o pipefail; ${failing} 2>&1 | true`]).status).toBe(1);
     const { status, stdout, stderr } = spawnSync('sh', ['-c', `'${process.execPath}' '${bin}' list faults | head -n 1`], {
       encoding: 'utf8',
     });

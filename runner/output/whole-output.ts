@@ -22,6 +22,4 @@ export function writeOutputWhole(): void {
     }
     done();
   };
-  // With `2>&1`, the message has no room either. The exit code still says it.
-  process.stderr.on('error', () => {});
 }
