@@ -93,3 +93,9 @@ test.each<[string, boolean, Fact[], Fact[], object?]>([
 ])('%s: equal is %s', (_name, isEqual, left, right, rules = {}) =>
   expect(new Comparer({ ...NONE, ...rules }).isEqual(left, right)).toBe(isEqual),
 );
+
+test('an id is recognised after a prefix with an underscore, and not inside a longer word', () => {
+  const differs = (name: (id: number) => string) =>
+    plain.differing([['orders', name(701_000_001)]], [['orders', name(701_000_002)]]).length > 0;
+  expect([differs((id) => `order_${id}`), differs((id) => `ab${id}`)]).toEqual([false, true]);
+});

@@ -12,7 +12,7 @@ import { redisSnapshot, type Restoring } from './snapshot.js';
 
 /** Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. */
 export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
-export const SPREAD_ID = /\b[789]\d\d00\d{4}\b/;
+export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d00\d{4}(?![\da-zA-Z])/;
 /** A service that fetches an access token twice has done no harm. */
 const FETCHES_TOKEN = /\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;

@@ -12,7 +12,7 @@ const messagesOf = (texts: readonly string[]): Message[] =>
       ...common,
       protocol: isRedis ? 'redis' : 'sql',
       keys: isRedis ? text.split(' ').slice(1) : [],
-      isWrite: /^(?:insert|update|set)/.test(text),
+      isWrite: /^(?:insert|update|set|del)/.test(text),
     };
   });
 
@@ -39,4 +39,11 @@ test.each([
   [['GET user:1', 'select from users', 'SET user:1'], ['redis user:#']],
   [['GET hits', 'SET hits'], []],
   [['GET done:1', 'update stock set n = 1', 'SET done:1'], []],
-])('the caches of %j are %j', (texts, caches) => expect(cachesIn(messagesOf(texts))).toEqual(caches));
+])('the caches of %j are %j', (texts, caches) => expect(cachesIn([messagesOf(texts)])).toEqual(caches));
+
+test('a key that the next request sets again is no cache, unless it was deleted', () => {
+  const fill = ['GET total', 'select from prices', 'SET total'];
+  expect(cachesIn([fill, ['GET total']].map(messagesOf))).toEqual(['redis total']);
+  expect(cachesIn([fill, fill].map(messagesOf))).toEqual([]);
+  expect(cachesIn([fill, ['DEL total', ...fill]].map(messagesOf))).toContain('redis total');
+});

@@ -8,6 +8,7 @@ const [MEMORY, FILES] = ['(memory)', '(files)'];
 const ANY = '(any)';
 const WRITTEN_TABLE =
   /\b(?:insert\s+into|delete\s+from|merge\s+into|truncate(?:\s+table)?|(?<!\b(?:for|key|do)\s)update)\s+(?:only\s+)?(?:"?\w+"?\.)?"?(\w+)/gi;
+const SETS = /^(?:set|setex|psetex|hset|hmset) /;
 const READS_A_RELATION = /\bfrom\b|^\s*(?:call|execute|select\s+[\w."]+\s*\()/i;
 
 export interface Access {
@@ -113,12 +114,23 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   return points.sort((a, b) => rank(a) - rank(b));
 }
 
-/** The Redis keys that a request fills from the database after it has missed them. */
-export function cachesIn(messages: readonly Message[]): readonly string[] {
-  return messages.flatMap(({ text, keys: [key] }, at) => {
-    if (key === undefined || !/^(?:set|setex|psetex|hset|hmset) /.test(text)) return [];
+/** The keys that a request sets after it has read them and then the database. */
+function fillsIn(messages: readonly Message[]): readonly Message[] {
+  return messages.filter(({ text, keys: [key] }, at) => {
+    if (key === undefined || !SETS.test(text)) return false;
     const miss = messages.slice(0, at).findLastIndex((one) => !one.isWrite && one.keys.includes(key));
     const between = messages.slice(miss, at).filter(({ protocol, isStep }) => protocol !== 'redis' && isStep);
-    return miss !== -1 && between.length > 0 && between.every(({ isWrite }) => !isWrite) ? [keySource(key)] : [];
+    return miss !== -1 && between.length > 0 && between.every(({ isWrite }) => !isWrite);
   });
+}
+
+/** The Redis keys that requests in turn fill from the database after a miss. One that is set again although it was there is no cache. */
+export function cachesIn(requests: readonly (readonly Message[])[]): readonly string[] {
+  const all = requests.flat().filter(({ text }) => !/^p?expire/.test(text));
+  const isHit = (fill: Message): boolean =>
+    SETS.test(all.slice(0, all.indexOf(fill)).findLast(({ isWrite, keys }) => isWrite && keys.includes(fill.keys[0] ?? ''))?.text ?? '');
+  const fills = requests.flatMap(fillsIn);
+  const sourceOf = ({ keys }: Message): string => keySource(keys[0] ?? '');
+  const updated = new Set(fills.filter(isHit).map(sourceOf));
+  return fills.map(sourceOf).filter((source) => !updated.has(source));
 }

@@ -206,7 +206,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   // Whether a cache has an entry does not matter. A stale one shows in the reads.
   const caches = [
     ...ofReads.flatMap((one) => stored(one.first).filter((source) => !one.second.includes(source))),
-    ...twice.flatMap(([one]) => one?.results.flatMap(({ messages: own }) => cachesIn(own)) ?? []),
+    ...twice.flatMap(([one]) => cachesIn(one?.results.map(({ messages: own }) => own) ?? [])),
   ];
   const routes = new Set(changes.map(({ request }) => request.route));
   const journals = [
