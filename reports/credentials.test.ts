@@ -7,6 +7,7 @@ test.each([
   ['GET /a?X-Amz-Signature=ff00&key=k1', 'GET /a?X-Amz-Signature=***&key=***'],
   ['{"user":"ann","password":"x y"}', '{"user":"ann","password":"***"}'],
   ['"POST /in {\\"apiKey\\":\\"abc\\"}"', '"POST /in {\\"apiKey\\":\\"***\\"}"'],
+  ['{"password":"123456"} GET /in?password=1234', '{"password":"***"} GET /in?password=***'],
   ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
   ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
 ])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));

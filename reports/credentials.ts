@@ -5,7 +5,7 @@ export const MASK = '***';
 const NAME = String.raw`[\w-]{0,30}(?:authorization|cookie|password|passwd|secret|(?<!(?:fencing|page|lock|lease)[_-]?)token|api[_-]?key|access[_-]?key|signature|credential|session[_-]?id)[\w-]{0,30}`;
 const SECRET_NAME = new RegExp(`^${NAME}$`, 'i');
 /** A counter that is called `token`, as a fencing token is, explains failures and is no secret. */
-const NO_COUNTER = String.raw`(?!\d{1,6}\b)`;
+const NO_COUNTER = String.raw`(?:(?<=passw(?:or)?d\W{1,6})|(?!\d{1,6}\b))`;
 const PLACES: readonly RegExp[] = [
   /(\/\/[^\s/:@]*:)[^\s/@]+(?=@)/g,
   new RegExp(String.raw`([?& ](?:${NAME})=|[?&](?:key|sig|auth)=)${NO_COUNTER}[^\s&"\\]+`, 'gi'),

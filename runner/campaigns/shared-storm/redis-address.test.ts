@@ -15,7 +15,7 @@ test.each([
   ['http://me:s3cret@host', 'begins with http:, which is not Redis'],
   ['redis:///2', 'names no host'],
   ['redis://me:s3cret@host/first', "has the database 'first'"],
-  ['redis://me:s3cret@host/0?family=6', "ends with '?family=6'"],
+  ['redis://me@host/0?password=s3cret', "has a part after '?'"],
   ['redis://me:s3cret@host:port', 'has no valid address'],
 ])('rejects %s', (text, reason) => {
   expect(() => redisAddress(text)).toThrow(reason);

@@ -24,11 +24,12 @@ function whyWrong({ protocol, hostname, pathname, search, hash }: URL): string |
   if (protocol !== 'redis:' && protocol !== 'rediss:') return `begins with ${protocol}, which is not Redis`;
   if (hostname === '') return 'names no host';
   if (!/^\/?\d{0,4}$/.test(pathname)) return `has the database '${pathname.slice(1)}', and databases of Redis are numbers`;
-  return search === '' && hash === '' ? undefined : `ends with '${search}${hash}', which is not supported`;
+  return search === '' && hash === '' ? undefined : `has a part after '${search === '' ? '#' : '?'}', which is not supported`;
 }
 
 function masked(url: URL): string {
   const shown = new URL(url);
   if (shown.password !== '') shown.password = '***';
-  return shown.href;
+  // They may contain a password too.
+  return Object.assign(shown, { search: '', hash: '' }).href;
 }
