@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type PeerAnswer, type PeerRequest, servicesContract } from '../fixtures/services-contract.js';
 import { RealClock } from './clock.js';
 import { HttpServices } from './http-services.js';
@@ -149,6 +149,25 @@ describe('HTTP services', () => {
     await expect(services.call(request)).rejects.toMatchObject({ code: 'refused' });
     await expect(first).rejects.toMatchObject({ code: 'timeout' });
     await close();
+  });
+
+  test.each([
+    [{ code: 'EHOSTUNREACH', syscall: 'connect' }, 'refused'],
+    [{ code: 'EHOSTUNREACH', syscall: 'read' }, 'reset'],
+    [{ code: 'ERR_SSL_WRONG_VERSION_NUMBER' }, 'refused'],
+    [{ code: 'ERR_SSL_DECRYPTION_FAILED_OR_BAD_RECORD_MAC' }, 'reset'],
+  ])('the failure %j is %s, by whether the request can have been sent', async (fields, code) => {
+    const failing = vi.spyOn(globalThis, 'fetch').mockRejectedValue(new TypeError('failed', { cause: Object.assign(new Error(), fields) }));
+    onTestFinished(() => failing.mockRestore());
+    const services = new HttpServices({ clock, services: new Map([['tool', { baseUrl: nowhere }]]) });
+    const call = services.call({
+      service: 'tool',
+      operation: 'pay',
+      body: new Uint8Array(),
+      timeoutMicros: 1_000_000,
+      responseBytesMax: 100,
+    });
+    await expect(call).rejects.toMatchObject({ code });
   });
 
   test('illegal time limits and sizes are refused before anything is sent', async () => {

@@ -40,6 +40,7 @@ const NOT_SENT: ReadonlySet<string> = new Set([
 ]);
 /** Prefixes of the codes of failed TLS handshakes. */
 const TLS_FAILURE = /^(ERR_TLS|ERR_SSL|CERT_|UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO)/;
+const BROKEN_RECORD = /BAD_RECORD_MAC|DECRYPTION_FAILED|UNEXPECTED_EOF/;
 
 export class HttpServices implements Services {
   readonly #options: HttpServicesOptions;
@@ -145,7 +146,10 @@ function failure(request: ServiceRequest, error: unknown, otherwise: ServiceErro
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
   const reason = cause instanceof Error ? cause.message || code : String(cause);
   // fetch never connects to ports that browsers block. It reports them without a code.
-  const notSent = NOT_SENT.has(code) || TLS_FAILURE.test(code) || reason === 'bad port';
+  const mayBeUnsent = NOT_SENT.has(code) || TLS_FAILURE.test(code) || reason === 'bad port';
+  // A route or TLS can also fail on an open connection.
+  const syscall = cause instanceof Error && 'syscall' in cause ? cause.syscall : undefined;
+  const notSent = mayBeUnsent && otherwise !== 'truncated' && syscall !== 'read' && syscall !== 'write' && !BROKEN_RECORD.test(code);
   const kind = notSent ? 'refused' : code.endsWith('_TIMEOUT') ? 'timeout' : otherwise;
   return new ServiceError(kind, `${nameOf(request)}: ${reason}`);
 }
