@@ -260,14 +260,18 @@ const LOG_LINE = /^\s*\d{4}-\d\d-\d\d[ T].*\b(?:TRACE|DEBUG|INFO|WARN|ERROR)\b/;
 const TEXT_LINE = /^([^\s[({]+)[ \t]+:(invoke|ok|fail|info)[ \t]+:(\S+)[ \t]*([^\t]*)/;
 /** In JSON, an object begins with a string and a colon. In EDN, a colon begins a keyword, so a space comes before it. */
 const JSON_START = /^(?:[\s,[]|\/\/[^\n]*)*\{\s*(?:"(?:[^"\\]|\\.)*"(?::|\s+:[\s"[{\d-])|"(?:[^"\\]|\\.)*$|$)/;
+/** A tuple with commas and strings is EDN too, but there `null` would be a symbol. */
+const JSON_TUPLE = /^[\s[]*\[\s*(?:-?\d+|"[^"]*")\s*,\s*":?(?:invoke|ok|fail|info)"/;
+
+const isJson = (text: string): boolean => JSON_START.test(text) || (JSON_TUPLE.test(text) && !/\bnil\b|[\s[{]:\w/.test(text));
 
 function entriesOf(file: string, text: string): Entries {
   if (LOG_LINE.test(text.slice(0, 1_000))) {
-    throw new UsageError(`${file} is a log, not a history; Jepsen writes the history of the same test to history.edn in this folder`);
+    throw new UsageError(`${file} is a log, not a history; Jepsen writes the history of the same test to history.edn in this directory`);
   }
   if (TEXT_LINE.test(text.trimStart().slice(0, 1_000))) return textEntries(file, text);
   try {
-    const document = JSON_START.test(text) ? jsonDocument(text) : parseEdn(text);
+    const document = isJson(text) ? jsonDocument(text) : parseEdn(text);
     const { cut } = document;
     const entries = unwrapped(document);
     if (cut === undefined) return { entries, notes: [] };

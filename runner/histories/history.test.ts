@@ -404,3 +404,11 @@ describe('transactions as Elle writes them', () => {
     expect(read(append).notes).toEqual([expect.stringContaining('real time is not checked')]);
   });
 });
+
+it.each([
+  '[[0,"invoke","read",null],[0,"ok","read",null]]',
+  '[0, "invoke", "read", null]\n[0, "ok", "read", null]',
+  '[0, "invoke", "read", nil]\n[0, "ok", "read", nil]',
+])('a tuple in %j reads nothing', (text) => {
+  expect(check('register', text)).toEqual(check('register', '[0 :invoke :read nil]\n[0 :ok :read nil]'));
+});

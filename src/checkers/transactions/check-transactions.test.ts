@@ -154,3 +154,9 @@ describe('sessions', () => {
     expect(verdictOf('strong-session-serializable', history).verdict).toBe('yes');
   });
 });
+
+it('tells lists in a register apart by all of their elements', () => {
+  const replacing = (from: number, to: number) => [read('x', [from, 5]), write('x', [to, 5])];
+  expect(weakest(concurrent([write('x', [1, 5])], replacing(1, 2), replacing(2, 3)))).toBeUndefined();
+  expect(weakest(concurrent([write('x', [1, 5])], replacing(1, 2), replacing(1, 3)))?.[1]).toBe('lost update');
+});

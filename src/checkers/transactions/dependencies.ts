@@ -353,7 +353,7 @@ class DependencyFinder {
     const replaced = new Map<string, number>();
     for (const { transaction, seen, isReplaced } of key.reads) {
       if (!isReplaced) continue;
-      const text = Array.isArray(seen) ? `${seen.length} ${valueText((seen as readonly Json[]).at(-1))}` : valueText(seen);
+      const text = this.#isList && Array.isArray(seen) ? `${seen.length} ${valueText((seen as readonly Json[]).at(-1))}` : valueText(seen);
       const other = replaced.get(text);
       if (other !== undefined && other !== transaction) this.#report('lost update', [other, transaction], key.name, seen);
       replaced.set(text, transaction);
