@@ -35,6 +35,8 @@ export function recordedClient(
       if (!isRepeated) emit({ type: 'op.invoke', op, client: node, ...call });
       const result = await client.invoke(actor, operation, payload, { deadlineMicros, ...options });
       if (isRepeated) return result;
+      // A failed call runs again under its id.
+      if (result.kind === 'error' && request !== undefined) requests.delete(request);
       if (result.kind === 'ok') emit({ type: 'op.ok', op, actor: actor.key, result: result.result });
       else emit({ type: result.kind === 'error' ? 'op.fail' : 'op.info', op, code: result.error.code });
       return result;

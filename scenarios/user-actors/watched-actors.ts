@@ -35,8 +35,8 @@ function watched(actor: Actor<unknown>, tracer: Tracer): Actor<unknown> {
           });
       }
       const hook = value.bind(target) as (...given: readonly unknown[]) => unknown;
-      // Hooks take a context first.
-      if (typeof key !== 'string' || !key.startsWith('on')) return hook;
+      // The other hooks take a context first.
+      if (typeof key !== 'string' || !key.startsWith('on') || key === 'onEnd') return hook;
       return (ctx: ActorContext<unknown>, ...given: readonly unknown[]) => within(ctx, key, (watching) => hook(watching, ...given));
     },
   });

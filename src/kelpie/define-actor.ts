@@ -116,7 +116,7 @@ export function defineActor<const Name extends string, State, Operations extends
 
   const hooks = Object.fromEntries(
     (Object.entries(others) as readonly (readonly [string, unknown])[]).map(([key, value]) => {
-      if (!key.startsWith('on') || typeof value !== 'function') return [key, value];
+      if (!key.startsWith('on') || key === 'onEnd' || typeof value !== 'function') return [key, value];
       const hook = value as (...given: readonly unknown[]) => unknown;
       return [key, (ctx: ActorContext<State>, ...given: readonly unknown[]) => within(ctx, (context) => hook(context, ...given))];
     }),
