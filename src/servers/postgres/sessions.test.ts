@@ -151,12 +151,12 @@ test('COPY takes data in many parts', async () => {
   expect(seen).toBe('600');
 });
 
-test('a statement that waits too often fails the run with the reason', async () => {
-  const [run] = await runs(1, async (sim) => {
+test('a statement that waits too often is refused with the reason', async () => {
+  const running = runs(1, async (sim) => {
     await database(sim);
     await sim.host('app', async () => answer(await connect(), 'select pg_sleep(0.001) from generate_series(1, 600)')).finished;
   });
-  expect(JSON.stringify([run?.reason, run?.violations])).toContain('a statement that waits more than 500 times');
+  await expect(running).rejects.toThrow('a statement that waits more than 500 times');
 });
 
 describe('the seed decides', () => {
