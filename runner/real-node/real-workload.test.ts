@@ -356,6 +356,8 @@ function addsUp(run: Case, history: History): void {
     const answer = answers.get(operation.op);
     if (answer?.outcome !== 'ok') {
       expect(answer?.outcome, `${operation.op} (${nameOf(operation)}): ${answer?.code}`).toBe('fail');
+      // Another client may have ordered a move of the same actor just before.
+      if (operation.kind === 'migrate' && answer?.code === 'overloaded' && run.workload.clients > 1) continue;
       expect(answer?.code, `${operation.op} (${nameOf(operation)})`).toMatch(REFUSALS[nameOf(operation)] ?? /^none$/);
       continue;
     }
