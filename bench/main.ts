@@ -69,6 +69,11 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 
+if (wanted.includes('memory') && wanted.length > 1) {
+  console.error('memory measures the whole process, which the other benchmarks would fill; run it alone');
+  process.exit(2);
+}
+
 function refuse(error: unknown): never {
   if (!(error instanceof UsageError)) throw error;
   console.error(error.message);

@@ -58,7 +58,7 @@ async function parseAndCall(): Promise<void> {
   const untyped = parser as unknown as Untyped;
   // Numbers and durations are parsed from strings, so the types would mislead.
   untyped.usageConfiguration({ 'hide-types': true });
-  // yargs would lay out the help of every command that runs, in case its handler shows it. None does, and it takes 70 ms.
+  // yargs would lay out the help of every command that runs, in case its handler shows it. None does, and it is slow.
   untyped.getInternalMethods().getUsageInstance().cacheHelpMessage = () => undefined;
   for (const [name, { command, describe }] of Object.entries(COMMANDS))
     parser.command({ command, describe, handler() {}, ...loaded.get(name) });
