@@ -16,10 +16,11 @@ const filesRead = new Set<string>();
 /** The real paths of the files that the programs of this thread have loaded or read. */
 export const projectFilesRead = (): ReadonlySet<string> => filesRead;
 
-const pathsProbed = new Set<string>();
+/** Undefined unless asked for, because it would grow with every new name that the runs of a storm use. */
+let pathsProbed: Set<string> | undefined;
 
-/** The real paths of the directories that they have listed, and of what they have looked for in vain. */
-export const projectPathsProbed = (): ReadonlySet<string> => pathsProbed;
+/** From now on, the result gets the real paths of the directories that programs list, and of what they look for in vain. */
+export const noteProbedPaths = (): ReadonlySet<string> => (pathsProbed ??= new Set());
 
 export function readProjectFile(real: string): Buffer {
   filesRead.add(real);
@@ -39,7 +40,7 @@ class Folder implements LowerDirectory {
   }
 
   names(): ReadonlySet<string> {
-    pathsProbed.add(this.#path);
+    pathsProbed?.add(this.#path);
     return this.#shown();
   }
 
@@ -51,7 +52,7 @@ class Folder implements LowerDirectory {
   }
 
   entry(name: string): LowerEntry | undefined {
-    if (!this.#shown().has(name)) return void pathsProbed.add(join(this.#path, name));
+    if (!this.#shown().has(name)) return void pathsProbed?.add(join(this.#path, name));
     if (!this.#entries.has(name))
       this.#entries.set(
         name,

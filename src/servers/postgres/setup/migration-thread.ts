@@ -1,7 +1,7 @@
 /** The thread of `migration.ts`: a simulation without faults, with the server and the migration program as its hosts. */
 import net from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
-import { projectFilesRead, projectPathsProbed } from '../../../node/loader/project-files.js';
+import { noteProbedPaths, projectFilesRead } from '../../../node/loader/project-files.js';
 import { isPackaged } from '../../../node/loader/resolution.js';
 import { currentProcess } from '../../../node/process/current-process.js';
 import { simulation } from '../../../node/simulation.js';
@@ -20,6 +20,7 @@ const HOUR_MS = 3_600_000;
 const LINES_MAX = 20;
 
 async function migrate({ build, empty, path, options, host, port }: Migration): Promise<MigrationResult> {
+  const probed = noteProbedPaths();
   const cluster = await Cluster.start(build);
   cluster.open(empty);
   const database = new Database(cluster, SETUP_MICROS - WALL_EPOCH_MICROS);
@@ -40,7 +41,7 @@ async function migrate({ build, empty, path, options, host, port }: Migration): 
   const { run } = await simulate(plainCase(scenario), { scenario, faults: [] });
   if (run.verdict === 'pass' && code === 0) {
     // The lock file stands for the packages.
-    const inputs = [...projectFilesRead(), ...projectPathsProbed()].filter((one) => !isPackaged(one));
+    const inputs = [...projectFilesRead(), ...probed].filter((one) => !isPackaged(one));
     return { data: withInputs(finishSetup(cluster, new InstantWorld()), inputs) };
   }
   const reason = run.violations[0]?.seen ?? run.reason ?? `exit code ${code}`;
