@@ -16,7 +16,7 @@ export interface BenchRow {
   readonly lessIsBetter?: boolean;
 }
 
-/** With this flag, both sides run once and cold. That shows that the benchmarks work, and their figures mean nothing. */
+/** With this flag, `sideBySide` and the starts of commands run once and cold, so their figures mean nothing. Other benchmarks run in full. */
 export const ONCE = '--once';
 export const isOnce = process.argv.includes(ONCE);
 

@@ -18,7 +18,7 @@ export interface SchemaProgram {
   readonly program: string;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Files or directories that are copied to its disk, relative to its project. It can read the project without this. */
+  /** Files or directories that are copied to the same places on its disk. It can read the project without this. */
   readonly files?: string | readonly string[];
 }
 
