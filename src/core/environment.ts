@@ -86,6 +86,8 @@ export interface RunningProcess {
   expiresAfter(micros: Micros): void;
   /** Ends the process at once. Returns false if its supervisor starts it again. */
   exit(code: number): boolean;
+  /** Whether the host is marked as an outside service. */
+  isOutside(): boolean;
   /** What a fault does to a request that this process is about to handle. Undefined if it is handled normally. */
   judgeRequest(from: NodeId, operation: string): ServiceVerdict | undefined;
   /** From now on an error of this process fails the run, whatever its restart policy. For servers whose errors mean that they cannot simulate. */

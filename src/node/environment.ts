@@ -32,7 +32,7 @@ import { computeHere } from './zlib-streams.js';
 import type { Call } from '../core/ambient.js';
 import type { EventDescription } from '../core/event-descriptions.js';
 import type { Handled } from '../simulation/simulation-events.js';
-import { injectServiceFaults } from './http/service-faults.js';
+import { injectServiceFaults, warnOfNoServiceFaults } from './http/service-faults.js';
 import { ownProcessOf } from './process/own-process.js';
 
 /** What Node keeps for a process, made when it is first used. */
@@ -110,7 +110,8 @@ function serves({ log, process }: NodeProcess, server: net.Server): () => void {
     if (!isHttp2Server(server) || server.listenerCount('request') > 0) server.prependListener('request', requested);
     server.prependListener('service-command', handles);
   }
-  injectServiceFaults(process, server);
+  if (isHttp2Server(server)) warnOfNoServiceFaults(process);
+  else injectServiceFaults(process, server);
   return limitRequests(server);
 }
 

@@ -56,6 +56,26 @@ test("a misspelled name in 'modules' is a caveat", async () => {
   expect(runs).toMatchObject([{ verdict: 'pass', caveats: [{ id: 'modules/strpe' }] }]);
 });
 
+test.each([
+  ['process.exitCode = 1', {}, ['exit-code/one']],
+  ['process.exit(3)', {}, ['exit-code/one']],
+  ['process.exit(0)', {}, []],
+  ["process.on('SIGTERM', () => process.exit(143)); setInterval(() => 0, 100)", {}, []],
+  ["require('http2').createServer().listen(80)", { outside: true }, ['service/http2/one']],
+  ["require('http2').createServer().listen(80)", {}, []],
+  ["require('http').createServer().listen(80)", { outside: true }, []],
+])('%s with %j has the caveats %j', async (text, options, ids) => {
+  const entry = join(projectWith({ 'main.cjs': text }), 'main.cjs');
+  const runs: Run[] = [];
+  const scenario = simulation('tried', async (sim) => {
+    const host = sim.host('one', entry, options);
+    await sim.sleep(1_000);
+    await host.stop();
+  });
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: (run) => void runs.push(run) });
+  expect(runs.map(({ verdict, caveats = [] }) => [verdict, caveats.map(({ id }) => id)])).toEqual([['pass', ids]]);
+});
+
 describe('listening and ports', () => {
   const server = (port: number) =>
     `import http from 'node:http'; setTimeout(() => http.createServer((_, out) => out.end('${port}')).listen(${port}), ${port});`;

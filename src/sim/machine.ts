@@ -329,6 +329,7 @@ export class Machine {
         this.#endChild(process, code);
         return true;
       },
+      isOutside: () => this.#options.serviceKind() === 'outside',
       judgeRequest: (from, operation) => this.#judgeRequest(process, from, operation),
       sentBy: () => kernel.cause,
       failRunOnError: () => {

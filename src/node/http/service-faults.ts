@@ -117,6 +117,16 @@ function apply(
   }
 }
 
+/** For a server of HTTP/2, whose responses no fault changes. */
+export function warnOfNoServiceFaults(process: RunningProcess): void {
+  if (!process.isOutside()) return;
+  const { node } = process.platform;
+  process.caveat({
+    id: `service/http2/${node}`,
+    text: `The outside service '${node}' uses HTTP/2, and the faults of services change only HTTP/1.1 responses. To test how its errors are handled, let the fake return errors itself.`,
+  });
+}
+
 /** Asks the faults about each request of the server. */
 export function injectServiceFaults(process: RunningProcess, server: net.Server): void {
   if (!(server instanceof http.Server || server instanceof https.Server) || Object.hasOwn(server, 'emit')) return;
