@@ -76,6 +76,21 @@ describe('a client', () => {
     expect(result).toEqual(['error invalid-argument', 'unknown invalid-argument']);
   });
 
+  test('gets an unknown code of an actor as actor-error, after one attempt', async () => {
+    const { result, eventLog } = await lab({
+      nodes: 1,
+      operations: {
+        refuse: () => {
+          throw new KelpieError('sold-out' as never, 'no seats');
+        },
+      },
+      script: ({ call }) => call('a', 'refuse'),
+    });
+    expect(codeOf(result)).toBe('error actor-error');
+    expect(result).toMatchObject({ error: { message: expect.stringContaining('sold-out: no seats') as string } });
+    expect(eventsOf(eventLog, 'client.attempt')).toHaveLength(1);
+  });
+
   test('fails at its deadline when no node runs', async () => {
     const { result } = await lab({
       nodes: 1,

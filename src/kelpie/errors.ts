@@ -113,10 +113,12 @@ export class KelpieError extends Error {
     return this.unsure ? this : new KelpieError(this.code, this.message, { cause, chain, unserved, unsure: true });
   }
 
-  /** Converts anything thrown. Errors from outside of Kelpie become `actor-error`, because only actor code may throw them. */
+  /** Converts anything thrown. Errors and codes from outside of Kelpie become `actor-error`, because only actor code may throw them. */
   static from(error: unknown): KelpieError {
-    if (error instanceof KelpieError) return error;
-    return new KelpieError('actor-error', messageOf(error), { cause: error });
+    if (!(error instanceof KelpieError)) return new KelpieError('actor-error', messageOf(error), { cause: error });
+    // JavaScript accepts any code. Other nodes would reject the response as malformed, and repeat the call.
+    const code: string = error.code;
+    return isKelpieErrorCode(code) ? error : new KelpieError('actor-error', `${code}: ${error.message}`, { cause: error });
   }
 }
 
