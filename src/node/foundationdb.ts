@@ -188,8 +188,24 @@ class NativeTransaction extends SnapshotReads {
   }
 }
 
+type Hold = () => () => void;
+
+/** As in the package, a pending call keeps the process running. */
+function holding<T extends object>(calls: T, hold: Hold): T {
+  const held = (result: unknown): unknown => {
+    if (result instanceof SnapshotReads) return holding(result, hold);
+    return result instanceof Promise ? result.finally(hold()) : result;
+  };
+  return new Proxy(calls, {
+    get(target, name): unknown {
+      const member: unknown = Reflect.get(target, name);
+      return typeof member === 'function' ? (...args: unknown[]) => held(Reflect.apply(member, target, args)) : member;
+    },
+  });
+}
+
 /** What `require('foundationdb')` returns. Every cluster file leads to the one database of the simulation. */
-export function foundationdb(database: Database): object {
+export function foundationdb(database: Database, hold: Hold): object {
   let selected: number | undefined;
   return {
     FDBError: DatabaseError,
@@ -198,7 +214,7 @@ export function foundationdb(database: Database): object {
       selected = version;
     },
     open: () => ({
-      rawCreateTransaction: () => new NativeTransaction(database),
+      rawCreateTransaction: () => holding(new NativeTransaction(database), hold),
       close: () => undefined,
     }),
   };

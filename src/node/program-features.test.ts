@@ -76,6 +76,12 @@ test.each([
   expect(runs.map(({ verdict, caveats = [] }) => [verdict, caveats.map(({ id }) => id)])).toEqual([['pass', ids]]);
 });
 
+test('a pending call of foundationdb keeps the program running', async () => {
+  const main = `const db = require('foundationdb').open(); const key = Buffer.from('key'); const write = db.rawCreateTransaction(); write.set(key, key);
+    write.rawCommit().then(() => db.rawCreateTransaction().snapshot().get(key)).then((value) => console.log(String(value)));`;
+  expect(await printed({ 'main.cjs': main })).toEqual(['key']);
+});
+
 describe('listening and ports', () => {
   const server = (port: number) =>
     `import http from 'node:http'; setTimeout(() => http.createServer((_, out) => out.end('${port}')).listen(${port}), ${port});`;

@@ -64,7 +64,7 @@ export function builtinModules({ process, files, agents, running, patches, child
     path: () => paths,
     'path/posix': () => paths,
     url: () => urlsFrom(directory),
-    foundationdb: () => foundationdb(running.platform.database),
+    foundationdb: () => foundationdb(running.platform.database, () => running.hold()),
     sqlite: (nodes) => sqliteOf(nodes as Sqlite, running, files),
     'thread-stream': () => threadStream(load),
   };
