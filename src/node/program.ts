@@ -103,7 +103,7 @@ async function run(program: Program, own: OwnProcess, { main, preloads }: Script
   const { directory } = own.launch.surroundings;
   try {
     for (const preload of preloads) await loader.import(loader.find(preload, directory));
-    if ('source' in main) loader.evaluate(main.source, posix.join(directory, main.name));
+    if ('source' in main) await loader.evaluate(main.source, posix.join(directory, main.name));
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
   } catch (error) {
     if (!own.takes(error, 'uncaughtException')) throw error;

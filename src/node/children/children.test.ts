@@ -47,6 +47,13 @@ const PROGRAMS: Readonly<Record<string, Files>> = {
     fs.mkdirSync('inner'); exec(process.execPath + ' ../child.cjs', { cwd: 'inner' }, (error, out) => log(error.code, out, fs.readFileSync('inner/note', 'utf8')));`,
     "fs.writeFileSync('note', 'written'); console.log(require('path').basename(process.cwd())); process.exit(2);",
   ),
+  'evaluated code is CommonJS in a package of ES modules': {
+    ...project(
+      `log(await require('util').promisify(execFile)(process.execPath, ['-e', 'console.log(typeof require)']));
+      log(await once(new Worker('require("worker_threads").parentPort.postMessage(typeof module)', { eval: true }), 'message'));`,
+    ),
+    'package.json': '{ "type": "module" }',
+  },
   'a missing script or directory is an error of the child': project(
     `log(await once(fork('./none.cjs', { stdio: 'ignore' }), 'exit')); fork('./child.cjs', { cwd: 'none' }).on('error', (error) => log(error.code));`,
   ),
@@ -73,6 +80,12 @@ const PROGRAMS: Readonly<Record<string, Files>> = {
 };
 
 test.each(Object.entries(PROGRAMS))('as in Node: %s', (_name, files) => expectAsInNode(files));
+
+test('evaluated code with the syntax of an ES module runs as one, as from Node 22', async () => {
+  const code = 'import os from "node:os"; await 0; console.log(typeof os.cpus, typeof require)';
+  const main = `execFile(process.execPath, ['-e', ${JSON.stringify(code)}], (error, out) => log(error, out));`;
+  expect(await printed(project(main))).toEqual([JSON.stringify([null, 'function undefined\n'])]);
+});
 
 test('the seed decides which thread is first', async () => {
   const files = project(

@@ -51,6 +51,7 @@ export class Loader {
   /** Specifiers of the option `modules` that the program has imported. */
   readonly #replacedSoFar = new Set<string>();
   #entry = '';
+  #evaluated: { readonly source: string; readonly path: string } | undefined;
 
   constructor(project: Project, own: LoadingProcess) {
     this.#project = project;
@@ -92,8 +93,10 @@ export class Loader {
   }
 
   /** Runs code that is in no file, as `node -e` does. */
-  evaluate(source: string, path: string): void {
-    this.#commonJs.moduleAt(path, false)._compile(source, path);
+  async evaluate(source: string, path: string): Promise<void> {
+    this.#evaluated = { source, path };
+    if (this.#file(path).links === undefined) this.#commonJs.moduleAt(path, false)._compile(source, path);
+    else await this.#esModules.import(path, path);
   }
 
   import(path: string): Promise<object> {
@@ -115,6 +118,7 @@ export class Loader {
   }
 
   #source(path: string): string {
+    if (path === this.#evaluated?.path) return this.#evaluated.source;
     if (this.#onDisk.has(path)) return this.#own.files.readFileSync(path, 'utf8');
     const source = this.#project.source(path);
     this.#own.reads(path, source);
@@ -126,6 +130,7 @@ export class Loader {
   }
 
   #locate(specifier: string, from: string, manner: Manner): string | undefined {
+    if (specifier === this.#evaluated?.path) return specifier;
     const { replaced } = this.#own;
     // A replacement may wrap the original.
     const instead = (id: string): string | undefined => (replaced.get(id) === from ? undefined : replaced.get(id));

@@ -32,6 +32,9 @@ function once<K, V>(known: Map<K, V>, key: K, compute: () => V): V {
 }
 
 /** All paths are those that programs see, unless they are called real. */
+/** Node's names for code that is in no file, and so in no package. */
+const EVALUATED = /\/\[(?:worker )?eval\]$/;
+
 export class Project {
   readonly places: Places;
   readonly files: ProjectFiles;
@@ -85,7 +88,8 @@ export class Project {
       const compilerOptions = (): CompilerOptions =>
         once(this.#compilerOptions, folder, () => library('get-tsconfig').getTsconfig(folder)?.config.compilerOptions ?? {});
       const isOriginal = source === this.#sources.get(path);
-      return moduleFile(path, source, { real, isOriginal, packageType: this.#manifest(folder)?.type, compilerOptions, cache: this.#cache });
+      const packageType = EVALUATED.test(path) ? undefined : this.#manifest(folder)?.type;
+      return moduleFile(path, source, { real, isOriginal, packageType, compilerOptions, cache: this.#cache });
     });
   }
 
