@@ -19,6 +19,11 @@ const PROJECTS: Readonly<Record<string, Files>> = {
       export function f() { return 'first' }
       export function change() { a++; [b] = [b * 10]; for (c of [7, 8]) ; ({ d } = { d: a += 5 }); f = () => 'second'; { let a; a = 0 } return(a)=a }`,
   },
+  'a package without package.json does not take the type of the project': {
+    'main.js': "import { one } from 'bare'; console.log(one);",
+    'package.json': '{ "type": "module" }',
+    'node_modules/bare/index.js': 'exports.one = 1;',
+  },
   'default exports': {
     'main.mjs': `import a from './a.mjs'; import b from './b.mjs'; import c from './c.mjs'; import d from './d.mjs'; import e, { 'a name' as n } from './e.mjs';
       import f from './f.mjs'; console.log(a.name, a(), b.name, c.name, d, e.name, n, await f().next());`,

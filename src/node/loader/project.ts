@@ -1,6 +1,6 @@
 /** What a thread knows of a project: where specifiers lead, and its files as functions. It has no state of any process. */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, posix } from 'node:path';
+import { basename, dirname, join, posix } from 'node:path';
 import { loading } from '../../sim/guard/gate.js';
 import { library } from './libraries.js';
 import { type ModuleFile, moduleFile } from './module-file.js';
@@ -126,8 +126,9 @@ export class Project {
     return dirname(folder) === folder ? undefined : this.#manifest(dirname(folder));
   }
 
-  /** The nearest package.json. */
+  /** The nearest package.json. As in Node, the search ends at `node_modules`. */
   #manifest(folder: string): Manifest | undefined {
+    if (basename(folder) === 'node_modules') return undefined;
     return once(this.#manifests, folder, () => {
       const file = join(folder, 'package.json');
       if (!existsSync(file)) return this.#above(folder);
