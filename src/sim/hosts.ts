@@ -47,6 +47,8 @@ export class HostControl implements Hosts {
   readonly #ended = new Set<NodeId>();
   /** Hosts that the scenario has stopped or crashed, or that have ended. Healing does not restart them. */
   readonly #leftDown = new Set<NodeId>();
+  /** Hosts with `restart: 'always'` whose last process has ended by itself. */
+  readonly #repeating = new Set<NodeId>();
   /** When the program of the host that was started last begins. */
   #begins: Micros = 0;
 
@@ -135,6 +137,11 @@ export class HostControl implements Hosts {
     return (this.#policies.get(node) ?? 'never') !== 'never';
   }
 
+  /** Whether its program is about to run for the first time, or again after a normal end. */
+  isStarting({ node, process }: Machine): boolean {
+    return process?.booted !== true && (process?.incarnation === 1 || this.#repeating.has(node));
+  }
+
   /** Whether healing restarts this machine if it is down. */
   startsAgain({ node }: Machine): boolean {
     return !this.#leftDown.has(node);
@@ -161,9 +168,12 @@ export class HostControl implements Hosts {
 
   /** Called when a process has ended for any reason. */
   ended(process: Process, machine: Machine, how: 'exit' | 'kill' | 'crash'): void {
+    this.#repeating.delete(process.node);
     if (how === 'exit' && !process.stopping) {
-      if (this.#policies.get(process.node) === 'always') this.#startLater(machine);
-      else if (this.#started.has(process.node)) {
+      if (this.#policies.get(process.node) === 'always') {
+        this.#repeating.add(process.node);
+        this.#startLater(machine);
+      } else if (this.#started.has(process.node)) {
         this.#leftDown.add(process.node);
         this.#ended.add(process.node);
         this.changed(process.node);

@@ -124,7 +124,10 @@ export class Machine {
       kernel.emit(process, this.#options.serviceKind() === 'outside' ? { type: 'boot', reason, outside: true } : { type: 'boot', reason });
       const platform = this.#platform(process);
       program(platform, this.runningVariant, this.#running(process, platform)).then(
-        () => this.end(process, 'exit'),
+        () => {
+          process.hasReturned = process.alive;
+          this.end(process, 'exit');
+        },
         (error: unknown) => crashed(process, error),
       );
     });

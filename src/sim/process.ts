@@ -38,6 +38,8 @@ export class Process implements Incarnation {
   stopping = false;
   /** See `RunningProcess.failRunOnError`. */
   failsRun = false;
+  /** Whether it has ended because its function returned. Node reports a rejection of that last step only afterwards. */
+  hasReturned = false;
   stopHandler: (() => Promise<void>) | undefined;
   /** Time and randomness for code that does not use its platform. Created on first use. */
   ambient: Ambient | undefined;

@@ -183,8 +183,7 @@ export class Simulation<Parts> {
     this.#rejections = new RejectionCatcher((reason) => {
       const process = this.#kernel.current;
       if (process === undefined) return false;
-      // Rejections from a dead incarnation are ignored.
-      if (process.alive) this.#crash(process, reason, 'unhandledRejection');
+      this.#crash(process, reason, 'unhandledRejection');
       return true;
     }, options.wasTerminated);
   }
@@ -256,9 +255,9 @@ export class Simulation<Parts> {
         servers: this.#servers,
         budget: this.#budget,
         // Clients end by themselves, and a host that the scenario is just starting has not gone down.
-        isExcused: ({ node, process }) =>
-          this.#scenario.clientHosts?.includes(node) === true ||
-          (this.#scenario.startsHosts === true && process?.incarnation === 1 && !process.booted),
+        isExcused: (machine) =>
+          this.#scenario.clientHosts?.includes(machine.node) === true ||
+          (this.#scenario.startsHosts === true && this.#hosts.isStarting(machine)),
         withinBudget: this.#withinBudget,
         variants: this.#scenario.variants ?? {},
         role: (name) => this.#convergence?.role?.(name),
@@ -432,7 +431,7 @@ export class Simulation<Parts> {
     } catch (fromHandler) {
       error = fromHandler;
     }
-    if (!process.alive) return;
+    if (!process.alive && (!process.hasReturned || this.#hosts.isSupervised(process.node))) return;
     const { event, text, whole } = crashOf(error);
     this.#kernel.emit(process, event, () => ({ error: text }));
     const machine = this.#machines.get(process.node);

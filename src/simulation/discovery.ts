@@ -57,8 +57,11 @@ export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'conv
   limits: { events: 5_000_000, simMicros: convergenceMicros, queueLength: 200_000 },
 });
 
-/** Throws UsageError if a server such as `postgres()` cannot start with what it was given. */
-export async function discover(simulation: Scenario, watching: Watching = {}): Promise<Discovery> {
+/**
+ * Throws UsageError if a server such as `postgres()` cannot start with what it was given.
+ * @param repeating filled during the run with the hosts that start again after a normal end. They count as servers.
+ */
+export async function discover(simulation: Scenario, watching: Watching | undefined, repeating: ReadonlySet<NodeId>): Promise<Discovery> {
   const booted = new Set<NodeId>();
   const outside = new Set<NodeId>();
   const ended = new Set<NodeId>();
@@ -76,7 +79,7 @@ export async function discover(simulation: Scenario, watching: Watching = {}): P
     if (body.type === 'send' && 'port' in body) offers.add('connections');
     if (body.type === 'handle' && 'pid' in body && 'transaction' in body) offers.add('postgres');
     if (body.type === 'stop') stopped.add(node);
-    if (body.type === 'exit' && node !== TEST_HOST && !stopped.has(node)) ended.add(node);
+    if (body.type === 'exit' && node !== TEST_HOST && !stopped.has(node) && !repeating.has(node)) ended.add(node);
     if (body.type === 'goal' && 'goal' in body) goals.add(body.goal as string);
     if (body.type === 'send' && !('port' in body)) sendsDatagrams = true;
     const shown = SHOWN_BY[body.type];

@@ -50,12 +50,18 @@ function checkHostOptions(name: string, program: unknown, options: (HostOptions 
   );
 }
 
-export function hostStarter(hosts: Hosts, environment: Environment | undefined, callers?: Callers): Sim['host'] {
+export function hostStarter(
+  hosts: Hosts,
+  environment: Environment | undefined,
+  callers?: Callers,
+  onStart?: (name: string, options: HostOptions) => void,
+): Sim['host'] {
   const started: string[] = [];
   const start = <T>(name: string, run: HostStart<T>, options: HostOptions | undefined): HostHandle<T> => {
     const handle = hosts.start(name, run, options);
     started.push(name);
     callers?.share(handle);
+    onStart?.(name, options ?? {});
     return handle;
   };
   function host<Methods extends object>(name: string, server: ServerProgram<Methods>, options?: HostOptions): HostHandle<void> & Methods;

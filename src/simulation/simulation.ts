@@ -3,7 +3,6 @@ import { Attached } from '../core/attached.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Workload } from '../core/run.js';
-import type { Environment } from '../core/environment.js';
 import type { Capability } from '../core/seams.js';
 import { UsageError } from '../core/usage-error.js';
 import { Checks } from './running-checks.js';
@@ -64,6 +63,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   checkOptions(owner, options, SIMULATION_OPTIONS);
   let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE };
   const checks = new Attached<object, Checks>();
+  /** Hosts with `restart: 'always'`. The trace does not show that. */
+  const repeating = new Set<NodeId>();
 
   const workloadNow = (): SimulationWorkload => ({
     nodes: discovery.hosts.length,
@@ -76,7 +77,11 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   async function runTestFunction(platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
     const running = new Checks(platform, stage);
     checks.set(stage, running);
-    await stage.parts.program(simOf(platform, stage, running, new Callers(platform, runTestFunction.name), scenario.environment));
+    const callers = new Callers(platform, runTestFunction.name);
+    const host = hostStarter(stage.hosts, scenario.environment, callers, (node, { restart }) => {
+      if (restart === 'always') repeating.add(node);
+    });
+    await stage.parts.program(simOf(platform, stage, running, callers, host));
     running.ended();
   }
 
@@ -111,7 +116,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     endsWithClients: true,
     convergenceMicros: micros(TIMEOUT_MS),
     async prepare(watching) {
-      discovery = await discover(this, watching);
+      repeating.clear();
+      discovery = await discover(this, watching, repeating);
     },
     topicOf: topicOfMessage,
     clientName: () => TEST_HOST,
@@ -137,20 +143,14 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   return scenario;
 }
 
-function simOf(
-  platform: Platform,
-  stage: Stage<SimulationParts>,
-  checks: Checks,
-  callers: Callers,
-  environment: Environment | undefined,
-): Sim {
+function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks, callers: Callers, host: Sim['host']): Sim {
   const { clock, random, tracer } = platform;
   const { hosts } = stage;
   const begun = clock.monotonicMicros();
   const values = random.fork('values');
   let drawn = 0;
   return {
-    host: hostStarter(hosts, environment, callers),
+    host,
     ...linkControl(hosts),
     buggify: (name) => hosts.buggify(name),
     sleep: (ms) => callers.sleep(ms),
