@@ -57,6 +57,8 @@ const IN_WORDS: readonly (readonly [kinds: RegExp, words: string])[] = [
   [/^PROCESSWRAP$/, 'child_process'],
   [/^WORKER/, 'worker_threads'],
   [CRYPTO_JOB, 'thread pool'],
+  // Addons that are built with napi-rs give their work no name.
+  [/^undefined$/, 'thread pool through a native addon'],
 ];
 /** The hook, Node's emitter of hooks, the constructor and `setImmediate` lie above the caller. */
 const CALLER_FRAMES = 10;
