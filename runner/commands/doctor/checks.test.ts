@@ -30,13 +30,24 @@ const everything: Host = {
 const by = (findings: readonly Finding[], id: string): Finding | undefined => findings.find((one) => one.id === id);
 
 describe('doctor', () => {
+  test.each([
+    ['20.18.3', false],
+    ['20.19.0', true],
+    ['21.7.3', false],
+    ['22.11.0', false],
+    ['22.12.0', true],
+    ['24.0.0', true],
+  ])('accepts Node.js %s: %s', async (nodeVersion, found) => {
+    expect(by(await examine({ ...nothing, nodeVersion }), 'node')?.found).toBe(found);
+  });
+
   test('shows for each missing program what is wrong and how to install it', async () => {
     const findings = await examine(nothing);
     for (const id of ['node', 'lmdb', 'java', 'tlc', 'foundationdb', 'git', 'redis', 'chromium']) {
       expect(by(findings, id)).toMatchObject({ found: false, version: '', remedy: expect.stringMatching(/./) as string });
       expect(by(findings, id)?.problem).not.toBe('');
     }
-    expect(by(findings, 'node')?.problem).toBe('this is Node.js 18.20.0, and the oldest supported version is 20.19');
+    expect(by(findings, 'node')?.problem).toBe('this is Node.js 18.20.0, and kelpie-dst needs 20.19+ or 22.12+');
     const text = doctorText(findings, false);
     expect(text).toMatch(/^java +missing +for the model checker TLC\n +spawn java ENOENT\n +to install it: apt install/m);
     expect(text).toMatch(/^node +MISSING/m);
