@@ -39,6 +39,7 @@ const WORLD: SharedWorld = {
   network: { limitConnections: () => true, stray: () => true },
   database: { stallCommits: () => true },
   mayFall: (node) => node === 'n1',
+  targetOf: (machine) => machine,
 };
 
 const draw = (id: string, startMicros: number, durationMicros: number, label = `${id}#1`): FaultDraw => ({

@@ -19,6 +19,8 @@ import { WakeUps, withHost } from './wake-ups.js';
 export type SharedWorld = Omit<World, 'random' | 'after' | 'note'> & {
   /** Whether the budget permits this server to go down now. */
   readonly mayFall: (node: NodeId) => boolean;
+  /** The host whose faults act on the clock and traffic of a machine: its first server. The machine has the name of its first host. */
+  readonly targetOf: (machine: NodeId) => NodeId;
 };
 
 /** Time from death to the next start, by a supervisor that backs off. */
@@ -241,10 +243,11 @@ export class FaultPlan implements Judge {
     const instances = this.#active.get(event.seam);
     if (instances === undefined) return undefined;
     const now = this.#kernel.now();
+    const aimed = this.#aimed(event);
     const onlyNamed = event.seam === 'service' && (event as ServiceEvent).isUnmarked === true;
     for (const instance of instances) {
       if (onlyNamed && instance.draw.dormant?.unmarked !== true) continue;
-      const verdict = instance.fault.judge?.(event, instance.params, instance.random, now - instance.startedAt);
+      const verdict = instance.fault.judge?.(aimed, instance.params, instance.random, now - instance.startedAt);
       if (verdict !== undefined && this.#mayAnswer(event, verdict)) {
         instance.fired++;
         this.#lastHolder = instance;
@@ -253,6 +256,14 @@ export class FaultPlan implements Judge {
       }
     }
     return undefined;
+  }
+
+  /** Traffic goes between machines, and faults name servers. */
+  #aimed(event: SeamEvent): SeamEvent {
+    if (this.#world === undefined || (event.seam !== 'packet' && event.seam !== 'connection')) return event;
+    const from = this.#world.targetOf(event.from);
+    const to = this.#world.targetOf(event.to);
+    return from === event.from && to === event.to ? event : { ...event, from, to };
   }
 
   get isHolding(): boolean {

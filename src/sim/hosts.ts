@@ -4,6 +4,7 @@ import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import { UsageError } from '../core/usage-error.js';
 import type { RunningProcess } from '../core/environment.js';
+import type { Hardware } from './hardware.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
 import type { Network } from './network.js';
@@ -41,6 +42,8 @@ export class HostControl implements Hosts {
   readonly #policies = new Map<NodeId, RestartPolicy>();
   readonly #started = new Map<NodeId, Machine>();
   readonly #outside = new Set<NodeId>();
+  /** The machines that several hosts share, by the name of the first host. */
+  readonly shared = new Map<NodeId, Hardware>();
   readonly #down = new Map<NodeId, (() => void)[]>();
   /** Calls of `listening` that wait. Each returns whether it has ended. */
   readonly #waiting = new Map<NodeId, (() => boolean)[]>();
@@ -78,6 +81,7 @@ export class HostControl implements Hosts {
     if (options.outside === true) this.#outside.add(name);
     else servers.push(machine);
     this.#started.set(name, machine);
+    if (options.machine !== undefined) this.shared.set(machine.hardware.name, machine.hardware);
     // In the order of their starts: a client finds the servers that were started before it.
     const now = kernel.now();
     this.#begins = now + machine.boot('start', this.#begins + BOOT_GAP_MICROS - now);

@@ -253,6 +253,7 @@ export class Simulation<Parts> {
         network: this.#network,
         cluster: this.#cluster,
         servers: this.#servers,
+        shared: this.#hosts.shared,
         budget: this.#budget,
         // Clients end by themselves, and a host that the scenario is just starting has not gone down.
         isExcused: (machine) =>

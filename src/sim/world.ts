@@ -5,6 +5,7 @@
 import type { Micros, NodeId } from '../core/ports.js';
 import type { SimCluster } from './database/cluster.js';
 import type { SharedWorld } from './fault-plan.js';
+import type { Hardware } from './hardware.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
 import type { Network } from './network.js';
@@ -15,6 +16,8 @@ export interface WorldOptions {
   readonly network: Network;
   readonly cluster: SimCluster;
   readonly servers: readonly Machine[];
+  /** See `HostControl.shared`. */
+  readonly shared: ReadonlyMap<NodeId, Hardware>;
   readonly budget: Budget;
   /** Whether a machine that is not up uses none of the budget. */
   readonly isExcused: (machine: Machine) => boolean;
@@ -32,10 +35,12 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     const down = servers.filter((other) => !other.isUp && !options.isExcused(other)).length;
     return !withinBudget || down < budget.downMax;
   };
+  const targetOf = (machine: NodeId): NodeId =>
+    options.shared.get(machine)?.hosts.find(({ node }) => budget.nodes.includes(node))?.node ?? machine;
   const now = (): Micros => kernel.now();
   const adjustClock = (machine: Machine | undefined, change: string, micros: Micros, apply: (machine: Machine) => void): boolean => {
     // Hosts that share a machine would add up their skews beyond the budget.
-    if (machine === undefined || machine.node !== machine.hardware.name) return false;
+    if (machine === undefined || machine.node !== targetOf(machine.hardware.name)) return false;
     apply(machine);
     kernel.emit(machine.process, { type: 'clock', change, micros });
     return true;
@@ -44,6 +49,7 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     now,
     nodes: budget.nodes,
     role: options.role,
+    targetOf,
     isUp: (node) => server(node)?.isUp === true,
     mayFall: (node) => mayFell(server(node)),
     kill: (node, reason, lost = 'process') => {

@@ -69,10 +69,14 @@ function parametersOf(fault: Fault): string {
     .join('<br>');
 }
 
+function conditionOf(fault: Fault): string {
+  if (fault.allowed?.({ ...ROOMY, lyingDisksMax: 0 }) === false) return '. Only with `--profile beyond-budget`';
+  return fault.onlyByName === true ? '. Only when named' : '';
+}
+
 function faultsPage(): string {
   const general = faults.filter((fault) => whyNotOffered(fault, SIMULATION, 'swarm') === undefined);
-  const rowOf = (fault: Fault): string =>
-    `| \`${fault.id}\` | ${fault.summary}${fault.onlyByName === true ? '. Only when named' : ''} | ${parametersOf(fault)} |`;
+  const rowOf = (fault: Fault): string => `| \`${fault.id}\` | ${fault.summary}${conditionOf(fault)} | ${parametersOf(fault)} |`;
   return [
     '# Faults of simulations',
     '',

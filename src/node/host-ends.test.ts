@@ -1,9 +1,10 @@
 /** What follows when the function of a host or of the test returns. */
+import http from 'node:http';
 import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
-import type { SimulationOptions, SimulationProgram } from './sim.js';
+import type { SimulationOptions, SimulationProgram } from '../simulation/sim.js';
 import { simulation } from './simulation.js';
 
 async function runsOf(program: SimulationProgram, options: SimulationOptions = {}, seeds = 1) {
@@ -41,4 +42,21 @@ test.each([
   );
   const killed = runs.flatMap(({ trace }) => trace.filter(({ body }) => body.type === 'kill').map(({ node }) => node));
   expect([...new Set(killed)].sort()).toEqual(expected);
+});
+
+test.each(['network/connection-reset', 'clock/jump-forward'])('%s reaches a server on the machine of a host that has ended', async (id) => {
+  const runs = await runsOf(
+    async (sim) => {
+      sim.host('migration', () => undefined);
+      await sim
+        .host('api', () => void http.createServer((_request, response) => response.end()).listen(80), { machine: 'migration' })
+        .listening();
+      await sim.host('client', async (host) => {
+        for (let left = 20; left > 0; left--) await host.sleep(100).then(() => fetch('http://api/', { method: 'HEAD' }).catch(String));
+      }).finished;
+    },
+    { faults: [id], timeoutMs: 600_000 },
+    10,
+  );
+  expect(runs.filter(({ run }) => run.faults.some(({ fired }) => fired > 0)).length).toBeGreaterThan(2);
 });
