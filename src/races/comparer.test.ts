@@ -40,6 +40,15 @@ test('two bags are equal exactly if some renaming of their ids makes them so', (
 const TOKENS = { ...NONE, volatile: ['a.token', 'b.token'] };
 test.each<[string, boolean, Fact[], Fact[], object?]>([
   ['times', true, [['a', { at: '2026-01-01T00:00:01.5Z' }]], [['a', { at: '2026-01-01T00:00:09Z' }]]],
+  ['the time of the schema and of the run', true, [['a', '2025-12-31 00:00:00.2+00']], [['a', '2026-01-01 00:00:09+00']]],
+  [
+    'times of one day in all notations',
+    true,
+    [['a', ['2026-01-31T00:00:01.5Z', '2026-01-31 00:04', '2026-01-30T19:00:00-05:00']]],
+    [['a', ['2026-01-31 00:00:09.25+00', 'Sat, 31 Jan 2026 00:00:02 GMT', '2026-01-31T09:00:00+0900']]],
+  ],
+  ['a term that was extended once and twice', false, [['a', '2026-01-31 00:00:01+00']], [['a', '2026-03-02 00:00:01+00']]],
+  ['today and tomorrow', false, [['a', '2026-01-01T00:00:01Z']], [['a', '2026-01-02T00:00:01Z']]],
   ['a time and null', false, [['a', { at: '2026-01-01T00:00:01Z' }]], [['a', { at: null }]]],
   ['arrays in another order', true, [['a', [1, 2]]], [['a', [2, 1]]]],
   [

@@ -46,7 +46,7 @@ function textOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): string 
   );
   const leaves = leavesOf(comparer.masked(fact)).map(([path, leaf], at) => ({
     text: `${path === '' ? '' : `${path}=`}${render(leaf, shownId)}`,
-    rank: others.length > 0 && !nearest.includes(own[at] ?? '') ? 0 : /<time>|<random>|<id |null$/.test(own[at] ?? '') ? 2 : 1,
+    rank: others.length > 0 && !nearest.includes(own[at] ?? '') ? 0 : /<time|<random>|<id |null$/.test(own[at] ?? '') ? 2 : 1,
   }));
   const isName = (at: number): boolean => comparer.rules.names.some((path) => `${fact[0]}.${own[at]}` === `${path}=<random>`);
   const telling = leaves.filter(({ rank }, at) => rank < 2 || isName(at));

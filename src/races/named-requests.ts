@@ -7,7 +7,7 @@ import { readDocument } from './imported/document.js';
 import { harRequests } from './imported/har.js';
 import { openApiRequests } from './imported/openapi.js';
 import type { RequestFacts } from './plan.js';
-import { patternOf } from './sources.js';
+import { routeOf } from './sources.js';
 import { IDEMPOTENCY_KEY } from './stores.js';
 
 export interface NamedRequests {
@@ -39,7 +39,7 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
   const add = (name: string, [method, path, body, headers]: RaceRequest, isImported: boolean): void => {
     const all = isImported ? { ...inLowerCase(headers), ...common } : { ...common, ...inLowerCase(headers) };
     requests.set(name, [method, path, body, all]);
-    const route = `${method.toUpperCase()} ${patternOf(path.split('?')[0] ?? '')}`;
+    const route = routeOf(method, path);
     // GraphQL and RPC have one path for everything.
     const operation = isObject(body) && 'query' in body ? /\{\s*(\w+)/.exec(String(body.query))?.[1] : undefined;
     const hasIdempotencyKey = Object.keys(all).some((header) => IDEMPOTENCY_KEY.test(header));

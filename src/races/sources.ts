@@ -1,7 +1,16 @@
 /** The names under which state is compared and reported. Things that differ only by an id share one. */
 const ID_LIKE = /[\w-]*\d[\w-]*|[\w-]{20,}/g;
+/** A generated token may contain `_` and `-` too, so only what it hardly ever is counts as words: `balance_7`, `order-UUID`, `a-name-of-many-words`. */
+const WORDS_AND_ID = /^((?:[a-z]{2,}[_-])+)(?:\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/;
+const WORDS = /^(?:v\d|[a-z]+(?:[_-][a-z]+)+)$/;
+/** In a route, `b2b` and `transferMoneyToAccount` are names too. To mistake a token for one only keeps two findings apart. */
+const ROUTE_NAME = /^[a-z_-]*\d?[a-z_-]+$/i;
 
-export const patternOf = (name: string): string => name.replace(ID_LIKE, (part) => (/^v\d$/.test(part) ? part : '#'));
+export const patternOf = (name: string): string =>
+  name.replace(ID_LIKE, (part) => (WORDS.test(part) ? part : `${WORDS_AND_ID.exec(part)?.[1] ?? ''}#`));
+
+export const routeOf = (method: string, path: string): string =>
+  `${method.toUpperCase()} ${(path.split('?')[0] ?? '').replace(/[^/]+/g, (part) => (ROUTE_NAME.test(part) ? part : patternOf(part)))}`;
 
 export const keySource = (key: string): string => `redis ${patternOf(key)}`;
 export const fileSource = (path: string): string => `file ${path.replace(/[^/.]+/g, patternOf)}`;

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { randomOf } from '../sim/random.js';
+import { patternOf, routeOf } from './sources.js';
+
+const UUID = 'abcdefab-face-4bad-a1b2-0123456789ab';
+
+test.each([
+  ['user:7:cart', 'user:#:cart'],
+  ['page_1', 'page_#'],
+  ['account-balance-704000001', 'account-balance-#'],
+  [`order_${UUID}`, 'order_#'],
+  [UUID, '#'],
+  ['number_of_orders_of_today', 'number_of_orders_of_today'],
+  ['v2:sess:V1StGXR8_Z5jdHi6B-myT', 'v2:sess:#'],
+])('the key %s has the pattern %s', (key, pattern) => expect(patternOf(key)).toBe(pattern));
+
+test('generated tokens share one pattern', () => {
+  const random = randomOf(1);
+  const tokens = Array.from({ length: 20_000 }, () => Buffer.from(random.bytes(16)).toString('base64url'));
+  expect([...new Set(tokens.map(patternOf))]).toEqual(['#']);
+});
+
+test.each([
+  ['/v1/orders/17/pay?at=3', '/v1/orders/#/pay'],
+  [`/users/u1/orders/${UUID}`, '/users/#/orders/#'],
+  ['/b2b-views', '/b2b-views'],
+  ['/transferMoneyToAnotherAccount', '/transferMoneyToAnotherAccount'],
+])('the path %s has the route %s', (path, route) => expect(routeOf('post', path)).toBe(`POST ${route}`));
