@@ -15,6 +15,7 @@ export function exploredText(report: ExploreReport, { run, depth, faults }: Sear
     `explored ${subject}: ${bound(depth, faults)}`,
     `  ${counted(runs, 'run')} in ${(wallMs / 1_000).toFixed(1)} s, ${grouped(cut)} of them ended early in a state that was already searched; ${counted(states, 'state')}`,
     `  beyond the depth: ${grouped(beyond)} of ${counted(decisions, 'decision')} (${beyondPercent(report)} %) were not varied; the longest run has ${counted(longest, 'decision')}`,
+    ...(report.failure === undefined ? ['  not tried: faults of hosts, disks and the network; use --crash-points, or a storm'] : []),
     `  ${verdictText(report)}`,
   ];
   return `${lines.join('\n')}\n`;
@@ -29,7 +30,7 @@ function verdictText({ cutShort, failure, runs, routes, turns }: ExploreReport):
     turns === undefined || turns === 0 ? '' : `, among them all with fewer than ${counted(turns, 'deviation')} from the default schedule`;
   switch (cutShort) {
     case undefined:
-      return 'exhausted: no schedule and no fault choice within this bound violates an invariant';
+      return 'exhausted: no schedule and no outcome of a commit within this bound violates an invariant';
     case 'runs':
       return `not exhausted, no failure found: the search reached its bound on runs (${part}${fully}); --runs raises it`;
     case 'interrupted':
