@@ -23,6 +23,8 @@ export interface ProjectModules {
     readonly program?: string;
     /** A config whose scenarios the command does not need. */
     readonly withoutScenarios?: boolean;
+    /** Ids of the only scenarios that the command needs. Loading runs each once, and another one may hang. */
+    readonly only?: readonly string[];
   }[];
   /** Whether the built-in scenarios are needed too. */
   readonly withBuiltIn: boolean;
@@ -45,7 +47,7 @@ async function exportsOf(
   const scenarios: Scenario[] = [];
   const configs: ConfigAt[] = [];
   const pathOf = new Map<string, string>();
-  for (const { url, path, entry, program, withoutScenarios = false } of modules) {
+  for (const { url, path, entry, program, withoutScenarios = false, only } of modules) {
     const exported = Object.values((await import(url)) as Readonly<Record<string, unknown>>);
     configs.push(...exported.filter(isConfig).map((config) => ({ ...config, path })));
     if (withoutScenarios) continue;
@@ -56,15 +58,18 @@ async function exportsOf(
         `'${path}' exports no simulation and no scenario; export one, as in: export default simulation('name', async (sim) => { ... })`,
       );
     }
+    // The error for an unknown id lists all scenarios.
+    const needed = only?.every((id) => found.some((one) => one.id === id)) === true ? only : undefined;
     for (const one of found) {
       if (pathOf.has(one.id)) throw new UsageError(`'${path}' has a second scenario '${one.id}'; give each a name of its own`);
+      pathOf.set(one.id, path);
+      if (needed?.includes(one.id) === false) continue;
       // Before it is translated: what a simulation offers and its coverage goals are known only then.
       await prepareHere(one);
       const { mappings, events } = await ownPartsOf(one, resolve(path));
       const loaded = one.startsHosts === true ? await loadedSpecsIn(exported) : [];
       const scenario = Object.assign(currentScenario<Scenario>(one), { mappings: [...mappings, ...loaded], events });
       scenarios.push(own === undefined ? scenario : withOwnModules(scenario, own));
-      pathOf.set(scenario.id, path);
     }
   }
   return { scenarios, configs, pathOf };

@@ -136,8 +136,11 @@ export async function findProject(named: Named): Promise<ProjectPlace> {
   const needsConfig = paths.length > 0 && ids.length > 0 && configFile() !== undefined;
   // Files and built-in scenarios start without loading the rest of the project.
   const modules = textsOf(named).length === 0 || needsOwn || needsConfig ? [...(await projectModules())] : [];
-  for (const path of new Set(paths.map((text) => fileAndId(text)[0]))) {
-    if (!modules.some((one) => one.path === shown(resolve(path)))) modules.push(await moduleAt(path));
+  const files = paths.map(fileAndId);
+  for (const [path] of files) {
+    if (modules.some((one) => one.path === shown(resolve(path)))) continue;
+    const only = files.filter(([other]) => resolve(other) === resolve(path)).map(([, id]) => id);
+    modules.push({ ...(await moduleAt(path)), ...(only.every((id) => id !== undefined) && { only }) });
   }
   // The faults, specs and other parts of a config apply to a file too.
   const config = configFile();

@@ -98,6 +98,17 @@ test('a loop that needs no fault is a hang in its event, in a run and in a worke
   expect(node([bin, 'run', '--scenario', './loop.sim.js', '--hang-timeout', '1s']).stdout).toMatch(/no progress for 1 s .* on app/);
 });
 
+test('a simulation that hangs does not fail another one of its file', () => {
+  writeFileSync(
+    join(folder, 'neighbours.js'),
+    `import { simulation } from 'kelpie-dst';
+    export const loops = simulation('loops', async () => { for (;;); });
+    export const ends = simulation('ends', (sim) => sim.sleep(1));`,
+  );
+  const { stdout, status } = node([bin, 'run', '--scenario', './neighbours.js#ends', '--hang-timeout', '1s']);
+  expect([status, stdout]).toEqual([0, expect.stringContaining('verdict pass')]);
+});
+
 test('no host leaves the simulation when a storm is interrupted', async () => {
   const args = ['storm', '--scenario', './ends.sim.js#long', '--seeds', '2000', '--workers', '1', '--out', 'interrupted'];
   const storm = spawn(process.execPath, [bin, ...args], { cwd: folder, stdio: 'ignore' });
