@@ -8,11 +8,13 @@ test.each([
   ['{"user":"ann","password":"x y"}', '{"user":"ann","password":"***"}'],
   ['"POST /in {\\"apiKey\\":\\"abc\\"}"', '"POST /in {\\"apiKey\\":\\"***\\"}"'],
   ['{"password":"123456"} GET /in?password=1234', '{"password":"***"} GET /in?password=***'],
+  ['{"password":"a\\"b","user":"ann"}', '{"password":"***","user":"ann"}'],
+  ['{"password":1234,"token":123456789,"secrets":["a","b"],"n":1}', '{"password":***,"token":***,"secrets":***,"n":1}'],
   ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
   ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
 ])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));
 
-test.each(['http://db:5432/a@b', 'PUT /lock?token=17', '{"fencingToken":"a7"}', 'prints auth failed', 'set key value'])(
+test.each(['http://db:5432/a@b', 'PUT /lock?token=17', '{"token":17}', '{"fencingToken":"a7"}', 'prints auth failed', 'set key value'])(
   '%s stays',
   (text) => expect(masked(text)).toBe(text),
 );

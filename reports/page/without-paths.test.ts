@@ -10,3 +10,5 @@ test.each([
   [JSON.stringify({ stack: 'at C:\\work\\x\\c.js:1:2' }), JSON.stringify({ stack: 'at c.js:1:2' })],
   ['a file of the simulated disk: /var/data/wal/0001', 'a file of the simulated disk: /var/data/wal/0001'],
 ])('%s', (text, shown) => expect(withoutPaths(text, ['/srv/ann', '/srv/ann/app', '/'])).toBe(shown));
+
+test('a path in a URL', () => expect(withoutPaths('file:///srv/my%20app/a.ts', ['/srv/my app'])).toBe('./a.ts'));

@@ -10,8 +10,8 @@ export function withoutPaths(text: string, folders: readonly string[]): string {
   for (const folder of [...folders].sort((a, b) => b.length - a.length)) {
     // The root of a file system is in every path.
     if (folder.length < 2) continue;
-    // In JSON, backslashes are doubled.
-    for (const written of new Set([folder, JSON.stringify(folder).slice(1, -1)])) {
+    // In JSON, backslashes are doubled, and a URL encodes spaces.
+    for (const written of new Set([folder, JSON.stringify(folder).slice(1, -1), encodeURI(folder)])) {
       const pattern = written.replaceAll(/[\\^$.*+?()[\]{}|/]/g, String.raw`\$&`);
       shown = shown.replace(new RegExp(String.raw`(?:file://)?(?<![\w.~-])${pattern}(?![\w.~-])`, 'g'), '.');
     }
