@@ -49,6 +49,7 @@ import { runStorm } from '../campaigns/storm/storm.js';
 import { isBad, type Tally } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
+import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { writeStormPage } from '../pages/storm-file.js';
 import { WatchedPool } from '../runs/watched-pool.js';
@@ -159,6 +160,7 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
   const { joinStorm } = await withOptionalPackages('--queue', () => import('../campaigns/shared-storm/join-storm.js'));
   const shared = await joinStorm(args.queue, args['queue-name'] ?? QUEUE_NAME_DEFAULT, {
     plan,
+    project: plan.scenarios.some((id) => project.moduleOf(id) !== undefined) ? projectFolder(process.cwd()) : undefined,
     batch: batchSize(args['fail-fast']),
     gathered,
     signal,

@@ -1,3 +1,6 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { digestOf, ownCode } from './code.js';
 
@@ -21,6 +24,21 @@ test('the digest does not depend on the order and line endings of the files, but
     ],
   ].map(digestOf);
   expect(new Set([same, ...others]).size).toBe(5);
+});
+
+test("the digest follows the sources of the user's project, and not its place, packages or reports", async () => {
+  const digestWith = async (files: Record<string, string>) => {
+    const project = mkdtempSync(join(tmpdir(), 'kelpie-dst-code-'));
+    for (const [name, text] of Object.entries({ 'package.json': '{}', 'src/server.ts': 'one', ...files })) {
+      mkdirSync(dirname(join(project, name)), { recursive: true });
+      writeFileSync(join(project, name), text);
+    }
+    return (await ownCode(project).finally(() => rmSync(project, { recursive: true }))).digest;
+  };
+  const plain = await digestWith({});
+  expect(await digestWith({ 'found/report.json': '{}', 'node_modules/a/index.js': '', 'dist/server.js': '' })).toBe(plain);
+  for (const name of ['src/server.ts', 'migrations/1.sql', 'package-lock.json'])
+    expect(await digestWith({ [name]: 'two' })).not.toBe(plain);
 });
 
 test('the digest of this code is reproducible', async () => {

@@ -9,6 +9,8 @@ import type { SharedStorm } from './shared-storm.js';
 
 export interface JoinOptions {
   readonly plan: Plan;
+  /** The directory of the user's project. Undefined for built-in scenarios. */
+  readonly project: string | undefined;
   /** Positions in a batch, if this machine begins the storm. */
   readonly batch: number;
   /** Collects the results of all machines. */
@@ -21,14 +23,18 @@ export interface JoinOptions {
 const NAME = /^(?=.{1,100}$)(?:[\w.-]+|[\w.-]*\{[\w.-]+\}[\w.-]*)$/;
 
 /** Throws UsageError for wrong flags, and when `RedisStorm.join` does. */
-export async function joinStorm(queue: string, name: string, { plan, batch, gathered, signal }: JoinOptions): Promise<SharedStorm> {
+export async function joinStorm(
+  queue: string,
+  name: string,
+  { plan, project, batch, gathered, signal }: JoinOptions,
+): Promise<SharedStorm> {
   if (!NAME.test(name)) throw new UsageError(`--queue-name '${name}' is not a valid name; use up to 100 letters, digits, '-', '_' and '.'`);
   const address = redisAddress(queue);
   return RedisStorm.join({
     address,
     name,
     plan,
-    code: await ownCode(),
+    code: await ownCode(project),
     batch,
     done: gathered.done,
     onBatch: ({ machine, results, visits }) => gathered.add(results, visits, machine),
