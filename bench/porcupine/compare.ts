@@ -48,7 +48,7 @@ const measured = (program: string, ...args: readonly (string | number)[]): Measu
 const gaveUp = ({ verdicts }: Measured): boolean => verdicts.includes('unknown');
 const millis = (micros: number[]): string => `${(median(micros) / 1_000).toFixed(0)} ms`;
 const first = (rounds: readonly Measured[]): string =>
-  `${rounds.some(gaveUp) ? 'no answer after ' : ''}${millis(rounds.flatMap(({ micros }) => micros.slice(0, 1)))}`;
+  `${rounds.some(gaveUp) ? 'no result after ' : ''}${millis(rounds.flatMap(({ micros }) => micros.slice(0, 1)))}`;
 const later = (rounds: readonly Measured[]): string => (rounds.some(gaveUp) ? '' : millis(rounds.flatMap(({ micros }) => micros.slice(1))));
 
 function rowOf(workload: Workload, folder: string): readonly string[] {

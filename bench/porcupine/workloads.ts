@@ -23,7 +23,7 @@ export function* workloads(checkout: string): Generator<Workload> {
   yield { name: 'logs of etcd by Jepsen', initial: null, histories: etcd.filter((history) => history.length > 0) };
   const store = (name: string) => [recorded(join(checkout, 'test_data', 'kv', name))];
   yield { name: 'key-value store, 50 clients', initial: '', histories: store('c50-ok.txt') };
-  yield { name: 'the same with wrong answers', initial: '', histories: store('c50-bad.txt') };
+  yield { name: 'the same with wrong responses', initial: '', histories: store('c50-bad.txt') };
   yield drawn('50 keys, 20 clients', 50, 100_000);
   yield drawn('1,000 keys, 20 clients', 1_000, 100_000);
   yield drawn('one key, 20 clients', 1, 100_000);
