@@ -8,6 +8,7 @@ import { EXAMPLES } from '../../src/node/call-sites.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
 import { BUILT_IN_SOURCES } from '../cases/built-in.js';
+import { withRealPaths } from '../../src/sim/stack-paths.js';
 
 const OWN = packageRoot();
 /** Enough to include frames below those of the tool itself. */
@@ -41,7 +42,7 @@ export function stackHere(frames = FRAMES_MAX): string {
   Error.stackTraceLimit = frames;
   const here = new Error('where');
   Error.stackTraceLimit = limit;
-  return here.stack ?? '';
+  return withRealPaths(here.stack ?? '');
 }
 
 /** The line on the stack that emits an event now: of the user's code, or else of the built-in project. */

@@ -60,7 +60,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
   const { project, replaced } = entry;
   const { running, object: process, console, files } = own;
   const patches = running.present(() => new Patches());
-  hideSimulatorFrames(patches);
+  hideSimulatorFrames(patches, project.places);
   const family = familyOf(program, own);
   const given = modules(family);
   const children = {

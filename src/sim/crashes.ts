@@ -4,6 +4,7 @@ import type { WorldEvent } from '../core/trace.js';
 import { textOf } from './error-text.js';
 import { keepBeside } from './event-sources.js';
 import type { Process } from './process.js';
+import { withRealPaths } from './stack-paths.js';
 
 /** So many that a program which fails every second start by chance hardly ever reaches it. */
 const FAILED_STARTS_MAX = 20;
@@ -17,7 +18,7 @@ export interface Crash {
 
 /** Messages of the engine differ between Node versions, and stacks name files of this machine. So they are reported but not hashed. */
 export function crashOf(error: unknown): Crash {
-  const [text, stack] = [textOf(error), error instanceof Error ? (error.stack ?? '') : ''];
+  const [text, stack] = [textOf(error), error instanceof Error ? withRealPaths(error.stack ?? '') : ''];
   const event: WorldEvent = { type: 'crash', error: error instanceof Error ? error.name : typeof error };
   keepBeside(event, { stack });
   return { event, text, whole: stack === '' ? text : `${text}\n${stack}` };

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { withSourceFiles } from '../../runs/source-frames.js';
 import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
 import { unguarded } from '../../../src/sim/guard/gate.js';
+import { withRealPaths } from '../../../src/sim/stack-paths.js';
 
 export interface AmbientCall {
   /** Such as `Date.now`. */
@@ -85,7 +86,7 @@ export class AmbientWatch {
 
   #seen(api: string): void {
     if (this.at === undefined) return;
-    const stack = new Error(api).stack ?? '';
+    const stack = withRealPaths(new Error(api).stack ?? '');
     // Line 0 is the message; lines 1 to 3 are this method, the closure and the proxy.
     if (isHost(mapped(stack.split('\n')[4] ?? ''))) return;
     this.#calls.push({ api, stack: programFrames(stack), after: this.at });

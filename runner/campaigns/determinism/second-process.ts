@@ -8,6 +8,7 @@ import { loadCatalogue, simulateCase, type Watching } from '../../runs/simulate-
 import { AmbientWatch, programFrames } from './ambient-watch.js';
 import type { SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder } from './determinism.js';
 import { comparableOutput } from '../../../src/core/printed-output.js';
+import { withRealPaths } from '../../../src/sim/stack-paths.js';
 
 /** A minor collection takes about a millisecond. */
 const EVENTS_PER_MINOR_COLLECTION = 1_000;
@@ -31,7 +32,7 @@ async function answer({ id, run, judged, want }: SecondRunOrder): Promise<Second
   watch.clear();
   const recorder = ({ index }: TraceEvent): void => {
     watch.at = index;
-    if (index === want) stack = programFrames(new Error('emitted here').stack ?? '');
+    if (index === want) stack = programFrames(withRealPaths(new Error('emitted here').stack ?? ''));
   };
   const options: Watching = {
     judged,

@@ -29,6 +29,11 @@ export class Places {
     }
   }
 
+  /** Whether the path has more in common with the project than the root of the file system. Otherwise it may be a path of the host. */
+  isNear(real: string): boolean {
+    return this.#places.some((one) => dirname(one.real) !== one.real && isWithin(real, one.real));
+  }
+
   seen(real: string): string {
     const place = this.#places.find((one) => isWithin(real, one.real));
     return place === undefined ? real : [place.seen, ...relative(place.real, real).split(sep)].filter((name) => name !== '').join('/');

@@ -7,6 +7,7 @@
 import { type AmbientUse, asObject, builtin, callersOf, memberOf, running, unguarded } from './gate.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
 import { adoptTimeout, type RealTimeout } from './real-timeouts.js';
+import { withRealPaths } from '../stack-paths.js';
 
 interface Hook {
   enable(): void;
@@ -84,7 +85,7 @@ function stackHere(): string {
   const holder: { stack?: string } = {};
   Error.captureStackTrace(holder, created);
   Error.stackTraceLimit = limit;
-  const lines = unguarded(() => holder.stack ?? '').split('\n');
+  const lines = unguarded(() => withRealPaths(holder.stack ?? '')).split('\n');
   return lines.filter((line, index) => index > 0 && !/\(node:|at node:/.test(line)).join('\n');
 }
 

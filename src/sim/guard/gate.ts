@@ -5,6 +5,7 @@
  */
 import type { Entry, Section } from './swap.js';
 import type { Ambient, Callable, Call } from '../../core/ambient.js';
+import { withRealPaths } from '../stack-paths.js';
 
 export const NOT_PROVIDED: unique symbol = Symbol('not provided');
 
@@ -177,7 +178,7 @@ function refuse(ambient: Ambient, mode: 'strict' | 'adopt', rule: Rule, stand: C
   );
   Error.captureStackTrace?.(error, stand);
   Error.stackTraceLimit = limit;
-  guarding?.guard.refused({ node: ambient.node, api: rule.api, remedy: rule.remedy, stack: error.stack ?? error.message });
+  guarding?.guard.refused({ node: ambient.node, api: rule.api, remedy: rule.remedy, stack: withRealPaths(error.stack ?? error.message) });
   return error;
 }
 
