@@ -60,6 +60,7 @@ test.each([
   ['process.exitCode = 1', {}, ['exit-code/one']],
   ['process.exit(3)', {}, ['exit-code/one']],
   ['process.exit(0)', {}, []],
+  ["setTimeout(() => { throw new Error('soon'); }, 50)", { restart: 'on-failure' }, ['restarted/one']],
   ["process.on('SIGTERM', () => process.exit(143)); setInterval(() => 0, 100)", {}, []],
   ["require('http2').createServer().listen(80)", { outside: true }, ['service/http2/one']],
   ["require('http2').createServer().listen(80)", {}, []],

@@ -1,7 +1,6 @@
 /** Machines that the programs of a scenario start, stop, crash and partition during a run. */
 import { Attached } from '../core/attached.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
-import type { Caveat } from '../core/run.js';
 import { UsageError } from '../core/usage-error.js';
 import type { RunningProcess } from '../core/environment.js';
 import type { Hardware } from './hardware.js';
@@ -30,12 +29,6 @@ const BOOT_GAP_MICROS: Micros = 10;
 /** The last lines of a program's output say why it has ended. */
 const LOG_LINES_SHOWN = 5;
 const NAME = /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/i;
-
-/** The code is a result that a simulation may expect, so it fails no run. */
-const failedExit = (node: NodeId): Caveat => ({
-  id: `exit-code/${node}`,
-  text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
-});
 
 export class HostControl implements Hosts {
   readonly #options: HostControlOptions;
@@ -163,7 +156,6 @@ export class HostControl implements Hosts {
   /** Called when a program has ended itself. Returns false if it starts again. */
   exited(process: Process, machine: Machine, code: number): boolean {
     const restarts = code !== 0 && !process.stopping && (this.#policies.get(process.node) ?? 'never') !== 'never';
-    if (code !== 0 && !restarts && !process.stopping) process.running?.caveat(failedExit(process.node));
     machine.end(process, restarts ? 'crash' : 'exit', code);
     if (restarts) this.#startLater(machine);
     // A fault that stops a host also starts it again.

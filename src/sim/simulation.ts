@@ -7,9 +7,8 @@ import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
-import { crashOf, FailedStarts } from './crashes.js';
+import { Failures } from './failures.js';
 import { checkBudget, checkInput } from './check-input.js';
-import type { UncaughtHandler } from '../core/environment.js';
 import { FaultPlan } from './fault-plan.js';
 import { startOf } from './fault-start.js';
 import { type AmbientUse, Guard } from './guard.js';
@@ -19,7 +18,6 @@ import { InvariantChecker, messageMicrosOf, Subscribers } from './invariant-chec
 import { type Ending, Kernel } from './kernel.js';
 import { Machine, type MachineOptions } from './machine.js';
 import { Network } from './network.js';
-import type { Process } from './process.js';
 import { randomOf, redrawnRandomOf } from './random.js';
 import { RejectionCatcher } from './rejections.js';
 import { resultOf } from './run-result.js';
@@ -30,7 +28,6 @@ import { resume, simulatedWorld } from './world.js';
 import { OutputHash } from '../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
-import { UsageError } from '../core/usage-error.js';
 import { BuggifyPoints } from './buggify-points.js';
 
 /** How often convergence is checked after healing. */
@@ -80,8 +77,7 @@ export class Simulation<Parts> {
   readonly #counts = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
   readonly #busyClients = new Set<NodeId>();
-  readonly #failedStarts = new FailedStarts();
-  #badInput: Pick<Simulated, 'badInput'> = {};
+  readonly #failures: Failures;
   #phase: Phase = 'setup';
   #isCut = false;
   #verdict: { verdict: Verdict; reason: string } | undefined;
@@ -123,7 +119,7 @@ export class Simulation<Parts> {
       beforeTurn: () => this.#checkGuards(),
       ...(recorders.length === 0 ? {} : { recorder: toEach(recorders) }),
       listeners: [(event) => this.#observe(event), ...(options.listeners ?? [])],
-      onCrash: (process, error) => this.#crash(process, error),
+      onCrash: (process, error) => this.#failures.crashed(process, error),
       onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
       ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
     });
@@ -159,6 +155,14 @@ export class Simulation<Parts> {
       machine: (node, program, own, on) => this.#machine(node, (platform, _variant, process) => program(platform, process), own, on),
       isKnown: (node) => this.#machines.has(node),
     });
+    this.#failures = new Failures({
+      kernel: this.#kernel,
+      hosts: this.#hosts,
+      plan: this.#plan,
+      machines: this.#machines,
+      caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      failRun: (reason) => this.#crash(reason),
+    });
     this.#stage = {
       workload: run.workload,
       knobs: run.knobs,
@@ -183,7 +187,7 @@ export class Simulation<Parts> {
     this.#rejections = new RejectionCatcher((reason) => {
       const process = this.#kernel.current;
       if (process === undefined) return false;
-      this.#crash(process, reason, 'unhandledRejection');
+      this.#failures.crashed(process, reason, 'unhandledRejection');
       return true;
     }, options.wasTerminated);
   }
@@ -207,7 +211,13 @@ export class Simulation<Parts> {
       this.#rejections.uninstall();
     }
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
-    return { run: this.#result(ending), trace: correctCauses(this.#trace), ...(timeouts && { timeouts }), ...this.#badInput };
+    const { badInput } = this.#failures;
+    return {
+      run: this.#result(ending),
+      trace: correctCauses(this.#trace),
+      ...(timeouts && { timeouts }),
+      ...(badInput !== undefined && { badInput }),
+    };
   }
 
   #checkGuards(): void {
@@ -416,8 +426,8 @@ export class Simulation<Parts> {
       reads: (path, digest) => {
         if (this.#options.record === true && !this.#files.has(path)) this.#files.set(path, digest());
       },
-      crashed: (process, error) => this.#crash(process, error),
-      exited: (process, code) => this.#exited(process, machine, code),
+      crashed: (process, error) => this.#failures.crashed(process, error),
+      exited: (process, code) => this.#failures.exited(process, machine, code),
       ended: (process, how) => this.#hosts.ended(process, machine, how),
     });
     this.#machines.set(node, machine);
@@ -425,39 +435,12 @@ export class Simulation<Parts> {
     return machine;
   }
 
-  #crash(process: Process, thrown: unknown, origin: Parameters<UncaughtHandler>[1] = 'uncaughtException'): void {
-    let error = thrown;
-    try {
-      if (process.alive && process.uncaught?.(thrown, origin) === true) return;
-    } catch (fromHandler) {
-      error = fromHandler;
-    }
-    if (!process.alive && (!process.hasReturned || this.#hosts.isSupervised(process.node))) return;
-    const { event, text, whole } = crashOf(error);
-    this.#kernel.emit(process, event, () => ({ error: text }));
-    const machine = this.#machines.get(process.node);
-    if (machine !== undefined && this.#hosts.failed(process, machine)) return this.#restarts(process, whole);
-    if (process.failsRun && error instanceof UsageError) this.#badInput = { badInput: error.message };
-    this.#decide('crash', `${process.node} crashed: ${whole}`);
-    this.#kernel.stop();
-  }
-
-  #exited(process: Process, machine: Machine, code: number): boolean {
-    const staysDown = this.#hosts.exited(process, machine, code);
-    if (!staysDown && code !== 0) this.#restarts(process, `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`);
-    return staysDown;
-  }
-
-  /** A program has failed, and its supervisor starts it again. */
-  #restarts(process: Process, why: string): void {
-    const reason = this.#plan.actsOn('disk') ? undefined : this.#failedStarts.add(process, why);
-    if (reason === undefined) return;
-    this.#decide('crash', reason);
-    this.#kernel.stop();
-  }
-
   #refused(use: AmbientUse): void {
-    this.#decide('crash', `${use.node} used ${use.api}, which no simulation can repeat; ${use.remedy}\n${use.stack}`);
+    this.#crash(`${use.node} used ${use.api}, which no simulation can repeat; ${use.remedy}\n${use.stack}`);
+  }
+
+  #crash(reason: string): void {
+    this.#decide('crash', reason);
     this.#kernel.stop();
   }
 

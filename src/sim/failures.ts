@@ -1,0 +1,77 @@
+/** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
+import type { NodeId } from '../core/ports.js';
+import type { Caveat } from '../core/run.js';
+import { UsageError } from '../core/usage-error.js';
+import { crashOf, FailedStarts } from './crashes.js';
+import type { UncaughtHandler } from '../core/environment.js';
+import type { FaultPlan } from './fault-plan.js';
+import type { HostControl } from './hosts.js';
+import type { Kernel } from './kernel.js';
+import type { Machine } from './machine.js';
+import type { Process } from './process.js';
+
+export interface FailuresOptions {
+  readonly kernel: Kernel;
+  readonly hosts: HostControl;
+  readonly plan: FaultPlan;
+  readonly machines: ReadonlyMap<NodeId, Machine>;
+  readonly caveat: (caveat: Caveat) => void;
+  /** Ends the run with the verdict `crash`. */
+  readonly failRun: (reason: string) => void;
+}
+
+/** The code is a result that a simulation may expect, so it fails no run. */
+const failedExit = (node: NodeId): Caveat => ({
+  id: `exit-code/${node}`,
+  text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
+});
+
+const restarted = (node: NodeId): Caveat => ({
+  id: `restarted/${node}`,
+  text: `The program of '${node}' failed before any fault had acted, and was restarted. To see the error, leave out its option 'restart'.`,
+});
+
+export class Failures {
+  /** The message of a server that cannot start with what it was given. */
+  badInput: string | undefined;
+  readonly #options: FailuresOptions;
+  readonly #failedStarts = new FailedStarts();
+
+  constructor(options: FailuresOptions) {
+    this.#options = options;
+  }
+
+  /** Nothing has caught an error. That of a dead process is ignored, unless it comes from the step in which its function returned. */
+  crashed(process: Process, thrown: unknown, origin: Parameters<UncaughtHandler>[1] = 'uncaughtException'): void {
+    const { kernel, hosts, machines, failRun } = this.#options;
+    let error = thrown;
+    try {
+      if (process.alive && process.uncaught?.(thrown, origin) === true) return;
+    } catch (fromHandler) {
+      error = fromHandler;
+    }
+    if (!process.alive && (!process.hasReturned || hosts.isSupervised(process.node))) return;
+    const { event, text, whole } = crashOf(error);
+    kernel.emit(process, event, () => ({ error: text }));
+    const machine = machines.get(process.node);
+    if (machine !== undefined && hosts.failed(process, machine)) return this.#restarts(process, whole);
+    if (process.failsRun && error instanceof UsageError) this.badInput = error.message;
+    failRun(`${process.node} crashed: ${whole}`);
+  }
+
+  /** A program has ended itself. Returns false if it starts again. */
+  exited(process: Process, machine: Machine, code: number): boolean {
+    const staysDown = this.#options.hosts.exited(process, machine, code);
+    if (code === 0) return staysDown;
+    if (!staysDown) this.#restarts(process, `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`);
+    else if (!process.stopping) this.#options.caveat(failedExit(process.node));
+    return staysDown;
+  }
+
+  #restarts(process: Process, why: string): void {
+    const { plan, caveat, failRun } = this.#options;
+    if (plan.reports().every(({ fired }) => fired === 0)) caveat(restarted(process.node));
+    const reason = plan.actsOn('disk') ? undefined : this.#failedStarts.add(process, why);
+    if (reason !== undefined) failRun(reason);
+  }
+}
