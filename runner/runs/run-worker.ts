@@ -67,4 +67,6 @@ const message = await perform(order.work).catch((error: unknown): FromWorker => 
   if (error instanceof DamagedGraph) return { kind: 'refused', reason: error.message };
   throw error;
 });
+// The thread is terminated after this message, and output waits here until the main thread asks for it.
+await new Promise((resolve) => process.stderr.write('', resolve));
 parentPort?.postMessage(message);
