@@ -10,6 +10,7 @@ import type { Session } from './engine/world.js';
 import type { Origin, ServerEvents } from './events.js';
 import { errorOf, fatal, type Message, MessageReader, startup, startupOf, statusAfter } from './messages.js';
 import { type Statement, Statements } from './statements.js';
+import type { WalWriter } from './wal-writer.js';
 import { peerOf } from '../../node/net/addresses.js';
 import { handleOf } from '../../node/net/socket-handle.js';
 
@@ -26,6 +27,7 @@ export interface Shared {
   readonly process: RunningProcess;
   readonly random: Random;
   readonly events: ServerEvents;
+  readonly walWriter: WalWriter;
   /** Those that have a backend, by its pid. */
   readonly connections: Map<number, Connection>;
   nextTransaction(): number;
@@ -79,6 +81,7 @@ export class Connection {
     for (const message of this.#requests.read(bytes)) {
       if (this.#isClosed) return;
       last = message.type;
+      this.#shared.walWriter.sees(message.message);
       // The simulation's TLS encrypts nothing, so the client goes on in plain text.
       if (last === 'ssl') this.#socket.write('S');
       else if (last === 'gss') this.#socket.write('N');
@@ -202,6 +205,7 @@ export class Connection {
         this.#shared.events.ended(this.origin, outcome);
       }
       if (answer.type !== 'Z' || statusAfter(answer.message) !== 'idle') continue;
+      this.#shared.walWriter.transactionEnded();
       hasCommitted ||= this.#hasWritten;
       [this.#transaction, this.#hasWritten] = [0, false];
     }

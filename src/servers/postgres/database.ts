@@ -9,6 +9,7 @@ import { Connection, type Shared } from './connection.js';
 import { DirectSession, type Row } from './direct-session.js';
 import type { Cluster } from './engine/cluster.js';
 import { ServerEvents } from './events.js';
+import { WalWriter } from './wal-writer.js';
 
 export class Database {
   readonly #cluster: Cluster;
@@ -45,6 +46,7 @@ export class Database {
       process,
       random: random.fork('delays'),
       events: new ServerEvents(platform.tracer),
+      walWriter: new WalWriter(cluster, ambient, (sql) => void this.query(sql, [], undefined)),
       connections: new Map(),
       nextTransaction: () => ++this.#transactions,
     };

@@ -194,6 +194,29 @@ test.each([
 });
 
 test.each([
+  ['a statement', SCHEMA, 'set synchronous_commit = off'],
+  ['the schema', `${SCHEMA}; alter role postgres set synchronous_commit = off`, 'select'],
+])(
+  'an asynchronous commit, as %s makes it, survives a crash once it is older than the delay of the WAL writer',
+  async (_by, schema, first) => {
+    const entries = await resultOf(async (sim) => {
+      const db = sim.host('db', postgres({ schema }));
+      await db.ready;
+      await sim.host('app', async () => {
+        const client = await connect();
+        await client.query(first);
+        await client.query("insert into log values ('old')");
+        await sleep(1_000);
+        await client.query("insert into log values ('young')");
+        db.crash();
+      }).finished;
+      return db.query('select entry from log');
+    });
+    expect(entries).toEqual([{ entry: 'old' }]);
+  },
+);
+
+test.each([
   ['database/backend-terminated', '57P01, not stored'],
   ['database/commit-response-lost', 'no code, stored'],
   ['database/slow-statement', '57014, not stored'],

@@ -94,6 +94,11 @@ export class Files {
     return node && contentOf(node)?.slice();
   }
 
+  /** The file must exist. */
+  content(path: string): Uint8Array | undefined {
+    return contentOf(this.#files.lookupPath(path).node);
+  }
+
   remove(path: string): void {
     if (this.#files.analyzePath(path).exists) this.#files.unlink(path);
   }

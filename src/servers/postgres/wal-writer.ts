@@ -1,0 +1,47 @@
+/** Flushes what was committed with `synchronous_commit = off`, as PostgreSQL's WAL writer does. Otherwise a crash would lose commits of any age. */
+import type { Ambient } from '../../core/ambient.js';
+import { NotReadyError } from '../../simulation/sim.js';
+import type { Cluster } from './engine/cluster.js';
+import { DATA_DIRECTORY } from './engine/machine.js';
+
+const SETTING = 'synchronous_commit';
+/** Where ALTER SYSTEM keeps settings, and the table of ALTER ROLE and ALTER DATABASE. */
+const SETTING_FILES = ['postgresql.auto.conf', 'global/2964'];
+/** The default of `wal_writer_delay`. */
+const DELAY_MICROS = 200_000;
+/** Writes a record outside of any transaction, and flushes the log up to it. */
+const FLUSH = "select pg_logical_emit_message(false, 'kelpie-dst', '', true)";
+
+export class WalWriter {
+  readonly #ambient: Pick<Ambient, 'after'>;
+  readonly #query: (sql: string) => void;
+  /** Flushing costs a session and events, so it begins only when something names the setting. */
+  #isNeeded: boolean;
+  #isDue = false;
+
+  constructor({ machine }: Cluster, ambient: Pick<Ambient, 'after'>, query: (sql: string) => void) {
+    this.#ambient = ambient;
+    this.#query = query;
+    this.#isNeeded = SETTING_FILES.some((name) => Buffer.from(machine.files.content(`${DATA_DIRECTORY}/${name}`) ?? []).includes(SETTING));
+  }
+
+  /** A client has sent these bytes. */
+  sees(bytes: Buffer): void {
+    this.#isNeeded ||= bytes.includes(SETTING);
+  }
+
+  transactionEnded(): void {
+    if (!this.#isNeeded || this.#isDue) return;
+    this.#isDue = true;
+    this.#ambient.after(DELAY_MICROS, () => {
+      this.#isDue = false;
+      try {
+        this.#query(FLUSH);
+      } catch (error) {
+        // A new session can meet a lock of the catalogue.
+        if (!(error instanceof NotReadyError)) throw error;
+        this.transactionEnded();
+      }
+    });
+  }
+}
