@@ -9,6 +9,7 @@ import { RollingHash } from '../core/trace.js';
 import { WALL_EPOCH_MICROS } from '../sim/clock.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact, Rules } from './plan.js';
+import { daysAhead } from './sources.js';
 import { SPREAD_ID } from './stores.js';
 
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT/g;
@@ -45,15 +46,11 @@ export function render(value: Masked, colorOf: Colors = classOf): string {
     .join()}}`;
 }
 
-const DAY_MS = 86_400_000;
-/** 13 h 17 min after the start of a run. No usual deadline ends there, so the duration of a run moves none into the next day. */
-const DAY_ENDS_MS = WALL_EPOCH_MICROS / 1_000 + 797 * 60_000;
-
 /** Runs take different times, so only the day is compared. The day before the run, on which the schema was made, counts as the same. */
 function dayOf(time: string): string {
   const hasZone = /(?:Z|GMT|:\d\d[\d.]*[+-]\d\d:?\d*)$/.test(time);
   const ms = Date.parse(time.replace(/^(.{10})T/, '$1 ') + (hasZone ? '' : 'Z'));
-  const days = Math.ceil((ms - DAY_ENDS_MS) / DAY_MS);
+  const days = daysAhead(ms - WALL_EPOCH_MICROS / 1_000);
   return Number.isNaN(days) || days === 0 || days === -1 ? '<time>' : `<time ${days > 0 ? '+' : ''}${days} d>`;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { randomOf } from '../sim/random.js';
-import { patternOf, routeOf } from './sources.js';
+import { daysAhead, patternOf, routeOf } from './sources.js';
 
 const UUID = 'abcdefab-face-4bad-a1b2-0123456789ab';
 
@@ -13,6 +13,14 @@ test.each([
   ['number_of_orders_of_today', 'number_of_orders_of_today'],
   ['v2:sess:V1StGXR8_Z5jdHi6B-myT', 'v2:sess:#'],
 ])('the key %s has the pattern %s', (key, pattern) => expect(patternOf(key)).toBe(pattern));
+
+test('a usual TTL is on the same day some minutes later', () => {
+  const daysAfter = (minutes: number) => [1, 12, 24, 36, 720].map((hours) => daysAhead((hours * 60 - minutes) * 60_000) + 0);
+  expect([daysAfter(0), daysAfter(10)]).toEqual([
+    [0, 0, 1, 1, 30],
+    [0, 0, 1, 1, 30],
+  ]);
+});
 
 test('generated tokens share one pattern', () => {
   const random = randomOf(1);

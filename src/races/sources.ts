@@ -12,6 +12,13 @@ export const patternOf = (name: string): string =>
 export const routeOf = (method: string, path: string): string =>
   `${method.toUpperCase()} ${(path.split('?')[0] ?? '').replace(/[^/]+/g, (part) => (ROUTE_NAME.test(part) ? part : patternOf(part)))}`;
 
+const DAY_MS = 86_400_000;
+/** 13 h 17 min. No usual deadline ends there, so the duration of a run moves none into the next day. */
+const DAY_ENDS_MS = 797 * 60_000;
+
+/** The day that lies so many milliseconds ahead. */
+export const daysAhead = (ms: number): number => Math.ceil((ms - DAY_ENDS_MS) / DAY_MS);
+
 export const keySource = (key: string): string => `redis ${patternOf(key)}`;
 export const fileSource = (path: string): string => `file ${path.replace(/[^/.]+/g, patternOf)}`;
 export const callSource = (method: string, host: string, path: string): string =>

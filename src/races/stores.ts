@@ -7,7 +7,7 @@ import type { Session } from '../sim/disk/session.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact, Habits } from './plan.js';
 import { type Call, isReadMethod } from './protocols.js';
-import { callSource, fileSource, keySource, partsOf, structured } from './sources.js';
+import { callSource, daysAhead, fileSource, keySource, partsOf, structured } from './sources.js';
 import { redisSnapshot, type Restoring } from './snapshot.js';
 
 /** Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. */
@@ -30,6 +30,12 @@ export interface Store {
 
 const pairsOf = (flat: readonly RedisValue[]): Readonly<Record<string, unknown>> =>
   Object.fromEntries(flat.flatMap((field, at) => (at % 2 === 0 ? [[String(field), structured(String(flat[at + 1]))]] : [])));
+
+/** Runs take different times, so a TTL is compared only in days. */
+function expiryOf(ttlMs: number): boolean | string {
+  const days = daysAhead(ttlMs);
+  return days > 0 ? `in ${days} d` : ttlMs >= 0;
+}
 
 export function redisStore({ command }: RedisMethods): Store {
   type List = readonly RedisValue[];
@@ -72,7 +78,7 @@ export function redisStore({ command }: RedisMethods): Store {
       eachKey((key): readonly Fact[] => {
         if (counters.has(key)) return [];
         const value = readers[command<string>('TYPE', key)]?.(key) ?? null;
-        return [[keySource(key), { key: partsOf(key), value, expires: command<number>('PTTL', key) >= 0 } as JsonValue]];
+        return [[keySource(key), { key: partsOf(key), value, expires: expiryOf(command<number>('PTTL', key)) } as JsonValue]];
       }).flat(),
     expire: (transient) =>
       void eachKey((key) => transient.includes(keySource(key)) && command<number>('PTTL', key) >= 0 && command('DEL', key)),

@@ -92,7 +92,7 @@ export class Explorer {
 
   report(): Explored {
     const { profiles } = this.#study;
-    const { volatile, names, ignored } = this.#comparer.rules;
+    const { volatile, names, ignored, journals } = this.#comparer.rules;
     const tried: Tried = { requests: profiles.length, ...this.#tried, runs: this.#runs.count };
     const repeated = profiles.filter(({ isRepeated, hasIdempotencyKey }) => isRepeated && !hasIdempotencyKey).map(({ name }) => name);
     return {
@@ -101,6 +101,7 @@ export class Explorer {
       notCompared: [
         ...ignored.filter((path) => !path.startsWith('file *')),
         ...volatile.filter((path) => !names.includes(path) && !path.startsWith('response ')),
+        ...journals.filter((source) => !ignored.includes(source)).map((source) => `${source} (after a rejection or interruption)`),
       ],
       notes: repeated.length === 0 ? [] : [`A retry after a lost response does these twice: ${repeated.join(', ')}`],
       caveats: this.#caveats.all().map(({ id, text }) => ({ id, text })),

@@ -17,7 +17,7 @@ const PERIOD_MS_MAX = 11_000;
 const FIRST_SAMPLES = 3;
 const READS_MAX = 30;
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
-const NAMES_JOURNAL = /audit|(?:^|[_/])(?:logs?|attempts?)$/i;
+const NAMES_JOURNAL = /audit(?!or)|(?:^|[_/])(?:logs?|attempts?)$/i;
 const REASON_LINES_MAX = 10;
 const BODY_LENGTH_MAX = 300;
 
