@@ -1,7 +1,7 @@
 /** The contract of the catalogue. A scenario says which system runs, what its clients do, and which invariants must hold. */
 import type { Invariant } from './invariant.js';
 import type { Micros, NodeId, Platform, ProgramEvent, Random, TraceValue } from './ports.js';
-import type { Case, NetworkShape, Operation, Profile, Workload } from './run.js';
+import type { Caveat, Case, NetworkShape, Operation, Profile, Workload } from './run.js';
 import type { Environment } from './environment.js';
 import type { Budget, Capability } from './seams.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
@@ -32,6 +32,8 @@ export interface Stage<Parts> {
   readonly hosts: Hosts;
   /** Since when no fault has been active, in simulated time. Undefined while one is, or may still begin. */
   quietSinceMicros(): Micros | undefined;
+  /** Adds a caveat to the result of the run, once for each id. */
+  caveat(caveat: Caveat): void;
 }
 
 export interface KnobRange {

@@ -160,7 +160,7 @@ export class Simulation<Parts> {
       hosts: this.#hosts,
       plan: this.#plan,
       machines: this.#machines,
-      caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      caveat: (caveat) => this.#stage.caveat(caveat),
       failRun: (reason) => this.#crash(reason),
     });
     this.#stage = {
@@ -169,6 +169,7 @@ export class Simulation<Parts> {
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,
       quietSinceMicros: () => this.#plan.quietSinceMicros,
+      caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
     };
     // Hosts that the scenario starts itself do not exist yet.
     for (const node of scenario.startsHosts === true ? [] : this.#budget.nodes) {
@@ -422,7 +423,7 @@ export class Simulation<Parts> {
       // Like faults, buggify points are active only in the chaos phase.
       buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.oneIn(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
-      caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
+      caveat: (caveat) => this.#stage.caveat(caveat),
       reads: (path, digest) => {
         if (this.#options.record === true && !this.#files.has(path)) this.#files.set(path, digest());
       },

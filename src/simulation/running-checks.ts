@@ -38,6 +38,8 @@ export class Checks {
   readonly #platform: Platform;
   readonly #stage: Stage<unknown>;
   readonly #always = new Map<string, () => boolean | string | void>();
+  /** Invariants that were never evaluated so far. */
+  readonly #unchecked = new Set<string>();
   readonly #reached = new Map<string, boolean>();
   readonly #histories: RecordedHistory[] = [];
   #failed = false;
@@ -57,6 +59,7 @@ export class Checks {
   always(name: string, check: () => boolean | string | void): void {
     if (this.#always.has(name)) throw new UsageError(`there is an invariant '${name}' already; give each a name of its own`);
     this.#always.set(name, check);
+    this.#unchecked.add(name);
   }
 
   async eventually(
@@ -115,6 +118,7 @@ export class Checks {
         if (error instanceof NotReadyError) continue;
         seen = messageOf(error);
       }
+      this.#unchecked.delete(name);
       if (seen !== false && typeof seen !== 'string') continue;
       this.#fail(name, name, seen === false ? 'it does not hold' : seen);
       return;
@@ -128,6 +132,10 @@ export class Checks {
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
       else this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);
+    }
+    for (const name of this.#unchecked) {
+      const text = `The invariant '${name}' was never checked: the simulation ended first, or its database was locked or not ready all the time.`;
+      this.#stage.caveat({ id: `never-checked/${name}`, text });
     }
     this.#always.clear();
   }
