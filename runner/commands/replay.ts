@@ -57,6 +57,9 @@ export const replayCommand: Command<ReplayArguments> = {
   },
 };
 
+const NONDETERMINISTIC =
+  'two runs of this seed differ, so the program is not deterministic; run --check-determinism looks for the first difference';
+
 async function replay(args: ReplayArguments, signal: AbortSignal): Promise<number> {
   const { what, scenario, bug, html, json, color, verbose, when, logs } = args;
   const debugging = debuggingOf(args);
@@ -75,8 +78,10 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const explainer =
     first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { whenMs: when ? WHEN_MS : undefined });
   const outcome = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
+  const isNondeterministic = isWrittenAsSeed(what) && judged.outcome !== 'reproduced';
   const replayed: Replayed = {
     ...judged,
+    ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
     ...(judged.outcome === 'reproduced' ? {} : await differenceFrom({ log, files }, outcome, again)),
   };
   const style = { colour: wantsColour(color, process.stdout, process.env), verbose };
@@ -92,7 +97,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   await page?.write({ outcome: recorded, ...commands, ...(explanation === undefined ? {} : { explanation }) }, project);
   if (json) printJson(documentOf(replayed, input));
   else printText(`${textOf(replayed, input, style)}${page === undefined ? '' : pageText(page.path)}`);
-  return outcome.run.verdict === 'pass' && replayed.outcome !== 'drifted' ? EXIT.clean : EXIT.bug;
+  return outcome.run.verdict === 'pass' && replayed.outcome !== 'drifted' && !isNondeterministic ? EXIT.clean : EXIT.bug;
 }
 
 /** A run that passes has not been recorded yet. */
