@@ -111,6 +111,13 @@ describe.skipIf(!hasRedis)(NAME, () => {
     const before = readFileSync(join(folder, 'first', 'report.json'), 'utf8');
     expect((await kelpie('report', 'first', '--json')).stdout).toBe(before);
 
+    // A machine that resumes keeps the cases that it has shrunk.
+    const shrunkIn = (out: string) => readdirSync(join(folder, out, 'failures')).filter((name) => name.endsWith('.min.json'));
+    const owner = shrunkIn('first').length > 0 ? 'first' : 'second';
+    const own = shrunkIn(owner);
+    await kelpie(...shared, '--out', owner, '--resume');
+    expect(shrunkIn(owner)).toEqual(own);
+
     // A late machine gets all results, and has nothing to run.
     const late = await kelpie(...shared);
     expect(late.code).toBe(1);

@@ -2,7 +2,7 @@
  * Saves the smallest failure of each group in a folder: its case file, the case file of the shrunk case (`.min.json`), and the report of
  * that one as text and as a page.
  */
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
@@ -53,6 +53,8 @@ export interface SaveOptions {
  */
 export async function saveFailures(folder: string, plan: Plan, examples: readonly SeedResult[], asked: SaveOptions): Promise<string[]> {
   const options: Saving = { ...asked, when: { leftMs: WHEN_IN_STORM_MS } };
+  // The claim to shrink these belongs to the process that wrote them.
+  const earlier = (await readdir(folder).catch(() => [])).map((name) => name.replace(/^\d+-/, ''));
   await rm(folder, { recursive: true, force: true });
   if (examples.length === 0) return [];
   await mkdir(folder, { recursive: true });
@@ -78,7 +80,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
       options.shrinkWorkers !== undefined &&
       minimised < SHRUNK_MAX &&
       !options.signal.aborted &&
-      (await options.claims?.(example)) !== false
+      (earlier.includes(`${slug(signature)}.min.json`) || (await options.claims?.(example)) !== false)
     ) {
       minimised++;
       paths.push(await saveMinimised(stem, saved, options.shrinkWorkers, options));
