@@ -31,7 +31,7 @@ export async function pageAssets(): Promise<PageAssets> {
 }
 
 /** Paths of this machine, which no page may contain. */
-const ownFolders = (): readonly string[] => [process.cwd(), packageRoot(), homedir()];
+export const ownFolders = (): readonly string[] => [process.cwd(), packageRoot(), homedir()];
 
 export class FailureFile {
   readonly path: string;

@@ -2,9 +2,10 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stormPage } from '../../reports/page/storm-page.js';
+import { withoutPaths } from '../../reports/page/without-paths.js';
 import type { StormReport } from '../../reports/storm-report.js';
 import { writeResult } from '../files/write-whole.js';
-import { pageAssets } from './failure-file.js';
+import { ownFolders, pageAssets } from './failure-file.js';
 
 /** Where `storm --out` keeps the failures, inside of its folder. Their names begin with the number of the group. */
 const FAILURES = 'failures';
@@ -18,6 +19,7 @@ export async function writeStormPage(folder: string, storm: StormReport): Promis
   });
   const path = join(folder, 'index.html');
   const { style } = await pageAssets();
-  await writeResult(path, 'page', stormPage({ storm, pages, style }));
+  const shown = JSON.parse(withoutPaths(JSON.stringify(storm), ownFolders())) as StormReport;
+  await writeResult(path, 'page', stormPage({ storm: shown, pages, style }));
   return path;
 }
