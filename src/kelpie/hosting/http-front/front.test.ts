@@ -188,6 +188,18 @@ describe('messages over HTTP', () => {
     expect(missing.status).toBe(404);
   });
 
+  test('are not stored if their Last-Event-ID is invalid', async () => {
+    await ask('POST', '/v1/agents', { id: 'ida', name: 'Ida' });
+    const send = (headers: Record<string, string>) =>
+      fetch(`${openUrl}/v1/agents/ida/messages`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', ...headers },
+        body: '{"text":"hi"}',
+      });
+    expect((await send({ 'last-event-id': 'abc' })).status).toBe(400);
+    expect(await (await send({})).json()).toMatchObject({ message: 1 });
+  });
+
   test('go on when the caller stops waiting, and say so', async () => {
     await ask('POST', '/v1/agents', { id: 'lea', name: 'Lea' });
     const text = 'use pause_heartbeats {"seconds":60}';

@@ -21,6 +21,8 @@ interface OneMessage {
 /** Proxies and clients give up on connections that are silent for longer. */
 const SILENCE_MICROS_MAX: Micros = 15_000_000;
 
+const turnsAfterOf = ({ headers }: FastifyRequest): number => numberIn(headers['last-event-id']?.toString(), 'Last-Event-ID') ?? 0;
+
 export function messageRoutes(app: FastifyInstance, front: FrontAccess): void {
   const { clock, settings } = front;
 
@@ -31,7 +33,7 @@ export function messageRoutes(app: FastifyInstance, front: FrontAccess): void {
       agents,
       clock,
       untilMicros: clock.monotonicMicros() + waitMicros,
-      turnsAfter: numberIn(request.headers['last-event-id']?.toString(), 'Last-Event-ID') ?? 0,
+      turnsAfter: turnsAfterOf(request),
       isStopping: () => front.phase === 'stopping',
     };
     const path = `/v1/agents/${agent}/messages/${accepted.message}?incarnation=${accepted.incarnation}`;
@@ -50,6 +52,8 @@ export function messageRoutes(app: FastifyInstance, front: FrontAccess): void {
     const { text } = fieldsOf(request.body, 'a message', ['text']);
     const { agents } = front.serving();
     const { waitMicros } = preferencesOf(request, settings.requestMicrosMax);
+    // A request that is rejected for this header must not have stored its message.
+    turnsAfterOf(request);
     // The agent checks that it is a text.
     const accepted = valueOf(await agents.send(agent, text as string, { ...keyOf(request), deadlineMicros: waitMicros }));
     return follow(request, reply, agents, agent, accepted);
