@@ -1,6 +1,6 @@
 /** Replay takes up every pending entry that recovery found, one after the other. */
 import { REPLAY_TYPES, ReplayProgress } from '../../src/kelpie/events/replay-progress.js';
-import type { EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { incarnationOf } from '../bookkeeping/event-keys.js';
 import { type Invariant, violationAt } from '../../src/core/invariant.js';
 
@@ -9,15 +9,18 @@ export const recoveryCompleteness: Invariant<EventBody> = {
   statement: 'After a restart every operation that was pending in the log is continued: replay omits none.',
   kind: 'always',
   spec: 'KelpieWAL!RecoveryCompleteness',
-  eventTypes: REPLAY_TYPES,
+  eventTypes: [...REPLAY_TYPES, 'crash', 'phase'],
   start() {
     const progress = new ReplayProgress();
     return {
       observe(event) {
-        const late = progress.observe(event);
+        const body = bodyOf(event);
+        // A process that never replays may emit nothing else either.
+        const unfinished = body.type === 'exit' ? progress.late(event.at, event) : undefined;
+        const late = body.type === 'phase' && body.phase === 'end' ? progress.late(event.at) : (unfinished ?? progress.observe(event));
         if (late === undefined) return undefined;
-        const expected = `replay on ${incarnationOf(event)} takes up every pending entry (${late.pending}), one after the other`;
-        return violationAt(event, expected, `it took up ${late.taken.size}, and none since ${late.dueSince} us`, undefined, [late.event]);
+        const expected = `replay on ${incarnationOf(late)} takes up every pending entry (${late.pending}), one after the other`;
+        return violationAt(event, expected, `it took up ${late.taken.size}, and none since ${late.dueSince} us`, [late.node], [late.event]);
       },
     };
   },

@@ -24,6 +24,8 @@ export const REPLAY_TYPES = [
 ] as const satisfies readonly EventBody['type'][];
 
 export interface Replay {
+  readonly node: string;
+  readonly incarnation: number;
   /** Number of entries that were pending. */
   readonly pending: number;
   /** Entries with lower ids existed at the recovery. */
@@ -39,18 +41,27 @@ export interface Replay {
 /** Between two entries the process waits for nothing. */
 const NEXT_ENTRY_MICROS_MAX: Micros = 1_000_000;
 
+type LateReplay = Replay & { readonly dueSince: Micros };
+
+function lateAt(at: Micros, replay: Replay | undefined): LateReplay | undefined {
+  const dueSince = replay?.dueSince;
+  return replay === undefined || dueSince === undefined || at - dueSince <= NEXT_ENTRY_MICROS_MAX ? undefined : { ...replay, dueSince };
+}
+
 export class ReplayProgress {
   /** By incarnation of a node. */
   readonly #replays = new Map<string, Replay>();
 
   /** Returns the replay of the event's node if it has stopped and entries are left. */
-  observe(event: TraceEvent): (Replay & { readonly dueSince: Micros }) | undefined {
+  observe(event: TraceEvent): LateReplay | undefined {
     const body = event.body as EventBody;
     const incarnation = `${event.node} ${event.incarnation}`;
     const replay = this.#replays.get(incarnation);
     switch (body.type) {
       case 'wal.recover':
         this.#replays.set(incarnation, {
+          node: event.node,
+          incarnation: event.incarnation,
           pending: body.pending,
           nextId: body.nextId,
           event: event.index,
@@ -72,15 +83,19 @@ export class ReplayProgress {
       case 'node.stop':
       case 'stop':
       case 'kill':
+      case 'crash':
       case 'exit':
       case 'pause':
         this.#replays.delete(incarnation);
         return undefined;
-      default: {
-        const dueSince = replay?.dueSince;
-        if (replay === undefined || dueSince === undefined || event.at - dueSince <= NEXT_ENTRY_MICROS_MAX) return undefined;
-        return { ...replay, dueSince };
-      }
+      default:
+        return lateAt(event.at, replay);
     }
+  }
+
+  /** A replay that has stopped, of this incarnation or else of any. */
+  late(at: Micros, of?: Pick<TraceEvent, 'node' | 'incarnation'>): LateReplay | undefined {
+    const replays = of === undefined ? [...this.#replays.values()] : [this.#replays.get(`${of.node} ${of.incarnation}`)];
+    return replays.flatMap((replay) => lateAt(at, replay) ?? []).find(({ taken, pending }) => taken.size < pending);
   }
 }
