@@ -34,7 +34,7 @@ export interface EmbeddedDatabaseOptions {
   readonly directory: string;
   readonly clock: Clock;
   readonly random: Random;
-  /** Largest size of all keys and values. 16 GiB by default. The file grows to about twice this size and never shrinks. */
+  /** Largest size of all keys and values. 16 GiB by default. The file can be several times larger, and never shrinks. */
   readonly bytesMax?: number;
   /** Interval at which watches look for changes by other processes. 10 ms by default. */
   readonly watchPollMicros?: Micros;
