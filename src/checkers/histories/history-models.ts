@@ -184,7 +184,7 @@ function operationsOf<State, Input>(
     }
     if (answer?.type === 'fail') return;
     const { key, event: asked } = isIndependent ? withoutKey(call) : { key: '', event: call };
-    const success = answer?.type === 'ok' ? (isIndependent ? withoutKey(answer).event : answer) : undefined;
+    const success = answer?.type === 'ok' ? (isIndependent ? responseFor(key, answer, file) : answer) : undefined;
     if (success !== undefined && known.inputs !== undefined) {
       for (const input of known.inputs(success, complaint(file, success))) add(invocation, key, input, true);
     } else {
@@ -197,6 +197,13 @@ function operationsOf<State, Input>(
     }
   });
   return operations;
+}
+
+/** The response without its key. Throws UsageError if it has another key than its call. */
+function responseFor(key: string, response: HistoryEvent, file: string): HistoryEvent {
+  const { key: own, event } = withoutKey(response);
+  if (own === '' || own === key || response.fields['key'] !== undefined) return event;
+  throw complaint(file, response)('value', `a pair that begins with the key of its call, ${key}`);
 }
 
 /** An answer that only repeats the value of the call says nothing more. */
