@@ -9,7 +9,7 @@ import type { Case, Profile, Run } from '../../src/core/run.js';
 import type { Expected } from '../runs/case-verdict.js';
 
 /**
- * The strategies that a seed may draw, and that a caller may ask for.
+ * The strategies that a seed or a caller may select.
  * @example
  * const cases = DRAWN_STRATEGIES.map((strategy) => draw(1, scenario, { strategy }));
  */
@@ -39,7 +39,7 @@ export type DrawableScenario = Pick<
 export interface DrawOptions {
   /** Every fault that may be drawn. */
   readonly faults: readonly Fault[];
-  /** `swarm` when absent. */
+  /** By default the scenario's `faults`, or else `swarm`. */
   readonly profile?: Profile;
   /** Exactly these faults instead of the profile's choice; each draws the same parameters as without this option. */
   readonly only?: readonly string[];

@@ -13,13 +13,13 @@ export interface ConfigSpec extends SpecOptions {
   readonly scenarios?: readonly string[];
 }
 
-/** The catalogue of a project. It applies to every command that runs in the project. */
+/** The catalogue of a project, for commands. `check` and `simTest` do not read it. */
 export interface Config {
   /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
   readonly scenarios?: readonly (Scenario | string)[];
-  /** Seeds draw them beside the faults of the package. */
+  /** Added to the faults of the package. */
   readonly faults?: readonly Fault[];
-  /** Checked in every `simulation()` of the project. A scenario from `defineScenario` names its own. */
+  /** Commands check them in every `simulation()`. A scenario from `defineScenario` names its own. */
   readonly invariants?: readonly Invariant[];
   /** Runs are checked against them. */
   readonly specs?: readonly ConfigSpec[];

@@ -5,8 +5,8 @@ import type { RacesDefinition } from '../../src/races/definition.js';
 import type { CheckRacesOptions } from '../testing/check-races.js';
 
 /**
- * Does what `kelpie-dst races` does. Rejects with the findings if there is an error that is not accepted, and with UsageError for a wrong
- * description. Otherwise resolves to the report, which may have warnings.
+ * Does what `kelpie-dst races` does. Resolves to the report if its verdict is `pass`; it may have warnings. Otherwise rejects with the
+ * findings, or with UsageError for a wrong description.
  * @param races the path of the description, relative to the test, or what `defineRaces` has returned in that file
  * @example
  * test('the shop has no races', () => checkRaces('./shop.races.js'), 120_000);

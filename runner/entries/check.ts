@@ -8,8 +8,9 @@ import type { CheckOptions } from '../testing/check.js';
 import { commandOf, runnerWords } from '../testing/runner-command.js';
 
 /**
- * Runs many seeds of a simulation, as `simTest` does, and rejects with the report of the first that fails. KELPIE_SEED runs one seed,
- * KELPIE_SEEDS another number of them. Options replace those of the simulation. Rejects with UsageError for a wrong option.
+ * Runs many seeds of a simulation, as `simTest` does, and rejects with the report of the first that fails. KELPIE_SEED selects one seed,
+ * KELPIE_SEEDS sets their number. Options replace the simulation's; `invariants` and `specs` are added. Rejects with UsageError for a wrong
+ * option.
  * @example
  * test('no deposit is lost', () => check(scenario, { seeds: 200 }));
  */

@@ -158,7 +158,7 @@ export const defineInvariant = <Body extends ProgramEvent = ProgramEvent | World
 };
 
 /**
- * Defines a fault that answers at a seam.
+ * Defines a fault that judges events at an injection point (`seam`), or strikes the world.
  * @example
  * const deaf = defineFault({
  *   id: 'network/deaf',

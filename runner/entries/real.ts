@@ -8,12 +8,12 @@ import type { RealPlatform } from '../../src/real/platform.js';
 
 export type { NodeConfig, NodeSettings, RealPlatform };
 
-/** The ports, and requests between hosts, as `sim.host` hands them to a program. */
+/** The platform and requests between hosts, as `sim.host` passes them to a function. */
 export type RealHost = HostContext & Pick<RealPlatform, 'stopped' | 'close'>;
 
 /**
- * Opens the ports of this machine: TCP, files, and the database that the settings name. Close the platform when the program ends. Throws
- * ConfigError for wrong settings.
+ * Opens the platform of this machine: TCP, files, and the configured database. Close it when the program ends. Rejects with ConfigError for
+ * wrong settings.
  * @example
  * const settings = {
  *   node: 'n1',
@@ -30,7 +30,7 @@ export async function realPlatform(settings: NodeSettings, logs?: DestinationStr
 }
 
 /**
- * Opens the ports for a program that was written for `sim.host`. `peers` in the settings has the addresses of the other hosts.
+ * Opens the platform for a function written for `sim.host`. `peers` in the settings has the addresses of the other hosts.
  * @example
  * const settings = {
  *   node: 'n1',

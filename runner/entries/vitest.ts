@@ -30,8 +30,8 @@ interface Task {
 const namesOf = ({ name, suite }: Task): readonly string[] => [...(suite === undefined ? [] : namesOf(suite)), name];
 
 /**
- * One test that runs many seeds of a simulation. KELPIE_SEED runs one seed, KELPIE_SEEDS another number of them. Options replace those of the
- * scenario. Throws UsageError for a wrong option, and for a wrong value of these variables.
+ * One test that runs many seeds of a simulation. KELPIE_SEED selects one seed, KELPIE_SEEDS sets their number. Options replace the
+ * scenario's; `invariants` and `specs` are added. Throws UsageError for a wrong option or variable.
  * @example
  * simTest(scenario, { seeds: 200, faults: 'swarm' });
  */

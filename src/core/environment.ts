@@ -103,7 +103,7 @@ export interface RunningProcess {
 /** Serves one use of the outside world, named as in refusals (`net.Socket.connect`), or returns `NOT_PROVIDED`. */
 export type Provide = (api: string, call: Call) => unknown;
 
-/** How a program that is no function starts. */
+/** Options of an entry module. */
 export interface ProgramOptions {
   /** Environment variables. The process has no others, except HOSTNAME. */
   readonly env?: Readonly<Record<string, string>>;

@@ -62,7 +62,7 @@ export interface Fault<Params extends FaultParams = FaultParams> {
   target?(params: Params, roleOf: RoleOf): Params;
   /** Faults that give this one something to affect. They are added to the case unless the scenario or its budget rules them out. */
   companions?(params: NoInfer<Params>, random: Random, budget: Budget): readonly CompanionFault[];
-  /** The seam at which `judge` answers. */
+  /** The injection point of `judge`. */
   readonly seam?: Seam;
   /** Returns undefined to let the event pass. `elapsedMicros` is the time since the episode began. */
   judge?(event: SeamEvent, params: Params, random: Random, elapsedMicros: Micros): SeamVerdict | undefined;
@@ -80,7 +80,7 @@ export type RunnableFault = Omit<Pick<Fault, 'id' | 'seam' | 'target' | 'judge' 
   check?: Fault['check'];
 };
 
-/** A fault that answers at a seam. `judge` receives the events of that seam and returns its verdicts. */
+/** A fault at an injection point (`seam`). `judge` receives its events and returns verdicts. */
 export type JudgingFault<S extends Seam, Params extends FaultParams> = Omit<Fault<Params>, 'seam' | 'judge'> & {
   readonly seam: S;
   judge(event: Seams[S][0], params: Params, random: Random, elapsedMicros: Micros): Seams[S][1] | undefined;

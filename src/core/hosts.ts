@@ -3,8 +3,9 @@ import type { Micros, NodeId, Platform } from './ports.js';
 import type { RunningProcess } from './environment.js';
 
 /**
- * What a supervisor does when a program ends, like systemd's `Restart=`. `never`: an error fails the run, and a program that returns stays
- * down. `on-failure`: after an error the process ends and starts again after a pause. `always`: also after the program returns.
+ * What a supervisor does when a program ends, like systemd's `Restart=`. `never`: an uncaught error fails the run, and a program that
+ * exits, with any code, stays down. `on-failure`: restarts after an uncaught error or a non-zero exit code. `always`: also after a normal
+ * end.
  */
 export type RestartPolicy = 'never' | 'on-failure' | 'always';
 
@@ -17,8 +18,8 @@ export interface HostOptions {
    */
   readonly outside?: boolean;
   /**
-   * The name of a host that was started before. This host is another process on its machine, with the same disk, clock, address and `localhost`.
-   * Each of them is killed, stopped and restarted by itself; a power loss takes all.
+   * The name of a host that was started before. Both share its machine: disk, clock, address and `localhost`. They are killed, stopped and
+   * restarted separately; a power loss kills both.
    */
   readonly machine?: NodeId;
 }
@@ -29,14 +30,14 @@ export interface HostHandle<T> {
   /** The result of the program. Pending while it runs, is down, or was killed. */
   readonly finished: Promise<T>;
   readonly isUp: boolean;
-  /** What its programs have printed, one entry for each call of `console`. */
+  /** Its output: one entry per line of an entry module, or per `console` call of a function. */
   readonly logs: readonly string[];
   /**
-   * Resolves when the program listens on this TCP port, or on any when it is left out. Waits through restarts. Rejects if the program has ended
-   * and does not start again.
+   * Resolves when the program listens on this TCP port, or on any when it is left out. Waits through restarts. Rejects if the program ends
+   * by itself and is not restarted.
    */
   listening(port?: number): Promise<void>;
-  /** Asks the program to stop (SIGTERM). Resolves when the process has ended. */
+  /** Sends SIGTERM, and kills the process after 60 s. Resolves when it has ended. */
   stop(): Promise<void>;
   /** Kills the process immediately. It loses its memory, and may lose data on the disk that was not synced. */
   crash(): void;

@@ -124,7 +124,7 @@ export interface DiskFile {
 export type PortErrorCode = DiskErrorCode | 'too-large' | 'closed' | 'in-use' | 'invalid-argument' | 'cancelled' | 'unavailable';
 
 /**
- * A failure of a port, with a code that programs may switch on.
+ * A failure of a platform interface, with a code that programs may switch on.
  * @example
  * if (error instanceof PortError && error.code === 'ENOSPC') console.log('the disk is full');
  */
@@ -426,7 +426,7 @@ export interface ProgramEvent {
 export interface Tracer {
   /**
    * Fields must be plain JSON values. The event must not be changed afterwards.
-   * @param error the message of an error, for reports. It is no part of the trace hash, since such texts differ between versions of Node.
+   * @param error the message of an error, for reports. It is not part of the trace hash, since messages differ between versions of Node.
    */
   emit<Event extends ProgramEvent>(event: Event, error?: string): void;
   /** Adds to a counter. */
@@ -449,13 +449,13 @@ export const neverBuggify: Buggify = () => false;
 /** How a process learns that it should stop. */
 export interface Lifecycle {
   /**
-   * The handler is called once, when the process is asked to stop (SIGTERM). The process ends when the handler's promise settles, or is
-   * killed at the time limit of its host.
+   * Calls the handler once, on SIGTERM. The process ends when its promise settles, or is killed at the time limit. The simulator keeps only
+   * the last handler.
    */
   onStop(handler: () => Promise<void>): void;
 }
 
-/** All ports of a program. */
+/** All platform interfaces of a program. */
 export interface Platform extends FormerPlatformFields {
   readonly node: NodeId;
   readonly clock: Clock;

@@ -67,9 +67,11 @@ export interface Dormancy {
   readonly uses: readonly Use[];
   /** Whether the fault can stop a process. */
   readonly stops: boolean;
-  /** The user asked for it by its id, so it is reported even if it never wakes. */
+  /** The user named it by its id, so it is reported even if it never wakes. */
   readonly named?: boolean;
-  /** A fault of services that the user asked for by its id. In a run without an outside service, it acts on every host that handles requests. */
+  /**
+   * A fault of services that the user named by its id. In a run without an outside service, it acts on every host that handles requests.
+   */
   readonly unmarked?: boolean;
   /** Selects the host that replaces `OTHER_HOST`: the `nth`, from 1, of those outside the budget that the fault can act on. */
   readonly host?: {
@@ -86,7 +88,7 @@ export interface Limits {
   readonly queueLength: number;
 }
 
-/** The complete input of one run: plain JSON. Nothing else influences the run. */
+/** The input of one run, as plain JSON. */
 export interface Case {
   readonly version: 1;
   readonly seed: Seed;
@@ -122,7 +124,7 @@ export interface NetworkShape {
   readonly bytesPerSecond: number;
   /** Number of peers with which a node may have connections at once. Messages to further peers are lost. No limit when absent or 0. */
   readonly connectionsMax?: number;
-  /** Datagrams of 1,000 that get lost on their way; absent or 0 is none. Streams send theirs again. */
+  /** Messages lost per 1,000; 0 by default. Connections retransmit theirs. */
   readonly lossPerMille?: number;
   /** A TCP connection fails when it could send nothing for this long. The limits of Linux when absent. */
   readonly tcpTimeoutMicros?: Micros;
@@ -176,9 +178,9 @@ export interface HistoryEvidence {
   readonly part: string;
   readonly operations: readonly {
     readonly client: string;
-    /** What the client asked and what it got. */
+    /** The client's request and its result. */
     readonly text: string;
-    /** Positions on one time line; `end` is absent without an answer. */
+    /** Positions on one time line; `end` is absent without a response. */
     readonly begin: number;
     readonly end?: number;
     /** Its place, from 1, in the longest valid order, or in the cycle. */

@@ -51,9 +51,9 @@ export interface PackedFiles {
 }
 
 /**
- * `unavailable`: there is no sandbox now, a later attempt may succeed. `ended`: the sandbox has ended, and its files are lost. `busy`: it runs
- * another command. `paused`: it must be resumed first. `unknown-program`: the image has no such program. `not-started`: the program could not be
- * started. `timeout`, `too-large`: a limit was reached, and the program was ended. `damaged`: these bytes are no packed files.
+ * `unavailable`: there is no sandbox now, a later attempt may succeed. `ended`: the sandbox has ended, and its files are lost. `busy`: it
+ * runs another command. `paused`: it must be resumed first. `unknown-program`: the image has no such program. `not-started`: the program
+ * could not be started. `timeout`, `too-large`: a limit was reached, and the program was ended. `damaged`: the bytes are not packed files.
  */
 export type SandboxErrorCode =
   | 'unavailable'
@@ -91,7 +91,7 @@ export interface Sandbox {
   /** Runs nothing until `resume`. */
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Packs all files and folders. Fails with `too-large` when the result has more than `bytesMax` bytes. */
+  /** Packs all files and directories. Fails with `too-large` when the result has more than `bytesMax` bytes. */
   pack(bytesMax: number): Promise<PackedFiles>;
   /** Ends everything that runs inside and deletes the files. A second call does nothing. */
   destroy(): Promise<void>;

@@ -85,7 +85,7 @@ export interface RunnableScenario<Parts = unknown> {
   /** How long after healing everything must have converged. */
   readonly convergenceMicros: Micros;
   /**
-   * Timers, randomness and I/O that bypass the ports: refused (`strict`, the default), or time and randomness served by the simulation
+   * Timers, randomness and I/O that bypass the platform: refused (`strict`, the default), or time and randomness served by the simulation
    * (`adopt`).
    */
   readonly ambient?: GuardMode;
@@ -108,7 +108,7 @@ export interface RunnableScenario<Parts = unknown> {
   readonly sentences?: Readonly<Record<string, (event: Readonly<Record<string, TraceValue>>) => string>>;
   /** Describes its events for reports, in addition to what its project describes. */
   readonly events?: EventDescriptions;
-  /** Simulated peers behind the Services port, by name. */
+  /** Simulated peers behind `Services`, by name. */
   readonly peers?: Readonly<Record<string, Peer>>;
   /** Named settings with which faults may restart a server. They replace the drawn knobs. */
   readonly variants?: Readonly<Record<string, Readonly<Record<string, number>>>>;

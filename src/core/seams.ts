@@ -6,7 +6,7 @@ import type { DiskErrorCode, Micros, NodeId, OpenMode, Random, ServiceErrorCode,
 import type { StepCounts } from './steps.js';
 
 /**
- * Address of the simulated database on the network. No node has this name.
+ * Network address of the simulated key-value database.
  * @example
  * const cutOff = [DATABASE_ADDRESS, 'n1'];
  */
@@ -253,7 +253,7 @@ export interface ScheduleEvent {
 /** Runs the ready event at this index, instead of asking the strategy. */
 export type ScheduleVerdict = { readonly kind: 'choose'; readonly index: number };
 
-/** The event and the verdicts of each seam. */
+/** The event and verdicts of each injection point. */
 export interface Seams {
   packet: [PacketEvent, PacketVerdict];
   disk: [DiskEvent, DiskVerdict];

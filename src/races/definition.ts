@@ -10,7 +10,7 @@ import type { HostProgram } from '../simulation/sim.js';
 
 export type RaceHeaders = Readonly<Record<string, string>>;
 
-/** A body that is no string, bytes or `URLSearchParams` is sent as JSON. */
+/** A body other than a string, bytes or `URLSearchParams` is sent as JSON. */
 export type RaceRequest = readonly [method: string, path: string, body?: unknown, headers?: RaceHeaders];
 
 export interface RaceResponse {
@@ -42,7 +42,10 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
         send: (request: RaceRequest) => Promise<RaceResponse>,
         hosts: Readonly<Record<string, HostHandle<unknown>>>,
       ) => Setup | Promise<Setup>);
-  /** The requests that race, by name. Each must succeed alone. The responses to those with GET also count as state. */
+  /**
+   * The requests that race, by name. Each must succeed alone, but a GET may return 404 at first. Responses to read-only GETs count as
+   * state.
+   */
   readonly requests?: FromSetup<Setup, Readonly<Record<string, RaceRequest>>>;
   /** An OpenAPI or Swagger document in JSON or YAML, whose examples become requests. */
   readonly openapi?: string;

@@ -25,17 +25,17 @@ export class NotReadyError extends Error {
 
 export type JsonValue = string | number | boolean | null | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
-/** What a host's program is handed: every port of the platform, and requests between hosts. */
+/** The argument of a host function: the platform, and requests between hosts. */
 export interface HostContext extends Platform {
   readonly name: string;
   /**
-   * Answers requests of other hosts. What the handler returns or throws is the answer. Like a server that listens, it keeps the host up.
+   * Handles requests of other hosts. The response is what the handler returns or throws. Like a server that listens, it keeps the host up.
    * Under network faults a request may arrive twice.
    */
   handle(handler: (request: JsonValue, from: string) => Promise<JsonValue> | JsonValue): void;
-  /** Sends a request and resolves to the answer. Rejects with a `RequestError` when it is refused, fails there, or times out (after 10 s when left out). */
+  /** Resolves to the response. Rejects with `RequestError` if the request is refused, fails, or times out (10 s by default). */
   request(to: string, request: JsonValue, options?: { readonly timeoutMs?: number }): Promise<JsonValue>;
-  /** Resolves when a host answers requests. */
+  /** Resolves when a host handles requests. Rejects after `timeoutMs`, 30 s by default. */
   waitFor(host: string, options?: { readonly timeoutMs?: number }): Promise<void>;
   sleep(ms: number): Promise<void>;
 }
@@ -56,7 +56,7 @@ export interface Sim {
   heal(): void;
   /** Undoes the partition between these hosts only. */
   heal(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
-  /** Keeps the messages between these hosts back, including those on their way. None is lost. */
+  /** Holds back messages between these hosts, including those in flight. None is lost. */
   hold(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
   /** Delivers the held messages in their order, and lets new ones pass. */
   release(a: HostGroup, b: HostGroup, options?: LinkOptions): void;
@@ -68,31 +68,31 @@ export interface Sim {
    */
   buggify(name: string): boolean;
 
-  /** Waits in simulated time. Tasks that wake at the same moment go on a few microtasks or turns of the event loop apart, as the seed decides. */
+  /** Waits in simulated time. Tasks that wake together continue a few microtasks or turns of the event loop apart, as the seed decides. */
   sleep(ms: number): Promise<void>;
   /** Simulated milliseconds since the simulation began. */
   now(): number;
-  /** Randomness of the workload. In most seeds numbers repeat often, so that tasks that draw their moments come together. */
+  /** Randomness of the workload. In most seeds numbers repeat often, so that random delays coincide. */
   readonly random: Random;
-  /** A value of a fast-check arbitrary, drawn from the seed. A failing value shrinks together with the faults. */
+  /** A value of a fast-check arbitrary, generated from the seed. A failing value shrinks together with the faults. */
   draw<T>(arbitrary: Arbitrary<T>): T;
 
   /** Fails the simulation unless the condition holds. */
   assert(condition: unknown, message: string): void;
-  /** Calls `check` after every step of the run. It fails by returning false or a text, or by throwing. */
+  /** Calls the synchronous `check` after every step. It fails by returning false or a string, or by throwing. */
   always(name: string, check: () => boolean | string | void): void;
   /**
-   * Resolves when `check` returns true. Fails the simulation when that takes longer than `withinMs` without faults. Instead of false, `check` may
-   * return a text that says what is missing.
+   * Polls the synchronous `check` while it returns false, or a string that says what is missing. Fails the simulation after `withinMs`
+   * without faults.
    */
   eventually(name: string, check: () => boolean | string, options: { readonly withinMs: number }): Promise<void>;
   /**
-   * Records operations, and fails the simulation when it ends unless they are linearizable: unless some order of them, each between its
-   * call and its answer, gives every answer. The models are those of 'kelpie-dst check-history'. With `list-append` and `rw-register`, values
-   * may be transactions, such as `[['append', 'x', 1], ['r', 'y', null]]`; these are checked for the anomalies that `consistency` forbids.
+   * Records operations, and fails the simulation at its end unless they are linearizable. The models are those of 'kelpie-dst
+   * check-history'. With `list-append` and `rw-register`, values may be transactions, such as `[['append', 'x', 1], ['r', 'y', null]]`;
+   * these are checked for the anomalies that `consistency` forbids.
    */
   history(model: HistoryModelName, options?: HistoryOptions): OperationHistory;
-  /** A coverage goal: a storm reports it when no seed reached it with a true condition. */
+  /** A coverage goal: a storm reports it if it was called, but never with a true condition. */
   sometimes(name: string, condition?: boolean): void;
 }
 
@@ -104,7 +104,7 @@ export interface LinkOptions {
 export interface LinkSettings extends LinkOptions {
   /** How long every message takes. */
   readonly latencyMs?: number;
-  /** Messages of 100 that get lost. Connections send theirs again. */
+  /** Percentage of messages lost. Connections retransmit theirs. */
   readonly lossPercent?: number;
 }
 
@@ -122,13 +122,13 @@ export interface OperationHistory {
 }
 
 export interface SimulationOptions {
-  /** Which faults a seed draws: `none` (default), `calm`, `swarm`, or the ids of faults ('kelpie-dst list faults'). */
+  /** Which faults to inject: `none` (default), `calm`, `swarm`, or the ids of faults ('kelpie-dst list faults'). */
   readonly faults?: 'none' | 'calm' | 'swarm' | readonly string[];
   /** Simulated time that the function may take after the last fault; 60,000 ms when left out. */
   readonly timeoutMs?: number;
-  /** How long every message takes; drawn for each pair of hosts when left out. */
+  /** How long every message takes; by default random for each pair of hosts. */
   readonly latencyMs?: number;
-  /** Messages of 100 that get lost; none when left out. */
+  /** Percentage of messages lost; 0 by default. */
   readonly lossPercent?: number;
   /** A TCP connection fails with ETIMEDOUT when it could send nothing for this long. As on Linux when left out: 15 minutes, or 127 s to connect. */
   readonly tcpTimeoutMs?: number;
@@ -144,14 +144,17 @@ export interface SimulationOptions {
 export type SimulationProgram = (sim: Sim) => Promise<void> | void;
 
 /**
- * A request to another host that got no answer.
+ * A failed request to another host.
  * @example
  * const mayHaveRun = error instanceof RequestError && error.code === 'timeout';
  */
 export class RequestError extends Error {
   override readonly name = 'RequestError';
   constructor(
-    /** `refused`: nobody handles requests there. `timeout`: no answer came; the request may have been carried out. `failed`: its handler threw. */
+    /**
+     * `refused`: nobody handles requests there. `timeout`: no response came; the request may have been carried out. `failed`: its handler
+     * threw.
+     */
     readonly code: 'refused' | 'timeout' | 'failed',
     message: string,
   ) {

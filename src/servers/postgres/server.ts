@@ -32,9 +32,9 @@ export interface PostgresMethods {
   /** Resolves when the server has started for the first time. */
   readonly ready: Promise<void>;
   /**
-   * Runs SQL as a superuser and returns its rows at once, without network or faults, even while the host is down. Booleans, integers, floats and
-   * JSON are converted, and other values are strings. Throws the error of the statement, with its SQLSTATE as `code`. Before `ready`, or if it
-   * would wait for a lock, it throws an error at which `sim.always` skips the moment and `sim.eventually` tries again.
+   * Runs SQL as a superuser and returns its rows at once, without network or faults, even while the host is down. Booleans, safe integers,
+   * floats and JSON are converted; other values are strings. Throws the error of the statement, with its SQLSTATE as `code`. Before
+   * `ready`, or if it would wait for a lock, it throws an error at which `sim.always` skips the moment and `sim.eventually` tries again.
    */
   query<Row = Record<string, unknown>>(sql: string, values?: readonly unknown[], options?: QueryOptions): Row[];
 }
@@ -86,7 +86,7 @@ interface Host {
 }
 
 /**
- * A program for `sim.host` that is a PostgreSQL server: `sim.host('database', postgres())`. Each connection has its own backend. What was
+ * A program for `sim.host` that is a PostgreSQL server: `sim.host('db', postgres())`. Each connection has its own backend. What was
  * committed survives a crash. Needs the package `@electric-sql/pglite`.
  * @example
  * const db = sim.host('db', postgres({ schema: 'create table accounts (id int primary key, balance int)' }));

@@ -29,7 +29,7 @@ export interface RedisOptions {
   /** 6379 when left out. */
   readonly port?: number;
   /**
-   * Keeps the keys on the disk of the host, for a restart. Changes are synced before they are answered (`'always'`), within a second, or never
+   * Keeps the keys on the disk of the host, for a restart. Changes are synced before the reply (`'always'`), within a second, or never
    * (`'no'`). Without it the server begins empty.
    */
   readonly appendOnly?: AppendOnly;
