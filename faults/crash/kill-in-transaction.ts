@@ -4,7 +4,7 @@ import { downMax, happens, parameters, rate, servers } from '../parameters.js';
 
 export const killInTransaction = judging('database', {
   id: 'crash/kill-in-transaction',
-  summary: 'Servers crash between sending a commit and receiving the answer',
+  summary: 'Servers crash between a FoundationDB commit and its response',
   needs: ['process', 'database'],
   core: false,
   allowed: (budget) => budget.downMax > 0,

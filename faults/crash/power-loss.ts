@@ -4,7 +4,7 @@ import { downMax, oneOf, parameters, servers } from '../parameters.js';
 
 export const powerLossNow = striking({
   id: 'crash/power-loss',
-  summary: 'Servers lose power and unsynced data, and their peers are not notified',
+  summary: 'Servers lose power, and their peers are not notified (scripted cases only)',
   needs: ['process'],
   core: false,
   scripted: true,

@@ -48,7 +48,7 @@ const commits: Field<readonly ChosenCommit[]> = {
 
 export const chosenCommits = judging('database', {
   id: 'database/chosen-commits',
-  summary: 'Chosen commits conflict, have an unknown result, or crash their sender',
+  summary: 'Commits conflict, have an unknown result, or crash their sender (scripted cases only)',
   needs: ['database'],
   core: false,
   scripted: true,

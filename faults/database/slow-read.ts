@@ -7,7 +7,7 @@ import { amount, hits, parameters, rate, servers } from '../parameters.js';
 
 export const slowRead = judging('database', {
   id: 'database/slow-read',
-  summary: 'Reads from the database are slow',
+  summary: 'Reads from FoundationDB are slow',
   needs: ['database'],
   core: false,
   ...parameters({ nodes: servers(), rate: rate(50, 1000), micros: amount(1_000, 6_000_000) }),

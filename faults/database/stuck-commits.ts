@@ -14,7 +14,7 @@ const allButOne = ({ nodes }: { readonly nodes: readonly unknown[] }): number =>
 
 export const stuckCommits = striking({
   id: 'database/stuck-commits',
-  summary: 'Commits of some servers are held back, while reads and other commits go through',
+  summary: 'FoundationDB holds back the commits of some servers, but not their reads',
   needs: ['database'],
   core: false,
   ...parameters({ nodes: servers(allButOne), aim: nodesOrRole, lateMicros: setting(1_000, 1_000_000) }, EPISODE),

@@ -4,7 +4,7 @@ import { parameters, servers } from '../parameters.js';
 
 export const unavailable = judging('database', {
   id: 'database/unavailable',
-  summary: 'The database does not answer until the episode ends',
+  summary: 'FoundationDB does not respond until the episode ends',
   needs: ['database'],
   core: false,
   ...parameters({ nodes: servers() }),

@@ -4,7 +4,7 @@ import { parameters, setting, servers } from '../parameters.js';
 
 export const connectionExhaustion = striking({
   id: 'network/connection-exhaustion',
-  summary: 'Servers can be connected to only a few peers at a time',
+  summary: 'Servers can send to only a few peers at a time (not on TCP)',
   needs: ['network'],
   onlyDatagrams: true,
   core: true,

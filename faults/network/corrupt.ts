@@ -4,7 +4,7 @@ import { addresses, amount, happens, parameters, rate, touches } from '../parame
 
 export const corrupt = judging('packet', {
   id: 'network/corrupt',
-  summary: 'Bits of messages flip in transit',
+  summary: 'Bits of messages flip (not on TCP)',
   needs: ['network'],
   onlyDatagrams: true,
   core: true,

@@ -4,7 +4,7 @@ import { addresses, amount, happens, parameters, rate, touches } from '../parame
 
 export const duplicate = judging('packet', {
   id: 'network/duplicate',
-  summary: 'Messages arrive more than once',
+  summary: 'Messages arrive more than once (not on TCP)',
   needs: ['network'],
   onlyDatagrams: true,
   core: true,

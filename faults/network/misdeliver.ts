@@ -7,7 +7,7 @@ import { happens, parameters, rate, servers } from '../parameters.js';
 
 export const misdeliver = judging('packet', {
   id: 'network/misdeliver',
-  summary: 'Messages reach the wrong server',
+  summary: 'Messages reach the wrong server (not on TCP)',
   needs: ['network'],
   onlyDatagrams: true,
   core: true,

@@ -4,7 +4,7 @@ import { addresses, amount, happens, parameters, rate, touches } from '../parame
 
 export const reorder = judging('packet', {
   id: 'network/reorder',
-  summary: 'Messages arrive out of order',
+  summary: 'Messages arrive out of order (not on TCP)',
   needs: ['network'],
   onlyDatagrams: true,
   core: true,

@@ -4,7 +4,7 @@ import { addresses, happens, parameters, rate, touches } from '../parameters.js'
 
 export const truncate = judging('packet', {
   id: 'network/truncate',
-  summary: 'Messages arrive cut short',
+  summary: 'Messages arrive cut short (not on TCP)',
   needs: ['network'],
   onlyDatagrams: true,
   core: true,

@@ -1,10 +1,10 @@
-/** A process has no file descriptors left. It cannot open files (EMFILE) or connect to new peers. */
+/** A process has no file descriptors left. It cannot open files (EMFILE), and sends datagrams to one peer at a time. */
 import { judging } from '../../src/core/fault.js';
 import { parameters, servers } from '../parameters.js';
 
 export const fdExhaustion = judging('disk', {
   id: 'resource/fd-exhaustion',
-  summary: 'Servers can open no files (EMFILE) and no new connections',
+  summary: 'Servers can open no files (EMFILE); TCP connections still work',
   needs: ['disk', 'network', 'resource'],
   core: false,
   ...parameters({ nodes: servers() }),

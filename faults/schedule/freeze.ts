@@ -7,7 +7,7 @@ import { downMax, parameters, servers } from '../parameters.js';
 
 export const machineFreeze = judging('packet', {
   id: 'schedule/freeze',
-  summary: 'Servers are paused, and what they were about to send leaves when they resume',
+  summary: 'Servers and their outgoing messages are paused (scripted cases only)',
   needs: ['process', 'schedule'],
   core: false,
   scripted: true,

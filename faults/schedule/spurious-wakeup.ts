@@ -4,7 +4,7 @@ import { setting, parameters, servers } from '../parameters.js';
 
 export const spuriousWakeup = striking({
   id: 'schedule/spurious-wakeup',
-  summary: 'Servers keep receiving empty messages',
+  summary: 'Servers keep receiving empty messages (not on TCP)',
   needs: ['schedule', 'network'],
   onlyDatagrams: true,
   core: false,

@@ -4,7 +4,7 @@ import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js'
 
 export const refused = judging('service', {
   id: 'service/refused',
-  summary: 'External services refuse connections',
+  summary: 'External services refuse or close connections, and do not act',
   needs: ['service'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -4,7 +4,7 @@ import { amount, callers, hits, LONG_EPISODE, parameters, rate } from '../parame
 
 export const responseTooLarge = judging('service', {
   id: 'service/response-too-large',
-  summary: 'External services answer with more bytes than the caller accepts',
+  summary: 'External services send a very large response',
   needs: ['service'],
   onlyByName: true,
   core: false,

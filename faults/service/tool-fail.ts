@@ -4,7 +4,7 @@ import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js'
 
 export const toolFail = judging('service', {
   id: 'service/tool-fail',
-  summary: 'Tools that agents use report a failure',
+  summary: 'The service named "tools" reports a failure',
   needs: ['service'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -69,7 +69,7 @@ const BUGS_FLAGS = {
   out: { type: 'string', describe: 'Write the table to this Markdown file', coerce: once('out') },
   gate: {
     type: 'string',
-    describe: `Try only the bugs that were found within ${QUICK_RUNS_MAX} runs and within --seeds according to the table in this file, and fail if one is not found`,
+    describe: `Try only the bugs whose median in this table (from --out) is within ${QUICK_RUNS_MAX} runs and --seeds`,
     coerce: once('gate'),
   },
   'specs-only': {

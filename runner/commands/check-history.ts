@@ -29,7 +29,7 @@ const CHECK_HISTORY_FLAGS = {
   model: { type: 'string', describe: `Data type of the history: ${HISTORY_MODELS.join(', ')}`, coerce: once('model') },
   consistency: {
     type: 'string',
-    describe: `What transactions must keep: ${CONSISTENCY_MODELS.join(', ')}; ${CONSISTENCY_DEFAULT} by default`,
+    describe: `Guarantee of transactions: ${CONSISTENCY_MODELS.join(', ')}; ${CONSISTENCY_DEFAULT} by default`,
     coerce: once('consistency'),
   },
   initial: {
@@ -56,7 +56,7 @@ export const checkHistoryCommand: Command<CheckHistoryArguments> = {
         type: 'string',
         array: true,
         demandOption: true,
-        describe: 'File with the operations, also compressed (.gz); - reads standard input. Several files are joined by time',
+        describe: 'History file, plain or .gz; - reads standard input. Several files are joined by time',
       })
       .options(CHECK_HISTORY_FLAGS)
       .example('$0 check-history history.edn --model cas', 'the history of a register with compare-and-set')

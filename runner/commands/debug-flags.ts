@@ -12,7 +12,7 @@ const PORT_MAX = 65_535;
 export const LOGS_FLAG = {
   type: 'boolean',
   default: false,
-  describe: 'Print the output of all hosts in one order, with simulated time',
+  describe: 'Print the output of all hosts merged, with simulated time',
 } as const;
 
 export const DEBUG_FLAGS = {

@@ -25,7 +25,7 @@ export const EXPLORE_FLAGS = {
   },
   faults: {
     type: 'string',
-    describe: `Commits of a run that may conflict, have an unknown result or end their process; ${NUMBERS.faults.normal} by default`,
+    describe: `FoundationDB commits per run that may conflict, have an unknown result or crash; ${NUMBERS.faults.normal} by default`,
     coerce: once('faults'),
   },
   'crash-points': {
@@ -53,7 +53,7 @@ export const EXPLORE_FLAGS = {
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
   runs: { type: 'string', describe: `Runs at most; ${NUMBERS.runs.normal} by default`, coerce: once('runs') },
   workers: WORKERS_FLAG,
-  out: { type: 'string', describe: 'Where a failing case is saved; in this directory by default', coerce: once('out') },
+  out: { type: 'string', describe: 'File for a failing case; in this directory by default', coerce: once('out') },
   json: JSON_FLAG,
   color: COLOUR_FLAG,
 } as const;

@@ -26,7 +26,7 @@ export const exploreCommand: Command<ExploreArguments> = {
   builder: (yargs) =>
     yargs
       .options(EXPLORE_FLAGS)
-      .example('$0 explore --scenario kv-state-atomicity', 'proves the correct runtime clean at the default bound')
+      .example('$0 explore --scenario kv-state-atomicity', 'checks Kelpie up to the default bound')
       .example('$0 explore --scenario single-activation-race --bug racy-claim', 'finds the race, and saves it for replay')
       .example('$0 explore --crash-points', 'kills, pauses and isolates each server before each of its steps'),
   handler: async (args) => {

@@ -36,7 +36,7 @@ const RUNS_MAX = 100_000_000;
 
 export const RUNS_FLAG = {
   type: 'string',
-  describe: "Instead of --seeds: so many runs in all, divided among the scenarios; Kelpie's get more where bugs take longer to find",
+  describe: "Instead of --seeds: total runs, divided among the scenarios (Kelpie's by weight)",
   coerce: once('runs'),
 } as const;
 
@@ -54,7 +54,7 @@ export const JSON_FLAG = { type: 'boolean', default: false, describe: 'Print onl
 
 export const HTML_FLAG = {
   type: 'string',
-  describe: 'Write a page that explains the result to this file; it opens in a browser and needs nothing else',
+  describe: 'Write a self-contained page that explains the result to this file',
   coerce: once('html'),
 } as const;
 
@@ -70,10 +70,10 @@ export const WHEN_FLAG = {
 export const VERBOSE_FLAG = {
   type: 'boolean',
   default: false,
-  describe: 'Also print the case that was drawn, the statistics, and everything that led to a failure',
+  describe: 'Also print the case, the statistics, and more events of a failure',
 } as const;
 
-export const STORM_VERBOSE_FLAG = { ...VERBOSE_FLAG, describe: 'Also print the coverage of specs, and all that no run has tried' } as const;
+export const STORM_VERBOSE_FLAG = { ...VERBOSE_FLAG, describe: 'Also print spec coverage, and what no run exercised' } as const;
 
 export const COLOUR_FLAG = {
   type: 'boolean',

@@ -86,7 +86,7 @@ export const listCommand: Command<ListArguments> = {
     yargs
       .positional('catalogue', { type: 'string', demandOption: true, describe: Object.keys(CATALOGUES).join(', ') })
       .options(LIST_FLAGS)
-      .example('$0 list faults', 'every fault that a seed may draw, one a line'),
+      .example('$0 list faults', 'one fault per line'),
   handler: async (args) => {
     const print = args.json ? printJson : printText;
     print(textOf(await rowsOf(args), args));

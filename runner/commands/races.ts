@@ -53,7 +53,7 @@ export const racesCommand: Command<RacesArguments> = {
         describe: "A module that exports a description; 'init --races' writes one",
       })
       .options(RACES_FLAGS)
-      .example('$0 races ./shop.races.js', 'every pair of requests, and every crash point')
+      .example('$0 races ./shop.races.js', 'conflicting requests, and crash points')
       .example('$0 races ./shop.races.js --only withdraw', 'one request, after a fix'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => races(args, signal));

@@ -18,7 +18,7 @@ import type { Command } from './command.js';
 const REPORT_FLAGS = {
   out: {
     type: 'string',
-    describe: 'Directory for report.json, junit.xml and index.html; that of the storm when there is one, none when there are several',
+    describe: 'Directory for report.json, junit.xml and index.html; by default the storm's own, if only one is given',
     coerce: once('out'),
   },
   scenario: {
@@ -40,7 +40,7 @@ export const reportCommand: Command<ReportArguments> = {
     yargs
       .positional('folders', { type: 'string', array: true, demandOption: true, describe: "Directories of 'storm --out'" })
       .options(REPORT_FLAGS)
-      .example('$0 report found', 'also of a storm that was killed')
+      .example('$0 report found', 'even if the storm was killed')
       .example('$0 report storm-1 storm-2 storm-3 --out whole', 'three shards as one storm'),
   handler: async (args) => {
     process.exitCode = await report(args);

@@ -47,7 +47,7 @@ const SHRINK_FLAGS = {
   workers: WORKERS_FLAG,
   out: {
     type: 'string',
-    describe: 'Where the small case is saved; by default beside the file, or in this directory',
+    describe: 'File for the small case; by default beside the input, or in this directory',
     coerce: once('out'),
   },
   ...FAILURE_REPORT_FLAGS,

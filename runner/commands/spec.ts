@@ -24,7 +24,11 @@ import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
 
 const CHECK_FLAGS = {
-  engine: { type: 'string', describe: `Model checker: ${ENGINES.join(', ')}; embedded by default`, coerce: once('engine') },
+  engine: {
+    type: 'string',
+    describe: `Model checker: ${ENGINES.join(', ')}; by default embedded, or tlc if your module needs it`,
+    coerce: once('engine'),
+  },
   'tlc-jar': { type: 'string', describe: "TLC's tla2tools.jar; TLA2TOOLS_JAR or the installed one by default", coerce: once('tlc-jar') },
   timeout: {
     type: 'string',

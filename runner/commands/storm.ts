@@ -78,7 +78,7 @@ const STORM_FLAGS = {
     describe:
       "A file that exports simulations, or the id of a scenario ('list scenarios'); may be repeated; by default, all simulations of the project",
   },
-  all: { type: 'boolean', default: false, describe: 'Every scenario, in turns' },
+  all: { type: 'boolean', default: false, describe: 'All scenarios of the project, or else all built-in ones' },
   seeds: { type: 'string', describe: `How many seeds, each in every scenario; ${SEEDS_DEFAULT} by default`, coerce: once('seeds') },
   runs: RUNS_FLAG,
   from: {
@@ -103,16 +103,16 @@ const STORM_FLAGS = {
   },
   out: {
     type: 'string',
-    describe: 'Directory for results, reports (JSON, JUnit) and the first failure of each group',
+    describe: 'Directory for results, reports (HTML, JSON, JUnit) and one failure per group',
     coerce: once('out'),
   },
-  shrink: { type: 'boolean', default: true, describe: 'Make the failures that --out keeps smaller; --no-shrink saves that time' },
+  shrink: { type: 'boolean', default: true, describe: 'Shrink up to five failures in --out; --no-shrink saves that time' },
   resume: { type: 'boolean', default: false, describe: 'Continue the interrupted storm in --out' },
   'check-determinism': {
     alias: formerName('twin'),
     type: 'boolean',
     default: false,
-    describe: `Do every run twice, in place of one in ${CHECKED_ONE_IN}; both must be equal`,
+    describe: `Repeat and compare every run, instead of one in ${CHECKED_ONE_IN}`,
   },
   guided: {
     type: 'string',
@@ -126,7 +126,7 @@ const STORM_FLAGS = {
   },
   profile: {
     type: 'string',
-    describe: `Which faults are drawn: ${PROFILES.join(', ')}; by default those of the scenario`,
+    describe: `Fault profile: ${PROFILES.join(', ')}; by default the scenario's faults`,
     coerce: once('profile'),
   },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
