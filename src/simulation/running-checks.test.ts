@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
-import { NotReadyError } from './sim.js';
+import { NotReadyError, type Sim } from './sim.js';
 import { simulation } from './simulation.js';
 
 test('a liveness check waits, and its failure says what is missing', async () => {
@@ -29,4 +29,21 @@ test('an invariant that is skipped at every moment is a caveat', async () => {
   const ids: string[] = [];
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
   expect(ids).toEqual(['never-checked/never']);
+});
+
+const WITHIN = { withinMs: 100 };
+test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
+  ['eventually awaits its check', (sim) => sim.eventually('late', () => sim.sleep(5).then(() => sim.now() > 50), WITHIN), undefined],
+  ['eventually fails for a promise of false', (sim) => sim.eventually('never', async () => false, WITHIN), /^it did not happen$/],
+  ['eventually fails for undefined', (sim) => sim.eventually('never', (() => undefined) as never, WITHIN), /the check returned undefined/],
+  ['always refuses a promise', (sim) => sim.always('holds', (async () => false) as never), /cannot wait for a promise/],
+  ['assert refuses a promise', (sim) => sim.assert(Promise.resolve(false), 'holds'), /await it first/],
+])('%s', async (_name, check, seen) => {
+  const scenario = simulation('checked', async (sim) => {
+    await check(sim);
+    await sim.sleep(10);
+  });
+  const failure = await checkSeeds(scenario, { seeds: 1 }, {});
+  expect(failure?.run.violations[0]?.seen).toEqual(seen && expect.stringMatching(seen));
+  expect(failure === undefined).toBe(seen === undefined);
 });

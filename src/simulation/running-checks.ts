@@ -25,12 +25,20 @@ class AssertionFailed extends Error {
 
 const messageOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
-function whenReady(check: () => boolean | string): boolean | string {
+const isPromise = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+
+function notReady(error: unknown): string {
+  if (error instanceof NotReadyError) return error.message;
+  throw error;
+}
+
+function whenReady(check: () => unknown): unknown {
   try {
-    return check();
+    const seen = check();
+    return isPromise(seen) ? seen.then(undefined, notReady) : seen;
   } catch (error) {
-    if (error instanceof NotReadyError) return error.message;
-    throw error;
+    return notReady(error);
   }
 }
 
@@ -51,6 +59,7 @@ export class Checks {
 
   assert(condition: unknown, message: string): void {
     if (typeof message !== 'string' || message === '') throw new UsageError('sim.assert needs a message that says what went wrong');
+    if (isPromise(condition)) return this.#refuse(`sim.assert got a promise for '${message}'; await it first`);
     if (condition) return;
     this.#fail('assert', 'the assertion holds', message);
     throw new AssertionFailed(message);
@@ -62,20 +71,20 @@ export class Checks {
     this.#unchecked.add(name);
   }
 
-  async eventually(
-    name: string,
-    check: () => boolean | string,
-    withinMicros: Micros,
-    pause: (duration: Micros) => Promise<void>,
-  ): Promise<void> {
+  async eventually(name: string, check: () => unknown, withinMicros: Micros, pause: (duration: Micros) => Promise<void>): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
     let quietMicros = 0;
     for (;;) {
-      const seen = whenReady(check);
-      if (seen !== false && typeof seen !== 'string') return;
+      const result = whenReady(check);
+      const seen = isPromise(result) ? await result : result;
+      if (seen && typeof seen !== 'string') return;
       if (quietMicros >= withinMicros) {
         const message = `${name} within ${withinMicros / 1_000} ${WITHOUT_FAULTS}`;
-        this.#fail(name, message, seen === false ? 'it did not happen' : seen);
+        this.#fail(
+          name,
+          message,
+          typeof seen === 'string' ? seen : `it did not happen${seen === false ? '' : `; the check returned ${String(seen)}`}`,
+        );
         throw new AssertionFailed(message);
       }
       await pause(LOOK_MICROS);
@@ -111,7 +120,7 @@ export class Checks {
   step(): void {
     if (this.#failed) return;
     for (const [name, check] of this.#always) {
-      let seen: boolean | string | void;
+      let seen: unknown;
       try {
         seen = check();
       } catch (error) {
@@ -119,6 +128,10 @@ export class Checks {
         seen = messageOf(error);
       }
       this.#unchecked.delete(name);
+      if (isPromise(seen)) {
+        seen.then(undefined, () => undefined);
+        seen = 'sim.always cannot wait for a promise; pass a function that is not async, or use sim.eventually';
+      }
       if (seen !== false && typeof seen !== 'string') continue;
       this.#fail(name, name, seen === false ? 'it does not hold' : seen);
       return;
@@ -138,6 +151,12 @@ export class Checks {
       this.#stage.caveat({ id: `never-checked/${name}`, text });
     }
     this.#always.clear();
+  }
+
+  /** Programs may catch the error, so it also fails the run directly. */
+  #refuse(message: string): never {
+    this.#fail('assert', 'a condition that is true or false', message);
+    throw new UsageError(message);
   }
 
   #fail(check: string, expected: string, seen: string, history?: HistoryEvidence): void {

@@ -82,10 +82,14 @@ export interface Sim {
   /** Calls the synchronous `check` after every step. It fails by returning false or a string, or by throwing. */
   always(name: string, check: () => boolean | string | void): void;
   /**
-   * Polls the synchronous `check` while it returns false, or a string that says what is missing. Fails the simulation after `withinMs`
-   * without faults.
+   * Polls `check` until it returns true or resolves to true. Instead of false, it may give a string that says what is missing. Fails the
+   * simulation after it has waited `withinMs` between polls without faults.
    */
-  eventually(name: string, check: () => boolean | string, options: { readonly withinMs: number }): Promise<void>;
+  eventually(
+    name: string,
+    check: () => boolean | string | Promise<boolean | string>,
+    options: { readonly withinMs: number },
+  ): Promise<void>;
   /**
    * Records operations, and fails the simulation at its end unless they are linearizable. The models are those of 'kelpie-dst
    * check-history'. With `list-append` and `rw-register`, values may be transactions, such as `[['append', 'x', 1], ['r', 'y', null]]`;
