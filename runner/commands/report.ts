@@ -18,7 +18,7 @@ import type { Command } from './command.js';
 const REPORT_FLAGS = {
   out: {
     type: 'string',
-    describe: 'Directory for report.json, junit.xml and index.html; by default the storm's own, if only one is given',
+    describe: "Directory for report.json, junit.xml and index.html; by default the storm's own, if only one is given",
     coerce: once('out'),
   },
   scenario: {

@@ -85,6 +85,8 @@ function faultsPage(): string {
     'Name faults in the option `faults` or with `--fault`. The seed generates their parameters, and a saved case has them in `params`, where you can edit them.',
     'Every fault also has `startMicros` and `durationMicros`. A rate is `{ "numerator": 1, "denominator": 10 }`. `kelpie-dst list faults` also shows those of Kelpie.',
     '',
+    'Faults of `database` that name a numeric error or FoundationDB act only on the simulated FoundationDB.',
+    '',
     ...FAMILIES.flatMap((family) => {
       const own = general.filter(({ id }) => id.startsWith(`${family}/`));
       return own.length === 0 ? [] : [`## ${family}`, '', '| Fault | Effect | Parameters |', '| --- | --- | --- |', ...own.map(rowOf), ''];
