@@ -151,7 +151,12 @@ async function given({ what, scenario, bug, out, json }: ShrinkArguments): Promi
   refuseSeedFlags(what, { scenario, bug });
   const { file, project } = await readSavedCase(what, scenario);
   const run = file.case;
-  return { project, run, path: out ?? `${what.replace(/\.json$/, '')}.min.json`, flags: '; the code has changed since it was saved' };
+  return {
+    project,
+    run,
+    path: out ?? `${what.replace(/\.json$/, '')}.min.json`,
+    flags: '; the code or Node.js has changed since it was saved',
+  };
 }
 
 const commandOf = ({ what, scenario, bug }: ShrinkArguments): string =>
