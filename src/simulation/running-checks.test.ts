@@ -17,24 +17,31 @@ test('a liveness check waits, and its failure says what is missing', async () =>
   expect(failure?.run.violations).toMatchObject([{ invariant: 'the count is 4', seen: 'the count is 3' }]);
 });
 
-test('an invariant that is skipped at every moment is a caveat', async () => {
+test('a check that is skipped at every moment, or not awaited, is a caveat', async () => {
   const scenario = simulation('skipping', async (sim) => {
     const readyAfter = (ms: number) => () => {
       if (sim.now() < ms) throw new NotReadyError('not yet');
     };
     sim.always('late', readyAfter(50));
     sim.always('never', readyAfter(Infinity));
+    void sim.eventually('not awaited', () => false, { withinMs: 1_000 });
+    await sim.eventually('awaited', () => true, { withinMs: 1_000 });
     for (const ms of [100, 100]) await sim.sleep(ms);
   });
   const ids: string[] = [];
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
-  expect(ids).toEqual(['never-checked/never']);
+  expect(ids).toEqual(['never-checked/never', 'never-checked/not awaited']);
 });
 
 const WITHIN = { withinMs: 100 };
 test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
   ['eventually awaits its check', (sim) => sim.eventually('late', () => sim.sleep(5).then(() => sim.now() > 50), WITHIN), undefined],
   ['eventually fails for a promise of false', (sim) => sim.eventually('never', async () => false, WITHIN), /^it did not happen$/],
+  [
+    'eventually counts the time of its check',
+    (sim) => sim.eventually('slow', () => sim.sleep(60).then(() => sim.now() > 200), WITHIN),
+    /did not happen/,
+  ],
   ['eventually fails for undefined', (sim) => sim.eventually('never', (() => undefined) as never, WITHIN), /the check returned undefined/],
   ['always refuses a promise', (sim) => sim.always('holds', (async () => false) as never), /cannot wait for a promise/],
   ['assert refuses a promise', (sim) => sim.assert(Promise.resolve(false), 'holds'), /await it first/],

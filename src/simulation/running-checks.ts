@@ -48,6 +48,8 @@ export class Checks {
   readonly #always = new Map<string, () => boolean | string | void>();
   /** Invariants that were never evaluated so far. */
   readonly #unchecked = new Set<string>();
+  /** Calls of `eventually` that have not seen their condition. */
+  readonly #waits = new Set<{ readonly name: string }>();
   readonly #reached = new Map<string, boolean>();
   readonly #histories: RecordedHistory[] = [];
   #failed = false;
@@ -73,11 +75,16 @@ export class Checks {
 
   async eventually(name: string, check: () => unknown, withinMicros: Micros, pause: (duration: Micros) => Promise<void>): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
+    const { clock } = this.#platform;
+    const wait = { name };
+    this.#waits.add(wait);
     let quietMicros = 0;
     for (;;) {
+      const [begun, wasQuiet] = [clock.monotonicMicros(), this.#stage.quietSinceMicros() !== undefined];
       const result = whenReady(check);
       const seen = isPromise(result) ? await result : result;
-      if (seen && typeof seen !== 'string') return;
+      if (seen && typeof seen !== 'string') return void this.#waits.delete(wait);
+      if (wasQuiet && isPromise(result)) quietMicros += clock.monotonicMicros() - begun;
       if (quietMicros >= withinMicros) {
         const message = `${name} within ${withinMicros / 1_000} ${WITHOUT_FAULTS}`;
         this.#fail(
@@ -148,6 +155,10 @@ export class Checks {
     }
     for (const name of this.#unchecked) {
       const text = `The invariant '${name}' was never checked: the simulation ended first, or its database was locked or not ready all the time.`;
+      this.#stage.caveat({ id: `never-checked/${name}`, text });
+    }
+    for (const { name } of this.#waits) {
+      const text = `The check '${name}' was never decided: the simulation or its host ended first. Await sim.eventually.`;
       this.#stage.caveat({ id: `never-checked/${name}`, text });
     }
     this.#always.clear();

@@ -83,7 +83,7 @@ export interface Sim {
   always(name: string, check: () => boolean | string | void): void;
   /**
    * Polls `check` until it returns true or resolves to true. Instead of false, it may give a string that says what is missing. Fails the
-   * simulation after it has waited `withinMs` between polls without faults.
+   * simulation after `withinMs` without faults.
    */
   eventually(
     name: string,
