@@ -4,6 +4,7 @@ import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact } from './plan.js';
 import { FIRST_RANGE, RANGE, RANGES, type Store } from './stores.js';
+import { patternOf } from './sources.js';
 import { type Layout, postgresSnapshot } from './snapshot.js';
 
 /** Of a larger table, only the rows that were written after the setup are read. The others are counted. */
@@ -15,12 +16,33 @@ const TABLES = `select n.nspname as schema, c.relname as name from pg_class c jo
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
   where seqincrement > 0 and seqmax >= ${FIRST_RANGE + 300 * RANGE} and seqmin < ${FIRST_RANGE} order by 1`;
 
+interface Table {
+  readonly schema: string;
+  readonly name: string;
+}
+
+const pathOf = ({ schema, name }: Table): string => `${identifier(schema)}.${identifier(name)}`;
+const nameOf = ({ schema, name }: Table): string => (schema === 'public' ? name : `${schema}/${name}`);
+
+/** The rows of the tables that requests have created, as for a new tenant. Their names may have ids. */
+function newRows(server: PostgresMethods, prefix: string, layout: Layout | undefined): readonly Fact[] {
+  const query = <Row>(sql: string): Row[] => server.query<Row>(sql, [], layout === undefined ? {} : { database: layout.database });
+  const known = new Set(layout?.tables.map(({ path }) => path));
+  return query<Table>(TABLES)
+    .filter((table) => !known.has(pathOf(table)))
+    .flatMap((table) =>
+      query<{ row: JsonValue }>(`select to_json(t.*) as row from ${pathOf(table)} t`).map(
+        ({ row }): Fact => [prefix + patternOf(nameOf(table)), row],
+      ),
+    );
+}
+
 function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
   return server.query<{ name: string }>(DATABASES).flatMap(({ name: database }, nth) => {
     const query = <Row>(sql: string): Row[] => server.query<Row>(sql, [], { database });
-    const tables = query<{ schema: string; name: string }>(TABLES).map(({ schema, name }) => {
-      const path = `${identifier(schema)}.${identifier(name)}`;
-      const source = `${prefix}${nth === 0 ? '' : `${database}/`}${schema === 'public' ? '' : `${schema}/`}${name}`;
+    const tables = query<Table>(TABLES).map(({ schema, name }) => {
+      const path = pathOf({ schema, name });
+      const source = `${prefix}${nth === 0 ? '' : `${database}/`}${nameOf({ schema, name })}`;
       return { source, path, isLarge: query(`select from ${path} offset ${ROWS_READ_MAX} limit 1`).length > 0 };
     });
     return tables.length === 0
@@ -66,10 +88,12 @@ export function postgresStore(
         dumps.push([layout, `select to_json(array[${layout.tables.map((table) => rowsOf(table, since)).join()}]) as rows`]);
       }
     },
-    facts: () =>
-      dumps.flatMap(([{ database, tables }, sql]) => {
+    facts: () => [
+      ...dumps.flatMap(([{ database, tables }, sql]) => {
         const [dump] = server.query<{ rows: readonly (readonly JsonValue[] | null)[] }>(sql, [], { database });
         return tables.flatMap(({ source }, at) => (dump?.rows[at] ?? []).map((row): Fact => [source, row]));
       }),
+      ...(dumps.length === 0 ? [undefined] : dumps.map(([layout]) => layout)).flatMap((layout) => newRows(server, prefix, layout)),
+    ],
   };
 }

@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { resultOf } from '../node/fixtures/result-of.js';
+import { postgres } from '../servers/postgres/server.js';
+import { postgresStore } from './postgres-store.js';
+
+test.each([
+  ['create table old as select 1 as n', [['old', { n: 1 }]]],
+  ['select', []],
+])('a table that is created after the setup `%s` is part of the state', async (schema, old) => {
+  const facts = await resultOf(async (sim) => {
+    const db = sim.host('db', postgres({ schema }));
+    await db.ready;
+    const store = postgresStore(db, '', new Map());
+    store.prepare({} as never);
+    db.query('create schema tenant_7; create table tenant_7.orders as select 2 as n');
+    return store.facts();
+  });
+  expect(facts).toEqual([...old, ['tenant_#/orders', { n: 2 }]]);
+});
