@@ -23,6 +23,7 @@ const Cart = defineActor({
     }),
     list: (ctx, { from = 0 }: { readonly from?: number } = {}) => ctx.state.items.slice(from),
     find: (ctx, sku: string) => ctx.state.items.find((item) => item.sku === sku) ?? null,
+    echo: operation(z.string().nullable(), (_ctx, note) => [note]),
     activations: (ctx) => ctx.state.activations,
     async copyFrom(ctx, other: string) {
       for (const item of await ctx.actor(Cart, other).list()) ctx.state.items.push(item);
@@ -64,6 +65,10 @@ const failureOf = (call: Promise<unknown>): Promise<KelpieErrorData> =>
   );
 
 describe('a defined actor', () => {
+  test('takes null where its schema does', async () => {
+    expect(await withCarts((cart) => cart('a').echo(null))).toEqual([null]);
+  });
+
   test('answers typed calls and keeps what its operations and hooks change', async () => {
     const seen = await withCarts(async (cart) => [
       await cart('a').add({ sku: 'tea' }),
@@ -122,7 +127,7 @@ describe('a defined actor', () => {
     const failure = await failureOf(Promise.resolve(actor.invoke({} as never, 'remove', null)));
     expect(failure).toMatchObject({
       code: 'invalid-argument',
-      message: 'cart has no operation remove; it has add, list, find, activations, copyFrom, clear, refuse, fail',
+      message: 'cart has no operation remove; it has add, list, find, echo, activations, copyFrom, clear, refuse, fail',
     });
   });
 

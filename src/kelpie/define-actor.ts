@@ -132,8 +132,7 @@ export function defineActor<const Name extends string, State, Operations extends
       }
       const given = payload ?? undefined;
       const schema = run[ARGUMENT];
-      const argument =
-        schema === undefined ? given : await checkedBy(schema, given, `the argument of ${operationName}`, 'invalid-argument');
+      const argument = schema === undefined ? given : await checkedArgument(schema, given, operationName);
       return (await within(ctx, (context) => run(context, argument))) as Json | undefined;
     },
     ...(stateSchema === undefined
@@ -175,4 +174,11 @@ class ActorCode<State> {
       },
     }) as unknown as Context<State>;
   }
+}
+
+/** A missing argument and null are sent alike, so a schema that rejects the first gets the second. */
+function checkedArgument(schema: Parameters<typeof checkedBy>[0], given: unknown, operationName: string): Promise<unknown> {
+  const checked = (value: unknown): Promise<unknown> => checkedBy(schema, value, `the argument of ${operationName}`, 'invalid-argument');
+  if (given !== undefined) return checked(given);
+  return checked(undefined).catch((missing: unknown) => checked(null).catch(() => Promise.reject(KelpieError.from(missing))));
 }
