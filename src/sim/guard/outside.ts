@@ -18,7 +18,7 @@ interface OutsideModule {
 
 const NETWORK = 'use platform.transport to other nodes, platform.services to peers outside';
 const DISK = 'use platform.disk';
-const PROCESSES = 'use a node of the scenario: a simulated process cannot start others';
+const PROCESSES = "start the program as a module, as in sim.host(name, './main.js'): a function cannot start processes";
 
 /** The first major version that loads this module silently. Earlier ones print that it is experimental. */
 const SQLITE_SILENT_SINCE = 24;
@@ -72,7 +72,7 @@ const outsideModules: readonly OutsideModule[] = [
   { name: 'cluster', remedy: PROCESSES, harmless: [] },
   {
     name: 'worker_threads',
-    remedy: 'use a node of the scenario: a simulated process has one thread',
+    remedy: "start the program as a module, as in sim.host(name, './main.js'): a function has one thread",
     // MessageChannel has its own rule.
     harmless: [
       'MessageChannel',
