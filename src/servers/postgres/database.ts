@@ -17,6 +17,7 @@ export class Database {
   /** For `query()`, by the name that it was given. */
   readonly #sessions = new Map<string | undefined, DirectSession>();
   /** True while a process serves it, and after that process was killed. */
+  #walWriter: WalWriter | undefined;
   #isInUse = false;
   #transactions = 0;
 
@@ -41,12 +42,13 @@ export class Database {
     // Their timers belonged to the previous process.
     for (const { session } of this.#sessions.values()) session.close();
     this.#sessions.clear();
+    this.#walWriter = new WalWriter(cluster, ambient, (sql) => void this.query(sql, [], undefined));
     const shared: Shared = {
       cluster,
       process,
       random: random.fork('delays'),
       events: new ServerEvents(platform.tracer),
-      walWriter: new WalWriter(cluster, ambient, (sql) => void this.query(sql, [], undefined)),
+      walWriter: this.#walWriter,
       connections: new Map(),
       nextTransaction: () => ++this.#transactions,
     };
@@ -68,6 +70,7 @@ export class Database {
   }
 
   query(sql: string, values: readonly unknown[], database: string | undefined): Row[] {
+    this.#walWriter?.sees(Buffer.from(sql));
     const known = this.#sessions.get(database);
     const isMain = database === undefined || database === MAIN_DATABASE;
     const session = known ?? new DirectSession(this.#cluster, isMain ? nameOfMainDatabase(this.#cluster) : database);

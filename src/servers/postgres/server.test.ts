@@ -195,13 +195,16 @@ test.each([
 
 test.each([
   ['a statement', SCHEMA, 'set synchronous_commit = off'],
+  ['a statement in capitals', SCHEMA, 'SET SYNCHRONOUS_COMMIT = OFF'],
+  ['query()', SCHEMA, 'select'],
   ['the schema', `${SCHEMA}; alter role postgres set synchronous_commit = off`, 'select'],
 ])(
   'an asynchronous commit, as %s makes it, survives a crash once it is older than the delay of the WAL writer',
-  async (_by, schema, first) => {
+  async (by, schema, first) => {
     const entries = await resultOf(async (sim) => {
       const db = sim.host('db', postgres({ schema }));
       await db.ready;
+      if (by === 'query()') db.query('alter role postgres set synchronous_commit = off');
       await sim.host('app', async () => {
         const client = await connect();
         await client.query(first);

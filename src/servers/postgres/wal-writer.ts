@@ -4,7 +4,7 @@ import { NotReadyError } from '../../simulation/sim.js';
 import type { Cluster } from './engine/cluster.js';
 import { DATA_DIRECTORY } from './engine/machine.js';
 
-const SETTING = 'synchronous_commit';
+const SETTING = /synchronous_commit/i;
 /** Where ALTER SYSTEM keeps settings, and the table of ALTER ROLE and ALTER DATABASE. */
 const SETTING_FILES = ['postgresql.auto.conf', 'global/2964'];
 /** The default of `wal_writer_delay`. */
@@ -16,18 +16,18 @@ export class WalWriter {
   readonly #ambient: Pick<Ambient, 'after'>;
   readonly #query: (sql: string) => void;
   /** Flushing costs a session and events, so it begins only when something names the setting. */
-  #isNeeded: boolean;
+  #isNeeded = false;
   #isDue = false;
 
   constructor({ machine }: Cluster, ambient: Pick<Ambient, 'after'>, query: (sql: string) => void) {
     this.#ambient = ambient;
     this.#query = query;
-    this.#isNeeded = SETTING_FILES.some((name) => Buffer.from(machine.files.content(`${DATA_DIRECTORY}/${name}`) ?? []).includes(SETTING));
+    for (const name of SETTING_FILES) this.sees(Buffer.from(machine.files.content(`${DATA_DIRECTORY}/${name}`) ?? []));
   }
 
-  /** A client has sent these bytes. */
+  /** These bytes may change settings. */
   sees(bytes: Buffer): void {
-    this.#isNeeded ||= bytes.includes(SETTING);
+    this.#isNeeded ||= SETTING.test(bytes.toString('latin1'));
   }
 
   transactionEnded(): void {
