@@ -1,11 +1,6 @@
-/**
- * Vitest answers `import()` from another process, which the guard cannot see. A host that waited for it would never continue in its run, and would
- * continue later outside of it.
- */
-import { asObject, globalObject, memberOf, standIn } from '../../src/sim/guard/gate.js';
+/** Vitest serves `import()` from another process, which the guard cannot see. */
+import { asObject, globalObject, memberOf, REFUSED_IMPORT, standIn } from '../../src/sim/guard/gate.js';
 import type { Callable } from '../../src/core/ambient.js';
-
-const REMEDY = "import the module at the top of the file, or start the program as a module: sim.host(name, './main.js')";
 
 /** Makes the guard refuse the requests of Vitest's module loader. Does nothing outside of Vitest. */
 export function guardVitestImports(): void {
@@ -16,7 +11,7 @@ export function guardVitestImports(): void {
     get(target, key) {
       const call: unknown = Reflect.get(target, key);
       if (key !== 'fetch' && key !== 'resolve') return call;
-      return standIn((...args) => Reflect.apply(call as Callable, target, args), { kind: 'refused', api: 'import()', remedy: REMEDY });
+      return standIn((...args) => Reflect.apply(call as Callable, target, args), REFUSED_IMPORT);
     },
   });
   Reflect.set(worker, 'rpc', guarded);

@@ -448,10 +448,7 @@ export const neverBuggify: Buggify = () => false;
 
 /** How a process learns that it should stop. */
 export interface Lifecycle {
-  /**
-   * Calls the handler once, on SIGTERM. The process ends when its promise settles, or is killed at the time limit. The simulator keeps only
-   * the last handler.
-   */
+  /** Calls the handler once, on SIGTERM. The process ends when the promises of all handlers settle, or is killed at the time limit. */
   onStop(handler: () => Promise<void>): void;
 }
 

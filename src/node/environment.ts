@@ -4,6 +4,7 @@ import type http from 'node:http';
 import type net from 'node:net';
 import type tls from 'node:tls';
 import { promisify } from 'node:util';
+import type { Caveat } from '../core/run.js';
 import { Attached } from '../core/attached.js';
 import type { Environment, ProgramOptions, RunningProcess } from '../core/environment.js';
 import { NOT_PROVIDED } from '../sim/guard.js';
@@ -136,6 +137,11 @@ const fetched: Provided = async ({ web, log }, { args }) => {
   }
 };
 
+const unheardSignal = (node: string): Caveat => ({
+  id: `signal/${node}`,
+  text: `The host '${node}' was stopped without its listener for SIGTERM, since a host function has no process of its own. Use host.lifecycle.onStop, or start the program as a module.`,
+});
+
 const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(Object.entries(FIGURES).map(([api, figure]): [string, Provided] => [api, ({ process }) => figure(process)])),
   'net.Socket.connect': (own, call) => connect(own, call, own.connectDefaults),
@@ -188,6 +194,10 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   'https.request': request(({ https: agent }) => agent),
   'https.get': request(({ https: agent }) => agent),
   'https.globalAgent': ({ agents }) => agents.https,
+  'a listener for a signal': ({ process }, { receiver, args }) => {
+    if (args[0] === 'SIGTERM') process.platform.lifecycle.onStop(async () => process.caveat(unheardSignal(process.platform.node)));
+    return receiver;
+  },
   'a zlib stream': (own, call) => {
     computeHere(own.process, call.receiver as object);
     return original(own, call);

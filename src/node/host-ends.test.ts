@@ -60,3 +60,36 @@ test.each(['network/connection-reset', 'clock/jump-forward'])('%s reaches a serv
   );
   expect(runs.filter(({ run }) => run.faults.some(({ fired }) => fired > 0)).length).toBeGreaterThan(2);
 });
+
+test('a host ends when all of its stop handlers have', async () => {
+  const ended: string[] = [];
+  await runsOf(async (sim) => {
+    ended.length = 0;
+    const server = sim.host('server', (host) => {
+      for (const ms of [200, 100]) host.lifecycle.onStop(() => host.sleep(ms).then(() => void ended.push(`after ${ms} ms`)));
+      host.handle(() => null);
+    });
+    await sim.sleep(500);
+    await server.stop();
+    ended.push('host');
+  });
+  expect(ended).toEqual(['after 100 ms', 'after 200 ms', 'host']);
+});
+
+test.each([
+  ['on', true, ['signal/server']],
+  ['once', true, ['signal/server']],
+  ['prependListener', true, ['signal/server']],
+  ['on', false, undefined],
+] as const)("process.%s('SIGTERM') in a host function that is stopped (%s) has the caveats %j", async (method, isStopped, caveats) => {
+  const before = process.listenerCount('SIGTERM');
+  const [{ run }] = await runsOf(async (sim) => {
+    const server = sim.host('server', (host) => {
+      process[method]('SIGTERM', () => undefined);
+      host.handle(() => null);
+    });
+    await sim.sleep(500);
+    if (isStopped) await server.stop();
+  });
+  expect([run.verdict, run.caveats?.map(({ id }) => id), process.listenerCount('SIGTERM')]).toEqual(['pass', caveats, before]);
+});

@@ -64,6 +64,7 @@ const PROBES: Readonly<Record<string, () => boolean>> = {
   'the timeouts of HTTP servers': tracksConnections,
   'the source of fetch': () => nodesSource().length > 0,
   'the native resolver': () => hasFunctions(binding('cares_wrap'), 'getaddrinfo', 'getnameinfo'),
+  'the native file functions': () => hasFunctions(binding('fs'), 'open', 'writeFileUtf8', 'mkdir', 'rename', 'unlink'),
   'native streams for http2': () =>
     hasFunctions(memberOf(memberOf(binding('js_stream'), 'JSStream'), 'prototype'), 'readBuffer', 'emitEOF', 'finishWrite'),
   'the streams of zlib': () => typeof nodesCallback() === 'function',

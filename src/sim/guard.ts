@@ -5,8 +5,9 @@
  *
  * The guard catches every use through a global, an import (named or default, also of modules loaded earlier) or a `require`d module object.
  * A function that a module took out of its module object before the guard was installed (`const { readFile } = require('fs')`) and native addons
- * pass it by: `escapes.ts` notices their asynchronous work. What remains shows when the same seed runs twice: their synchronous work, a subclass of
- * `Date` created before, what depends on garbage collection, and what a module keeps from one run to the next, such as a pool of random bytes.
+ * pass it by: `escapes.ts` notices their asynchronous work, and `real-disk.ts` changes of files through `fs`. What remains shows when the same seed
+ * runs twice: their other synchronous work, a subclass of `Date` created before, what depends on garbage collection, and what a module keeps from one
+ * run to the next, such as a pool of random bytes.
  */
 import { chanceSections } from './guard/chance.js';
 import { channelSections } from './guard/channel.js';
@@ -19,6 +20,7 @@ import { type AmbientUse, stopGuarding, globalObject, memberOf, syncImports, sta
 import { localeSections } from './guard/locale.js';
 import { outsideSections } from './guard/outside.js';
 import { poolSections } from './guard/pool.js';
+import { realDiskSection } from './guard/real-disk.js';
 import { Swap } from './guard/swap.js';
 import { timerSections } from './guard/timers.js';
 import type { Ambient, GuardMode } from '../core/ambient.js';
@@ -42,6 +44,7 @@ function prepared(): Swap {
       ...poolSections,
       ...channelSections,
       ...outsideSections,
+      realDiskSection,
       consoleSection,
     ]);
   }

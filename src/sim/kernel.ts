@@ -198,7 +198,7 @@ export class Kernel implements Host {
     this.emit(process, { type: 'kill', reason });
     process.alive = false;
     process.parked.length = 0;
-    process.stopHandler = undefined;
+    process.stopHandlers.length = 0;
     this.#options.onKill(process, reason);
   }
 

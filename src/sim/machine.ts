@@ -200,7 +200,8 @@ export class Machine {
     kernel.after(0, process, 'stop', () => {
       kernel.emit(process, { type: 'stop' });
       // The program may not have set a handler yet. Then the default action of SIGTERM ends the process.
-      const stopped = process.stopHandler?.() ?? Promise.resolve();
+      const [first = Promise.resolve(), ...others] = process.stopHandlers.map((handler) => handler());
+      const stopped: Promise<unknown> = others.length === 0 ? first : Promise.all([first, ...others]);
       stopped.then(
         () => this.end(process, 'exit'),
         (error: unknown) => crashed(process, error),
@@ -366,9 +367,7 @@ export class Machine {
     const { kernel, network, cluster, services, random, count } = this.#options;
     const timers = this.#timersOf(process);
     const lifecycle: Lifecycle = {
-      onStop: (handler) => {
-        process.stopHandler = handler;
-      },
+      onStop: (handler) => void process.stopHandlers.push(handler),
     };
     return {
       node: this.node,

@@ -40,7 +40,7 @@ export class Process implements Incarnation {
   failsRun = false;
   /** Whether it has ended because its function returned. Node reports a rejection of that last step only afterwards. */
   hasReturned = false;
-  stopHandler: (() => Promise<void>) | undefined;
+  readonly stopHandlers: (() => Promise<void>)[] = [];
   /** Time and randomness for code that does not use its platform. Created on first use. */
   ambient: Ambient | undefined;
   running: RunningProcess | undefined;

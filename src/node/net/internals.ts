@@ -11,7 +11,7 @@ export function changedInNode(part: string): never {
 }
 
 /** A native module of Node. */
-export const binding = <T>(name: 'cares_wrap' | 'js_stream'): T =>
+export const binding = <T>(name: 'cares_wrap' | 'fs' | 'js_stream'): T =>
   unguarded(() => (process as unknown as { binding(name: string): T }).binding(name));
 
 export const symbolOf = (target: object, description: string): symbol | undefined =>

@@ -2,7 +2,9 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import fs from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { draw } from '../../../runner/cases/draw.js';
 import { runHere } from '../../../runner/testing/run-here.js';
 import { simulation } from '../../node/simulation.js';
@@ -52,14 +54,47 @@ describe.each(['auto', 'fallback'] as const)('with the drain %s', (drain) => {
   });
 });
 
+describe('a synchronous function of fs that was saved before', () => {
+  const saved = { ...fs };
+  const directory = () => {
+    const made = fs.mkdtempSync(join(tmpdir(), 'kelpie-real-disk-'));
+    fs.writeFileSync(join(made, 'old'), 'old');
+    onTestFinished(() => fs.rmSync(made, { recursive: true }));
+    return made;
+  };
+
+  test.each<readonly [string, (old: string, fresh: string) => unknown]>([
+    ['writeFileSync', (old) => saved.writeFileSync(old, 'new')],
+    ['openSync', (old) => saved.openSync(old, 'w')],
+    ['mkdirSync', (_old, fresh) => saved.mkdirSync(fresh)],
+    ['renameSync', (old, fresh) => saved.renameSync(old, fresh)],
+    ['copyFileSync', (old, fresh) => saved.copyFileSync(old, fresh)],
+    ['unlinkSync', (old) => saved.unlinkSync(old)],
+  ])('%s fails the run, even if its error is caught, and leaves the real disk alone', async (_name, change) => {
+    const at = directory();
+    const { reason } = await run(() =>
+      Promise.resolve()
+        .then(() => change(join(at, 'old'), join(at, 'fresh')))
+        .catch(String),
+    );
+    expect(reason).toContain('one used the real file system, which no simulation can repeat; a function of fs was saved');
+    expect([fs.readdirSync(at), fs.readFileSync(join(at, 'old'), 'utf8')]).toEqual([['old'], 'old']);
+  });
+
+  test('may read', async () => {
+    const old = join(directory(), 'old');
+    expect(await run(() => saved.readFileSync(old, 'utf8'))).toEqual({ verdict: 'pass', reason: undefined, value: 'old' });
+  });
+});
+
 describe('import() in a host function finishes in simulated time, or fails the run', () => {
   test("with Node's loader", async () => {
     // Node itself loads a data: module, so an import() in it does not use the loader of the test runner.
     const importer: string = 'data:text/javascript,export const load = (name) => import(name)';
     const { load } = (await import(importer)) as { load(name: string): Promise<unknown> };
     const url = new URL('../../../node_modules/chalk/source/utilities.js', import.meta.url).href;
-    const { verdict, value } = await run(() => load(url));
-    expect(verdict).toBe(value === undefined ? 'crash' : 'pass');
+    const { verdict, reason, value } = await run(() => load(url));
+    expect([verdict, reason?.split(',')[0]]).toEqual(value === undefined ? ['crash', 'one used import()'] : ['pass', undefined]);
   });
 
   test("with the test runner's loader", async () => {

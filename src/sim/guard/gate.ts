@@ -55,8 +55,8 @@ interface RuleBase {
   readonly remedy: string;
   /** Calls that do not touch the real world, or whose arguments the original rejects. Both modes pass them to the original. */
   passes?(args: readonly unknown[], constructs: boolean): boolean;
-  /** True if Node's module loader calls the function. It always gets the original. */
-  readonly isForLoader?: true;
+  /** What Node's module loader gets, if it calls the function: the original, or a refusal. */
+  readonly forLoader?: 'original' | RefusedRule;
   /** True if reading the property is already a use, not only calling its value. */
   readonly reads?: true;
   /**
@@ -89,6 +89,13 @@ interface ProvidedRule extends RuleBase {
 }
 
 export type Rule = ServedRule | RefusedRule | AllowedRule | ProvidedRule;
+
+/** For a loader that waits for the real world. The host would never continue in its run, and would continue later outside of it. */
+export const REFUSED_IMPORT: RefusedRule = {
+  kind: 'refused',
+  api: 'import()',
+  remedy: "import the module at the top of the file, or start the program as a module: sim.host(name, './main.js')",
+};
 
 /**
  * Everything that the gate knows while one run is guarded. A watchdog can terminate code anywhere, and no `finally` runs then. So whatever opens
@@ -245,7 +252,10 @@ function decide(
     const served = rule.serve({ ambient, original, receiver, args, newTarget: target });
     if (served !== NOT_PROVIDED) return served;
   }
-  if (rule.isForLoader === true && calledBy(LOADER, stand)) return unguarded(() => through(original, receiver, args, target));
+  if (rule.forLoader !== undefined && calledBy(LOADER, stand)) {
+    if (rule.forLoader !== 'original') throw refuse(ambient, installed.mode, rule.forLoader, stand);
+    return unguarded(() => through(original, receiver, args, target));
+  }
   if (ambient.provide !== undefined) {
     const provided = ambient.provide(rule.api, { ambient, original, receiver, args, newTarget: target });
     if (provided !== NOT_PROVIDED) return provided;

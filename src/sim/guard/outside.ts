@@ -4,16 +4,29 @@
  * basic methods below all use of network and processes are guarded as well, because programs may have references to functions from before
  * the guard was installed.
  */
-import { asObject, builtin, classPrototype, eachRule, functionKeys, globalObject, memberOf, type Rule, rules } from './gate.js';
+import {
+  asObject,
+  builtin,
+  classPrototype,
+  eachRule,
+  functionKeys,
+  globalObject,
+  memberOf,
+  REFUSED_IMPORT,
+  type Rule,
+  rules,
+  standIn,
+} from './gate.js';
 import type { Section } from './swap.js';
+import type { Callable } from '../../core/ambient.js';
 
 interface OutsideModule {
   readonly name: string;
   readonly remedy: string;
   /** Exports that touch nothing outside: pure functions, and classes that only contain data. */
   readonly harmless: readonly string[];
-  /** Functions with which `require` finds and reads modules. */
-  readonly forLoader?: readonly string[];
+  /** Functions with which Node finds and reads modules. */
+  readonly forLoader?: { readonly names: readonly string[]; readonly gets: NonNullable<Rule['forLoader']> };
 }
 
 const NETWORK = 'use platform.transport to other nodes, platform.services to peers outside';
@@ -30,9 +43,9 @@ const outsideModules: readonly OutsideModule[] = [
     name: 'fs',
     remedy: DISK,
     harmless: ['Stats', 'Dirent', '_toUnixTimestamp'],
-    forLoader: ['existsSync', 'lstatSync', 'readFileSync', 'realpathSync', 'statSync'],
+    forLoader: { names: ['existsSync', 'lstatSync', 'readFileSync', 'realpathSync', 'statSync'], gets: 'original' },
   },
-  { name: 'fs/promises', remedy: DISK, harmless: [] },
+  { name: 'fs/promises', remedy: DISK, harmless: [], forLoader: { names: ['readFile'], gets: REFUSED_IMPORT } },
   {
     name: 'net',
     remedy: NETWORK,
@@ -89,13 +102,13 @@ function refusedAll(prefix: string, names: readonly string[], remedy: string): R
   return eachRule(names, (name) => ({ kind: 'refused', api: `${prefix}${name}`, remedy }));
 }
 
-function wholeModule({ name, remedy, harmless, forLoader = [] }: OutsideModule): Section {
+function wholeModule({ name, remedy, harmless, forLoader = { names: [], gets: 'original' } }: OutsideModule): Section {
   return {
     name,
     locate: () => builtin(name),
     entries: (target) => {
       const names = functionKeys(target).filter((key) => !harmless.includes(key));
-      const loaders = eachRule(forLoader, (key) => ({ kind: 'refused', api: `${name}.${key}`, remedy, isForLoader: true }));
+      const loaders = eachRule(forLoader.names, (key) => ({ kind: 'refused', api: `${name}.${key}`, remedy, forLoader: forLoader.gets }));
       return rules(name, () => target, { ...refusedAll(`${name}.`, names, remedy), ...loaders }).entries(target);
     },
   };
@@ -168,6 +181,23 @@ const processRules: Record<string, Rule> = {
   ...refusedAll('process.', ['exit', 'reallyExit', 'abort', 'kill', '_kill', 'execve', 'chdir', 'umask', 'loadEnvFile'], OWN_PROCESS),
 };
 
+/** A listener for a signal would wait for one of the tool's process, and outlive the run. `once` calls these methods too. */
+const signalListeners: Section = {
+  name: 'process',
+  locate: () => globalObject('process'),
+  entries: (target) =>
+    ['on', 'addListener', 'prependListener'].map((key) => {
+      const rule: Rule = { ...provided('a listener for a signal'), passes: ([event]) => !String(event).startsWith('SIG') };
+      const guarded = (value: unknown): PropertyDescriptor => ({
+        value: standIn(value as Callable, rule),
+        writable: true,
+        configurable: true,
+      });
+      let inherited: PropertyDescriptor | undefined;
+      return { key, replace: ({ value }) => guarded(value), cover: () => (inherited ??= guarded(Reflect.get(target, key))) };
+    }),
+};
+
 /** Each simulated node counts as a machine, with the name of the node. */
 const hostname: Rule = {
   kind: 'served',
@@ -224,6 +254,7 @@ export const outsideSections: readonly Section[] = [
     notify: provided('Atomics.notify'),
   }),
   rules('process', () => globalObject('process'), processRules),
+  signalListeners,
   rules('os', () => builtin('os'), { hostname, ...refusedAll('os.', MACHINE_FIGURES, MACHINE) }),
   // These read the tool's process, its machine, or its clock by ways that the guard does not replace.
   providedAll('process', () => globalObject('process'), ['emitWarning']),
