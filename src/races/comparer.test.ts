@@ -49,6 +49,9 @@ test.each<[string, boolean, Fact[], Fact[], object?]>([
   ],
   ['a term that was extended once and twice', false, [['a', '2026-01-31 00:00:01+00']], [['a', '2026-03-02 00:00:01+00']]],
   ['today and tomorrow', false, [['a', '2026-01-01T00:00:01Z']], [['a', '2026-01-02T00:00:01Z']]],
+  ['values of Date.now() on one day', true, [['a', [1_767_225_601_000, '1767225609000']]], [['a', [1_767_225_700_000, '1767225601000']]]],
+  ['values of Date.now() a month apart', false, [['a', 1_769_817_601_000]], [['a', 1_772_409_601_000]]],
+  ['amounts as large as a time in seconds', false, [['a', 1_767_225_601]], [['a', 1_767_225_602]]],
   ['a time and null', false, [['a', { at: '2026-01-01T00:00:01Z' }]], [['a', { at: null }]]],
   ['arrays in another order', true, [['a', [1, 2]]], [['a', [2, 1]]]],
   [

@@ -16,6 +16,8 @@ const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\
 const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${SPREAD_ID.source}`, 'gi');
 /** A key of an object that is data and no field name. */
 const GENERATED_KEY = /^(?=.*\d)[\w-]{12,}$/;
+/** Three years. */
+const EPOCH_DISTANCE_MS_MAX = 3 * 365 * 86_400_000;
 const ROUNDS = 4;
 /** In a masked value, an id stands between two of these. JSON escapes the character everywhere else. */
 const MARK = '\u0001';
@@ -47,17 +49,28 @@ export function render(value: Masked, colorOf: Colors = classOf): string {
 }
 
 /** Runs take different times, so only the day is compared. The day before the run, on which the schema was made, counts as the same. */
-function dayOf(time: string): string {
-  const hasZone = /(?:Z|GMT|:\d\d[\d.]*[+-]\d\d:?\d*)$/.test(time);
-  const ms = Date.parse(time.replace(/^(.{10})T/, '$1 ') + (hasZone ? '' : 'Z'));
+function dayAt(ms: number): string {
   const days = daysAhead(ms - WALL_EPOCH_MICROS / 1_000);
   return Number.isNaN(days) || days === 0 || days === -1 ? '<time>' : `<time ${days > 0 ? '+' : ''}${days} d>`;
 }
 
+function dayOf(time: string): string {
+  const hasZone = /(?:Z|GMT|:\d\d[\d.]*[+-]\d\d:?\d*)$/.test(time);
+  return dayAt(Date.parse(time.replace(/^(.{10})T/, '$1 ') + (hasZone ? '' : 'Z')));
+}
+
+/** A value of `Date.now()`, as a number or a string. Seconds are not recognized, because amounts of money can be as large. */
+const isEpochMs = (value: JsonValue): boolean =>
+  typeof value !== 'object' &&
+  /^\d{13}$/.test(String(value)) &&
+  Math.abs(Number(value) - WALL_EPOCH_MICROS / 1_000) < EPOCH_DISTANCE_MS_MAX;
+
 const leafOf = (value: JsonValue): string =>
-  JSON.stringify(value)
-    .replace(TIME, dayOf)
-    .replace(ID, (id) => `${MARK}${id.toLowerCase()}${MARK}`);
+  isEpochMs(value)
+    ? dayAt(Number(value))
+    : JSON.stringify(value)
+        .replace(TIME, dayOf)
+        .replace(ID, (id) => `${MARK}${id.toLowerCase()}${MARK}`);
 
 const isData = (key: string): boolean => GENERATED_KEY.test(key) || key.search(ID) !== -1;
 

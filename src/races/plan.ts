@@ -45,6 +45,8 @@ const IDLE = z.strictObject({ kind: z.literal('idle'), ...COMMON });
 const HABITS = z.strictObject({
   /** Signatures of the messages that it sends without any request. */
   background: NAMES,
+  /** Those of them that requests send too. They are no background while a request waits for its response. */
+  shared: NAMES.optional(),
   settleMs: z.number().min(0),
   /** Whether all work of a request precedes its response. Only then do two requests without a pause run one after the other. */
   allowsPrompt: z.boolean(),

@@ -46,8 +46,10 @@ function start(stage: Stage, sent: Sent, aim?: Parameters<Tap['begin']>[0], isRe
   const [messages, begunMs] = [stage.tap.begin(aim), performance.now()];
   const exchange = stage.service.send(sent);
   let isDone = false;
+  stage.tap.openRequests++;
   const result = exchange.response.then(({ status, body }): Result => {
     isDone = true;
+    stage.tap.openRequests--;
     return { name: sent.name, status, body: body as JsonValue, durationMs: performance.now() - begunMs, messages };
   });
   return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };

@@ -135,7 +135,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
 
   async function client(platform: Platform, stage: Stage<Parts>): Promise<void> {
     const { trial, habits, rules } = planOf(stage.workload);
-    const tap = new Tap(habits.background, () => platform.clock.monotonicMicros() / 1_000);
+    const tap = new Tap(habits, () => platform.clock.monotonicMicros() / 1_000);
     const own: Current = { tap, apps: [], isRacing: false };
     current = own;
     try {

@@ -4,7 +4,7 @@
  */
 import type { RunningProcess } from '../core/environment.js';
 import type { TcpConnection, TcpHandler } from '../core/tcp.js';
-import type { Message, MessageName } from './plan.js';
+import type { Habits, Message, MessageName } from './plan.js';
 import { type Begun, type Call, callsIn, READERS, SQL_ENDS_TRANSACTION } from './protocols.js';
 
 /** A held message looks for its release by a timer of its own, so that the trace keeps its line and its request. */
@@ -31,9 +31,12 @@ export class Tap {
   isHit = false;
   /** Whether a message since `begin` waits behind a held one. */
   isQueued = false;
+  /** Requests of the trial that wait for their response. */
+  openRequests = 0;
   /** Whether a connection that was used since `begin` waits for its server. */
   readonly #waiting = new Set<TcpConnection>();
   readonly #background: ReadonlySet<string>;
+  readonly #shared: ReadonlySet<string>;
   readonly nowMs: () => number;
   readonly #written: { readonly peer: string; readonly chunks: Uint8Array[] }[] = [];
   #messages: Message[] = [];
@@ -41,8 +44,9 @@ export class Tap {
   #aim: Aim | undefined;
   #isReleased = false;
 
-  constructor(background: readonly string[], nowMs: () => number) {
+  constructor({ background, shared }: Pick<Habits, 'background' | 'shared'>, nowMs: () => number) {
     this.#background = new Set(background);
+    this.#shared = new Set(shared);
     this.nowMs = nowMs;
   }
 
@@ -105,7 +109,8 @@ export class Tap {
     const isForeground = (begun: Begun): boolean => {
       // The end of a transaction belongs to whatever ran in it.
       if (!begun.isStep) return !this.#background.has(begun.signature) || /^(?:begin|start)\b/i.test(begun.text);
-      if (!SQL_ENDS_TRANSACTION.test(begun.text)) isBackground = this.#background.has(begun.signature);
+      const isOfRequest = this.openRequests > 0 && this.#shared.has(begun.signature);
+      if (!SQL_ENDS_TRANSACTION.test(begun.text)) isBackground = this.#background.has(begun.signature) && !isOfRequest;
       return !isBackground;
     };
 

@@ -24,6 +24,20 @@ export default defineRaces({
 const project = new UserProject({
   'service/desk.js': readFileSync(join(import.meta.dirname, 'fixtures', 'desk.js'), 'utf8'),
   'service/desk.races.js': DESK,
+  'polls.js': `import http from 'node:http';
+    import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    const add = (account, amount) => redis.incrby('account:' + account, amount);
+    setInterval(() => add(9, 0), 700);
+    http.createServer(async (request, response) => {
+      if (request.url === '/transfer') await add(1, -5).then(() => add(2, 5));
+      else if (request.url === '/renew') await redis.set('until', Number((await redis.get('until')) ?? Date.now()) + 30 * 86_400_000);
+      else await redis.incr('visits');
+      response.end();
+    }).listen(80);`,
+  'polls.races.js': `import { redis } from 'kelpie-dst';
+    const requests = Object.fromEntries(['transfer', 'renew', 'visit'].map((name) => [name, ['POST', '/' + name]]));
+    export default { app: './polls.js', hosts: { redis: redis() }, requests };`,
   'small.js': `import http from 'node:http';
     import fs from 'node:fs';
     let count = 0;
@@ -99,6 +113,11 @@ test('the correct service has no finding, whatever it generates and polls', () =
   expect({ code, findings }).toEqual({ code: 0, findings: [] });
   expect(tried.crashPoints).toBeGreaterThan(10);
   expect(notCompared).toContain('redis heartbeat.value');
+});
+
+test('finds bugs at commands that polling sends too, and in values of Date.now()', () => {
+  const ids = races('polls.races.js').findings.map(({ id }: { id: string }) => id);
+  expect(ids.sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);
 });
 
 describe('a small description', () => {

@@ -15,6 +15,9 @@ const SETTLE_MS = 1_500;
 const PERIOD_MS_MAX = 11_000;
 /** Seeds of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;
+/** Polling seldom meets a request in each of these runs, if the request takes less than this part of its period. */
+const PERIOD_SHARE_MAX = 0.5;
+const POLLING_SAMPLES = 6;
 const READS_MAX = 30;
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
 const NAMES_JOURNAL = /audit(?!or)|(?:^|[_/])(?:logs?|attempts?)$/i;
@@ -107,6 +110,24 @@ class Studying {
     );
   }
 
+  /** Finds the signatures of background messages that requests send too: those that come with one request in every run. */
+  async learnShared(requests: readonly RequestFacts[], survey: Survey): Promise<void> {
+    const { background } = this.habits;
+    const periodOf = (signature: string): number => survey.durationMs / survey.messages.filter((one) => one.signature === signature).length;
+    const sentBy = async ({ name }: RequestFacts): Promise<readonly string[]> => {
+      let always = background;
+      for (let nth = 0; nth < POLLING_SAMPLES && always.length > 0; nth++) {
+        const { messages = [], durationMs = 0 } = (await this.serial([name], nth)).results[0] ?? {};
+        const isSent = (signature: string): boolean => messages.some((one) => one.isStep && one.signature === signature);
+        always = always.filter((signature) => isSent(signature) && durationMs < PERIOD_SHARE_MAX * periodOf(signature));
+      }
+      return always;
+    };
+    this.habits = { ...this.habits, shared: background };
+    const shared = (await Promise.all(requests.map(sentBy))).flat();
+    this.habits = { ...this.habits, shared: [...new Set(shared)].sort() };
+  }
+
   /** Starts runs from a snapshot if every request then does what it does after the whole setup. */
   async trySnapshot(all: readonly Alone[]): Promise<void> {
     const courseOf = (result: Result | undefined): string =>
@@ -135,6 +156,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     throw new UsageError(`--only: there is no request '${unknown}'; choose from ${survey.requests.map(({ name }) => name).join(', ')}`);
   const wanted = survey.requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
   studying.habits = { ...studying.habits, ...backgroundOf(survey) };
+  await studying.learnShared(wanted, survey);
 
   const [{ state: plainBase }, ...first] = await Promise.all([studying.serial([]), ...wanted.map((one) => studying.alone(one))]);
   const mayBeRead = ({ request, result }: Alone): boolean => request.method === 'GET' && (isSuccess(result) || result.status === 404);
