@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Interrupted, interruptible } from './interrupt.js';
 
 test('a signal aborts the work, and the listeners are removed afterwards', async () => {
@@ -15,4 +15,15 @@ test('a signal aborts the work, and the listeners are removed afterwards', async
   expect(process.listenerCount('SIGINT')).toBe(before);
   expect(await interruptible(() => Promise.resolve(7))).toBe(7);
   expect(process.listenerCount('SIGINT')).toBe(before);
+});
+
+test('a copy of the signal is ignored, and a later signal is left to end the process', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const before = process.listenerCount('SIGINT');
+  const listeners = await interruptible(async () => {
+    process.emit('SIGINT');
+    return [100, 1_000].map((ms) => (vi.advanceTimersByTime(ms), process.listenerCount('SIGINT') - before));
+  });
+  expect(listeners).toEqual([1, 0]);
 });
