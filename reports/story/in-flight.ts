@@ -6,6 +6,8 @@ import type { StoryBar } from './story.js';
 
 const NAMED_MAX = 3;
 const ENDS_TRANSACTION = /\b(?:COMMIT|ROLLBACK)$|^PREPARE/;
+/** It ends the transaction even if it fails. */
+const IS_COMMIT = /^(?:commit|end);?$/i;
 
 export interface Transaction extends StoryBar {
   readonly database: NodeId;
@@ -34,13 +36,13 @@ export function barsOf({ all }: Happenings): readonly Transaction[] {
       continue;
     }
     close(`wait ${session}`, index);
-    if (number === 0) continue;
+    if (event.body.type === 'postgres.abandoned') close(session, index);
+    if (number === 0 || event.body.type === 'postgres.abandoned') continue;
     const known = open.get(session);
     if (known === undefined) open.set(session, { ...begun, kind: 'transaction', title: `transaction ${number}` });
     else known.statements.push(one);
-    const isFatal = String(fieldOf(event, 'sqlstate')).startsWith('57P');
-    if (isFatal || (ENDS_TRANSACTION.test(String(fieldOf(event, 'result'))) && !/\bto\b/i.test(String(fieldOf(event, 'body')))))
-      close(session, index);
+    const [sql, result] = [String(fieldOf(event, 'body')), String(fieldOf(event, 'result'))];
+    if (IS_COMMIT.test(sql) || (ENDS_TRANSACTION.test(result) && !/\bto\b/i.test(sql))) close(session, index);
   }
   return [...bars, ...open.values()].sort((a, b) => a.from - b.from);
 }

@@ -122,6 +122,31 @@ test('a kill shows the interrupted request with its statements, and only the fau
   expect(passingSide).toContain('set v = v + 5 where k = 2');
 });
 
+test.each([
+  ['its client disconnects', 'await client.end()'],
+  ['the server ends its session', "await client.query('set idle_in_transaction_session_timeout = 100')"],
+  [
+    'its commit fails',
+    "await client.query('create table u (k int unique initially deferred); insert into u values (1), (1)'); await client.query('commit')",
+  ],
+])('a transaction is not open any more when %s', async (_name, last) => {
+  const file = programs({
+    'app.js': `const client = new (require('pg').Client)({ host: 'db', user: 'postgres' }).on('error', String);
+      setInterval(String, 60_000);
+      client.connect().then(async () => {
+        await client.query('begin');
+        await client.query('update t set v = 1 where k = 1');
+        ${last};
+      }).catch(String);`,
+  });
+  const { story, explanation } = await report(async (sim) => {
+    await sim.host('db', postgres({ schema: SCHEMA })).ready;
+    await sim.host('app', file('app.js')).finished;
+  });
+  expect(story).not.toContain('keeps transaction');
+  expect(explanation.story?.bars.map(({ kind, to }) => [kind, to > 0])).toEqual([['transaction', true]]);
+});
+
 test('a deadlock of the application shows who waits for whom, with bars for the transaction and the wait', async () => {
   const file = programs({
     'app.js': `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });

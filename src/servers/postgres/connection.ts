@@ -142,6 +142,7 @@ export class Connection {
       },
       end: () => {
         connections.delete(session.pid);
+        this.#shared.events.sessionEnded(this.origin);
         if (!this.#isReady) {
           const code = errorOf(greeting)?.code ?? '';
           const repaired = provided.includes(code) || this.#isClosed ? undefined : this.#provide(message, code);

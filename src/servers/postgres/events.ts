@@ -40,6 +40,11 @@ interface WaitEvent extends Origin {
   readonly blockers: readonly { readonly from: string; readonly pid: number; readonly transaction: number }[];
 }
 
+/** The session has ended within a transaction: its client has gone, or the server has ended it. */
+interface AbandonedEvent extends Origin {
+  readonly type: 'postgres.abandoned';
+}
+
 const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length)}...`);
 const oneLine = (sql: string): string => cut(sql.replace(/\s+/g, ' ').trim(), SQL_MAX);
 
@@ -72,6 +77,10 @@ const FAILED_STATEMENT: EventDescription<StatementEvent> = { sentence: sentenceO
 const WAIT: EventDescription<WaitEvent> = {
   sentence: (event) => `makes ${nameOf(event)} wait for ${event.blockers.map(nameOf).join(' and ')}: ${event.body}`,
   importance: 54,
+};
+const ABANDONED: EventDescription<AbandonedEvent> = {
+  sentence: ({ from, transaction }) => `rolls back transaction ${transaction} of ${from}, whose session has ended`,
+  importance: 48,
 };
 
 export class ServerEvents {
@@ -110,6 +119,10 @@ export class ServerEvents {
         reads: Object.values(tablesOf(statement?.sql ?? '')).flat(),
       }),
     );
+  }
+
+  sessionEnded(origin: Origin): void {
+    if (origin.transaction !== 0) this.#emit<AbandonedEvent>({ type: 'postgres.abandoned', ...origin }, ABANDONED, undefined, () => ({}));
   }
 
   #emit<Event extends ProgramEvent>(
