@@ -241,6 +241,7 @@ describe('a run', () => {
     expect(beyond).toMatchObject({
       verdict: 'pass',
       withinBudget: false,
+      caveats: [{ id: 'unfinished' }],
       pending: [expect.stringContaining('c1'), expect.stringContaining('c2')],
     });
   });

@@ -44,6 +44,11 @@ interface WatchedGoal {
 
 type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
 
+const UNFINISHED: Caveat = {
+  id: 'unfinished',
+  text: "A run did not finish in time, so its last checks were not made. The profile 'beyond-budget' allows that.",
+};
+
 export class Simulation<Parts> {
   readonly #case: Case;
   readonly #scenario: RunnableScenario<Parts>;
@@ -354,7 +359,7 @@ export class Simulation<Parts> {
     if (this.#withinBudget) {
       const seconds = this.#scenario.convergenceMicros / 1_000_000;
       this.#decide('liveness', `not converged within ${seconds} s of simulated time: ${pending[0] ?? ''}`);
-    }
+    } else this.#stage.caveat(UNFINISHED);
     this.#kernel.stop();
   }
 
