@@ -287,7 +287,8 @@ async function stormOn(
   }
   if (!args.json) printText(continuation(report, store?.folder));
   if (signal.aborted) return EXIT.interrupted;
-  return isBad(report) ? EXIT.bug : EXIT.clean;
+  if (isBad(report)) return EXIT.bug;
+  return report.seeds === 0 ? EXIT.undecided : EXIT.clean;
 }
 
 /** How to run what a storm left out. After its first failure, a storm with --fail-fast is done. */

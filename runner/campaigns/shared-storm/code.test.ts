@@ -37,7 +37,7 @@ test("the digest follows the sources of the user's project, and not its place, p
   };
   const plain = await digestWith({});
   expect(await digestWith({ 'found/report.json': '{}', 'node_modules/a/index.js': '', 'dist/server.js': '' })).toBe(plain);
-  for (const name of ['src/server.ts', 'migrations/1.sql', 'package-lock.json'])
+  for (const name of ['src/server.ts', 'migrations/1.sql', 'package-lock.json', 'tsconfig.json', 'schema.prisma'])
     expect(await digestWith({ [name]: 'two' })).not.toBe(plain);
 });
 

@@ -11,8 +11,9 @@ import { packageRoot } from '../../spec-checking/model-checkers/package-root.js'
 const FOLDERS = ['faults', 'invariants', 'runner', 'scenarios', 'specs', 'src'];
 /** Test support, which only the build for benchmarks contains. */
 const SUPPORT = /(?:^|\/)fixtures\//;
-/** Not JSON, which reports are too. */
-const USER_CODE = /(?:\.(?:[cm]?[jt]sx?|sql|tla|cfg)|package-lock\.json|pnpm-lock\.yaml|yarn\.lock)$/;
+/** Not other JSON, which reports are too. */
+const USER_CODE =
+  /(?:\.(?:[cm]?[jt]sx?|sql|prisma|proto|graphql|lua|tla|cfg)|(?:package(?:-lock)?|tsconfig[\w.-]*)\.json|pnpm-lock\.yaml|yarn\.lock)$/;
 const DIGITS = 16;
 
 export interface Code {

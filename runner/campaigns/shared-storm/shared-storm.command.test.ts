@@ -169,6 +169,11 @@ describe.skipIf(!hasRedis)(NAME, () => {
     expect(positionsIn('leaving').sort((a, b) => a - b)).toEqual(everyPosition);
   });
 
+  test('a storm whose budget ends before any run is undecided', async () => {
+    const empty = await kelpie(...PLAIN, '--queue', server.url, '--budget', '1ms');
+    expect([empty.code, reportOf(empty).seeds]).toEqual([3, 0]);
+  });
+
   test('the first failure ends the storm on all machines if one has --fail-fast', async () => {
     const fast = await kelpie(...PLAIN, '--queue', server.url, '--fail-fast');
     expect(fast.code).toBe(1);
