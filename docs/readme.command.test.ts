@@ -24,11 +24,13 @@ const pages = [
     .map((name) => `docs/${name}`),
 ];
 const TUTORIAL = 'docs/tutorial.md';
-/** Starts the programs as they are built here. */
+/** Start the programs as they are built here. */
 const NPX = `#!/bin/sh
-case "$1" in kelpie-node) program="$NODE" ;; *) program="$CLI" ;; esac
 shift
-exec node "$program" "$@"
+exec node "$CLI" "$@"
+`;
+const KELPIE_NODE = `#!/bin/sh
+exec node "$NODE" "$@"
 `;
 /** A storm and its shrinking on a machine with other work. */
 const SESSION_MILLIS_MAX = 600_000;
@@ -77,7 +79,8 @@ describe('sessions', () => {
       // Examples may name files of the repository.
       symlinkSync(join(root, 'runner'), join(cwd, 'runner'));
       // What the pages tell the reader to install.
-      mkdirSync(join(cwd, 'node_modules'));
+      mkdirSync(join(cwd, 'node_modules', '.bin'), { recursive: true });
+      writeFileSync(join(cwd, 'node_modules', '.bin', 'kelpie-node'), KELPIE_NODE, { mode: 0o755 });
       for (const name of ['pg', 'express']) symlinkSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name));
       if (page === TUTORIAL) {
         symlinkSync(root, join(cwd, 'node_modules', 'kelpie-dst'));
