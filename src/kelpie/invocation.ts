@@ -1,7 +1,7 @@
 /** One run of an actor's code: its context, its transaction, and the means to stop it. */
 import type { Micros, Random } from '../core/ports.js';
 import type { ActorMemory } from './actor-memory.js';
-import type { ActorContext, ActorKv, ActorReminders, CallOptions } from './actor.js';
+import type { ActorContext, ActorKv, CallOptions } from './actor.js';
 import type { HeldClaim } from './claims.js';
 import { checkTimeout } from './deadlines.js';
 import { KelpieError } from './errors.js';
@@ -69,6 +69,8 @@ export class Invocation implements ActorContext<unknown> {
   readonly #reminders: InvocationReminders;
   readonly #runtime: Runtime<InvocationParts>;
   readonly #options: InvocationOptions;
+  /** Changes of reminders that are still under way. */
+  readonly #changing = new Set<Promise<unknown>>();
   #over = false;
   #calls = 0;
   #stateUsed = false;
@@ -95,27 +97,26 @@ export class Invocation implements ActorContext<unknown> {
     if (this.#stopped !== undefined) return Promise.resolve({ kind: 'stopped', why: this.#stopped });
     return new Promise((resolve) => {
       this.#settle = resolve;
+      const end = (result: RunResult): void => {
+        this.#codeRuns = false;
+        this.#over = true;
+        // They fail now, and the code may not have awaited them.
+        for (const change of this.#changing) change.catch(() => undefined);
+        resolve(result);
+      };
+      const threw = (error: unknown): void => end({ kind: 'threw', error });
       let pending: unknown;
       try {
         pending = code(this);
       } catch (error) {
-        this.#over = true;
-        resolve({ kind: 'threw', error });
-        return;
+        return threw(error);
       }
       this.#codeRuns = true;
-      this.#codeEnded = Promise.resolve(pending).then(
-        (value) => {
-          this.#codeRuns = false;
-          this.#over = true;
-          resolve({ kind: 'returned', value });
-        },
-        (error: unknown) => {
-          this.#codeRuns = false;
-          this.#over = true;
-          resolve({ kind: 'threw', error });
-        },
-      );
+      this.#codeEnded = Promise.resolve(pending).then((value) => {
+        const returned = (): void => end({ kind: 'returned', value });
+        // Otherwise the state would commit without a change that the code has not awaited.
+        return this.#changing.size === 0 ? returned() : Promise.all(this.#changing).then(returned, threw);
+      }, threw);
     });
   }
 
@@ -176,8 +177,16 @@ export class Invocation implements ActorContext<unknown> {
     return this.#abort.signal;
   }
 
-  get reminders(): ActorReminders {
-    return this.#reminders;
+  get reminders(): InvocationReminders {
+    const own = this.#reminders;
+    return {
+      set: (name, options) => this.#tracked(own.set(name, options)),
+      cancel: (name) => this.#tracked(own.cancel(name)),
+      list: () => own.list(),
+      changes: () => own.changes(),
+      take: (due) => own.take(due),
+      postpone: (due, error) => own.postpone(due, error),
+    };
   }
 
   get random(): Random {
@@ -231,6 +240,12 @@ export class Invocation implements ActorContext<unknown> {
       emitter.emit({ type: 'call.end', ...at, outcome });
       this.#check();
     }
+  }
+
+  #tracked<T>(change: Promise<T>): Promise<T> {
+    const tracked = change.finally(() => this.#changing.delete(tracked));
+    this.#changing.add(tracked);
+    return tracked;
   }
 
   #check(): void {

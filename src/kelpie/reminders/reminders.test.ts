@@ -49,6 +49,27 @@ describe('a reminder', () => {
     expect(result).toBe(1);
   });
 
+  test('is changed even if the operation does not await that, or else fails the operation', async () => {
+    const operations: Record<string, LabOperation> = {
+      plan: (ctx: LabContext, afterMicros: Micros) => {
+        void ctx.reminders.set('r', { afterMicros });
+        return ctx.state.list.push(afterMicros);
+      },
+      drop: (ctx: LabContext) => (void ctx.reminders.cancel('r'), null),
+    };
+    const { result } = await remindedLab({
+      operations,
+      script: async ({ call }) => [
+        await call('a', 'plan', -1),
+        await call('a', 'plan', 60 * SECOND),
+        await call('a', 'list'),
+        await call('a', 'drop'),
+        await call('a', 'list'),
+      ],
+    });
+    expect(result).toEqual([expect.objectContaining({ kind: 'error' }), ok(1), ok(['r']), ok(null), ok([])]);
+  });
+
   test('fires after its time and is gone', async () => {
     const { result } = await remindedLab({
       script: async ({ call, sleep }) => {
