@@ -51,23 +51,23 @@ describe('a reminder', () => {
 
   test('is changed even if the operation does not await that, or else fails the operation', async () => {
     const operations: Record<string, LabOperation> = {
-      plan: (ctx: LabContext, afterMicros: Micros) => {
-        void ctx.reminders.set('r', { afterMicros });
-        return ctx.state.list.push(afterMicros);
+      plan: (ctx: LabContext, count: number) => {
+        for (let nth = 0; nth < count; nth++) void ctx.reminders.set(`r${nth}`, { afterMicros: 60 * SECOND });
+        return ctx.state.list.push(count);
       },
-      drop: (ctx: LabContext) => (void ctx.reminders.cancel('r'), null),
+      drop: (ctx: LabContext) => (void ctx.reminders.cancel('r0'), null),
     };
     const { result } = await remindedLab({
       operations,
       script: async ({ call }) => [
-        await call('a', 'plan', -1),
-        await call('a', 'plan', 60 * SECOND),
+        await call('a', 'plan', REMINDERS_PER_ACTOR_MAX + 1),
+        await call('a', 'plan', 1),
         await call('a', 'list'),
         await call('a', 'drop'),
         await call('a', 'list'),
       ],
     });
-    expect(result).toEqual([expect.objectContaining({ kind: 'error' }), ok(1), ok(['r']), ok(null), ok([])]);
+    expect(result).toEqual([expect.objectContaining({ kind: 'error' }), ok(1), ok(['r0']), ok(null), ok([])]);
   });
 
   test('fires after its time and is gone', async () => {
