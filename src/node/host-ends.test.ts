@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { prepareHere, runHere } from '../../runner/testing/run-here.js';
-import type { SimulationOptions, SimulationProgram } from '../simulation/sim.js';
+import type { HostContext, SimulationOptions, SimulationProgram } from '../simulation/sim.js';
 import { simulation } from './simulation.js';
 
 async function runsOf(program: SimulationProgram, options: SimulationOptions = {}, seeds = 1) {
@@ -92,4 +92,27 @@ test.each([
     if (isStopped) await server.stop();
   });
   expect([run.verdict, run.caveats?.map(({ id }) => id), process.listenerCount('SIGTERM')]).toEqual(['pass', caveats, before]);
+});
+
+test.each(['stop', 'crash'] as const)('after %s(), neither a pending restart nor a fault starts a host again', async (how) => {
+  const runs = await runsOf(
+    async (sim) => {
+      let starts = 0;
+      const work = async (host: HostContext) => {
+        starts++;
+        await host.sleep(200);
+      };
+      const worker = sim.host('worker', work, { restart: 'always' });
+      await sim.eventually('it is down', () => starts > 0 && !worker.isUp, { withinMs: 10_000 });
+      await worker[how]();
+      const before = starts;
+      await sim.sleep(30_000);
+      sim.assert(starts === before, 'it has started again');
+      worker.restart();
+      await sim.eventually('it starts', () => starts > before, { withinMs: 10_000 });
+    },
+    { faults: ['crash/kill'], timeoutMs: 600_000 },
+    20,
+  );
+  expect(runs.map(({ run }) => run.verdict)).toEqual(Array(20).fill('pass'));
 });

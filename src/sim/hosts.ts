@@ -217,6 +217,10 @@ export class HostControl implements Hosts {
 
   #handle<T>(machine: Machine, finished: Promise<T>): HostHandle<T> {
     const { kernel } = this.#options;
+    const halt = (): void => {
+      machine.isHalted = true;
+      this.#leftDown.add(machine.node);
+    };
     const handle: Omit<HostHandle<T>, 'isUp'> = {
       name: machine.node,
       finished,
@@ -224,8 +228,8 @@ export class HostControl implements Hosts {
       listening: (port) => this.#listening(machine, port),
       stop: () => {
         const caller = kernel.current;
+        halt();
         if (machine.process === undefined) return Promise.resolve();
-        this.#leftDown.add(machine.node);
         const ended = new Promise<void>((resolve) => {
           const waiting = this.#down.get(machine.node) ?? [];
           this.#down.set(machine.node, [...waiting, () => kernel.after(0, caller, 'stopped', resolve)]);
@@ -234,10 +238,11 @@ export class HostControl implements Hosts {
         return ended;
       },
       crash: () => {
-        this.#leftDown.add(machine.node);
+        halt();
         if (machine.process !== undefined) kernel.kill(machine.process, 'crashed by the scenario');
       },
       restart: () => {
+        machine.isHalted = false;
         this.#leftDown.delete(machine.node);
         this.#ended.delete(machine.node);
         machine.restart();

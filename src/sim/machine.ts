@@ -87,6 +87,8 @@ export class Machine {
   readonly #buggify = new Map<string, Random>();
   #incarnations = 0;
   #children = 0;
+  /** The scenario has stopped or crashed it, so no supervisor or fault starts it again. */
+  isHalted = false;
   #restartWhenDown = false;
 
   constructor(options: MachineOptions) {
@@ -183,8 +185,9 @@ export class Machine {
     for (const process of processes) for (const ending of process.endings.splice(0)) ending();
   }
 
-  /** Boots the next incarnation, after the current one if that is stopping. Returns false if a process runs and was not asked to stop. */
+  /** Boots the next incarnation, after the current one if that is stopping. Returns false if it is halted, or runs and was not asked to stop. */
   restart(): boolean {
+    if (this.isHalted) return false;
     if (this.process === undefined) this.boot('restart');
     else if (this.process.stopping) this.#restartWhenDown = true;
     else return false;
@@ -227,7 +230,7 @@ export class Machine {
     if (how === 'machine') this.#options.ended(process, 'kill');
     if (!this.#restartWhenDown) return;
     this.#restartWhenDown = false;
-    this.boot('restart');
+    this.restart();
   }
 
   /** Time and randomness of the running process, for code that does not use its platform. */
