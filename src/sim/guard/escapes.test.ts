@@ -2,6 +2,7 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import fs from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -84,6 +85,32 @@ describe('a synchronous function of fs that was saved before', () => {
   test('may read', async () => {
     const old = join(directory(), 'old');
     expect(await run(() => saved.readFileSync(old, 'utf8'))).toEqual({ verdict: 'pass', reason: undefined, value: 'old' });
+  });
+});
+
+describe('require() in a host function', () => {
+  const require = createRequire(import.meta.url);
+  const modules = (files: Record<string, string>) => {
+    const made = fs.mkdtempSync(join(tmpdir(), 'kelpie-lazy-'));
+    for (const [name, text] of Object.entries(files)) fs.writeFileSync(join(made, name), text);
+    onTestFinished(() => fs.rmSync(made, { recursive: true }));
+    return (name: string) => run(() => require(join(made, name)));
+  };
+
+  test('loads an ES module that imports CommonJS', async () => {
+    const load = modules({ 'a.mjs': "export { default as b } from './b.cjs';", 'b.cjs': 'module.exports = 7;' });
+    expect(await load('a.mjs')).toMatchObject({ verdict: 'pass', value: { b: 7 } });
+  });
+
+  test('lets a hook read the real file', async () => {
+    require.extensions['.txt'] = (module, file) => void (module.exports = fs.readFileSync(file, 'utf8'));
+    onTestFinished(() => void delete require.extensions['.txt']);
+    expect(await modules({ 'a.txt': 'text' })('a.txt')).toMatchObject({ verdict: 'pass', value: 'text' });
+  });
+
+  test("gives the module's own code the simulated disk", async () => {
+    const load = modules({ 'a.cjs': "module.exports = require('node:fs').existsSync(__filename);" });
+    expect(await load('a.cjs')).toMatchObject({ verdict: 'pass', value: false });
   });
 });
 

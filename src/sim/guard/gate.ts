@@ -196,6 +196,7 @@ function refuse(ambient: Ambient, mode: 'strict' | 'adopt', rule: Rule, stand: C
  */
 const NODES_OWN = /^node:internal\/(?:modules\/|source_map\/|deps\/(?!undici)|process\/execution$)/;
 const LOADER = /^node:internal\/modules\//;
+const REQUIRE_LOADER = 'node:internal/modules/cjs/loader';
 
 /** The files of the innermost frames below a function that is running. This costs a stack trace, so it is called only where it matters. */
 export const callersOf = (called: (...args: never) => unknown, frames: number): readonly string[] =>
@@ -229,6 +230,19 @@ export function framesBelow(called: (...args: never) => unknown, frames: number)
 
 const calledBy = (files: RegExp, stand: Callable): boolean => files.test(callersOf(stand, 1)[0] ?? '');
 
+/** Between a function of `fs` and the loader, there may be other functions of `fs`, or a hook of `require` such as that of tsx. */
+const HOOK_FRAMES_MAX = 8;
+
+function isLoaderCalling(stand: Callable): boolean {
+  const frames = framesBelow(stand, HOOK_FRAMES_MAX).filter((frame) => frame.getFileName() !== 'node:fs');
+  const nearest = frames.find((frame) => LOADER.test(frame.getFileName() ?? ''));
+  if (nearest === undefined) return false;
+  // `_compile` calls the code of the module itself.
+  const callsHook =
+    nearest.getFileName() === REQUIRE_LOADER && !`${nearest.getFunctionName()} ${nearest.getMethodName()}`.includes('_compile');
+  return nearest === frames[0] || callsHook;
+}
+
 /** Calls or constructs the original. */
 export function through(original: Callable, receiver: unknown, args: readonly unknown[], newTarget: Callable | undefined): unknown {
   return newTarget === undefined ? Reflect.apply(original, receiver, args) : Reflect.construct(original, args, newTarget);
@@ -252,7 +266,7 @@ function decide(
     const served = rule.serve({ ambient, original, receiver, args, newTarget: target });
     if (served !== NOT_PROVIDED) return served;
   }
-  if (rule.forLoader !== undefined && calledBy(LOADER, stand)) {
+  if (rule.forLoader !== undefined && isLoaderCalling(stand)) {
     if (rule.forLoader !== 'original') throw refuse(ambient, installed.mode, rule.forLoader, stand);
     return unguarded(() => through(original, receiver, args, target));
   }

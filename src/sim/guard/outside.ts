@@ -43,7 +43,10 @@ const outsideModules: readonly OutsideModule[] = [
     name: 'fs',
     remedy: DISK,
     harmless: ['Stats', 'Dirent', '_toUnixTimestamp'],
-    forLoader: { names: ['existsSync', 'lstatSync', 'readFileSync', 'realpathSync', 'statSync'], gets: 'original' },
+    forLoader: {
+      names: ['existsSync', 'lstatSync', 'readFileSync', 'realpathSync', 'statSync', 'openSync', 'readSync', 'closeSync'],
+      gets: 'original',
+    },
   },
   { name: 'fs/promises', remedy: DISK, harmless: [], forLoader: { names: ['readFile'], gets: REFUSED_IMPORT } },
   {
