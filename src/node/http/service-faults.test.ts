@@ -87,6 +87,22 @@ describe('an outside service', () => {
     );
   });
 
+  test('that is slow gets the body of a request whose client has given up', async () => {
+    const noted = await notedUnder(['service/slow-start'], async (sim, note) => {
+      const app = () => express().post('/', express.json(), ({ body }, response) => (note(`gets ${JSON.stringify(body)}`), response.end()));
+      await sim.host('bank', () => void app().listen(80), { outside: true }).listening();
+      await sim.host('shop', async (host) => {
+        const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '[1]' };
+        for (let order = 0; order < 5 * ORDERS; order++) {
+          await fetch('http://bank/', { ...post, signal: AbortSignal.timeout(200) }).catch(({ name }) => note(name));
+          await host.sleep(1_000);
+        }
+        await host.sleep(31_000);
+      }).finished;
+    });
+    expect(noted).toEqual(['TimeoutError', 'gets [1]']);
+  });
+
   test('is never crashed, and swarm keeps it well-behaved', async () => {
     const noted = await notedUnder(
       'swarm',

@@ -5,7 +5,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type net from 'node:net';
-import { Writable } from 'node:stream';
+import { PassThrough, Writable } from 'node:stream';
 import type { RunningProcess } from '../../core/environment.js';
 import type { ServiceVerdict } from '../../core/seams.js';
 import { peerOf } from '../net/addresses.js';
@@ -24,6 +24,9 @@ interface Captured {
 
 type Handle = (request: http.IncomingMessage, response: http.ServerResponse) => void;
 
+const withSocketMethods = (stream: Writable): net.Socket =>
+  Object.assign(stream, { setTimeout: () => stream, setNoDelay: () => stream }) as unknown as net.Socket;
+
 /** Lets the program handle the request, and takes its response instead of sending it. */
 function capture(handle: Handle, request: http.IncomingMessage, captured: (response: Captured) => void): void {
   const chunks: Buffer[] = [];
@@ -31,7 +34,7 @@ function capture(handle: Handle, request: http.IncomingMessage, captured: (respo
   const response = new http.ServerResponse(request);
   // The body then has no framing.
   response.useChunkedEncodingByDefault = false;
-  response.assignSocket(Object.assign(sink, { setTimeout: () => sink, setNoDelay: () => sink }) as unknown as net.Socket);
+  response.assignSocket(withSocketMethods(sink));
   response.once('finish', () => {
     const bytes = Buffer.concat(chunks);
     const end = bytes.indexOf('\r\n\r\n');
@@ -43,6 +46,9 @@ function capture(handle: Handle, request: http.IncomingMessage, captured: (respo
   });
   handle(request, response);
 }
+
+/** For a request whose client has left. Body parsers skip a request whose socket is closed. */
+const openSocket = (): net.Socket => withSocketMethods(new PassThrough());
 
 /** Reads the request, and passes on a function that makes copies of it. */
 function withCopies(request: http.IncomingMessage, then: (copy: () => http.IncomingMessage) => void): void {
@@ -61,7 +67,7 @@ function withCopies(request: http.IncomingMessage, then: (copy: () => http.Incom
         headers: { ...request.headers },
         complete: true,
       };
-      const copy = Object.assign(new http.IncomingMessage(request.socket), fields);
+      const copy = Object.assign(new http.IncomingMessage(request.socket.readable ? request.socket : openSocket()), fields);
       for (const chunk of [...chunks, null]) copy.push(chunk);
       return copy;
     }),
@@ -86,8 +92,12 @@ function apply(
   const afterActing = (acts: boolean, then: () => void): void =>
     acts ? capture(handle, request, then) : void request.resume().once('end', then);
   switch (verdict.kind) {
-    case 'delay':
-      return void process.ambient.after(verdict.micros, () => handle(request, response));
+    case 'delay': {
+      const later = (late: () => http.IncomingMessage): void => void process.ambient.after(verdict.micros, () => handle(late(), response));
+      // Node drops an unread body when the client gives up.
+      const hasBody = Number(request.headers['content-length']) > 0 || request.headers['transfer-encoding'] !== undefined;
+      return hasBody ? withCopies(request, later) : later(() => request);
+    }
     case 'status':
       return afterActing(verdict.acted, () => {
         const body = Buffer.from(http.STATUS_CODES[verdict.status] ?? '');
