@@ -141,8 +141,9 @@ export async function runProgram(program: Program, running: RunningProcess): Pro
     stderr: logOf(running),
     files,
   });
-  const loader = await run(program, own, { main: { path }, preloads: [] }, () => ({}));
-  for (const name of loader.unknownReplacements()) {
+  // A process can end while its top-level code still waits.
+  const loader = await Promise.race([run(program, own, { main: { path }, preloads: [] }, () => ({})), own.finished]);
+  for (const name of typeof loader === 'number' ? [] : loader.unknownReplacements()) {
     running.caveat({
       id: `modules/${name}`,
       text: `The option 'modules' replaces '${name}', which is not installed and which the program did not import at its start. Check the spelling.`,

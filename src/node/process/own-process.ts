@@ -135,7 +135,8 @@ export class OwnProcess {
 
   /** Whether an error that nothing caught is dealt with. Throws what a handler of the main process throws, which is fatal, as in Node. */
   takes(error: unknown, origin: 'uncaughtException' | 'unhandledRejection'): boolean {
-    if (error instanceof ProcessExited) return true;
+    // After `process.exit`, a `finally` of the program may throw another error, since its files are gone.
+    if (error instanceof ProcessExited || this.ending !== undefined) return true;
     if (this.#hasFailed) return false;
     const events: EventEmitter = this.object;
     const isRejection = origin === 'unhandledRejection' && events.listenerCount(origin) > 0;
