@@ -142,7 +142,9 @@ async function failureOf(
   if (passed) return undefined;
   if (!shrinks) return { ...(await explained(second, scenario)), shrunk: undefined };
   const shrunk = await smaller(first.case, verdictOf(first), scenario, allFaults);
-  return { ...(await explained(await runHere(shrunk.case, { scenario, faults: allFaults, record: true }), scenario)), shrunk };
+  const smallest = await runHere(shrunk.case, { scenario, faults: allFaults, record: true });
+  if (smallest.run.verdict === 'pass') return { run: nondeterministic(first, smallest.run), trace: second.trace, shrunk: undefined };
+  return { ...(await explained(smallest, scenario)), shrunk };
 }
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {

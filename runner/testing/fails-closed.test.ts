@@ -9,6 +9,7 @@ import { actingAs, callersOf, isSimulating, loading, unguarded } from '../../src
 import { simulate } from '../../src/sim/simulate.js';
 import type { SimulationProgram } from '../../src/simulation/sim.js';
 import { draw } from '../cases/draw.js';
+import { checkSeeds } from './check-seeds.js';
 import { HangWatch } from './hang-watch.js';
 
 const [realListen, realRandom, realNow] = [net.Server.prototype.listen, Math.random, Date.now];
@@ -116,4 +117,11 @@ test('loading is no hang, and a loop after it is one', async () => {
     });
   expect((await asHost(load)).verdict).toBe('pass');
   expect((await asHost(() => [load(), forever()])).verdict).toBe('hang');
+});
+
+test('a failure that stops repeating while it is shrunk is reported as nondeterminism', async () => {
+  let runs = 0;
+  // The first run learns the hosts.
+  const scenario = simulation('fades', async (sim) => sim.assert(![2, 3].includes(++runs), 'an early run'));
+  expect((await checkSeeds(scenario, { seeds: 1 }))?.run.verdict).toBe('nondeterminism');
 });

@@ -14,7 +14,8 @@ export const statedChecks: Invariant<CheckEvent> = {
   id: 'stated-checks',
   statement: 'Everything that the simulation asserts holds.',
   kind: 'always',
-  whenUnknown: 'a history could not be judged, because the search reached its bound; record fewer concurrent operations for each key',
+  whenUnknown:
+    'a history could not be judged, because the search reached its bound; record fewer concurrent operations for each key, and read each key at the end',
   eventTypes: ['check.failed', 'history.undecided'],
   start() {
     let isUndecided = false;
