@@ -24,7 +24,7 @@ import { jsonDocument } from '../../reports/json-document.js';
 import { printJson, printText } from '../output/print.js';
 import type { Model } from '../../src/core/tla.js';
 import { DEFAULT_SCENARIO, loadBuiltIn } from '../cases/built-in.js';
-import { onlyScenario, openProject } from '../cases/project.js';
+import { onlyScenario, openProject, type Project } from '../cases/project.js';
 import { mappingsOf, projectWithSpecs, specsOfMappings } from './spec-names.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Invariant } from '../../src/core/invariant.js';
@@ -127,11 +127,21 @@ interface Source {
   read(take: TraceListener): Promise<Rerun | undefined>;
 }
 
+/** A trace of Kelpie needs no project, so one that does not load is only reported. Other traces then have nothing to check. */
+async function loadedProject(module: string | undefined): Promise<Project | undefined> {
+  try {
+    return await projectWithSpecs(module === undefined ? [] : [module]);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    process.stderr.write(`Only the specs of Kelpie are checked, because the project does not load: ${printable(error.message)}\n`);
+    return undefined;
+  }
+}
+
 /** A case file names its scenario, and a trace does not. Throws UsageError if several simulations may have made a trace. */
 async function sourceOf(file: string, { scenario: named, module }: Arguments, signal: AbortSignal): Promise<Source> {
   const saved = await savedCaseIn(file, named);
-  const own =
-    saved?.project ?? (await (named === undefined ? projectWithSpecs(module === undefined ? [] : [module]) : openProject([named])));
+  const own = saved?.project ?? (await (named === undefined ? loadedProject(module) : openProject([named])));
   const project = own ?? (await openProject([DEFAULT_SCENARIO]));
   const { catalogue } = project;
   const scenario = saved?.file.case.scenario ?? onlyScenario(project).id;

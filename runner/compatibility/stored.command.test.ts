@@ -1,7 +1,7 @@
 /** What 0fd875a has stored is opened by the commands that opened it then. */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { copyOf, kelpie } from './fixtures/command.js';
 
 let folder: string;
@@ -66,4 +66,13 @@ test.each([
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   const { rows } = JSON.parse(stdout) as { readonly rows: readonly { readonly observations: number }[] };
   expect(rows.reduce((sum, { observations }) => sum + observations, 0)).toBe(count);
+});
+
+test('a trace is checked in a project whose simulations do not load', () => {
+  const project = copyOf('0fd875a');
+  onTestFinished(() => rmSync(project, { recursive: true }));
+  writeFileSync(join(project, 'package.json'), '{}');
+  writeFileSync(join(project, 'broken.sim.js'), "throw new Error('broken');");
+  const { code, stdout, stderr } = kelpie(project, ['spec', 'trace', 'events.jsonl']);
+  expect([code, stdout, stderr]).toEqual([0, expect.stringContaining('all allowed'), expect.stringMatching(/does not load: .*broken/)]);
 });
