@@ -35,7 +35,7 @@ function drawChain(random: Random): readonly string[] {
 
 export const agentCalls: Scenario<KelpieParts> = agentScenario({
   id: 'agent-calls',
-  summary: 'Agents ask each other in chains and cycles, while some are busy, deleted or on a dead node',
+  summary: 'Agents call each other in chains and cycles, while some are busy, missing or on a dead node',
   sometimes: {
     'agent asked another one': loopGoals['agent asked another one'],
     'step of a message handed out again': loopGoals['step of a message handed out again'],

@@ -8,7 +8,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const idempotencyGuarantee: Invariant<EventBody> = {
   id: 'idempotency-guarantee',
-  statement: 'A request to an agent takes effect at most once under its idempotency key, and each repetition gets the same response.',
+  statement: 'A request to an agent takes effect at most once under its idempotency key, and each repetition finds that key.',
   kind: 'always',
   spec: 'KelpieAgentService!IdempotencyGuarantee',
   eventTypes: [...AGENT_EFFECT_TYPES, 'activate.load'],

@@ -5,7 +5,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const checkpointAtomicity: Invariant<EventBody> = {
   id: 'checkpoint-atomicity',
-  statement: 'Checkpoints are atomic: after a crash a node restores the newest saved checkpoint, complete.',
+  statement: 'After a crash a node restores the newest saved checkpoint, complete, unless its disk lied.',
   kind: 'always',
   spec: 'KelpieCheckpoint!CheckpointAtomicity',
   eventTypes: ['checkpoint.save', 'checkpoint.restore', 'checkpoint.damaged', ...DISK_TYPES],

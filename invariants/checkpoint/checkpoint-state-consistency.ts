@@ -7,7 +7,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const checkpointStateConsistency: Invariant<EventBody> = {
   id: 'checkpoint-state-consistency',
-  statement: 'A node continues from what it has saved: it never saves a checkpoint of an older state, even after a crash.',
+  statement: 'A node never saves a checkpoint of an older state, even after a crash, unless its disk lied.',
   kind: 'always',
   spec: 'KelpieCheckpoint!StateConsistency',
   eventTypes: ['checkpoint.save', ...DISK_TYPES],

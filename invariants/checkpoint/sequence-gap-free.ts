@@ -8,7 +8,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const sequenceGapFree: Invariant<EventBody> = {
   id: 'sequence-gap-free',
-  statement: 'Checkpoints have no gaps: each one continues from the previous one, or from the restored one.',
+  statement: 'Checkpoints beside a log have consecutive numbers. A failed save uses up its number.',
   kind: 'always',
   spec: 'KelpieCheckpoint!SequenceGapFree',
   eventTypes: ['wal.recover', 'checkpoint.save', 'checkpoint.restore', 'journal.unusable'],

@@ -5,7 +5,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const gracePeriodRespected: Invariant<EventBody> = {
   id: 'grace-period-respected',
-  statement: 'A holder stops serving at least the grace period before another node judges its lease expired, whatever their clocks show.',
+  statement: 'A holder starts its last invocation at least the grace period before another node judges its lease expired.',
   kind: 'always',
   spec: 'KelpieLease!GracePeriodRespected',
   eventTypes: LEASE_TERM_TYPES,

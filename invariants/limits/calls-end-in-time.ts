@@ -14,7 +14,7 @@ const DURATION_MICROS_MAX: Micros = 150_000_000;
 
 export const callsEndInTime: Invariant<EventBody> = {
   id: 'calls-end-in-time',
-  statement: 'Every request to a node and every operation of a client ends within its deadline, unless its process dies.',
+  statement: 'No request or client operation is still open after 150 s without faults, unless its process dies.',
   kind: 'always',
   eventTypes: [
     'request.accept',

@@ -24,7 +24,7 @@ interface Claims {
 
 export const claimsShareTransactions: Invariant<EventBody> = {
   id: 'claims-share-transactions',
-  statement: 'A node claims all actors that wait for it in one transaction, so that many actors become active as fast as a few.',
+  statement: 'A node claims waiting actors in batches: a claim waits for at most two transactions with other claims.',
   kind: 'always',
   eventTypes: ['boot', 'activate.start', 'claim.read'],
   start() {

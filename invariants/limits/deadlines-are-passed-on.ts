@@ -82,7 +82,8 @@ function withinMeasuredTravel(): Checker {
 
 export const deadlinesArePassedOn: Invariant<EventBody> = {
   id: 'deadlines-are-passed-on',
-  statement: 'No node starts a call whose client has given up at its deadline. Before the first fault, none commits such a call either.',
+  statement:
+    'No node starts a call after its deadline plus the travel time of its messages. Before the first fault, none commits it either.',
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,

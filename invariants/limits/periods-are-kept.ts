@@ -73,7 +73,7 @@ class PeriodsAreKeptChecker implements Checker {
 
 export const periodsAreKept: Invariant<EventBody> = {
   id: 'periods-are-kept',
-  statement: 'Before the first fault, a node renews leases, reads the list of nodes and looks for reminders as often as its settings say.',
+  statement: 'Before the first fault, a node does not renew leases too often, use an outdated list of nodes, or find reminders late.',
   kind: 'always',
   eventTypes: [
     ...SETTINGS_TYPES,

@@ -22,7 +22,7 @@ const hasPlanned = ({ dueMicros, everyMicros }: Setting, due: Micros): boolean =
 
 export const remindersAreNotEarly: Invariant<EventBody> = {
   id: 'reminders-are-not-early',
-  statement: 'A reminder does not fire before its time, whatever the wall clocks of the nodes say.',
+  statement: 'A reminder fires no earlier than clock skew allows, unless the whole cluster was down.',
   kind: 'always',
   eventTypes: ['reminder.set', 'reminder.fire', 'reminder.clock'],
   start(knobs = {}) {

@@ -104,7 +104,7 @@ class LeasesAreRenewedChecker implements Checker {
 
 export const leasesAreRenewed: Invariant<EventBody> = {
   id: 'leases-are-renewed',
-  statement: 'A node renews the leases of the actors that it serves: in a healthy cluster no lease expires.',
+  statement: 'After healing, a node does not let two leases in a row expire without renewing any.',
   kind: 'eventually',
   eventTypes: ['phase', 'boot', 'activate.start', 'lease.renew', 'claim.commit', 'lease.expire-local'],
   start: (knobs = {}, messageMicros = SLOW_MESSAGE_MICROS) => new LeasesAreRenewedChecker(knobs, messageMicros),

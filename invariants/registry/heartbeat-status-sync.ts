@@ -21,7 +21,7 @@ interface Registration {
 export const heartbeatStatusSync: Invariant<EventBody> = {
   id: 'heartbeat-status-sync',
   statement:
-    'A node that was marked failed stays failed until it registers again: late heartbeats do not revive it, and it neither claims actors nor renews leases.',
+    'A node that was marked failed stays failed until it registers again: late heartbeats do not revive it, it claims no actors, and it renews at most once.',
   kind: 'always',
   spec: 'KelpieRegistry!HeartbeatStatusSync',
   eventTypes: ['node.register', 'member.state', 'claim.commit', 'lease.renew'],

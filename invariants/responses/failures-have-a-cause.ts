@@ -88,7 +88,7 @@ function unknownCommits(): Checker {
 export const failuresHaveACause: Invariant<EventBody> = {
   id: 'failures-have-a-cause',
   statement:
-    'A commit has an unknown result only if the database says so. Before the first fault, refusals are certain, and migrations fail only for a cause in the cluster.',
+    'Only the database, a timeout or buggify makes a commit indeterminate. Before the first fault, rejections are certain, and migrations fail only for a cause.',
   kind: 'always',
   eventTypes: [
     ...DISTURBANCES,

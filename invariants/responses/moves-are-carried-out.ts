@@ -13,7 +13,7 @@ const placeOf = (actor: string, node: string): string => `${actor.slice(actor.in
 
 export const movesAreCarriedOut: Invariant<EventBody> = {
   id: 'moves-are-carried-out',
-  statement: 'An order of migration succeeds only if the actor has gone to its target.',
+  statement: 'A migration request succeeds only if a move to its target, or a claim there, has begun.',
   kind: 'always',
   eventTypes: ['op.invoke', 'op.ok', 'migrate.prepare', 'claim.read'],
   start() {

@@ -66,7 +66,7 @@ class ServedCallsDoNotRunAgainChecker implements Checker {
 
 export const servedCallsDoNotRunAgain: Invariant<EventBody> = {
   id: 'served-calls-do-not-run-again',
-  statement: 'The code of an actor does not run again for a request of a client that has committed.',
+  statement: 'A committed request does not run again while its outcome is kept, unless its first copy was late.',
   kind: 'always',
   eventTypes: ['node.settings', 'client.invoke', 'client.attempt', 'forward.fail', 'invoke.start', 'invoke.end'],
   start: () => new ServedCallsDoNotRunAgainChecker(),

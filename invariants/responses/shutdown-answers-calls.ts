@@ -52,7 +52,7 @@ class ShutdownAnswersCallsChecker implements Checker {
 
 export const shutdownAnswersCalls: Invariant<EventBody> = {
   id: 'shutdown-answers-calls',
-  statement: 'A node answers each accepted call exactly once. When it stops in order, no accepted call is left without a response.',
+  statement: 'A node responds to each accepted call at most once, and to all of them before a graceful shutdown ends.',
   kind: 'always',
   eventTypes: ['kill', 'exit', 'request.accept', 'request.answer'],
   start: () => new ShutdownAnswersCallsChecker(),

@@ -7,7 +7,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const leavingIsRecorded: Invariant<EventBody> = {
   id: 'leaving-is-recorded',
-  statement: 'A node that stops in order is no longer listed as active, unless it could not reach the registry.',
+  statement: 'After a graceful shutdown a node is not listed as active, unless it could not reach the registry.',
   kind: 'always',
   eventTypes: ['node.leave', 'node.register'],
   start() {

@@ -104,7 +104,7 @@ class ReadsSeeOneVersionChecker implements Checker {
 
 export const readsSeeOneVersion: Invariant<EventBody> = {
   id: 'reads-see-one-version',
-  statement: 'The keys that an invocation reads and lists all come from one version of its actor, even while a new owner commits.',
+  statement: 'Until its transaction is replaced, an invocation reads and lists one version of its actor, even while a new owner commits.',
   kind: 'always',
   eventTypes: [...new Set([...SETTINGS_TYPES, ...COMMIT_TYPES, ...TRANSACTION_TYPES])],
   start: () => new ReadsSeeOneVersionChecker(),

@@ -14,7 +14,7 @@ interface Held {
 
 export const sandboxesEndWithTheirActor: Invariant<EventBody> = {
   id: 'sandboxes-end-with-their-actor',
-  statement: 'When a node has stopped an actor, also to teleport it, the sandbox of the actor there has ended before.',
+  statement: 'A sandbox ends before its actor is deactivated, even for a teleport, unless the deactivation hook fails.',
   kind: 'always',
   eventTypes: ['sandbox.change', 'deactivate.done'],
   start() {

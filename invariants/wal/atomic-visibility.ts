@@ -9,7 +9,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const atomicVisibility: Invariant<EventBody> = {
   id: 'atomic-visibility',
-  statement: 'A step of an agent is durable in the log before its node calls a peer for it, so that no crash can undo a visible effect.',
+  statement: 'While its log is usable, a node makes a step of an agent durable there before it calls a peer for it.',
   kind: 'always',
   spec: 'KelpieWAL!AtomicVisibility',
   eventTypes: [...WAL_TYPES, 'journal.unusable', 'peer.call'],

@@ -6,7 +6,7 @@ import { type ViolationDetails, violationAt, type Invariant } from '../../src/co
 
 export const idempotency: Invariant<EventBody> = {
   id: 'idempotency',
-  statement: 'An operation that is sent again under its idempotency key is not logged again.',
+  statement: 'The log has at most one entry for each idempotency key at a time.',
   kind: 'always',
   spec: 'KelpieWAL!Idempotency',
   eventTypes: WAL_TYPES,
