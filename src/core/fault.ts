@@ -60,7 +60,7 @@ export interface Fault<Params extends FaultParams = FaultParams> {
   check(params: FaultParams): string | undefined;
   /** Replaces a role by its holder when the episode begins. `judge` and `strike` get the parameters that it returns. */
   target?(params: Params, roleOf: RoleOf): Params;
-  /** Faults that give this one something to affect. They are added to the case unless the scenario or its budget rules them out. */
+  /** Faults that give this one something to affect. They are added unless the scenario, its budget or a list of ids excludes them. */
   companions?(params: NoInfer<Params>, random: Random, budget: Budget): readonly CompanionFault[];
   /** The injection point of `judge`. */
   readonly seam?: Seam;

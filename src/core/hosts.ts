@@ -67,7 +67,7 @@ export interface LinkChange {
 
 /** Every program of a scenario gets this as `stage.hosts`. */
 export interface Hosts {
-  /** A message finds the programs that were started before its sender, if they listen at once. */
+  /** Programs begin in the order of these calls, so a client finds earlier servers that listen at once. */
   start<T>(name: NodeId, program: HostStart<T>, options?: HostOptions): HostHandle<T>;
   /** Cuts the connection between two hosts, or two groups, in both directions. */
   partition(a: NodeId | readonly NodeId[], b: NodeId | readonly NodeId[]): void;

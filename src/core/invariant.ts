@@ -14,9 +14,9 @@ export interface ViolationDetails extends Pick<Violation, 'expected' | 'seen' | 
 
 /** Judges one run. `Body` is the union of the events that it reads. */
 export interface Checker<Body extends ProgramEvent = ProgramEvent | WorldEvent> {
-  /** Reads every event of the invariant's `eventTypes`, in order. Returns the violation that an event shows. */
+  /** Reads the events of `eventTypes` in order, except packets. Returns the violation that an event shows. */
   observe(event: TraceEvent<Body>): ViolationDetails | undefined;
-  /** Called once at the end of the run. May report a late violation, or that the run is too short to judge. */
+  /** Called at the end, unless an invariant was violated before. May report a late violation, or `unknown`. */
   finish?(): ViolationDetails | 'unknown' | undefined;
 }
 
@@ -27,13 +27,13 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
   readonly id: string;
   /** What must hold, in words that a user of the system understands. */
   readonly statement: string;
-  /** `always`: judged on every event. `eventually`: judged at the end, and demanded only within the fault budget. */
+  /** `always`: judged on every event. `eventually`: judged at the end, only of a complete run within the fault budget. */
   readonly kind: 'always' | 'eventually';
   /** `Module!Operator` of the spec that states the same. */
   readonly spec?: string;
   /** A run that this invariant cannot judge gets the verdict `unknown` with this reason. Without it, such a run passes. */
   readonly whenUnknown?: string;
-  /** The types of events that the checker reads. All when left out. */
+  /** The event types that the checker reads. By default all except packets. */
   readonly eventTypes?: readonly Body['type'][];
   /**
    * The arguments are for invariants that bound how long something may take.

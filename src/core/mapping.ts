@@ -58,7 +58,7 @@ export interface Mapping<Type extends string = string> {
 export interface SpecMapping<Body extends ProgramEvent = ProgramEvent> {
   /** Actions without an event. They may happen between two events. All other actions must be observed whenever they happen. */
   readonly hidden?: readonly string[];
-  /** The types of events that the mapping receives. All if absent. */
+  /** The event types that the mapping receives. By default all except packets. */
   readonly eventTypes?: readonly Body['type'][];
   /** Starts the mapping of one run. */
   start(instances: Instances): { observe(event: TraceEvent<Body>): void };

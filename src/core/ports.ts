@@ -278,7 +278,7 @@ const TRANSACTION_OPTIONS: OptionNames<TransactionOptions> = {
  * - An invalid write returns. The next read or the commit fails with its error, and later writes have no effect.
  * - After a failed read the commit fails too, even if the program caught the error.
  * - Any use after `commit` has begun fails with 2017. It fails that commit as well, which may have been applied all the same.
- * - A second read of a key or range does not ask the database again.
+ * - A second read of a key or range sends no request to the database.
  */
 export interface Transaction extends ReadTransaction {
   /** The same reads without read conflicts. */

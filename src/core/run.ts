@@ -81,7 +81,7 @@ export interface Dormancy {
   };
 }
 
-/** The limits of a run. A run that reaches one ends with a verdict that names it. */
+/** The limits of a run. A run that reaches one ends as `hang`, or `unknown` for `simMicros`. */
 export interface Limits {
   readonly events: number;
   readonly simMicros: Micros;
@@ -97,7 +97,7 @@ export interface Case {
   /** Id of a known bug that is built into the program under test. */
   readonly bug?: string;
   readonly strategy: Strategy;
-  /** Times are rounded up to this grid. So more events are ready at the same time, and the strategy has more to decide. */
+  /** Times are rounded up to multiples of this, so that the strategy has more simultaneous events to order. */
   readonly quantumMicros: Micros;
   readonly faults: readonly FaultDraw[];
   readonly network: NetworkShape;
@@ -216,7 +216,7 @@ export interface SpecReport extends FormerSpecReportFields {
   readonly left: Readonly<Record<string, number>>;
 }
 
-/** A way in which a run differed from the real system, so that its pass says less than it seems to. */
+/** A way in which a run differed from the real system, so a pass may miss bugs. */
 export interface Caveat {
   /** Stable, as `postgres/serialized-transactions`. */
   readonly id: string;
@@ -234,7 +234,7 @@ export interface Run {
   /** Without dormant faults that never woke. A fault that chose steps is replaced by the faults that it placed. */
   readonly case: Case;
   readonly verdict: Verdict;
-  /** True when the drawn faults are within the scenario's budget. Liveness was then checked too. */
+  /** False for the profile `beyond-budget`, which does not check liveness. */
   readonly withinBudget: boolean;
   /** One sentence that explains a verdict without a violation (crash, hang, limits). */
   readonly reason?: string;

@@ -34,7 +34,7 @@ export interface SandboxCommand {
 export interface SandboxResult {
   /** The sandbox that has run the command. */
   readonly sandbox: string;
-  /** How many commands it has begun, this one included. A user that has counted otherwise was not its only one. */
+  /** How many commands it has begun, this one included. A higher count than expected reveals another caller. */
   readonly commands: number;
   /** 0 for a success. A program that was killed by signal N has 128 + N, as shells report it. */
   readonly exitCode: number;

@@ -30,7 +30,7 @@ export interface Stage<Parts> {
   readonly parts: Parts;
   /** Starts, stops, crashes and cuts off machines by hand. */
   readonly hosts: Hosts;
-  /** Since when no fault has been active, in simulated time. Undefined while one is, or may still begin. */
+  /** When the faults healed, in simulated time; undefined before. 0 if there are none, or only dormant ones. */
   quietSinceMicros(): Micros | undefined;
   /** Adds a caveat to the result of the run, once for each id. */
   caveat(caveat: Caveat): void;
@@ -42,7 +42,7 @@ export interface KnobRange {
   readonly normal: number;
 }
 
-/** Whether an event reaches the goal. Called for events of `eventTypes` only; for all when left out. */
+/** Whether an event reaches the goal. Called for events of `eventTypes` (all by default), except packets. */
 export type GoalPredicate<Body extends ProgramEvent = ProgramEvent | WorldEvent> = ((event: TraceEvent<Body>) => boolean) & {
   readonly eventTypes?: readonly Body['type'][];
 };

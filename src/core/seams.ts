@@ -325,7 +325,7 @@ export interface Budget {
   readonly nodes: readonly NodeId[];
   /** Clients. Faults may partition them but never kill them. */
   readonly clients?: readonly NodeId[];
-  /** Most servers that may be down at once (killed, paused, or isolated by a strike). */
+  /** Most servers that may be killed, stopped or paused at once. Isolated ones do not count. */
   readonly downMax: number;
   /** Most servers whose disk may lie or lose data that it reported as durable. 0 where a disk has the only copy. */
   readonly lyingDisksMax: number;
@@ -335,15 +335,15 @@ export interface Budget {
   readonly clockSkewMicrosMax: Micros;
   /** Largest drift of a monotonic clock, in parts per million. */
   readonly clockDriftPpmMax: number;
-  /** Absent if unknown. */
+  /** Step counts of a run without faults, if known. */
   readonly steps?: StepCounts;
   /** Length of the chaos phase. Episodes start and end within it. */
   readonly chaosMicros: Micros;
 }
 
 /**
- * What a strike can do. A call returns true if it changed the world, which counts as fired. It returns false if there was nothing to do or
- * the budget forbids it.
+ * What a strike can do. An action returns false if there was nothing to do or the budget forbids it. Otherwise it counts as fired,
+ * except `restart`, `resume`, `reconfigure` and `disk.crashBehaviour`.
  */
 export interface World {
   now(): Micros;
@@ -353,8 +353,8 @@ export interface World {
   role(name: string): NodeId | undefined;
   isUp(node: NodeId): boolean;
   /**
-   * With `power`, the machine dies too: peers learn nothing, while that of a dead process closes its connections. Unsynced data may be
-   * lost in both cases. With `memory` it is kept, as when the process alone is killed.
+   * `process` (the default) closes the node's connections. With `power`, peers learn nothing. Both may lose unsynced data; `memory` is
+   * like `process`, but keeps it.
    */
   kill(node: NodeId, reason: string, lost?: 'process' | 'power' | 'memory'): boolean;
   /** Asks the program to stop (SIGTERM). It is killed if it does not stop in time. */

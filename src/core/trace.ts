@@ -8,7 +8,7 @@ import type { Observed } from './observed.js';
 import { hex } from './values.js';
 import { type EventDescriptions, type EventMeaning, meaningOf } from './event-descriptions.js';
 
-/** Emitted by the simulated world, not by the program. */
+/** Emitted by the simulated world. Invariants, goals and specs never get packets: `deliver`, `lose`, and `send` without a `port`. */
 export type WorldEvent =
   | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end' }
   | { readonly type: 'boot'; readonly reason: 'start' | 'restart'; readonly outside?: true }

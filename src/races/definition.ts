@@ -16,7 +16,7 @@ export type RaceRequest = readonly [method: string, path: string, body?: unknown
 export interface RaceResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** Parsed if it is JSON, and otherwise a string. */
+  /** Parsed if it is JSON or URL-encoded, else a string. */
   // oxlint-disable-next-line typescript/no-explicit-any -- as `Response.json()`, so that a setup can read it without casts
   readonly body: any;
 }

@@ -46,8 +46,7 @@ export interface SimulateOptions<Parts = unknown> extends Omit<Watching, 'wasTer
   readonly redraw?: Redraw;
   readonly conformance?: RunConformance;
   /**
-   * Checks invariants whenever so many events have happened, instead of at each. This takes less time, but a run that violates one ends late,
-   * so only a run without a violation is the same.
+   * Checks invariants in batches of this many events. This is faster, but a run that violates one ends later.
    */
   readonly invariantBatch?: number;
   /** Replaces the strategy of the case while `explore` tries every schedule. */

@@ -36,7 +36,7 @@ export interface RedisOptions {
   /** Settings as in redis.conf: `{ requirepass: 'secret', maxmemory: '10mb', 'notify-keyspace-events': 'Ex' }`. */
   readonly config?: Readonly<Record<string, string | number>>;
   /**
-   * Gives the server a replica that gets each write up to this long after its reply. When the server is killed or restarted, the replica takes
+   * Gives the server a replica that gets each write up to this long after its reply. When the host starts again, the replica takes
    * over at the same address, as in a managed Redis.
    */
   readonly replicaLagMs?: number;
