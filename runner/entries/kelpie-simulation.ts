@@ -11,8 +11,8 @@ export type { ActorSimulation, ActorSimulationOptions };
 export type { ClientOperation, SimulatedClient } from '../../scenarios/user-actors/options.js';
 
 /**
- * A simulation that every command takes, and `simTest`: a cluster runs the actors, clients call them, and all of Kelpie's invariants are
- * checked. Throws UsageError for options that would make a run pass without doing anything.
+ * A simulation for the command line and `simTest`: a cluster runs the actors, clients call them, and Kelpie's invariants are checked.
+ * Throws UsageError for invalid options, such as no actors or no operations.
  * @example
  * export default kelpieSimulation('counts', { actors: [Counter], operations: { add: ({ actor }) => actor(Counter, 'c1').add() } });
  */

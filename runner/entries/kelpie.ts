@@ -59,8 +59,8 @@ export async function connect(options: ConnectOptions): Promise<Client> {
 }
 
 /**
- * Runs a node in this process, with the settings of `kelpie-node`. Resolves when it serves. Errors: ConfigError, which names every wrong
- * setting; PortError and DatabaseError for what cannot be opened.
+ * Runs a node in this process, with the settings of `kelpie-node`. Resolves when it serves. Errors: ConfigError for wrong settings;
+ * PortError and DatabaseError for what cannot be opened.
  * @example
  * const settings = {
  *   node: 'n1',

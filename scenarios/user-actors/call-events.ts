@@ -16,8 +16,8 @@ export type CodeEvent =
   /** Code of an actor uses the state for the first time in this run of it. */
   | { readonly type: 'code.state'; readonly actor: string; readonly request: string | null }
   /**
-   * Code of an actor calls another one. `call` is the same when the code runs again, and then the call takes no second effect. Null in a hook,
-   * whose runs nobody can tell apart.
+   * Code of an actor calls another one. `call` is the same when the code runs again, and then the call takes no second effect. Null in
+   * `onActivate` and `onDeactivate`, whose runs have no id.
    */
   | ({ readonly type: 'code.call'; readonly by: string; readonly call: string | null } & CallArguments)
   | { readonly type: 'code.result'; readonly by: string; readonly call: string; readonly actor: string; readonly result: TraceValue }

@@ -14,7 +14,7 @@ import { canonical, type TraceEvent, type WorldEvent } from '../../src/core/trac
 import { answerText, asJson, type CallArguments, callText, type CodeEvent, shortJson } from './call-events.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
 
-/** The state after an operation, and its answer. Without `answer` every answer is right. */
+/** The state after an operation, and its result. Without `answer`, any result passes. */
 export interface ModelStep<State> {
   readonly state: State;
   readonly answer?: unknown;
@@ -47,8 +47,8 @@ const STEPS_MAX = 200_000;
 const SHOWN_MAX = 3;
 
 /**
- * A model of what clients see of an actor. It knows calls only: state that an actor changes in hooks such as `onActivate` must not show in the
- * answers that it describes.
+ * A model of what clients see of an actor. It knows calls only: state that an actor changes in hooks such as `onActivate` must not show in
+ * the results that it describes.
  * @example
  * const model = actorModel(Counter, { initial: () => 0, operations: { add: (count) => ({ state: count + 1, answer: count + 1 }) } });
  */

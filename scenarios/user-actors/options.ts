@@ -22,8 +22,8 @@ export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
 }
 
 /**
- * One thing that a client does, with as many calls as it takes. A call that fails because of faults ends it without failing the run: these errors
- * are `retriable` or `unsure`. Any other error fails the run unless it is caught, even when an actor refuses a call.
+ * One thing that a client does, with as many calls as it takes. In `operations`, a `retriable` or `unsure` error, as faults cause, ends it
+ * without failing the run. Any other uncaught error fails the run, even an actor's rejection.
  */
 export type ClientOperation<Notes> = (client: SimulatedClient<Notes>) => Promise<unknown>;
 
@@ -37,22 +37,22 @@ export interface ActorSimulationOptions<Notes = undefined> {
   /** Clients; 2 to 4 when left out. */
   readonly clients?: number;
   /**
-   * Other machines by their names, such as an HTTP server that actors call. Faults cut them off from nodes, but never kill them. Each function gets
-   * what `notes` returned.
+   * Other machines by name, such as an HTTP server that actors call. Faults can isolate a node from them, but `network/partition` leaves
+   * them reachable and no fault kills them. Each function gets what `notes` returned.
    */
   readonly hosts?: Readonly<Record<string, (host: HostContext, notes: Notes) => unknown>>;
-  /** What clients note down during a run, recreated for each: they cannot keep it in variables, which several runs would share. */
+  /** Creates the data that clients share during one run. Outer variables would be shared between runs. */
   readonly notes?: () => Notes;
   /** Runs before the operations, without faults. */
   readonly setUp?: ClientOperation<Notes>;
-  /** Runs at the end, when all faults are over. Its calls are repeated until they are answered. */
+  /** Runs at the end, when all faults are over. Its calls are retried for up to a simulated hour. */
   readonly check?: ClientOperation<Notes>;
-  /** What answers the calls of an actor must get, as if they were made one after the other. */
+  /** The results that an actor's calls must return, as if made one after the other. */
   readonly models?: readonly ActorModel[];
   /** Invariants over the events of a run, beside those of Kelpie. */
   readonly invariants?: readonly Invariant[];
   /** Coverage goals by name. A storm lists those that no run reached. */
   readonly sometimes?: Readonly<Record<string, CoverageGoal>>;
-  /** Which faults a seed draws: `swarm` (default), `calm`, `none`, or ids of faults ('kelpie-dst list faults'). */
+  /** Which faults to inject: `swarm` (default), `calm`, `none`, or ids of faults ('kelpie-dst list faults'). */
   readonly faults?: Profile | readonly string[];
 }

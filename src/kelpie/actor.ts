@@ -14,16 +14,16 @@ export interface Actor<State> {
   invoke(ctx: ActorContext<State>, operation: string, payload: Json): Promise<Json | undefined> | Json | undefined;
   /** Runs before the first invocation. Its changes commit before the actor is active. If it throws, the activation fails. */
   onActivate?(ctx: ActorContext<State>): Promise<void> | void;
-  /** Runs after the last invocation. Its changes commit, unless it throws. */
+  /** Runs after the last invocation, unless the node has lost the actor. Its changes commit, unless it throws. */
   onDeactivate?(ctx: ActorContext<State>): Promise<void> | void;
   /**
-   * Called once when the activation is over in whatever way, even when the node has lost the actor: frees what the actor holds outside of its
-   * state, such as connections. Its stopped code may still run.
+   * Called once when the activation ends, even if the node has lost the actor. Use it to free resources such as connections. Its stopped
+   * code may still run.
    */
   onEnd?(): void;
   /**
    * Serves a reminder that is due, one at a time with calls. What it changes commits together with the end of the reminder or its next due
-   * time, so each due time takes effect once. If it throws, nothing has changed, and it runs again after a pause.
+   * time, so each due time takes effect at most once. If it throws, its writes are undone and it is retried after a pause.
    */
   onReminder?(ctx: ActorContext<State>, reminder: Reminder): Promise<void> | void;
 }
@@ -41,11 +41,11 @@ export interface ActorType<State = unknown> {
   /** Converts a stored state of an earlier version. It is called at each activation until a call changes the state. */
   migrate?(state: unknown, from: number): State;
   create(actor: ActorRef): Actor<State>;
-  /** Throws if this node cannot take over the actor. Its migration is refused then, and it stays where it is. */
+  /** Throws if this node cannot take over the actor. The migration is then rejected, and the actor stays. */
   accept?(actor: ActorRef): Promise<void>;
 }
 
-/** What an actor may use during one invocation. After the invocation has ended or timed out, every use throws `actor-deactivated`. */
+/** What an actor may use during one invocation. Afterwards `state`, `kv`, `reminders` and `call` throw `actor-deactivated`. */
 export interface ActorContext<State> {
   readonly actor: ActorRef;
   /**
@@ -59,15 +59,15 @@ export interface ActorContext<State> {
   readonly reminders: ActorReminders;
   readonly random: Random;
   /**
-   * Aborted when this invocation is over before its code has ended: its deadline has passed, or the node has lost the actor. Hand it to
-   * whatever takes long, because the next call of the actor waits until the code has ended.
+   * Aborted when the invocation is stopped, as at its deadline or when the node loses the actor. Pass it to slow work: the actor's next
+   * call waits up to `drainMicros` for the code to end.
    */
   readonly signal: AbortSignal;
   /** The node's wall clock, which may jump. */
   wallMicros(): Micros;
   /**
-   * Calls another actor and returns its answer. The call takes effect at most once, even if this invocation runs again after a conflict.
-   * Retriable failures are tried again until the deadline of this invocation. Errors: `reentrant` for an actor that waits in this chain of
+   * Calls another actor and returns its result. The call takes effect at most once, even if this invocation runs again after a conflict.
+   * Transient failures are retried until the deadline of this invocation. Errors: `reentrant` for an actor that waits in this chain of
    * calls, `overloaded` for too many open calls, `too-large` for too deep a chain, and those of the called actor.
    */
   call(target: ActorRef, operation: string, payload: Json, options?: CallOptions): Promise<Json>;
@@ -99,9 +99,9 @@ export interface ActorKv {
   delete(key: string): Promise<void>;
   /** Deletes every key. */
   clear(): Promise<void>;
-  /** The keys that start with `prefix`, in order. */
+  /** The keys that start with `prefix`, sorted. */
   list(prefix: string, options?: ListOptions): Promise<readonly string[]>;
-  /** The entries with `begin <= key < end`, in order. */
+  /** The entries with `begin <= key < end`, sorted by key. */
   range(begin: string, end: string, options?: ListOptions): Promise<readonly KvEntry[]>;
 }
 
@@ -136,6 +136,6 @@ export interface ActorReminders {
   set(name: string, reminder: ReminderOptions): Promise<void>;
   /** Returns whether there was a reminder of this name. */
   cancel(name: string): Promise<boolean>;
-  /** All reminders, in the order of their names. */
+  /** All reminders, sorted by name. */
   list(): Promise<readonly Reminder[]>;
 }

@@ -8,7 +8,7 @@ import type { Json } from './json.js';
 import { type OptionNames, wrongOption } from '../core/options.js';
 import { KelpieError } from './errors.js';
 
-/** Calls that fail reject with a `KelpieError`. Its field `unsure` tells whether the call may have taken effect. */
+/** Failed actor calls reject with a `KelpieError`, whose `unsure` tells whether the call may have taken effect. */
 export interface Calls {
   /** Calls an actor: `await client.actor(Cart, 'c1').add(item)`. */
   readonly actor: ActorCalls<ClientCallOptions>;

@@ -31,7 +31,7 @@ export interface ClientOptions {
 }
 
 export interface ClientCallOptions {
-  /** Id of the request: calls with the same id take effect at most once. Generated when absent. */
+  /** Calls with the same id take effect at most once per actor, within `outcomeKeptMicros`. Generated when absent. */
   readonly requestId?: string;
   /** Limit for this call over all attempts. */
   readonly deadlineMicros?: Micros;

@@ -29,9 +29,9 @@ export interface KelpieConfig {
   readonly pendingPerActor: number;
   /** Open calls of this node: from outside, and as many again for each depth of calls between actors. */
   readonly mailbox: number;
-  /** How long a node may be silent about a call that was forwarded to it, before the registry is asked again. A node that works on it says so. */
+  /** How long a forwarded call may go without a response or progress notice before its owner is looked up again. */
   readonly forwardMicros: Micros;
-  /** How often nodes may forward a call. */
+  /** How many times a call may be forwarded. */
   readonly hops: number;
   /** How deep calls between actors may be nested. */
   readonly callDepth: number;
@@ -43,25 +43,25 @@ export interface KelpieConfig {
   readonly storeMicros: Micros;
   /** Shortest time for which the outcome of a request is kept. */
   readonly outcomeKeptMicros: Micros;
-  /** Largest age of the list of nodes that placement chooses from. */
+  /** Age at which placement reloads its list of nodes. */
   readonly nodeListMicros: Micros;
-  /** A node that did not answer is not chosen for this long. */
+  /** A node that did not respond is not chosen for this long. */
   readonly suspectMicros: Micros;
   /** Interval between heartbeats. */
   readonly heartbeatMicros: Micros;
   /** Heartbeats in a row that a member must miss to be suspected. */
   readonly heartbeatsMissedSuspect: number;
-  /** Heartbeats in a row that a member must miss to be failed. */
+  /** Missed heartbeats in a row after which a member counts as failed. */
   readonly heartbeatsMissedFailed: number;
   /** Rounds through the seed nodes after which a node that no member admits stops. */
   readonly joinTries: number;
-  /** Records of nodes that have left or failed which are kept. Beyond that, the next node with a new name removes all of them. */
+  /** Records kept of nodes that left or failed. Beyond that, the next node with a new name removes those without actors. */
   readonly goneNodesKept: number;
   /** How often the cluster looks for due reminders. */
   readonly reminderPollMicros: Micros;
   /** Shortest time between two migrations of an actor. */
   readonly migrationCooldownMicros: Micros;
-  /** How long one step of a migration waits for the answer of the other node. */
+  /** How long one step of a migration waits for the other node's response. */
   readonly migrationStepMicros: Micros;
 }
 

@@ -86,8 +86,7 @@ export function operation<State, Input, Output, Answer>(
 type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]?: Schema };
 
 /**
- * Defines a type of actor: its state and its operations.
- * Errors: `invalid-argument` for a definition that no node could serve.
+ * Defines a type of actor: its state and its operations. Errors: `invalid-argument`, or `too-large` for a long name.
  * @example
  * const Counter = defineActor({ name: 'counter', state: () => ({ count: 0 }), operations: { add: (ctx) => ++ctx.state.count } });
  */

@@ -36,7 +36,7 @@ export interface RealPlatform extends Platform {
   readonly transport: TcpTransport;
   readonly tracer: LogTracer;
   readonly lifecycle: ProcessLifecycle;
-  /** Resolves when the process was asked to stop and every handler has settled or the time limit is reached. */
+  /** Resolves after a stop request, once every handler has settled or the time limit is reached. */
   readonly stopped: Promise<StopOutcome>;
   /** Closes everything. Later calls wait for the first. */
   close(): Promise<void>;

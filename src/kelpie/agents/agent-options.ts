@@ -19,7 +19,7 @@ export interface AgentOptions {
   readonly peerMicros: Micros;
   /** Largest number of requests for one step. */
   readonly peerTries: number;
-  /** How long an agent waits for the answer of another agent. */
+  /** How long an agent waits for another agent's response. */
   readonly askMicros: Micros;
   /** How long a stopping node works on its current steps before it hands them over to other nodes. */
   readonly drainMicros: Micros;

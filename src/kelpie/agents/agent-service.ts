@@ -17,7 +17,7 @@ export interface AgentCaller {
 }
 
 export interface AgentCallOptions {
-  /** Idempotency key: characters of a request id, at most 256 bytes. Kept for at least an hour. */
+  /** Idempotency key: characters of a request id, at most 256 bytes. Kept for at least `agents.keptMicros`. */
   readonly key?: string;
   readonly deadlineMicros?: Micros;
 }
@@ -27,7 +27,7 @@ export type AgentResult<T> =
   | { readonly kind: 'ok'; readonly result: T }
   | { readonly kind: 'error' | 'unknown'; readonly error: KelpieError };
 
-/** An agent and its version. `incarnation` tells it from other agents that had its id, `version` counts its changes. */
+/** An agent and its version. `incarnation` distinguishes agents that had the same id, `version` counts its changes. */
 export interface AgentStamp {
   readonly id: string;
   readonly incarnation: string;
@@ -39,7 +39,7 @@ export interface AgentView extends AgentStamp {
   readonly system: string;
   readonly tools: readonly AgentTool[];
   readonly blocks: readonly { readonly label: string; readonly text: string }[];
-  /** Messages that are not answered. */
+  /** Messages without a response yet. */
   readonly pending: number;
 }
 
@@ -132,8 +132,8 @@ export class AgentService {
   }
 
   /**
-   * Sends a message and does not wait for its answer. Errors: `not-found`, `overloaded`, `idempotency-mismatch`, `in-progress` when a message
-   * with this key is being worked on, and those of calls.
+   * Sends a message and does not wait for the response. Errors: `not-found`, `overloaded`, `idempotency-mismatch`, `in-progress` when a
+   * message with this key is being worked on, and those of calls.
    */
   send(agent: string, text: string, options: AgentCallOptions = {}): Promise<AgentResult<AcceptedMessage>> {
     return this.#call(agent, 'send', { text }, options);
@@ -153,9 +153,9 @@ export class AgentService {
   }
 
   /**
-   * Sends a message and waits until the agent has answered it or failed to. The agent works on an accepted message even if nobody waits.
-   * Errors: `not-found`, `overloaded`, `idempotency-mismatch`, `in-progress` when a message with this key is being worked on, `timeout` as
-   * `unknown` when an accepted message is not answered by the deadline, and those of calls.
+   * Sends a message and waits until the agent has responded or failed. The agent works on an accepted message even if nobody waits. Errors:
+   * those of `send`; `timeout` as `unknown` at the deadline; `not-found` if the agent is deleted meanwhile, although the message may have
+   * had effects.
    */
   async sendMessage(agent: string, text: string, options: AgentCallOptions = {}): Promise<AgentResult<MessageOutcome>> {
     const until = this.#clock.monotonicMicros() + (options.deadlineMicros ?? INVOCATION_MICROS_MAX);

@@ -34,9 +34,12 @@ export type AgentTool = {
   readonly repeatable: boolean;
   /** What the tool does, for the model. */
   readonly description?: string;
-  /** JSON schema of the arguments, which are an object. Others are given back to the model. */
+  /** JSON schema of the arguments object. The model gets an error for a mismatch. */
   readonly parameters?: JsonSchema;
-  /** Runs this program in the sandbox of the agent, with the arguments as JSON on its standard input, instead of asking the service `tools`. */
+  /**
+   * Runs this program in the sandbox of the agent, with the arguments as JSON on its standard input, instead of calling the service
+   * `tools`.
+   */
   readonly program?: string;
 };
 

@@ -35,7 +35,7 @@ export type OperationEvent =
        * Targets that the operation writes to, in order; empty for a read. A success leaves a mark with the name of the operation on each.
        */
       readonly writes: readonly string[];
-      /** Error codes by which the operation may be refused, because its arguments justify them; none when absent. */
+      /** Error codes that its arguments justify; none when absent. */
       readonly refusals?: readonly string[];
       /** The actor that it calls, where it is a single call. */
       readonly actor?: string;
@@ -47,7 +47,7 @@ export type OperationEvent =
       readonly result: TraceValue;
       /** All marks that a target had at one moment of the operation. `inOrder`: sorted, the oldest first. */
       readonly shows?: { readonly target: string; readonly marks: readonly string[]; readonly inOrder?: true };
-      /** Why the request alone says that this answer cannot be right. */
+      /** Why this response cannot be right for the request. */
       readonly flaw?: string;
     }
   /** It had no effect and never will. */

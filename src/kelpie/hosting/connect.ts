@@ -12,7 +12,7 @@ import { openTcpTransport, type PeerAddress } from '../../real/tcp-transport.js'
 import { type OptionNames, wrongOption } from '../../core/options.js';
 
 export interface ConnectOptions extends Omit<ClientOptions, 'nodes'> {
-  /** Nodes of the cluster by name, some of them or all. The client turns to the next one when one does not answer. */
+  /** Nodes of the cluster by name, some of them or all. The client tries the next when one does not respond. */
   readonly nodes: Readonly<Record<NodeId, PeerAddress>>;
   /** For nodes with the setting `tls`. The certificate is for the name `client`. */
   readonly tls?: TlsFiles;

@@ -12,11 +12,11 @@ import { prepareHttpFront } from './http-front/open-front.js';
 import { runtimeSettings } from './runtime-settings.js';
 import { type NodeEnd, serveNode } from './serve-node.js';
 
-/** The settings of `kelpie-node`, with actors as values. Relative paths start from the current folder. */
+/** The settings of `kelpie-node`, with actors as values. Relative paths start from the current directory. */
 export interface NodeOptions extends Omit<NodeSettings, 'actors'> {
   /** Types of actors, or paths of modules that export `actors`. */
   readonly actors: readonly (ActorType | string)[];
-  /** Takes the log, one JSON text for each line. Standard output when absent. */
+  /** Receives the log as JSON lines. Standard output when absent. */
   readonly logs?: DestinationStream;
   /** Whether SIGTERM and SIGINT stop the node. Otherwise only `stop` does. */
   readonly stopsOnSignals?: boolean;
@@ -29,7 +29,7 @@ export interface RunningNode extends Calls {
   readonly address: PeerAddress;
   /** Resolves when the node has stopped and closed everything, even when no member let it into the cluster (`not-admitted`). */
   readonly ended: Promise<NodeEnd>;
-  /** Stops gracefully: answers the calls that it has accepted, and gives its actors back. Resolves as `ended` does. */
+  /** Shuts down gracefully: lets accepted calls run for up to `drainMicros`, and releases its actors. Resolves as `ended` does. */
   stop(): Promise<NodeEnd>;
 }
 
