@@ -141,7 +141,7 @@ export const checkpoint = groupOf({
 });
 
 /**
- * A cluster has one primary in each term.
+ * A cluster has at most one primary in each term.
  * @example
  * simulation('my system', { invariants: [clusterMembership] }, program);
  */
@@ -251,7 +251,7 @@ export const registry = groupOf({
 });
 
 /**
- * A durable timer fires once, unless it is cancelled.
+ * A durable timer fires at most once per due time, and not after it is cancelled.
  * @example
  * simulation('my system', { invariants: [reminders] }, program);
  */
