@@ -56,11 +56,14 @@ const LOCKS_OR_ENDS = /\bfor\s+(?:no key\s+)?update\b|^(?:commit|rollback)\b/i;
 
 const ACROSS_STORES =
   'PostgreSQL and Redis share no transaction. Keep what decides in one of them, and use the other as a cache or write it from a job that retries.';
+const WITH_CALL =
+  'A call to another service cannot join a transaction. Store all data and a record of the call in one step, and send the call from there with an idempotency key until it succeeds (an outbox).';
 
 export function remedyOf({ kind, culprit }: Pick<Diagnosis, 'kind' | 'culprit'>): string {
   const protocolsOf = (isPicked: (touch: Touch) => boolean): readonly string[] =>
     culprit.touches.filter(isPicked).map(({ message }) => message.protocol);
   const written = protocolsOf(({ message }) => message.isWrite);
+  if (kind === 'partial write' && written.includes('http')) return WITH_CALL;
   if (kind === 'partial write' && written.includes('sql') && written.includes('redis')) return ACROSS_STORES;
   // The gap is in the store in which it reads what it also writes.
   const gaps = protocolsOf(
