@@ -37,8 +37,9 @@ export function groupOf<const Type extends EventType>(description: GroupDescript
       if (!eventTypes.some((type) => type === event.type))
         throw new UsageError(`${name} reads no event '${event.type}'; emit one of ${eventTypes.join(', ')}`);
       const missing = missingField(event);
-      if (missing !== undefined) throw new UsageError(`${name}.emit: the event ${event.type} needs the field '${missing}'`);
+      // An incomplete event fails the run through `eventsArrive`, even if the program catches the error.
       tracer.emit(completed(event));
+      if (missing !== undefined) throw new UsageError(`${name}.emit: the event ${event.type} needs the field '${missing}'`);
     },
   });
 }

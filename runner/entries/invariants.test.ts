@@ -89,6 +89,18 @@ test('an event with a wrong type or without a field is rejected', async () => {
 });
 
 test.each([
+  [{ type: 'wal.append', key: 'a' }, 'wal-events'],
+  [{ type: 'wal.apend' }, 'usage'],
+])('the event %j fails the run even in a request whose client tolerates errors', async (event, invariant) => {
+  const scenario = simulation('tolerates', { invariants: [wal] }, async (sim) => {
+    sim.host('server', (host) => host.handle(() => (wal.emit(host, event as never), null)));
+    await sim.host('client', (host) => host.request('server', null).catch(String)).finished;
+  });
+  const { run } = await simulate(draw(0, scenario), { scenario });
+  expect(run.violations[0]).toMatchObject({ invariant });
+});
+
+test.each([
   [['wal'], 'invariants must be an array of invariants or groups'],
   [[wal, wal], "has two invariants with the id 'atomic-visibility'"],
 ])('a wrong option invariants is rejected: %#', (given, message) => {

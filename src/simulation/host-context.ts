@@ -77,6 +77,10 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
   let ownHandler: MessageHandler | undefined;
   let questions = 0;
 
+  /** Programs catch the errors of requests, so a mistake in the use of this package also fails the run directly. */
+  const failRun = (check: string, expected: string, seen: string): void =>
+    tracer.emit({ type: 'check.failed', check, expected, seen } satisfies CheckEvent);
+
   const answer = async (from: string, question: Question & Address): Promise<void> => {
     const reply = (message: Answer): void =>
       transport.send(from, encode({ ...message, to: from, session: question.session, id: question.id }));
@@ -92,6 +96,7 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
       const body = await (verdict === undefined ? handle() : handleUnder(verdict, handle, clock));
       reply({ kind: 'answer', body: body ?? null });
     } catch (error) {
+      if (error instanceof UsageError) failRun('usage', 'correct use of kelpie-dst', error.message);
       reply({ kind: 'failed', message: messageOf(error) });
     }
   };
@@ -141,14 +146,13 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
       transport.send(to, encode({ ...question, to, session, id }));
     });
 
-  /** Programs catch the errors of requests, so a wrong option also fails the run directly. */
   const timeoutOf = (owner: string, options: RequestOptions | undefined, usualMs: number): number => {
     const timeoutMs = options?.timeoutMs ?? usualMs;
     const wrong =
       wrongOption(owner, options, REQUEST_OPTIONS) ??
       (timeoutMs >= 0 ? undefined : `${owner}: timeoutMs must be a number from 0, not ${String(timeoutMs)}`);
     if (wrong === undefined) return timeoutMs;
-    tracer.emit({ type: 'check.failed', check: 'options', expected: 'valid options', seen: wrong } satisfies CheckEvent);
+    failRun('options', 'valid options', wrong);
     throw new UsageError(wrong);
   };
 
