@@ -144,7 +144,11 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
     verdict: hasErrors ? 'violation' : isWhole && explored.tried.pairs > 0 ? 'pass' : 'unknown',
     findings,
     ...explored,
-    notTried: [...notTried, ...(explored.tried.pairs === 0 ? ['anything at all, because no request writes; add one that does'] : [])],
+    notTried: [
+      ...notTried,
+      ...(signal.aborted ? ['the remaining trials, because the command was interrupted'] : []),
+      ...(isWhole && explored.tried.pairs === 0 ? ['anything at all, because no request writes; add one that does'] : []),
+    ],
     notes: [...notes, ...gone.map((id) => `${acceptedFile} accepts ${id}, which was not found`)],
     acceptedFile,
     wallMs: Math.round(performance.now() - begunMs),

@@ -11,6 +11,8 @@ export const RESERVED: readonly string[] = [AGENTS, AGENT_DIRECTORY];
 
 /** Throws ConfigError; `source` is the name of the configuration in its message. */
 export async function actorTypes(source: string, actors: readonly (ActorType | string)[]): Promise<readonly ActorType[]> {
+  const given: unknown = actors;
+  if (!Array.isArray(given)) throw new ConfigError(source, [{ field: 'actors', problem: 'expected an array, which may be empty' }]);
   const found: ActorType[] = [];
   for (const [index, one] of actors.entries()) {
     const refuse = (problem: string): never => {

@@ -90,6 +90,7 @@ describe('a node in a program', () => {
     } as unknown as NodeOptions;
     await expect(startNode(wrong)).rejects.toThrow('startNode: listen.port: ');
     await expect(startNode({ ...wrong, listen: optionsOf(0).listen })).rejects.toThrow('startNode: kelpie: config.leaseMicros');
+    await expect(startNode({ ...optionsOf(0), actors: undefined as never })).rejects.toThrow('startNode: actors: expected an array');
     await expect(startNode({ ...optionsOf(0), actors: wrong.actors })).rejects.toThrow('startNode: actors.0: expected a type of actors');
   });
 });
