@@ -116,3 +116,15 @@ test.each(['stop', 'crash'] as const)('after %s(), neither a pending restart nor
   );
   expect(runs.map(({ run }) => run.verdict)).toEqual(Array(20).fill('pass'));
 });
+
+test.each([
+  [new TypeError('x is not a function'), ['handler/server']],
+  [new TypeError('fetch failed', { cause: new Error('reset') }), undefined],
+  [new Error('sold out'), undefined],
+])('a handler that throws %s has the caveats %j', async (error, caveats) => {
+  const [{ run }] = await runsOf(async (sim) => {
+    sim.host('server', (host) => host.handle(() => Promise.reject(error)));
+    await sim.host('client', (host) => host.request('server', null).catch(String)).finished;
+  });
+  expect([run.verdict, run.caveats?.map(({ id }) => id)]).toEqual(['pass', caveats]);
+});

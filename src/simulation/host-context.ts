@@ -8,6 +8,7 @@ import { type OptionNames, wrongOption } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { RunningProcess } from '../core/environment.js';
+import type { Caveat } from '../core/run.js';
 import { handleUnder } from './service-faults.js';
 
 type Answer =
@@ -59,6 +60,15 @@ export function topicOfMessage(bytes: Uint8Array): string | undefined {
   return about === undefined ? name : `${name} ${about}`;
 }
 
+/** `fetch` reports a failure of the network as a TypeError with a cause. */
+const isProgrammingError = (error: unknown): error is Error =>
+  error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined);
+
+const brokenHandler = (node: string, error: Error): Caveat => ({
+  id: `handler/${node}`,
+  text: `The request handler of '${node}' threw ${String(error)}. Its client got that as a failed request, which may hide a bug in the handler.`,
+});
+
 export interface OwnContext {
   readonly context: HostContext;
   /** Whether the program answers requests. */
@@ -67,9 +77,9 @@ export interface OwnContext {
 
 /**
  * @param hostNames names of all hosts that have been started, for requests to one that does not exist.
- * @param judge what faults of outside services do to a request.
+ * @param simulated absent on a real machine.
  */
-export function hostContext(platform: Platform, hostNames: () => readonly string[], judge?: RunningProcess['judgeRequest']): OwnContext {
+export function hostContext(platform: Platform, hostNames: () => readonly string[], simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat'>): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
   const waiting = new Map<number, (answer: Answer) => void>();
@@ -91,12 +101,13 @@ export function hostContext(platform: Platform, hostNames: () => readonly string
       tracer.emit({ type: 'handle', from, request: question.id, body: question.body } satisfies HostEvent);
       return own(question.body, from);
     };
-    const verdict = judge?.(from, 'request');
+    const verdict = simulated?.judgeRequest(from, 'request');
     try {
       const body = await (verdict === undefined ? handle() : handleUnder(verdict, handle, clock));
       reply({ kind: 'answer', body: body ?? null });
     } catch (error) {
       if (error instanceof UsageError) failRun('usage', 'correct use of kelpie-dst', error.message);
+      else if (isProgrammingError(error)) simulated?.caveat(brokenHandler(node, error));
       reply({ kind: 'failed', message: messageOf(error) });
     }
   };

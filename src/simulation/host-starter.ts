@@ -79,7 +79,7 @@ export function hostStarter(
       return start(name, (_platform, process) => run(process), options);
     }
     const run = async (own: Platform, process: RunningProcess): Promise<T> => {
-      const { context, handles } = hostContext(own, () => started, process.judgeRequest);
+      const { context, handles } = hostContext(own, () => started, process);
       const returned = callers?.add({ platform: own, sleep: (ms) => context.sleep(ms), isAlive: () => process.isAlive() });
       const value = await program(context);
       if (handles() || process.tcp.isServing()) await new Promise<never>(() => undefined);
