@@ -191,7 +191,8 @@ test.skipIf(isOldNode).each([
   ['better-sqlite3', 'Database'],
 ])('%s keeps what was committed over a restart', async (name, imported) => {
   const entry = entryWithPackages(`import ${imported} from '${name}';
-    const database = new Database('notes.db');
+    process.getBuiltinModule('fs').mkdirSync('var/lib/data/notes', { recursive: true });
+    const database = new Database('var/lib/data/notes/notes.db');
     database.exec('pragma journal_mode = wal');
     database.exec("create table if not exists notes (id default (random()), at default current_timestamp)");
     const { rows, age } = database.prepare("select count(*) as rows, unixepoch() - unixepoch(min(at)) as age from notes").get();

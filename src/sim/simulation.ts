@@ -77,7 +77,8 @@ export class Simulation<Parts> {
   readonly #endsAt: GoalPredicate | undefined;
   readonly #statedGoals = new Map<string, number>();
   readonly #caveats = new Map<string, Caveat>();
-  readonly #files = new Map<string, string>();
+  /** Digests by path. Programs of several projects can read different files at one path. */
+  readonly #files = new Map<string, Set<string>>();
   readonly #output = new OutputHash();
   readonly #counts = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
@@ -430,7 +431,7 @@ export class Simulation<Parts> {
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
       caveat: (caveat) => this.#stage.caveat(caveat),
       reads: (path, digest) => {
-        if (this.#options.record === true && !this.#files.has(path)) this.#files.set(path, digest());
+        if (this.#options.record === true) this.#files.set(path, (this.#files.get(path) ?? new Set<string>()).add(digest()));
       },
       crashed: (process, error) => this.#failures.crashed(process, error),
       exited: (process, code) => this.#failures.exited(process, machine, code),
@@ -480,7 +481,7 @@ export class Simulation<Parts> {
       faults: this.#plan.reports(),
       sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
       caveats: [...this.#caveats.values()],
-      files: this.#files,
+      files: new Map([...this.#files].map(([path, digests]) => [path, [...digests].sort().join('+')])),
       outputHash: this.#output.digest(),
       choices: this.#buggify.named(),
       recorded: this.#options.record === true,

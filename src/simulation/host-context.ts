@@ -79,7 +79,11 @@ export interface OwnContext {
  * @param hostNames names of all hosts that have been started, for requests to one that does not exist.
  * @param simulated absent on a real machine.
  */
-export function hostContext(platform: Platform, hostNames: () => readonly string[], simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat'>): OwnContext {
+export function hostContext(
+  platform: Platform,
+  hostNames: () => readonly string[],
+  simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat'>,
+): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
   const waiting = new Map<number, (answer: Answer) => void>();

@@ -60,6 +60,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   if (typeof program !== 'function')
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
   const owner = `simulation '${name}'`;
+  if (typeof first === 'function' && second !== undefined)
+    throw new UsageError(`${owner} takes its options before the function: simulation(name, options, program)`);
   checkOptions(owner, options, SIMULATION_OPTIONS);
   let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE };
   const checks = new Attached<object, Checks>();

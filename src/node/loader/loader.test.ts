@@ -205,3 +205,12 @@ test.each([
   );
   expect(failure?.run.reason).toMatch(reason);
 });
+
+test('a decorator directly after a brace has metadata', async () => {
+  const lines = await printed({
+    'main.ts':
+      '(Reflect as any).metadata = (_: string, type: any) => () => console.log(type.name); const d = () => {}; class A{@d p: string}',
+    'tsconfig.json': tsconfig({ experimentalDecorators: true, emitDecoratorMetadata: true }),
+  });
+  expect(lines).toEqual(['String']);
+});

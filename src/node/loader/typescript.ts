@@ -12,7 +12,7 @@ export interface JavaScript {
   readonly map: string;
 }
 
-const DECORATOR = /(?:^|[\s(,])@[\w$(]/;
+const DECORATOR = /(?:^|[\s(,{;}])@[\w$(]/;
 const TOP_LEVEL_AWAIT = /^Top-level await is currently not supported/;
 const COMMONJS_SETTINGS = /^(?:commonjs|node\d+|nodenext)$/i;
 /** Since this edition, class fields are defined instead of assigned. */

@@ -6,7 +6,7 @@ import { resultOf } from '../fixtures/result-of.js';
 import { printed, projectWith } from '../loader/fixtures/projects.js';
 
 const PATCHING = `const name = process.env.HOSTNAME, channel = require('diagnostics_channel').channel('orders'), heard = [];
-  const places = [Array.prototype, Reflect, require('net'), require('http').Server.prototype, globalThis, Function('return this')()];
+  const places = [Array.prototype, Buffer.prototype, Reflect, require('net'), require('http').Server.prototype, globalThis, Function('return this')()];
   console.log(places.filter((place) => 'mark' in place).length, channel.hasSubscribers);
   for (const place of places.slice(0, -1)) Object.defineProperty(place, 'mark', { value: name });
   delete Math.hypot;

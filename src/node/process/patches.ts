@@ -13,7 +13,7 @@ import { OwnChannels } from './own-channels.js';
 
 const { getOwnPropertyDescriptor } = Reflect;
 /** A program reaches the classes of these modules without asking for them. */
-const ALWAYS_WATCHED = [globalThis, events, stream, net, http];
+const ALWAYS_WATCHED = [globalThis, Buffer, events, stream, net, http];
 
 /** How the shared objects were before this run changed them for all processes. Undefined until a run has started a program. */
 let beforeRun: Property[] | undefined;

@@ -45,14 +45,13 @@ function removeAll(): void {
   directory = undefined;
 }
 
+/** With all directories above it: the program may just have made them, and the content is not subject to the simulated disk either. */
 function createDurably(files: typeof fs, path: string): void {
-  for (const [name, flags] of [
-    [path, 'w'],
-    [posix.dirname(path), 'r'],
-  ] as const) {
-    const descriptor = files.openSync(name, flags);
+  for (let name = path; ; name = posix.dirname(name)) {
+    const descriptor = files.openSync(name, name === path ? 'w' : 'r');
     files.fsyncSync(descriptor);
     files.closeSync(descriptor);
+    if (name === posix.dirname(name)) return;
   }
 }
 
