@@ -1,6 +1,6 @@
 /** Tests what long commands print and write when a signal ends them. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -68,8 +68,8 @@ describe.each(WAYS)('%s', (way, end) => {
   test('ends a storm, which says how to continue it', async () => {
     const out = `continued ${way}`;
     const args = ['storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--no-shrink', '--out', out];
-    const { code, stdout } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
-    expect(code).toBe(130);
+    const { code, stdout, stderr } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
+    expect(code, stderr).toBe(130);
     expect(stdout).toMatch(/^\d+ runs not done: add --resume to the same command to run them$/m);
   }, 120_000);
 
@@ -93,6 +93,33 @@ describe.each(WAYS)('%s', (way, end) => {
     expect(log?.length).toBeGreaterThan(0);
   }, 120_000);
 });
+
+test.each([
+  ['before', 'process.kill(process.pid, "SIGINT")'],
+  ['after', 'this.once("exit", () => setImmediate(() => process.kill(process.pid, "SIGINT")))'],
+])(
+  'Ctrl-C ends a starting determinism check, and the storm sees the signal %s that',
+  (when, interrupt) => {
+    const preload = join(folder, `${when}.cjs`);
+    writeFileSync(
+      preload,
+      `const { prototype } = require('node:child_process').ChildProcess;
+    const { spawn } = prototype;
+    prototype.spawn = function (options) {
+      const result = spawn.call(this, options);
+      process.kill(this.pid, 'SIGINT');
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+      ${interrupt};
+      return result;
+    };`,
+    );
+    const args = ['-r', preload, bin, 'storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--json'];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+    expect({ status, stderr }).toEqual({ status: 130, stderr: '' });
+    expect(JSON.parse(stdout)).toMatchObject({ stopped: 'interrupted', failed: 0 });
+  },
+  120_000,
+);
 
 test('a storm that was killed and resumed gives the same report as an uninterrupted one', async () => {
   const args = ['storm', '--scenario', 'kv-state-atomicity', '--bug', 'kv-write-through', '--seeds', '40', '--json', '--no-shrink'];

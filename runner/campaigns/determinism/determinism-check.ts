@@ -24,6 +24,8 @@ export interface DeterminismCheckOptions {
 const isJudged = ({ verdict }: Seen): boolean => verdict !== 'pass';
 
 const TIMEOUT_MS = 120_000;
+/** Ctrl-C ends a second process that is still starting, possibly before this process sees the signal. That is no nondeterminism. */
+const OWN_SIGINT_WITHIN_MS = 1_000;
 const HEAP_MB_MAX = 2_048;
 const ZONES = ['Asia/Kathmandu', 'America/St_Johns'] as const;
 const LOCALE = 'tr_TR.UTF-8';
@@ -136,6 +138,9 @@ class Forked {
   readonly #options: DeterminismCheckOptions;
   #asked = 0;
   #errors = '';
+  /** Why the process has ended, or could not be started. */
+  #ended: string | undefined;
+  #onEnded: ((why: string) => void) | undefined;
 
   constructor(different: boolean, options: DeterminismCheckOptions) {
     this.#options = options;
@@ -153,6 +158,16 @@ class Forked {
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.#errors = (this.#errors + text).slice(-ERRORS_KEPT);
     });
+    const ended = (why: string): void => {
+      this.#ended ??= why;
+      this.#onEnded?.(why);
+    };
+    this.#child.on('error', (error) => ended(`its process failed: ${error.message}`));
+    this.#child.on('exit', (code, by) => {
+      const why = `its process ended with ${by ?? `exit code ${code}`}: ${this.#errors.trim() || 'it printed nothing'}`;
+      if (by === 'SIGINT') setTimeout(ended, OWN_SIGINT_WITHIN_MS, why);
+      else ended(why);
+    });
   }
 
   ask(run: Case, want: SecondRunOrder['want'], judged: boolean): Promise<Simulated> {
@@ -167,13 +182,10 @@ class Forked {
         clearTimeout(timer);
         signal?.removeEventListener('abort', aborted);
         this.#child.off('message', onAnswer);
-        this.#child.off('exit', exited);
         then();
       };
       const lost = (why: string): void => settle(() => reject(new Lost(why)));
       const aborted = (): void => settle(() => reject(signal?.reason as Error));
-      const exited = (code: number | null, by: string | null): void =>
-        lost(`its process ended with ${by ?? `exit code ${code}`}: ${this.#errors.trim() || 'it printed nothing'}`);
       const onAnswer = (answer: SecondRunAnswer): void => {
         if (answer.id !== id) return;
         if (answer.kind === 'refused') settle(() => reject(new Error(answer.reason)));
@@ -182,8 +194,10 @@ class Forked {
       const timer = setTimeout(() => lost(`no answer within ${timeoutMs / 1_000} s of wall time`), timeoutMs);
       signal?.addEventListener('abort', aborted);
       this.#child.on('message', onAnswer);
-      this.#child.on('exit', exited);
-      this.#child.send({ id, run, judged, want } satisfies SecondRunOrder);
+      this.#onEnded = lost;
+      if (this.#ended !== undefined) lost(this.#ended);
+      // Sending fails only when the process has ended, which its `exit` event reports.
+      this.#child.send({ id, run, judged, want } satisfies SecondRunOrder, () => {});
     });
   }
 
