@@ -40,8 +40,12 @@ class Folder implements LowerDirectory {
   }
 
   names(): ReadonlySet<string> {
-    pathsProbed?.add(this.#path);
+    pathsProbed?.add(this.#realPath());
     return this.#shown();
+  }
+
+  #realPath(): string {
+    return this.#tried(() => realpathSync(this.#path)) ?? this.#path;
   }
 
   #shown(): ReadonlySet<string> {
@@ -52,7 +56,7 @@ class Folder implements LowerDirectory {
   }
 
   entry(name: string): LowerEntry | undefined {
-    if (!this.#shown().has(name)) return void pathsProbed?.add(join(this.#path, name));
+    if (!this.#shown().has(name)) return void pathsProbed?.add(join(this.#realPath(), name));
     if (!this.#entries.has(name))
       this.#entries.set(
         name,

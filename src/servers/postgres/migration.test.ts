@@ -44,18 +44,19 @@ test('a migration program gives the same rows whenever it runs, and its error is
   expect(runWith('create tabel t ()')).toMatch(/the schema program '.\/migrate.js' of postgres\(\) has not exited with 0[^]*"tabel"/);
 });
 
-test('migrations that a program finds by itself run again when one is edited or added', () => {
+test.each(['steps', 'node_modules/steps'])('migrations that a program finds in %s run again when one is edited or added', (directory) => {
   const project = new UserProject({
     'migrate.js': `import { readdirSync } from 'node:fs';
       import pg from 'pg';
       const client = new pg.Client(process.env.DATABASE_URL);
       await client.connect();
-      for (const name of readdirSync('steps')) await client.query((await import(\`./steps/\${name}\`)).default);
+      for (const name of readdirSync('${directory}')) await client.query((await import(\`./steps/\${name}\`)).default);
       await client.end();`,
     'steps/1.js': "export default 'create table t as select 1 as x';",
     'app.sim.js': FILES['app.sim.js'].replace(/, args:.*'\.\/sql'/, '').replace(/select \*.*from t/, 'select sum(x) from t'),
   });
   onTestFinished(() => project.remove());
+  symlinkSync('../steps', join(project.directory, 'node_modules', 'steps'));
   const sum = (): string | undefined =>
     /"sum":"?(\d+)/.exec(project.shell('npx kelpie-dst run --scenario ./app.sim.js --seed 0').output)?.[1];
   expect(sum()).toBe('1');
