@@ -27,7 +27,7 @@ export interface Stage {
   readonly random: Random;
   /** The service starts no earlier. */
   readonly earliestMs: number;
-  /** Called when the app has not sent a message that was to be held. */
+  /** Called when the app has not sent a message at which the trial was to hold or interrupt it. */
   readonly onMissed: () => void;
   /** Called when the requests of the trial begin, and when their work has ended. */
   readonly onRacing: (isRacing: boolean) => void;
@@ -110,6 +110,8 @@ async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): 
 async function interrupted(stage: Stage, { kind, sent: [sent], lostAt }: Extract<Trial, { kind: 'kill' | 'lose' }>): Promise<Observation> {
   const { service, tap } = stage;
   if (sent === undefined) throw new Error('the trial has no request');
+  const incarnations = (): string => [...tap.processes.values()].map(({ incarnation }) => incarnation).join();
+  const before = incarnations();
   const started = start(stage, sent, lostAt === undefined ? undefined : { at: lostAt, action: 'lose' });
   if (kind === 'lose' && lostAt === undefined) {
     const begunMs = tap.activeAtMs;
@@ -119,6 +121,7 @@ async function interrupted(stage: Stage, { kind, sent: [sent], lostAt }: Extract
   const result = await started.result;
   await service.settle();
   if (kind === 'kill') await service.recover();
+  if (kind === 'kill' ? incarnations() === before : lostAt !== undefined && !tap.isHit) stage.onMissed();
   const first = await outcomeOf(stage, [result]);
   return { ...first, retry: await outcomeOf(stage, [await start(stage, sent, undefined, true).result]) };
 }

@@ -39,7 +39,7 @@ const OUTPUT_LINES_MAX = 20;
 
 const MISSED: Caveat = {
   id: 'races/not-held',
-  text: "The app no longer sends the message that this case holds back, so the case has not tried the race. Run 'kelpie-dst races' again.",
+  text: "The app no longer sends the message at which this case holds or interrupts it, so the case has tried nothing. Run 'kelpie-dst races' again.",
 };
 
 const SENTENCES: Sentences<RacesEvent> = {

@@ -116,8 +116,14 @@ test('the correct service has no finding, whatever it generates and polls', () =
 });
 
 test('finds bugs at commands that polling sends too, and in values of Date.now()', () => {
-  const ids = races('polls.races.js').findings.map(({ id }: { id: string }) => id);
-  expect(ids.sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);
+  const { findings } = races('polls.races.js');
+  expect(findings.map(({ id }: { id: string }) => id).sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);
+
+  // The bug stays, but the command at which the case kills the app is another.
+  const { reproduce } = findings.find(({ id }: { id: string }) => id === 'partial-write/transfer');
+  expect(project.shell(reproduce).output).not.toContain('has tried nothing');
+  project.write({ 'polls.js': project.read('polls.js').replace('incrby', 'incrbyfloat') });
+  expect(project.shell(reproduce).output).toMatch(/gone[\s\S]*has tried nothing|has tried nothing[\s\S]*gone/);
 });
 
 describe('a small description', () => {
