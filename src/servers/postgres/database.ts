@@ -6,7 +6,7 @@ import { unwatched } from '../../sim/guard/gate.js';
 import { NotReadyError } from '../../simulation/sim.js';
 import { MAIN_DATABASE, nameOfMainDatabase } from './accounts.js';
 import { Connection, type Shared } from './connection.js';
-import { DirectSession, type Row } from './direct-session.js';
+import { DirectSession, type Result, type Row } from './direct-session.js';
 import type { Cluster } from './engine/cluster.js';
 import { ServerEvents } from './events.js';
 import { WalWriter } from './wal-writer.js';
@@ -16,10 +16,12 @@ export class Database {
   readonly #shiftMicros: number;
   /** For `query()`, by the name that it was given. */
   readonly #sessions = new Map<string | undefined, DirectSession>();
-  /** True while a process serves it, and after that process was killed. */
   #walWriter: WalWriter | undefined;
+  /** True while a process serves it, and after that process was killed. */
   #isInUse = false;
   #transactions = 0;
+  /** Of the engine, in `query()`. It has dropped all backends. */
+  #failure: Error | undefined;
 
   /** @param shiftMicros is added to the clock of the host. */
   constructor(cluster: Cluster, shiftMicros = 0) {
@@ -70,12 +72,13 @@ export class Database {
   }
 
   query(sql: string, values: readonly unknown[], database: string | undefined): Row[] {
+    if (this.#failure !== undefined) throw this.#failure;
     this.#walWriter?.sees(Buffer.from(sql));
     const known = this.#sessions.get(database);
     const isMain = database === undefined || database === MAIN_DATABASE;
     const session = known ?? new DirectSession(this.#cluster, isMain ? nameOfMainDatabase(this.#cluster) : database);
     this.#sessions.set(database, session);
-    const result = session.run(sql, values);
+    const result = this.#run(session, sql, values);
     if (session.hasEnded) {
       this.#sessions.delete(database);
       // An application may terminate all other backends.
@@ -88,5 +91,19 @@ export class Database {
     if (isInTransaction)
       throw new UsageError(`query() cannot leave a transaction open, and has rolled it back; commit in the same call: ${sql}`);
     return rows;
+  }
+
+  /** A failure of the engine fails the run, also if the caller catches it. */
+  #run(session: DirectSession, sql: string, values: readonly unknown[]): Result | undefined {
+    try {
+      return session.run(sql, values);
+    } catch (error) {
+      if (!session.isBusy) throw error;
+      this.#failure = error as Error;
+      this.#cluster.world.after(0, () => {
+        throw error;
+      });
+      throw error;
+    }
   }
 }

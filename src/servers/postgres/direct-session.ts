@@ -72,9 +72,10 @@ export class DirectSession {
   /** Starts one statement with values, or several without. */
   send(sql: string, values: readonly unknown[] = []): void {
     if (this.#hasEnded) return;
+    const message = values.length === 0 ? query(sql) : queryWithValues(sql, values.map(textOf));
     this.#answers = [];
     this.#isBusy = true;
-    this.session.write(values.length === 0 ? query(sql) : queryWithValues(sql, values.map(textOf)));
+    this.session.write(message);
   }
 
   /** Runs the statement, and cancels it if it has to wait: then the result is undefined. */

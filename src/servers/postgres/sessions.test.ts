@@ -197,3 +197,16 @@ describe('the seed decides', () => {
     expect(seen).toEqual(['once', 'twice']);
   });
 });
+
+test('a crash of the engine in query() fails the run, although the caller catches the error', async () => {
+  const [run] = await runs(1, async (sim) => {
+    const db = await database(sim);
+    expect(() => db.query('select $1', [{ big: 1n }])).toThrow('BigInt');
+    expect(db.query('select 1 as x')).toEqual([{ x: 1 }]);
+    db.query('create function f(x int) returns int language sql as $$select f(x + 1) from t$$');
+    for (const sql of ['select f(1)', 'select 1']) expect(() => db.query(sql)).toThrow('a backend of PostgreSQL crashed');
+    await sim.sleep(1_000);
+  });
+  expect(JSON.stringify([run?.reason, run?.violations])).toMatch(/db.*a backend of PostgreSQL crashed/);
+  expect(run?.verdict).not.toBe('pass');
+});
