@@ -88,6 +88,17 @@ test('timers that faults make late or early keep their order', async () => {
   expect(await outputsOf(program, 20, ['clock/timer-late', 'clock/timer-early'])).toEqual(['120']);
 });
 
+test('a write after a block does not share the packet of a write before it', async () => {
+  const program = `const net = require('net'); const start = Date.now();
+    const server = net.createServer((socket) => {
+      socket.on('data', (data) => data.includes('late') && console.log(Date.now() - start >= 1000)).on('end', () => server.close());
+    }).listen(0, '127.0.0.1', () => new (require('worker_threads').Worker)(\`
+      const socket = require('net').connect(\${server.address().port}, '127.0.0.1', () => {
+        socket.write('early'); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000); socket.end('late');
+      });\`, { eval: true }));`;
+  expect(await outputsOf(program, 20)).toEqual(['true']);
+});
+
 test('what a host sends after it has computed arrives after that time', async () => {
   const seconds = await resultOf(async (sim) => {
     const server = sim.host('server', (host) => host.handle(() => Math.floor(sim.now() / 10_000)));

@@ -35,6 +35,8 @@ export interface StepGate {
 
 export interface Host {
   now(): Micros;
+  /** How far computing has taken the running process ahead of `now`. `after` adds it. */
+  lead?(): Micros;
   /**
    * Runs `callback` after `micros` of simulated time; 0 means after the events that are ready now. With an owner, it runs as that process:
    * later if the process is paused, and never if it is dead by then. Without an owner, it runs as the world.

@@ -113,7 +113,7 @@ export class Kernel implements Host {
     let at = this.#now + micros;
     // Rounding up to the grid makes more events ready at the same time, so the strategy has more to decide.
     if (this.#quantum > 1 && micros > 0) at = Math.ceil(at / this.#quantum) * this.#quantum;
-    return this.#schedule(at + this.#lead(), owner as Process | undefined, what, callback, line) ?? INERT;
+    return this.#schedule(at + this.lead(), owner as Process | undefined, what, callback, line) ?? INERT;
   }
 
   /** Schedules an event at an exact time. */
@@ -121,8 +121,7 @@ export class Kernel implements Host {
     this.#schedule(at, owner, what, callback);
   }
 
-  /** How far computing has taken the running process ahead of the world. */
-  #lead(): Micros {
+  lead(): Micros {
     const loop = this.current?.loop;
     return loop === undefined ? 0 : Math.max(0, loop.busyUntil - this.#now);
   }
@@ -132,7 +131,7 @@ export class Kernel implements Host {
    * @param deadline in `runningMicros` of the owner's clock.
    */
   timer(micros: Micros, owner: Process, callback: () => void, deadline?: Micros, askedMicros: Micros = 0): Timer {
-    const event = this.#schedule(this.#now + micros + this.#lead(), owner, 'timer', callback);
+    const event = this.#schedule(this.#now + micros + this.lead(), owner, 'timer', callback);
     if (event === undefined) return INERT;
     event.deadline = deadline;
     if (this.steps !== undefined) event.askedMicros = askedMicros;

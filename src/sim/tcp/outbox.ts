@@ -114,12 +114,13 @@ export class Outbox {
     const { host } = this.#wire;
     const bytes = segment.kind === 'data' ? segment.bytes.length : 0;
     const last = this.#packets.at(-1);
-    if (last !== undefined && last.state !== 'arrived' && host.now() - last.sentAt <= TOGETHER_MICROS && joins?.(last.bytes) === true) {
+    const sentAt = host.now() + (host.lead?.() ?? 0);
+    if (last !== undefined && last.state !== 'arrived' && sentAt - last.sentAt <= TOGETHER_MICROS && joins?.(last.bytes) === true) {
       last.segments.push(segment);
       last.bytes += bytes;
       return;
     }
-    const packet: Packet = { segments: [segment], sentAt: host.now(), cause: host.cause, bytes, state: 'lost' };
+    const packet: Packet = { segments: [segment], sentAt, cause: host.cause, bytes, state: 'lost' };
     this.#packets.push(packet);
     // After a loss, nothing new leaves until the retransmission has arrived.
     if (!this.#backoff.isActive) this.#transmit(packet);
