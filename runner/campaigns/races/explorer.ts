@@ -123,7 +123,7 @@ export class Explorer {
 
   /** A limit breaks only at its edge. So a request is repeated until its status changes, and the last one that succeeds is raced. */
   async #edges(writers: readonly Profile[]): Promise<readonly Experiment[]> {
-    const repeatable = writers.filter(({ isRepeated }) => isRepeated);
+    const repeatable = writers.filter(({ isRepeated, repeatsInMemory }) => isRepeated || repeatsInMemory);
     const found = await this.#each(repeatable, async (profile) => {
       const trial: Serial = {
         ...serialOf(Array<string>(REPEATS_MAX).fill(profile.name)),

@@ -26,6 +26,8 @@ export interface Profile extends Access, RequestFacts {
   readonly steps: readonly AppStep[];
   /** Whether a second one has an effect again. */
   readonly isRepeated: boolean;
+  /** Whether a second one changes nothing stored, but what a GET shows. */
+  readonly repeatsInMemory: boolean;
 }
 
 export interface Seen {
@@ -35,6 +37,7 @@ export interface Seen {
   /** The sources of the state that it changes. */
   readonly changed: readonly string[];
   readonly isRepeated: boolean;
+  readonly repeatsInMemory?: boolean;
 }
 
 export const joined = (all: readonly Access[]): Access => ({
@@ -59,7 +62,7 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
   };
 }
 
-export function profileOf({ request, result, steps, changed, isRepeated }: Seen, tables: readonly string[]): Profile {
+export function profileOf({ request, result, steps, changed, isRepeated, repeatsInMemory = false }: Seen, tables: readonly string[]): Profile {
   const direct = result.messages.map((message): Touch => ({ message, ...accessOf(message, tables) }));
   const named = joined(direct).writes;
   // Triggers, functions and scripts write what no message names.
@@ -87,6 +90,7 @@ export function profileOf({ request, result, steps, changed, isRepeated }: Seen,
     touches,
     steps,
     isRepeated,
+    repeatsInMemory,
     // Reading a file is no step, so a request without a store may read any.
     reads: new Set([...reads, ...inMemory, ...(hasOwnState ? [FILES] : [])]),
     writes: new Set([...writes, ...hidden, ...(mayWrite ? inMemory : []), ...(hasFiles ? [FILES] : [])]),

@@ -177,6 +177,19 @@ describe('a small description', () => {
     expect(races('small.races.js').findings).toMatchObject([{ id: 'race-in-the-app/add' }]);
   });
 
+  test('finds a race at a limit that is kept in memory', () => {
+    project.write({
+      'stock.cjs': `let stock = 3;
+        require('http').createServer((request, response) => {
+          if (request.method === 'GET') response.end(String(stock));
+          else if (stock === 0) response.writeHead(409).end();
+          else setTimeout(() => response.end(void stock--), 5);
+        }).listen(80);`,
+      'stock.races.js': `export default { app: './stock.cjs', instances: 1, ${COUNTS} };`,
+    });
+    expect(races('stock.races.js --triples 0')).toMatchObject({ code: 1, tried: { limits: 1 }, findings: [{ requests: ['add', 'add'] }] });
+  });
+
   test('may ignore state, and have one instance', () => {
     describing(`${COUNTS}, ignore: ['read count', 'response count'], instances: 1, settleMs: 100`);
     expect(races('small.races.js')).toMatchObject({ code: 0, findings: [], tried: { onTwoInstances: 0 } });

@@ -254,7 +254,8 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const { first: changed = [], second = [], again = result } = changes.find((one) => one.request === request) ?? {};
       const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
       const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
-      return profileOf({ request, result, steps: own, changed, isRepeated }, survey.tables);
+      const repeatsInMemory = isSuccess(again) && second.length > 0 && stored(second).length === 0;
+      return profileOf({ request, result, steps: own, changed, isRepeated, repeatsInMemory }, survey.tables);
     });
   return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried };
 }
