@@ -10,6 +10,8 @@ test.each([
   ['{"password":"123456"} GET /in?password=1234', '{"password":"***"} GET /in?password=***'],
   ['{"password":"a\\"b","user":"ann"}', '{"password":"***","user":"ann"}'],
   ['{"password":1234,"token":123456789,"secrets":["a","b"],"n":1}', '{"password":***,"token":***,"secrets":***,"n":1}'],
+  ['request body={user={password=x age=3}}', 'request body={user={password=*** age=3}}'],
+  ['request body={password="x y" secret="a b"}', 'request body={password="***" secret="***"}'],
   ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
   ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
 ])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));

@@ -8,9 +8,9 @@ const SECRET_NAME = new RegExp(`^${NAME}$`, 'i');
 const NO_COUNTER = String.raw`(?:(?<=passw(?:or)?d\W{1,6})|(?!\d{1,6}\b))`;
 const PLACES: readonly RegExp[] = [
   /(\/\/[^\s/:@]*:)[^\s/@]+(?=@)/g,
-  new RegExp(String.raw`([?& ](?:${NAME})=|[?&](?:key|sig|auth)=)${NO_COUNTER}[^\s&"\\]+`, 'gi'),
+  new RegExp(String.raw`([?& {](?:${NAME})=|[?&](?:key|sig|auth)=)${NO_COUNTER}[^\s&"\\]+`, 'gi'),
   // A string with escapes. JSON within a string has the next form.
-  new RegExp(String.raw`("${NAME}": ?")${NO_COUNTER}(?:[^"\\]|\\.)+`, 'gi'),
+  new RegExp(String.raw`("${NAME}": ?"|[ {]${NAME}=")${NO_COUNTER}(?:[^"\\]|\\.)+`, 'gi'),
   new RegExp(String.raw`("${NAME}\\?": ?)${NO_COUNTER}(?:\d+|\[[^\]]*\]?)`, 'gi'),
   new RegExp(String.raw`("${NAME}\\?": ?\\?")${NO_COUNTER}[^"\\]+`, 'gi'),
   /(\b(?:Bearer|Basic) )[\w+/=.~-]{8,}/g,
