@@ -3,7 +3,7 @@ import type { Micros } from '../../src/core/ports.js';
 import { type Run } from '../../src/core/run.js';
 import { roughly } from '../../src/core/trace.js';
 import { counted } from '../text.js';
-import { doerOf, fieldOf, type Happening, type Happenings, hostIn, patternOf, requestText } from './happenings.js';
+import { fieldOf, type Happening, type Happenings, hostIn, patternOf, requestText } from './happenings.js';
 import type { Transaction } from './in-flight.js';
 import { WITHOUT_FAULTS } from '../../src/core/invariant.js';
 
@@ -106,7 +106,7 @@ export function waitingOf(happenings: Happenings, bars: readonly Transaction[], 
   for (const { node, source, sinceMicros } of trace.at(-1)?.observed?.awaiting ?? []) {
     if (node === 'test' || named.has(source) || seen.has(`${node} ${source}`) || !isLong(sinceMicros)) continue;
     seen.add(`${node} ${source}`);
-    const sent = all.findLast((one) => one.source === source && doerOf(one) === node && one.at >= sinceMicros && one.peer !== undefined);
+    const sent = all.findLast((one) => one.source === source && one.kind !== 'response' && one.peer === node && one.at >= sinceMicros);
     const what = sent === undefined ? '' : `; it last sent ${sent.host}: ${sent.words.replace(/^.*?: /, '')}`;
     waits.push({ text: `${node} awaits a promise ${since(sinceMicros)}${what}`, source });
   }

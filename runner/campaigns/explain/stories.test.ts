@@ -209,6 +209,19 @@ test('a power loss names the writes that were not synced, and not those that wer
   expect(logsText(trace)).toMatch(/\d\.\d{6} s {2}app {2}nothing\n.* -- is killed: power loss.*\n.* -- starts again\n.* app {2}nothing\n$/);
 });
 
+test('a stall does not take a response for something that the waiting host sent', async () => {
+  const file = programs({
+    'client.mjs': "export default async (host) => { await host.request('server', 1); await new Promise(() => undefined); };",
+  });
+  const { default: client } = await import(file('client.mjs'));
+  const { story } = await report(async (sim) => {
+    sim.host('server', (host) => host.handle(() => 1));
+    await sim.host('client', client).finished;
+  });
+  expect(story).toContain('client awaits a promise');
+  expect(story).not.toContain('last sent client');
+});
+
 test('a stall names the line that waits, the last progress and the errors of a restarted host', async () => {
   const file = programs({
     'worker.js': `setInterval(() => console.log('alive'), 1000);

@@ -62,7 +62,10 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
   };
 }
 
-export function profileOf({ request, result, steps, changed, isRepeated, repeatsInMemory = false }: Seen, tables: readonly string[]): Profile {
+export function profileOf(
+  { request, result, steps, changed, isRepeated, repeatsInMemory = false }: Seen,
+  tables: readonly string[],
+): Profile {
   const direct = result.messages.map((message): Touch => ({ message, ...accessOf(message, tables) }));
   const named = joined(direct).writes;
   // Triggers, functions and scripts write what no message names.
