@@ -29,3 +29,13 @@ test('two crashes are alike if their reasons are, but runs that have not converg
 test('a passing run is like no failure', () => {
   expect(failsAlike(ended('pass', ''), ended('pass', ''))).toBe(false);
 });
+
+test.each([
+  ['a deposit was lost', 'two leaders at once', false],
+  ['ann is overdrawn by #', 'bob is overdrawn by #', true],
+  ['lost keys: a, b, c, d', 'lost keys: e', true],
+  ['#', '#', true],
+])("the assertions '%s' and '%s' are alike: %s", (one, other, isAlike) => {
+  const asserted = (message: string) => failure({ invariant: 'assert', signature: `assert: ${message}` });
+  expect(failsAlike(asserted(one), asserted(other))).toBe(isAlike);
+});

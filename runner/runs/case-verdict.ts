@@ -37,10 +37,11 @@ const DISTINGUISHED_BY_REASON: readonly Verdict[] = ['crash', 'unknown'];
 
 /**
  * Whether two failures violate the same invariant. Without a violation, verdict and, where it distinguishes failures, reason must be the
- * same.
+ * same. All assertions are one invariant, so their messages distinguish them.
  */
 export function failsAlike(one: Failure, other: Failure): boolean {
   if (one.verdict === 'pass' || one.verdict !== other.verdict || one.invariant !== other.invariant) return false;
+  if (one.invariant === 'assert') return areSimilar(one.signature, other.signature);
   return (
     one.invariant !== null ||
     !DISTINGUISHED_BY_REASON.includes(one.verdict) ||
@@ -50,6 +51,13 @@ export function failsAlike(one: Failure, other: Failure): boolean {
 }
 
 type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'signature'>;
+
+/** A message may quote values, which change as a case shrinks. So it suffices that half of the words of the shorter one are in the other. */
+function areSimilar(one: string, other: string): boolean {
+  const wordsOf = (signature: string): ReadonlySet<string> => new Set(signature.match(/\p{L}+/gu)?.slice(1));
+  const [words, others] = [wordsOf(one), wordsOf(other)];
+  return 2 * [...words].filter((word) => others.has(word)).length >= Math.min(words.size, others.size);
+}
 
 /** Whether one signature is the other without the line that threw. */
 const isSameThrow = (one: string, other: string): boolean =>
