@@ -65,5 +65,6 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
     await writeReports(folder, document);
     await writeStormPage(folder, document);
   }
-  return isBad(document) ? EXIT.bug : EXIT.clean;
+  if (isBad(document)) return EXIT.bug;
+  return document.seeds === 0 ? EXIT.undecided : EXIT.clean;
 }

@@ -3,7 +3,7 @@
  * because worker threads load JavaScript.
  */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -277,6 +277,10 @@ describe('the command', () => {
     rmSync(join(folder, 'whole', 'report.json'));
     const killed = reportOf(kelpie('report', 'whole', '--json').stdout);
     expect(killed).toEqual({ ...reportOf(before), stopped: 'interrupted', wallMs: 0, seedsPerSecond: 0 });
+    mkdirSync(join(folder, 'no-runs'));
+    copyFileSync(join(folder, 'whole', 'storm.json'), join(folder, 'no-runs', 'storm.json'));
+    writeFileSync(join(folder, 'no-runs', 'results.jsonl'), '');
+    expect(kelpie('report', 'no-runs').code).toBe(3);
 
     const shards = ['shard-1', 'shard-2', 'shard-3'];
     // The position of a run in its shard decides whether it is repeated.
