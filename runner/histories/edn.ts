@@ -208,8 +208,8 @@ class Reader {
   #follower(token: string, depth: number): EdnValue {
     const line = this.#line;
     const value = this.#value(depth + 1);
-    if (value === undefined) throw new EdnError(line, `${token} must be followed by a value`);
-    return value;
+    if (value !== undefined) return value;
+    throw new (this.#closing === '' ? EndError : EdnError)(line, `${token} must be followed by a value`);
   }
 
   #atom(token: string): EdnValue {
@@ -220,7 +220,7 @@ class Reader {
     if (number !== undefined) return number;
     if (token.startsWith('\\') && token.length > 1) return CHARACTERS[token.slice(1)] ?? token.slice(1);
     if (/^[:\w.*+!?<>=$%&/|'-]/.test(token)) return token.startsWith(':') ? token.slice(1) : token;
-    throw new EdnError(this.#line, `'${token}' is not EDN`);
+    throw new (this.#at === this.#text.length ? EndError : EdnError)(this.#line, `'${token}' is not EDN`);
   }
 
   #jsonAtom(token: string): EdnValue {

@@ -42,6 +42,15 @@ describe('EDN', () => {
     expect(document.values.flat()).toHaveLength(whole);
   });
 
+  it('accepts a cut at any character of an operation', () => {
+    const last = '#jepsen.history.Op{:type :ok, :at #inst "2026\\n", :value #{1.5 \\a}, #_ :x :f [nil ##Inf]}';
+    for (const first of ['{:type :invoke}\n', '[{:type :invoke}\n'])
+      for (let length = 1; length < last.length; length++) {
+        const { values, cut } = parseEdn(first + last.slice(0, length));
+        expect([values.flat(), cut]).toEqual([[{ type: 'invoke' }], 2]);
+      }
+  });
+
   it('knows the line of each map', () => {
     const { values, lines: at } = parseEdn('; first\n{:a "x\ny"}\n\n{:b 1}');
     expect(values.map((value) => at.get(value))).toEqual([2, 5]);
@@ -54,7 +63,7 @@ describe('EDN', () => {
     ['{:a 1}}', 1, /'\}' has no opening bracket/],
     ['{:type "abc}\n{:type :ok}', 1, /no closing quote/],
     ['"\\q"', 1, /unknown escape sequence/],
-    ['#_', 1, /must be followed by a value/],
+    ['[#_]', 1, /must be followed by a value/],
     ['['.repeat(300), 1, /nested more than 200/],
   ])('rejects %s', (text, line, message) => {
     expect(() => parseEdn(text)).toThrow(expect.objectContaining({ line, message: expect.stringMatching(message) }));
