@@ -97,6 +97,13 @@ describe('a simulation of actors', () => {
     );
   });
 
+  test('fails where a client calls a type that is not among its actors', async () => {
+    const other = defineActor({ name: 'other', state: () => 0, operations: {} });
+    const { operations } = addTo(counterWith(() => Promise.resolve(0)));
+    const failure = await firstFailure(kelpieSimulation('forgotten', { actors: [other], operations }), 1);
+    expect(failure?.run.reason).toMatch(/a client calls counter:\w, but the simulation has no such actors/);
+  });
+
   test('refuses options with which a run would do nothing', () => {
     const right = addTo(counterWith(() => Promise.resolve(0)));
     expect(() => kelpieSimulation('!', right)).toThrow('needs a name with letters or digits');

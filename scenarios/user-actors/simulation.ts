@@ -210,11 +210,14 @@ class Client {
 
   #recordedCalls(deadlineMicros: Micros): Pick<Calls, 'actor' | 'call'> {
     const names = (): string => `${this.#platform.node}-${this.#series}${++this.#calls}`;
-    const { requests, called } = this.#run;
+    const { requests, called, program } = this.#run;
     const recorded = recordedClient(this.#platform, this.#client, { names, requests, deadlineMicros });
     const { actor, call } = callsThrough(
       {
         invoke(target, ...others) {
+          // The cluster would call it retriable, as during a rolling update, and the run would pass without a single result.
+          if (!program.actors.some(({ namespace }) => namespace === target.namespace))
+            throw new UsageError(`a client calls ${target.key}, but the simulation has no such actors; add their type to 'actors'`);
           called.set(target.key, target);
           return recorded.invoke(target, ...others);
         },
