@@ -89,7 +89,7 @@ export class HangWatch {
   readonly wasTerminated = (): boolean => Atomics.load(this.#numbers, STATE) === TERMINATED;
 
   get #reason(): string {
-    return `the program did not return within ${this.#timeoutMs / 1_000} s of real time: look for a loop that never ends`;
+    return `the program did not return within ${this.#timeoutMs / 1_000} s of CPU time: look for a loop that never ends`;
   }
 
   /** Interrupts the code that hangs. That code must not continue before it is terminated, or it would enter a context again. */

@@ -93,7 +93,7 @@ test('an endless loop is ended from another thread', async () => {
     watch.beat(1);
     for (;;) turns++;
   });
-  expect(await hung).toBe('the program did not return within 0.3 s of real time: look for a loop that never ends');
+  expect(await hung).toBe('the program did not return within 0.3 s of CPU time: look for a loop that never ends');
   expect(turns).toBeGreaterThan(0);
   end();
 });

@@ -223,7 +223,7 @@ function membersOf(domain: string, value: TlaValue): readonly TlaValue[] {
 function unbound({ action }: Disjunct, arg: string): never {
   throw new ModelCheckError(
     'unsupported',
-    `argument ${arg} of ${action} is not a variable of its quantifier; write \\E ${arg} \\in ... : ${action}(${arg})`,
+    `argument ${arg} of ${action} is not a variable of its quantifier; write \\E v \\in {${arg}} : ${action}(v)`,
   );
 }
 
