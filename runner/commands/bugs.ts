@@ -165,7 +165,8 @@ async function bugs(args: BugsArguments, signal: AbortSignal): Promise<number> {
   }
   const missed = rows.filter(({ found }) => !found);
   const disagreed = rows.filter(({ agrees }) => agrees === false);
-  print(`${rows.length - missed.length} of ${counted(asked.length, 'known bug')} found${summaryOf(missed, disagreed)}\n`);
+  const untried = rows.length < asked.length ? `; interrupted, so ${asked.length - rows.length} not tried` : '';
+  print(`${rows.length - missed.length} of ${counted(asked.length, 'known bug')} found${summaryOf(missed, disagreed)}${untried}\n`);
   if (rows.length < asked.length) return EXIT.interrupted;
   return missed.length === 0 ? EXIT.clean : EXIT.bug;
 }

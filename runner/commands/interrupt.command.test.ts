@@ -25,14 +25,18 @@ interface Ended {
 }
 
 /** Runs the command, and ends it as soon as `underWay` returns true. */
-async function endedAt(args: readonly string[], underWay: (stderr: string) => boolean, end: (child: ChildProcess) => void): Promise<Ended> {
+async function endedAt(
+  args: readonly string[],
+  underWay: (stderr: string, stdout: string) => boolean,
+  end: (child: ChildProcess) => void,
+): Promise<Ended> {
   // Shells also start each command in its own process group.
   const child = spawn(process.execPath, [bin, ...args], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
   const output = { stdout: '', stderr: '' };
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
   const poll = setInterval(() => {
-    if (!underWay(output.stderr)) return;
+    if (!underWay(output.stderr, output.stdout)) return;
     clearInterval(poll);
     end(child);
   }, POLL_MS);
@@ -71,6 +75,12 @@ describe.each(WAYS)('%s', (way, end) => {
     const { code, stdout, stderr } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
     expect(code, stderr).toBe(130);
     expect(stdout).toMatch(/^\d+ runs not done: add --resume to the same command to run them$/m);
+  }, 120_000);
+
+  test('ends the hunt for known bugs, which does not count the rest as missed', async () => {
+    const { code, stdout } = await endedAt(['bugs'], (_, printed) => printed.includes('seeds of each storm'), end);
+    expect(code).toBe(130);
+    expect(stdout).toMatch(/known bugs found; interrupted, so \d+ not tried/);
   }, 120_000);
 
   test('ends a search, which shows its progress', async () => {
