@@ -22,17 +22,20 @@ function orElse<T>(read: () => T, fallback: T): T {
 
 const textOf = (path: string): string => orElse(() => readFileSync(path, 'utf8'), '');
 
+/** A string may contain what begins a comment, as `"@/*"` does. */
+const withoutComments = (json: string): string => json.replace(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[\s\S]*?\*\//g, '$1');
+
 /** The build output that the files of this directory imply. A tsconfig may have comments, so it is not parsed as JSON. */
 function outputsOf(directory: string, names: readonly string[]): readonly string[] {
   const configured = names
     .filter((name) => /^tsconfig.*\.json$/.test(name))
-    .flatMap((name) => /^(?:(?!\/[/*]).)*?"outDir"\s*:\s*"([^"]+)"/m.exec(textOf(join(directory, name)))?.[1] ?? []);
+    .flatMap((name) => /"outDir"\s*:\s*"([^"]+)"/.exec(withoutComments(textOf(join(directory, name))))?.[1] ?? []);
   return [...configured, ...(names.includes('package.json') ? BUILD_OUTPUT : [])].map((path) => resolve(directory, path));
 }
 
 /** Whether a compiler wrote this file: its source or its source map is beside it. */
 const isCompiled = (name: string, names: readonly string[]): boolean =>
-  name.endsWith('js') && (names.includes(name.replace(/js$/, 'ts')) || names.includes(`${name}.map`));
+  name.endsWith('js') && ['ts', 'tsx', 'jsx', 'js.map'].some((ending) => names.includes(name.replace(/js$/, ending)));
 
 /** The sorted absolute paths of the project's source files that `accepts` takes. Throws UsageError when there are too many directories. */
 export function sourceFiles(accepts: (path: string) => boolean, root = projectFolder(process.cwd())): readonly string[] {
