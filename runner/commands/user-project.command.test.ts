@@ -38,7 +38,10 @@ test('a bare storm runs every simulation of the project, and none of packages or
   write('src/build/two.sim.ts', failing('one', 'two'));
   write('three.sim.tsx', failing('three'));
   write('three.sim.js', 'throw new Error("not a source");');
-  write('tsconfig.json', '{ "compilerOptions": {\n// "outDir": "src",\n/*\n"outDir": "src",\n*/ "paths": { "@/*": ["./*"] }, "outDir": "./lib" } }');
+  write(
+    'tsconfig.json',
+    '{ "compilerOptions": {\n// "outDir": "src",\n/*\n"outDir": "src",\n*/ "paths": { "@/*": ["./*"] }, "outDir": "./lib" } }',
+  );
   for (const path of ['node_modules/p/a.sim.js', 'dist/a.sim.js', 'lib/a.sim.js', '.cache/a.sim.ts', 'src/build/two.sim.js', 'a.sim.d.ts'])
     write(path, 'throw new Error("not a source");');
   expect(storm()).toMatchObject({ code: 1, stdout: expect.stringContaining('0 of 3 runs passed') as string });

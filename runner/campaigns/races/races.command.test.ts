@@ -115,6 +115,20 @@ test('the correct service has no finding, whatever it generates and polls', () =
   expect(notCompared).toContain('redis heartbeat.value');
 });
 
+test('a counter that every route changes is a journal, also with --only', () => {
+  project.write({
+    'counted.js': `import http from 'node:http';
+      import { Redis } from 'ioredis';
+      const redis = new Redis({ host: 'redis' });
+      http.createServer((request, response) => redis.incr('hits').then(() => redis.set(request.url, 1)).then(() => response.end())).listen(80);`,
+    'counted.races.js': `import { redis } from 'kelpie-dst';
+      export default { app: './counted.js', hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
+  });
+  const { code, findings, notCompared } = races('counted.races.js --only b --triples 0');
+  expect({ code, findings }).toEqual({ code: 0, findings: [] });
+  expect(notCompared).toContain('redis hits (after a rejection or interruption)');
+});
+
 test('finds bugs at commands that polling sends too, and in values of Date.now()', () => {
   const { findings } = races('polls.races.js');
   expect(findings.map(({ id }: { id: string }) => id).sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);

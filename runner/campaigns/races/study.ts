@@ -230,7 +230,13 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     ...ofReads.flatMap((one) => stored(one.first).filter((source) => !one.second.includes(source))),
     ...twice.flatMap(([one]) => cachesIn(one?.results.map(({ messages: own }) => own) ?? [])),
   ];
-  const routes = new Set(changes.map(({ request }) => request.route));
+  // What every request changes must not depend on `only`.
+  const changedBy = async (request: RequestFacts): Promise<readonly Pick<(typeof changes)[number], 'request' | 'first'>[]> => {
+    const { observation } = await studying.run(serialOf([request.name]));
+    return observation?.results.every(isSuccess) === true ? [{ request, first: comparer.differing(base, observation.state) }] : [];
+  };
+  const everyOne = [...changes, ...(await Promise.all(survey.requests.filter((one) => !wanted.includes(one)).map(changedBy))).flat()];
+  const routes = new Set(everyOne.map(({ request }) => request.route));
   const journals = [
     ...changes.flatMap(({ again, second }) => (again.status >= 400 ? stored(second) : [])),
     ...ofReads.flatMap(({ second }) => stored(second)),
@@ -239,7 +245,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     ...(routes.size < 3
       ? []
       : stored(changes[0]?.first ?? []).filter(
-          (source) => kindOf(source) === 'redis' && changes.every((one) => one.first.includes(source)),
+          (source) => kindOf(source) === 'redis' && everyOne.every((one) => one.first.includes(source)),
         )),
   ];
   const rules = { ...learned, journals: [...new Set(journals)].sort(), ignored: [...new Set([...learned.ignored, ...caches])] };
