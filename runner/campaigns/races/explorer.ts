@@ -12,7 +12,7 @@ import { withLearned } from '../../../src/races/volatile.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { type Experiment, interruptions, onTwoInstances, pair, triples } from './experiments.js';
-import { type Found, Findings, type Suspicion, singleInstanceFirst } from './findings.js';
+import { type Found, Findings, type Suspicion, levelOf, singleInstanceFirst } from './findings.js';
 import { conflict, type Profile } from './profile.js';
 import type { Runs } from './runs.js';
 import type { Study } from './study.js';
@@ -180,8 +180,9 @@ export class Explorer {
     this.#tried[counter]++;
     if (trial.instances === 2) this.#tried.onTwoInstances++;
     const suspicion = await this.#suspect(experiment, observed);
-    if (suspicion !== undefined) return [suspicion];
-    return this.#needsSecondInstance(experiment, observed) ? this.#attempt(onTwoInstances(experiment)) : [];
+    if (suspicion !== undefined && levelOf(suspicion) === 'error') return [suspicion];
+    const onTwo = this.#needsSecondInstance(experiment, observed) ? await this.#attempt(onTwoInstances(experiment)) : [];
+    return suspicion === undefined ? onTwo : [suspicion, ...onTwo.filter((one) => levelOf(one) === 'error')];
   }
 
   /**

@@ -34,6 +34,9 @@ interface Cause extends Diagnosis {
 
 const MESSAGE_LENGTH_MAX = 70;
 
+export const levelOf = ({ objection }: Pick<Suspicion, 'objection'>): RaceFinding['level'] =>
+  objection === undefined ? 'error' : PROBLEMS[objection.problem].level;
+
 function causeOf({ experiment, observed, objection }: Suspicion, comparer: Comparer): Cause {
   const { trial, profiles } = experiment;
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined;
@@ -43,7 +46,7 @@ function causeOf({ experiment, observed, objection }: Suspicion, comparer: Compa
       : diagnose(experiment, objection, comparer);
   return {
     ...diagnosis,
-    level: objection === undefined ? 'error' : PROBLEMS[objection.problem].level,
+    level: levelOf({ objection }),
     isRace: trial.kind === 'concurrent',
     routes: (isAttributed && diagnosis.kind !== 'race' ? [diagnosis.culprit] : profiles).map(({ route }) => route),
   };

@@ -129,6 +129,34 @@ test('a counter that every route changes is a journal, also with --only', () => 
   expect(notCompared).toContain('redis hits (after a rejection or interruption)');
 });
 
+test('finds a lost update behind a lock in memory that gives a warning, and one in a file that a GET may create', () => {
+  project.write({
+    'hidden.js': `import fs from 'node:fs';
+      import http from 'node:http';
+      import { setTimeout as sleep } from 'node:timers/promises';
+      import { Redis } from 'ioredis';
+      const redis = new Redis({ host: 'redis' });
+      let isBusy = false;
+      http.createServer(async (request, response) => {
+        if (request.url === '/locked') {
+          if (isBusy) return response.writeHead(400).end();
+          isBusy = true;
+          await redis.set('n', Number(await redis.get('n')) + 1);
+          isBusy = false;
+        } else {
+          if (!fs.existsSync('count')) fs.writeFileSync('count', '0');
+          if (request.method === 'POST') fs.writeFileSync('count', await sleep(10, String(Number(fs.readFileSync('count', 'utf8')) + 1)));
+        }
+        response.end();
+      }).listen(80);`,
+    'hidden.races.js': `import { redis } from 'kelpie-dst';
+      const requests = { locked: ['POST', '/locked'], file: ['POST', '/file'], look: ['GET', '/file'] };
+      export default { app: './hidden.js', hosts: { redis: redis() }, requests };`,
+  });
+  const errors = races('hidden.races.js --triples 0').findings.filter(({ level }: { level: string }) => level === 'error');
+  expect(errors.map(({ id }: { id: string }) => id)).toEqual(expect.arrayContaining(['lost-update/locked', 'race-in-the-app/file']));
+});
+
 test('finds bugs at commands that polling sends too, and in values of Date.now()', () => {
   const { findings } = races('polls.races.js');
   expect(findings.map(({ id }: { id: string }) => id).sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);

@@ -225,9 +225,12 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   });
   const stored = (sources: readonly string[]): readonly string[] => sources.filter((source) => kindOf(source) !== 'read');
   const ofReads = changes.filter(({ request }) => studying.habits.reads.includes(request.name));
+  // A GET may create a missing data file.
+  const isDataFile = (source: string): boolean =>
+    kindOf(source) === 'file' && changes.some((one) => !ofReads.includes(one) && one.first.includes(source));
   // Whether a cache has an entry does not matter. A stale one shows in the reads.
   const caches = [
-    ...ofReads.flatMap((one) => stored(one.first).filter((source) => !one.second.includes(source))),
+    ...ofReads.flatMap((one) => stored(one.first).filter((source) => !one.second.includes(source) && !isDataFile(source))),
     ...twice.flatMap(([one]) => cachesIn(one?.results.map(({ messages: own }) => own) ?? [])),
   ];
   // What every request changes must not depend on `only`.
