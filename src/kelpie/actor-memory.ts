@@ -10,6 +10,13 @@ import type { Runtime } from './runtime.js';
 import { parseStored, type ReadParts, readSealed, type Sealed, seal } from './sealed.js';
 import { inTransaction } from './store.js';
 
+/** `state: () => DEFAULTS` returns the same objects to all actors. What is no plain object or array stays, and is judged when it is stored. */
+function unshared(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(unshared);
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, unshared(field)]));
+}
+
 export class ActorMemory {
   /** The state that the actor's code reads and changes. */
   state: unknown;
@@ -39,7 +46,7 @@ export class ActorMemory {
 
   /** Restores the state that was last committed. */
   restore(): void {
-    this.state = this.#current === undefined ? this.initial() : JSON.parse(this.#current);
+    this.state = this.#current === undefined ? unshared(this.initial()) : JSON.parse(this.#current);
   }
 
   /**
