@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { firstDifference } from './replay.js';
+import { firstDifference, judgeReplay } from './replay.js';
+import { verdictOf } from './case-verdict.js';
 import { logOf } from '../cases/case-file.js';
 
 const event = (index: number, type: string): TraceEvent => ({
@@ -28,4 +29,11 @@ describe('the first difference between a run and its log', () => {
   test('ignores events after the end of the log', () => {
     expect(firstDifference(log.slice(0, 1), log)).toBeUndefined();
   });
+});
+
+test('an error is the same after its line has moved, but not in another file', () => {
+  const thrownAt = (place: string) =>
+    ({ verdict: 'crash', violations: [], reason: `Error: boom\n    at work (/shop/${place}:7)`, traceHash: 'a', events: 1 }) as never;
+  const saved = verdictOf(thrownAt('pay.js:2'));
+  expect(['pay.js:3', 'ship.js:2'].map((place) => judgeReplay(saved, thrownAt(place)).outcome)).toEqual(['reproduced', 'changed']);
 });

@@ -50,8 +50,11 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
 function failsAgain(expected: Expected, run: Run): boolean {
   if (run.verdict === 'pass') return expected.verdict === 'pass';
   const failures = run.violations.length === 0 ? [run] : run.violations.map((violation) => ({ ...run, violations: [violation] }));
-  return failures.some((failure) => failsAlike(expected, verdictOf(failure)));
+  return failures.some((failure) => failsAlike(withoutLine(expected), withoutLine(verdictOf(failure))));
 }
+
+/** An edit above a `throw` moves it. No other number is left in a signature. */
+const withoutLine = (failure: Expected): Expected => ({ ...failure, signature: failure.signature.replace(/:\d+$/, '') });
 
 /** The first line in which two logs differ. `saved` may be cut at its end. */
 export function firstDifference(saved: readonly string[], now: readonly string[]): FirstDifference | undefined {
