@@ -3,9 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { CaseFile } from '../../cases/case.js';
 import { bin } from '../../fixtures/built.js';
+import { UserProject } from '../../fixtures/user-project.js';
 
 let folder: string;
 beforeAll(() => {
@@ -77,3 +78,27 @@ test('rejects a scenario without a small case, and lists those that have one', (
   );
   expect(kelpie('explore', '--depth', 'deep')).toMatchObject({ code: 2, stderr: expect.stringMatching(/--depth 'deep'/) as string });
 });
+
+test.each([
+  ['old + 1', 1, 'counted 2'],
+  ['1', 0, 'exhausted'],
+])(
+  'varies the commits of a host that ends by itself and writes %s',
+  (next, code, text) => {
+    const project = new UserProject({
+      'job.sim.js': `import { simulation, transact } from 'kelpie-dst';
+      export default simulation('job', async (sim) => {
+        const key = Uint8Array.of(1);
+        const count = await sim.host('job', (host) => transact(host.database, async (transaction) => {
+          const old = (await transaction.get(key))?.[0] ?? 0;
+          transaction.set(key, Uint8Array.of(${next}));
+          return ${next};
+        })).finished;
+        sim.assert(count === 1, 'counted ' + count);
+      });`,
+    });
+    onTestFinished(() => project.remove());
+    expect(project.shell('npx kelpie-dst explore --workers 1')).toMatchObject({ code, output: expect.stringContaining(text) });
+  },
+  120_000,
+);

@@ -47,8 +47,9 @@ export function smallCase(
     chaosMicros,
     limits: limitsOf(chaosMicros, scenario.convergenceMicros),
   };
-  if (faults === 0 || !scenario.offers.includes('database')) return { run, readyMicros };
-  const script = scripted(scenario.budget(workload, chaosMicros).nodes, chaosMicros, []);
+  const nodes = [...new Set([...scenario.budget(workload, chaosMicros).nodes, ...(scenario.clientHosts ?? [])])];
+  if (faults === 0 || !scenario.offers.includes('database') || nodes.length === 0) return { run, readyMicros };
+  const script = scripted(nodes, chaosMicros, []);
   return { run: { ...run, faults: [script] }, readyMicros };
 }
 
@@ -59,9 +60,10 @@ const scripted = (nodes: readonly NodeId[], chaosMicros: Micros, commits: readon
   params: { startMicros: 0, durationMicros: chaosMicros, nodes, commits },
 });
 
-/** The outcomes of a commit that the fault budget allows. */
-export function fatesOf(run: Case, scenario: Scenario): readonly CommitFate[] {
-  const mayCrash = scenario.budget(run.workload, run.chaosMicros).downMax > 0;
+/** The outcomes of a commit that the fault budget allows for its sender. */
+export function fatesOf(run: Case, scenario: Scenario, sender: NodeId): readonly CommitFate[] {
+  const { downMax, nodes } = scenario.budget(run.workload, run.chaosMicros);
+  const mayCrash = downMax > 0 && nodes.includes(sender);
   return COMMIT_FATES.filter((fate) => mayCrash || !fate.startsWith('crash'));
 }
 
