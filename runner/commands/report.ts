@@ -2,13 +2,12 @@
 import type { InferredOptionTypes } from 'yargs';
 import { stormJson } from '../../reports/storm-json.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
-import { EXIT } from '../../src/core/run.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
 import { COLOUR_FLAG, JSON_FLAG, STORM_VERBOSE_FLAG, once, wantsColour } from './flags.js';
 import { guidedCommandOf } from '../campaigns/guided/guided-failures.js';
 import { runCommandOf } from '../campaigns/storm/plan.js';
 import { readStorms } from '../campaigns/storm/stored-storm.js';
-import { isBad } from '../campaigns/storm/tally.js';
+import { exitCodeOf } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
 import { printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
@@ -65,6 +64,5 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
     await writeReports(folder, document);
     await writeStormPage(folder, document);
   }
-  if (isBad(document)) return EXIT.bug;
-  return document.seeds === 0 ? EXIT.undecided : EXIT.clean;
+  return exitCodeOf(document);
 }

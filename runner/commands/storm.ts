@@ -46,7 +46,7 @@ import { progressView } from '../campaigns/storm/progress-view.js';
 import { saveFailures } from '../campaigns/storm/save-failures.js';
 import { Store, type StoredBatch } from '../campaigns/storm/store.js';
 import { runStorm } from '../campaigns/storm/storm.js';
-import { isBad, type Tally } from '../campaigns/storm/tally.js';
+import { exitCodeOf, type Tally } from '../campaigns/storm/tally.js';
 import { writeReports } from '../campaigns/storm/write-reports.js';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
@@ -286,9 +286,7 @@ async function stormOn(
     if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])])}${pageText(index)}`);
   }
   if (!args.json) printText(continuation(report, store?.folder));
-  if (signal.aborted) return EXIT.interrupted;
-  if (isBad(report)) return EXIT.bug;
-  return report.seeds === 0 ? EXIT.undecided : EXIT.clean;
+  return signal.aborted ? EXIT.interrupted : exitCodeOf(report);
 }
 
 /** How to run what a storm left out. After its first failure, a storm with --fail-fast is done. */

@@ -2,6 +2,7 @@
  * Adds up the results of a storm for its report. The order of the results does not matter, because it depends on the workers. Memory does
  * not grow with the number of runs that pass.
  */
+import { EXIT } from '../../../src/core/run.js';
 import type { FailureGroup, FaultFigures, StormReport } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { untriedOf } from './means.js';
@@ -220,6 +221,12 @@ export class Tally {
 export const isBad = ({ failed, coverage, inert, withoutEffect, neverReached }: StormReport): boolean =>
   failed > 0 ||
   (coverage.decides && neverReached.length + (coverage.goalsOnly === true ? 0 : inert.length + (withoutEffect?.length ?? 0)) > 0);
+
+/** Of a storm with this report that was not interrupted. */
+export function exitCodeOf(report: StormReport): number {
+  if (isBad(report)) return EXIT.bug;
+  return report.seeds === 0 ? EXIT.undecided : EXIT.clean;
+}
 
 /** A drawn case comes first, because its seed is enough to repeat it. */
 const smaller = (a: SeedResult, b: SeedResult): number =>
