@@ -74,12 +74,13 @@ export async function exploreRun(
 
 /** The scripted fault, but the search chooses each outcome, and `chosen` records it. */
 function choosingCommits(run: Case, scenario: Scenario, exploration: Exploration, most: number, chosen: ChosenCommit[]): Fault {
+  const budget = scenario.budget(run.workload, run.chaosMicros);
   return judging<'database', Parameters<typeof chosenCommits.shrink>[0]>('database', {
     ...chosenCommits,
     judge(event, params) {
       const { nodes } = params as unknown as { readonly nodes: readonly string[] }; // made by `smallCase`
       if (event.commit === undefined || chosen.length >= most || !nodes.includes(event.node)) return undefined;
-      const fates = fatesOf(run, scenario, event.node);
+      const fates = fatesOf(budget, event.node);
       const fate = fates[exploration.chooseFault(fates.length + 1) - 1];
       if (fate === undefined) return undefined;
       chosen.push({ commit: event.commit, fate });

@@ -1,4 +1,5 @@
 /** Makes the case that a search explores: the small workload of a scenario, in a world without randomness. */
+import type { Budget } from '../../../src/core/seams.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import { COMMIT_FATES, type ChosenCommit, type CommitFate, chosenCommits } from '../../../faults/database/chosen-commits.js';
 import type { Micros, NodeId } from '../../../src/core/ports.js';
@@ -47,8 +48,9 @@ export function smallCase(
     chaosMicros,
     limits: limitsOf(chaosMicros, scenario.convergenceMicros),
   };
+  if (faults === 0 || !scenario.offers.includes('database')) return { run, readyMicros };
   const nodes = [...new Set([...scenario.budget(workload, chaosMicros).nodes, ...(scenario.clientHosts ?? [])])];
-  if (faults === 0 || !scenario.offers.includes('database') || nodes.length === 0) return { run, readyMicros };
+  if (nodes.length === 0) return { run, readyMicros };
   const script = scripted(nodes, chaosMicros, []);
   return { run: { ...run, faults: [script] }, readyMicros };
 }
@@ -61,8 +63,7 @@ const scripted = (nodes: readonly NodeId[], chaosMicros: Micros, commits: readon
 });
 
 /** The outcomes of a commit that the fault budget allows for its sender. */
-export function fatesOf(run: Case, scenario: Scenario, sender: NodeId): readonly CommitFate[] {
-  const { downMax, nodes } = scenario.budget(run.workload, run.chaosMicros);
+export function fatesOf({ downMax, nodes }: Budget, sender: NodeId): readonly CommitFate[] {
   const mayCrash = downMax > 0 && nodes.includes(sender);
   return COMMIT_FATES.filter((fate) => mayCrash || !fate.startsWith('crash'));
 }
