@@ -36,8 +36,7 @@ const savedIn = (out: string): string =>
 
 test('a bare storm runs every simulation of the project, and none of packages or build output', () => {
   write('src/build/two.sim.ts', failing('one', 'two'));
-  write('three.sim.tsx', failing('three'));
-  write('three.sim.js', 'throw new Error("not a source");');
+  write('three.sim.mjs', failing('three'));
   write(
     'tsconfig.json',
     '{ "compilerOptions": {\n// "outDir": "src",\n/*\n"outDir": "src",\n*/ "paths": { "@/*": ["./*"] }, "outDir": "./lib" } }',
@@ -49,6 +48,9 @@ test('a bare storm runs every simulation of the project, and none of packages or
   expect(kelpie('run', '--scenario', 'two').stdout).toContain('two fails');
   expect(kelpie('run', '--scenario', 'wal-recovery', '--seed', '3').code).toBe(0);
   expect(kelpie('list', 'bugs').stdout).toContain('racy-claim');
+  write('four.sim.tsx', failing('four'));
+  write('four.sim.js', 'throw new Error("not a source");');
+  expect(storm()).toMatchObject({ code: 1, stdout: expect.stringContaining('0 of 4 runs passed') as string });
 });
 
 test("the list has the project's simulations before the built-in ones, even if a storm cannot start", () => {
