@@ -7,6 +7,12 @@ const OF_PROCESSES: ReadonlySet<string> = new Set(['boot', 'kill', 'crash', 'exi
 /** Colours, which `printable` would turn into noise. */
 const STYLE = /\p{Cc}\[[\d;]*m/gu;
 
+function linesOf(event: TraceEvent): readonly string[] {
+  const { text, frames = [] } = event;
+  if (text === undefined) return [`-- ${plainWords(event)}`];
+  return [text, ...frames].flatMap((printed) => printed.replace(STYLE, '').replaceAll('\t', '  ').split(/\r?\n/));
+}
+
 export function logsText(trace: readonly TraceEvent[]): string {
   const printing = new Set(trace.filter(({ text }) => text !== undefined).map(({ node }) => node));
   if (printing.size === 0)
@@ -14,9 +20,7 @@ export function logsText(trace: readonly TraceEvent[]): string {
   const events = trace.filter(({ node, text, body }) => text !== undefined || (printing.has(node) && OF_PROCESSES.has(body.type)));
   const width = Math.max(...[...printing].map((node) => node.length));
   const lines = events.flatMap((event) =>
-    (event.text?.replace(STYLE, '').replaceAll('\t', '  ').split(/\r?\n/) ?? [`-- ${plainWords(event)}`]).map((line) =>
-      printable(`${clockTime(event.at).padStart(12)} s  ${event.node.padEnd(width)}  ${line}`),
-    ),
+    linesOf(event).map((line) => printable(`${clockTime(event.at).padStart(12)} s  ${event.node.padEnd(width)}  ${line}`)),
   );
   return `\n${lines.join('\n')}\n`;
 }

@@ -176,6 +176,8 @@ export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> extends Fo
   observed?: Observed | undefined;
   /** What the program printed. Not part of the hash, because errors print paths of their machine. */
   readonly text?: string;
+  /** The lines of a stack that were printed after `text`, if the run was recorded. Neither hashed nor stored. */
+  frames?: string[] | undefined;
 }
 
 /** Called once for each event, in order. */
@@ -214,7 +216,7 @@ export function canonical(value: unknown): string {
  * const lines = trace.map(encodeEvent);
  */
 export function encodeEvent(event: TraceEvent): string {
-  return canonical({ ...event, meaning: undefined, observed: undefined });
+  return canonical({ ...event, meaning: undefined, observed: undefined, frames: undefined });
 }
 
 /** A recorder that adds to each event what reports need to know of it. `sentences` are those of a scenario. */

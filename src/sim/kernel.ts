@@ -59,6 +59,8 @@ export class Kernel implements Host {
   readonly #explorer: Explorer | undefined;
   readonly #settled: (() => void) | undefined;
   readonly #realWork = new RealWork();
+  /** By host. Empty unless the run is recorded. */
+  readonly #lastPrinted = new Map<string, TraceEvent>();
   #now: Micros = 0;
   #sequence = 0;
   #events = 0;
@@ -166,8 +168,15 @@ export class Kernel implements Host {
       text === undefined && (details === undefined || this.#recorder === undefined)
         ? own
         : { ...own, ...(text === undefined ? {} : { text }), ...(details === undefined ? {} : { details: details() }) };
+    if (text !== undefined && this.#recorder !== undefined) this.#lastPrinted.set(event.node, event);
     this.#recorder?.(event);
     for (const listener of this.#listeners) listener(event);
+  }
+
+  /** Adds a printed line of a stack to the event of the line before it. */
+  traceFrame(owner: Incarnation, line: string): void {
+    const event = this.#lastPrinted.get(owner.node);
+    if (event !== undefined && owner.alive) (event.frames ??= []).push(line);
   }
 
   #eventOf(index: number, owner: Incarnation | undefined, cause: number, body: ProgramEvent): TraceEvent {

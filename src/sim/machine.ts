@@ -268,6 +268,7 @@ export class Machine {
         this.logs.push(text);
         // The number of frames in a stack depends on how the simulator was called, so a line that is only a frame is no event.
         if (text === '' || comparableOutput(text) !== '') kernel.trace(process, { type: 'log' }, text);
+        else kernel.traceFrame(process, text);
         return logs === 'kept and printed';
       },
     };

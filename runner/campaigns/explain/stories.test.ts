@@ -7,6 +7,7 @@ import { logsText } from '../../../reports/logs.js';
 import { plainLog } from '../../../reports/plain-log.js';
 import type { FaultDraw } from '../../../src/core/run.js';
 import type { Step } from '../../../src/core/steps.js';
+import { encodeEvent } from '../../../src/core/trace.js';
 import { simulation } from '../../../src/node/simulation.js';
 import { SCHEMA } from '../../../src/servers/postgres/fixtures/clients.js';
 import { postgres } from '../../../src/servers/postgres/server.js';
@@ -207,6 +208,20 @@ test('a power loss names the writes that were not synced, and not those that wer
   );
   expect(story).toMatch(/loses power .*\n - not synced: writes to app\/state \(app\.js:4\)\n.* app loses unsynced data\n/);
   expect(logsText(trace)).toMatch(/\d\.\d{6} s {2}app {2}nothing\n.* -- is killed: power loss.*\n.* -- starts again\n.* app {2}nothing\n$/);
+});
+
+test('the logs show the stack of a printed error, which is no part of the stored trace', async () => {
+  const file = programs({
+    'app.js': `function pay() { console.error(new Error('declined')); }
+      pay();
+      console.log('next');`,
+  });
+  const { trace } = await report(async (sim) => {
+    await sim.host('app', file('app.js')).finished;
+    sim.assert(false, 'it fails');
+  });
+  expect(logsText(trace)).toMatch(/app {2}Error: declined\n.* app {6}at pay \(\S*app\.js:1:\d+\)\n(?:.* app {6}at .*\n)*.* app {2}next\n/);
+  expect(trace.map(encodeEvent).join('')).not.toContain('at pay');
 });
 
 test('a stall does not take a response for something that the waiting host sent', async () => {
