@@ -64,7 +64,7 @@ describe('a run in a worker', () => {
     const { run, completed } = await runOf(id);
     expect(completed).toBe(false);
     expect(run.verdict).toBe('hang');
-    expect(run.reason).toMatch(/^no progress for 1 s of wall time in event \d+, on c1, at 0\.\d{6} s of simulated time$/);
+    expect(run.reason).toMatch(/^no progress for 1 s of CPU time in event \d+, on c1, at 0\.\d{6} s of simulated time$/);
     expect(run.simMicros).toBeGreaterThanOrEqual(2_500);
     expect(run.events).toBeGreaterThan(1);
   });

@@ -103,9 +103,9 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
       const isStuck = stall.isStuck(position.events !== lastEvents, isLoading);
       lastEvents = position.events;
       if (!isStuck) return;
-      const bound = seconds(stall.boundMs(isLoading));
-      if (isLoading) fail('unknown', `loading the program or starting a server did not finish within ${bound} of CPU time`);
-      else fail('hang', `no progress for ${bound} of wall time ${where(position)}`);
+      const bound = stall.reached(isLoading);
+      if (isLoading) fail('unknown', `loading the program or starting a server did not finish within ${bound}`);
+      else fail('hang', `no progress for ${bound} ${where(position)}`);
     }, hangTimeoutMs / CHECKS_PER_TIMEOUT);
 
     signal?.addEventListener('abort', abort);
@@ -152,8 +152,6 @@ function unfinishedRun(run: Case, verdict: Verdict, reason: string, position: Po
     spec: {},
   };
 }
-
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(3).replace(/\.?0+$/, '')} s`;
 
 function where({ events, simMicros, node }: Position): string {
   if (events === 0) return 'before its first event';

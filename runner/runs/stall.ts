@@ -20,6 +20,8 @@ export function cpuMs(): number {
   return (user + system) / 1_000;
 }
 
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(3).replace(/\.?0+$/, '')} s`;
+
 export class Stall {
   readonly #hangTimeoutMs: number;
   #lastWallMs = performance.now();
@@ -31,7 +33,13 @@ export class Stall {
     this.#hangTimeoutMs = hangTimeoutMs;
   }
 
-  boundMs(isLoading: boolean): number {
+  /** The bound that a stuck thread has reached, in words. */
+  reached(isLoading: boolean): string {
+    const boundMs = this.#boundMs(isLoading);
+    return this.#busyMs >= boundMs ? `${seconds(boundMs)} of CPU time` : `${seconds(WALL_FACTOR * boundMs)} of wall time`;
+  }
+
+  #boundMs(isLoading: boolean): number {
     return isLoading ? Math.max(this.#hangTimeoutMs, LOADING_MS_MAX) : this.#hangTimeoutMs;
   }
 
@@ -46,7 +54,7 @@ export class Stall {
     this.#wallMs = hasProgressed ? 0 : this.#wallMs + passedMs;
     this.#busyMs = hasProgressed ? 0 : this.#busyMs + Math.min(passedMs, (usedMs - this.#lastCpuMs) / threads);
     [this.#lastWallMs, this.#lastCpuMs] = [wallMs, usedMs];
-    const boundMs = this.boundMs(isLoading);
+    const boundMs = this.#boundMs(isLoading);
     return this.#busyMs >= boundMs || this.#wallMs >= WALL_FACTOR * boundMs;
   }
 }

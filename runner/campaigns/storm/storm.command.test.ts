@@ -64,7 +64,7 @@ describe('a storm over programs that fail', () => {
     expect(failed.map(({ verdict, signature }) => `${verdict} ${signature}`).sort()).toEqual([
       'crash crash: # crashed: TypeError: no such account',
       'crash crash: the run used more than # MB of memory in event #, on #, at # s of simulated time',
-      'hang hang: no progress for # s of wall time in event #, on #, at # s of simulated time',
+      'hang hang: no progress for # s of CPU time in event #, on #, at # s of simulated time',
     ]);
     const alone = await resultsOf(1);
     // The event at which a run exceeds the memory depends on the machine.
