@@ -1,6 +1,6 @@
 /** `check` under each test runner, in a user's project. */
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { projectWith } from '../../src/node/loader/fixtures/projects.js';
@@ -60,4 +60,14 @@ test('a replay names the file that has changed', () => {
   expect(shell(project, replay).output).toContain('reproduced');
   writeFileSync(join(project, 'server.cjs'), SERVER.replace('(value = ask.url.slice(1))', '(value = String(Number(value) + 1))'));
   expect(shell(project, replay).output).toContain('Changed since the case was saved: server.cjs\n');
+});
+
+test('the replay command works for a simulation outside the project of the test', () => {
+  const project = projectOf('');
+  const inner = join(project, 'tests');
+  mkdirSync(inner);
+  writeFileSync(join(inner, 'package.json'), '{ "type": "module" }');
+  writeFileSync(join(inner, 'counter.test.js'), `import { it } from 'node:test';${TESTS.replace('./counter', '../counter')}`);
+  const replay = after('Replay it', shell(inner, 'node --test counter.test.js').output).replace('npx kelpie-dst', `node '${bin}'`);
+  expect(shell(inner, replay).output).toContain('reproduced');
 });

@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { faults } from '../../faults/index.js';
-import { pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
+import { pathWord, shellCommand } from '../../reports/shell-command.js';
 import type { Case, Run } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -12,7 +12,7 @@ import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { checkCase } from '../cases/case-check.js';
 import { logOf, readCaseFile, writeCaseFile } from '../cases/case-file.js';
 import { workloadOf } from '../cases/draw.js';
-import { moduleFor } from '../cases/case-module.js';
+import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 import { expectedOf, verdictOf } from '../runs/case-verdict.js';
 import { messageOf } from '../../src/core/values.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
@@ -76,7 +76,7 @@ export interface SavingTest {
 export async function offerCase({ run, trace }: Simulated, { file, module, again }: SavingTest): Promise<readonly string[]> {
   const name = `${run.scenario}-${run.traceHash.slice(0, HASH_LENGTH) || run.seed}.case.json`;
   const path = join(projectFolder(dirname(file)), '.kelpie-dst', 'cases', name);
-  const replay = module === undefined ? undefined : toolCommand('replay', pathWord(shown(path)));
+  const replay = module === undefined ? undefined : replayCommandOf(shown(path), module);
   try {
     await mkdir(dirname(path), { recursive: true });
     await writeCaseFile(path, {
