@@ -54,6 +54,14 @@ function specText(module: string, { statesVisited, statesReachable, transitionsV
   return `${module.padEnd(SPEC_WIDTH)}  states ${share(statesVisited, statesReachable)}, transitions ${share(transitionsVisited, transitionsReachable)}`;
 }
 
+function caveatsOf({ caveats = [], coverage, withoutEffect }: StormReport): readonly string[] {
+  const isUnchecked = coverage.decides && coverage.goalsOnly !== true && withoutEffect === null;
+  return [
+    ...caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
+    ...(isUnchecked ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.'] : []),
+  ];
+}
+
 function figures(storm: StormReport): (readonly [string, string])[] {
   const { shard, scenarios, faults, determinismChecks } = storm;
   const fired = faults.filter(({ seedsFired }) => seedsFired > 0).length;
@@ -75,9 +83,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
       ? []
       : [['machines', storm.machines.map(({ name, runs }) => `${printable(name)} ${grouped(runs)}`).join(', ')] as const]),
     ...(storm.stopped === null ? [] : [['stopped', `by ${STOPPED[storm.stopped]}; ${counted(storm.notRun, 'run')} not done`] as const]),
-    ...(storm.caveats ?? []).flatMap(({ text, runs }) =>
-      folded(`in ${counted(runs, 'run')}: ${printable(text)}`, WIDTH).map((line, at) => [at === 0 ? 'caveat' : '', line] as const),
-    ),
+    ...caveatsOf(storm).flatMap((text) => folded(text, WIDTH).map((line, at) => [at === 0 ? 'caveat' : '', line] as const)),
     ['faults', `${fired} of ${faults.length} drawn faults fired`],
     ...notCovered('never fired', storm.inert, storm.coverage.decides && storm.coverage.goalsOnly !== true),
     ...(storm.withoutEffect === null

@@ -82,6 +82,15 @@ test('the terminal shows a few lines for each failure, with the command, and the
   expect(stormTerminal({ colour: true }).report(clean)).toContain('\u001b[');
 });
 
+test('the terminal says when a storm that must cover its faults has not checked their effects', () => {
+  const textOf = (coverage, withoutEffect) => stormTerminal({ colour: false }).report({ ...clean, coverage, withoutEffect });
+  const unchecked = /caveat +Whether each fault has an effect was not checked/;
+  expect(textOf({ decides: true, rule: '' }, null)).toMatch(unchecked);
+  expect(textOf({ decides: true, rule: '' }, [])).not.toMatch(unchecked);
+  expect(textOf({ decides: true, goalsOnly: true, rule: '' }, null)).not.toMatch(unchecked);
+  expect(textOf({ decides: false, rule: '' }, null)).not.toMatch(unchecked);
+});
+
 test('the terminal says how many steps had each kind of fault, and names a few that had none', () => {
   const steps = {
     seen: 40,
