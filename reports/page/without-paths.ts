@@ -3,6 +3,11 @@
 /** `file.js:12:5` behind an absolute path, as stacks have it. */
 const STACK_FRAME = /(?:file:\/\/\/?|(?<![\w.~/\\-])(?:[A-Za-z]:)?[\\/])[^\s"'()<>:]*[\\/]([^\s"'()<>:\\/]+:\d+(?::\d+)?)/g;
 
+/** In JSON, a line break or a colour before a path ends with a letter. */
+const PATH_START = String.raw`(?:(?<![\w.~-])|(?<=\\[nrt]|\[[\d;]*m))`;
+/** A dot that no name follows ends a sentence. */
+const NAME_END = String.raw`(?!\.*[\w~-])`;
+
 /** @param folders absolute paths of this machine. What lies in them keeps its path from there on. */
 export function withoutPaths(text: string, folders: readonly string[]): string {
   let shown = text;
@@ -13,7 +18,7 @@ export function withoutPaths(text: string, folders: readonly string[]): string {
     // In JSON, backslashes are doubled, and a URL encodes spaces.
     for (const written of new Set([folder, JSON.stringify(folder).slice(1, -1), encodeURI(folder)])) {
       const pattern = written.replaceAll(/[\\^$.*+?()[\]{}|/]/g, String.raw`\$&`);
-      shown = shown.replace(new RegExp(String.raw`(?:file://)?(?<![\w.~-])${pattern}(?![\w.~-])`, 'g'), '.');
+      shown = shown.replace(new RegExp(String.raw`(?:file://)?${PATH_START}${pattern}${NAME_END}`, 'g'), '.');
     }
   }
   return shown.replace(STACK_FRAME, '$1');
