@@ -20,3 +20,9 @@ test.each(['http://db:5432/a@b', 'PUT /lock?token=17', '{"token":17}', '{"fencin
   '%s stays',
   (text) => expect(masked(text)).toBe(text),
 );
+
+test.each([(text) => text, (text) => text.replace(/\s+/g, ' '), JSON.stringify])('the fields of a multipart form: %#', (written) => {
+  const part = (name, value) => `--b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`;
+  const form = (password) => written(`${part('user', 'ann')}${part('password', password)}${part('token', '')}--b--`);
+  expect(masked(form('open sesame'))).toBe(form('***'));
+});

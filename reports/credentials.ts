@@ -13,6 +13,8 @@ const PLACES: readonly RegExp[] = [
   new RegExp(String.raw`("${NAME}": ?"|[ {]${NAME}=")${NO_COUNTER}(?:[^"\\]|\\.)+`, 'gi'),
   new RegExp(String.raw`("${NAME}\\?": ?)${NO_COUNTER}(?:\d+|\[[^\]]*\]?)`, 'gi'),
   new RegExp(String.raw`("${NAME}\\?": ?\\?")${NO_COUNTER}[^"\\]+`, 'gi'),
+  // A field of a multipart form, up to the boundary. Its line breaks may be escaped or have become spaces.
+  new RegExp(String.raw`(; name=\\*"${NAME}\\*"(?:\s|\\+[rn])+)${NO_COUNTER}(?![\s-])(?:(?! --)[^\r\n\\"])+`, 'gi'),
   /(\b(?:Bearer|Basic) )[\w+/=.~-]{8,}/g,
   // The body of a Redis command.
   /((?:^|command of \S+: |"body":"|body=")(?:hello \d )?auth )[^"]+/gi,
