@@ -4,7 +4,7 @@ import { callers, oneOf, hits, LONG_EPISODE, parameters, rate } from '../paramet
 
 export const error4xx = judging('service', {
   id: 'service/error-4xx',
-  summary: 'External services answer 400, 403, 404, 409 or 422',
+  summary: 'External services respond with 400, 403, 404, 409 or 422',
   needs: ['service'],
   onlyByName: true,
   core: false,

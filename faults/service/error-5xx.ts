@@ -4,7 +4,7 @@ import { callers, oneOf, hits, LONG_EPISODE, parameters, rate } from '../paramet
 
 export const error5xx = judging('service', {
   id: 'service/error-5xx',
-  summary: 'External services answer 500, 502, 503 or 504',
+  summary: 'External services respond with 500, 502, 503 or 504',
   needs: ['service'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), status: oneOf(500, 502, 503, 504) }, LONG_EPISODE),

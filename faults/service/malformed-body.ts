@@ -4,7 +4,7 @@ import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js'
 
 export const malformedBody = judging('service', {
   id: 'service/malformed-body',
-  summary: 'External services answer with a damaged body',
+  summary: 'External services respond with a damaged body',
   needs: ['service'],
   onlyByName: true,
   core: false,

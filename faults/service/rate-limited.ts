@@ -4,7 +4,7 @@ import { amount, callers, hits, LONG_EPISODE, parameters, rate } from '../parame
 
 export const rateLimited = judging('service', {
   id: 'service/rate-limited',
-  summary: 'External services answer 429 with a retry-after header',
+  summary: 'External services respond with 429 and a Retry-After header',
   needs: ['service'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000), retryAfterSeconds: amount(1, 60) }, LONG_EPISODE),

@@ -4,7 +4,7 @@ import { amount, callers, concerns, LONG_EPISODE, parameters } from '../paramete
 
 export const slowStart = judging('service', {
   id: 'service/slow-start',
-  summary: 'External services answer slowly at first and then speed up',
+  summary: 'External services respond slowly at first and then speed up',
   needs: ['service'],
   core: false,
   ...parameters({ nodes: callers(), micros: amount(10_000, 30_000_000) }, LONG_EPISODE),

@@ -4,7 +4,7 @@ import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js'
 
 export const timeout = judging('service', {
   id: 'service/timeout',
-  summary: 'External services do not answer in time',
+  summary: 'External services do not respond in time',
   needs: ['service'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),

@@ -21,7 +21,7 @@ export const leavingIsRecorded: Invariant<EventBody> = {
         if (body.type !== 'node.register' || body.earlier !== 'active' || leaving?.nodeLife !== body.nodeLife - 1) return undefined;
         return violationAt(
           event,
-          `the registry lists registration ${body.nodeLife - 1} of ${event.node} as left, because the node stopped in order`,
+          `the registry lists registration ${body.nodeLife - 1} of ${event.node} as left, because the node shut down gracefully`,
           `the next registration finds it listed as ${body.earlier}`,
           undefined,
           [leaving.event],

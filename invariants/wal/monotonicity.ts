@@ -6,7 +6,7 @@ import { type ViolationDetails, violationAt, type Invariant } from '../../src/co
 
 export const monotonicity: Invariant<EventBody> = {
   id: 'monotonicity',
-  statement: 'Every log entry has a higher id than all earlier ones, also after a crash, so that no status is applied to a wrong entry.',
+  statement: 'Every log entry has a higher id than all earlier ones, even after a crash, so that no status is applied to a wrong entry.',
   kind: 'always',
   spec: 'KelpieWAL!Monotonicity',
   eventTypes: WAL_TYPES,

@@ -71,7 +71,7 @@ export function bundleFolder(entry: string): string {
     return folder;
   } catch (error) {
     throw new UsageError(
-      `'${entry}' cannot be compiled, because there is no folder for the result: ${(error as Error).message}; set TMPDIR to a writable folder`,
+      `'${entry}' cannot be compiled, because there is no directory for the result: ${(error as Error).message}; set TMPDIR to a writable directory`,
     );
   }
 }

@@ -117,7 +117,7 @@ describe('a case from a file', () => {
       withOperation({ copies: 1e9 }),
       'workload.operations.0.copies must be an integer from 0 to 30',
     ],
-    ['a number as text', withOperation({ times: '1' }), 'workload.operations.0.times must be a number, not a text'],
+    ['a number as text', withOperation({ times: '1' }), 'workload.operations.0.times must be a number, not a string'],
     ['an unknown operation', withOperation({ kind: 'putt' }), 'workload.operations.0.kind must be one of put, read, not "putt"'],
     ['a missing field', withOperation({ times: undefined }), 'workload.operations.0.times'],
     ['a fault on an unknown server', withParams({ nodes: ['n1', 'n9'] }), 'faults.0.params.nodes.1 must be one of n1, n2'],

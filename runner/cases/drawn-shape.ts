@@ -26,7 +26,7 @@ const KINDS: Readonly<Record<Kind, string>> = {
   null: 'null',
   boolean: 'true or false',
   number: 'a number',
-  string: 'a text',
+  string: 'a string',
   list: 'a list',
   object: 'an object',
 };

@@ -109,7 +109,7 @@ describe.skipIf(!canMount)('on a small disk', () => {
     );
     expect(stdout).toBe('exit 2\n');
     expect(stderr).toMatch(
-      /^kelpie-dst: the results cannot be written to 'found\/results.jsonl': EROFS.*; name a file in a writable folder$/m,
+      /^kelpie-dst: the results cannot be written to 'found\/results.jsonl': EROFS.*; name a file in a writable directory$/m,
     );
     expect(stderr).not.toMatch(/^ {4}at /m);
   });

@@ -104,7 +104,11 @@ describe('bad input gives exit code 2 and a message on stderr that names the inp
     [['run', '--sim-time', '1us'], 'the chaos phase cannot last 1 us; it takes from 1 ms to 365 days of simulated time'],
     [['run', '--sim-time', '100000h'], 'it takes from 1 ms to 365 days of simulated time'],
     [['run', '--hang-timeout', 'soon'], "--hang-timeout 'soon' is not a duration"],
-    [['run', '--trace', 'missing/trace.jsonl'], "the trace cannot be written to 'missing/trace.jsonl'", 'name a file in a writable folder'],
+    [
+      ['run', '--trace', 'missing/trace.jsonl'],
+      "the trace cannot be written to 'missing/trace.jsonl'",
+      'name a file in a writable directory',
+    ],
     [['run', '--trace', '.'], "the trace cannot be written to '.'"],
     [['run', '--seed', 'abc', '--json'], "'abc' is not a seed"],
     [['list'], 'Not enough non-option arguments'],

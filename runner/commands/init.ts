@@ -109,7 +109,7 @@ function init(folder: string): string {
 
 function manifestOf(folder: string): Manifest {
   const path = join(folder, 'package.json');
-  if (!existsSync(path)) throw new UsageError(`there is no '${path}'; run 'npm init -y' first, or name the folder of your project`);
+  if (!existsSync(path)) throw new UsageError(`there is no '${path}'; run 'npm init -y' first, or name the directory of your project`);
   try {
     return parseJson(decodeText(readFileSync(path))) as Manifest;
   } catch (error) {

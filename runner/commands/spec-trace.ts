@@ -253,7 +253,7 @@ async function write(folder: string, { module, source, config }: Model): Promise
     await writeWhole(join(folder, `${module}.tla`), source);
     await writeWhole(join(folder, `${module}.cfg`), config);
   } catch (error) {
-    throw new UsageError(`--out: the trace modules cannot be written to '${folder}': ${(error as Error).message}; name another folder`);
+    throw new UsageError(`--out: the trace modules cannot be written to '${folder}': ${(error as Error).message}; name another directory`);
   }
 }
 

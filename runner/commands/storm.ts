@@ -332,7 +332,7 @@ async function faultEffectsHere(
 
 async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store | undefined> {
   if (args.out !== undefined) return args.resume ? Store.resume(args.out, plan, onBatch) : Store.begin(args.out, plan);
-  if (args.resume) throw new UsageError('--resume continues the storm in a folder; name it with --out');
+  if (args.resume) throw new UsageError('--resume continues the storm in a directory; name it with --out');
   return undefined;
 }
 
@@ -344,7 +344,7 @@ function savedText(folder: string, saved: readonly string[], shrinkers: readonly
     ...saved.map((command) => `  ${command}`),
     ...(shrinkers.length === 0
       ? []
-      : [`Made smaller on ${shrinkers.join(', ')}, if --out names a folder there; or by kelpie-dst shrink FILE.`]),
+      : [`Made smaller on ${shrinkers.join(', ')}, if --out names a directory there; or by kelpie-dst shrink FILE.`]),
     '',
   ].join('\n');
 }
@@ -365,7 +365,7 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
     throw new UsageError('--coverage measures the code of your project; name a file with --scenario');
   const guided = args.guided === undefined ? 0 : wholeNumber('guided', args.guided, 0, GUIDED_MAX);
   if (guided > 0 && args.out === undefined)
-    throw new UsageError('--guided runs cases that no seed repeats; name a folder for those that fail with --out');
+    throw new UsageError('--guided runs cases that no seed repeats; name a directory for those that fail with --out');
   if (guided > 0 && (args.queue !== undefined || args.shard !== undefined))
     throw new UsageError(
       '--guided learns from all runs so far, and --queue and --shard divide them; give each machine a --from of its own',
@@ -389,7 +389,7 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
       : { modules: scenarios.map(({ id }) => flagOf(id)), ownFaults: args.profile === undefined }),
   };
   if (plan.shard.of > plan.seeds)
-    throw new UsageError(`--shard ${args.shard}: ${plan.seeds} seeds cannot be shared among ${plan.shard.of}; ask for more --seeds`);
+    throw new UsageError(`--shard ${args.shard}: ${plan.seeds} seeds cannot be shared among ${plan.shard.of}; give more --seeds`);
   // Fails now, and not after hours, when the last seed would be too large.
   runAt(plan, runsOf(plan) - 1);
   return plan;

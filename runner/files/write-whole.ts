@@ -114,4 +114,4 @@ const REMEDIES: Readonly<Record<string, string>> = { ENOSPC: FULL, EDQUOT: FULL,
 
 /** What to do about an error of the system. */
 export const remedyOf = (error: unknown): string =>
-  REMEDIES[(error as NodeJS.ErrnoException).code ?? ''] ?? 'name a file in a writable folder';
+  REMEDIES[(error as NodeJS.ErrnoException).code ?? ''] ?? 'name a file in a writable directory';

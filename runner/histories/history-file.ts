@@ -117,7 +117,7 @@ function refuseSecondCall(file: string, event: HistoryEvent, begun: Begun | unde
   throw misread(
     file,
     event.line,
-    `field process: ${event.process} invokes ${event.f} before its ${begun.call.f} of line ${begun.call.line} has an answer; a process can do only one operation at a time, so give each client its own`,
+    `field process: ${event.process} invokes ${event.f} before its ${begun.call.f} of line ${begun.call.line} has completed; a process can do only one operation at a time, so give each client its own`,
   );
 }
 
@@ -127,18 +127,18 @@ function answered(file: string, event: HistoryEvent, begun: Begun | undefined, p
     throw misread(
       file,
       event.line,
-      `field type: ${event.type} answers process ${event.process}, which has not invoked an operation; is a line missing?`,
+      `field type: ${event.type} completes an operation of process ${event.process}, which has not invoked one; is a line missing?`,
     );
   }
   if (begun.call.f !== event.f) {
     throw misread(
       file,
       event.line,
-      `field f: ${event.f} answers the ${begun.call.f} that process ${event.process} invoked on line ${begun.call.line}; both must have the same f`,
+      `field f: ${event.f} completes the ${begun.call.f} that process ${event.process} invoked on line ${begun.call.line}; both must have the same f`,
     );
   }
   if (position < begun.callAt) {
-    throw misread(file, event.line, `field time: the answer comes before its call of line ${begun.call.line}; both need the same clock`);
+    throw misread(file, event.line, `field time: the response comes before its call of line ${begun.call.line}; both need the same clock`);
   }
   return begun;
 }

@@ -142,10 +142,10 @@ describe('histories', () => {
     ['{:type :invoke, :process 0}', /line 1: field f is missing/],
     [
       lines('{:type :invoke, :process 0, :f :read}', '{:type :invoke, :process 0, :f :read}'),
-      /line 2: field process: 0 invokes read before its read of line 1 has an answer/,
+      /line 2: field process: 0 invokes read before its read of line 1 has completed/,
     ],
-    ['{:type :ok, :process 0, :f :read}', /line 1: field type: ok answers process 0, which has not invoked an operation/],
-    [lines('{:type :invoke, :process 0, :f :read}', '{:type :ok, :process 0, :f :write}'), /line 2: field f: write answers the read/],
+    ['{:type :ok, :process 0, :f :read}', /line 1: field type: ok completes an operation of process 0, which has not invoked one/],
+    [lines('{:type :invoke, :process 0, :f :read}', '{:type :ok, :process 0, :f :write}'), /line 2: field f: write completes the read/],
     ['{:type :invoke, :process 0, :f :jump}', /line 1: field f: this model has no operation jump; it has read, write/],
     ['{"type":"invoke",\n', /line 1: the file ends in the middle of its first operation/],
     ['[{"type":"invoke","process":0,"f":"read"},\n{"type":}]', /line 2: this is not JSON/],

@@ -63,7 +63,7 @@ function field(payload: Json, name: string): Json | undefined {
 function text(payload: Json, name: string): string {
   const value = field(payload, name);
   if (typeof value === 'string' && value !== '') return value;
-  throw new KelpieError('invalid-argument', `field ${name} of the payload must be a text, is ${JSON.stringify(value)}`);
+  throw new KelpieError('invalid-argument', `field ${name} of the payload must be a string, is ${JSON.stringify(value)}`);
 }
 
 function positive(payload: Json): number {

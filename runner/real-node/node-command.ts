@@ -24,7 +24,7 @@ Runs a node of a Kelpie cluster until SIGTERM or SIGINT: actors, membership, mig
   --config FILE   configuration, one JSON object
   --help          prints this text
 
-Fields of the configuration (relative paths start from its folder; node, listen, dataDirectory and database are required):
+Fields of the configuration (relative paths start from its directory; node, listen, dataDirectory and database are required):
 
   node            name of the node
   listen          { "host", "port" }

@@ -77,7 +77,7 @@ export function nodeId(text: unknown): NodeId {
 /** Errors: `invalid-argument`, `too-large`. */
 export function operationName(text: unknown): string {
   if (typeof text !== 'string' || text.length === 0)
-    throw new KelpieError('invalid-argument', 'an operation must be a text of at least one character');
+    throw new KelpieError('invalid-argument', 'an operation must be a string of at least one character');
   if (text.length > OPERATION_BYTES_MAX) {
     throw new KelpieError('too-large', `an operation must have at most ${OPERATION_BYTES_MAX} characters, has ${text.length}`);
   }

@@ -69,7 +69,7 @@ export class FailureView {
           ]
         : []),
       ...(facts.spans.some(({ kind }) => kind === 'waits')
-        ? [element('span', {}, element('i', { class: 'waits' }), 'waits for an answer')]
+        ? [element('span', {}, element('i', { class: 'waits' }), 'waits for a response')]
         : []),
     );
     this.#scroller = element('div', { class: 'scroller', tabindex: 0, role: 'group', 'aria-label': 'Diagram' }, this.#diagram.root);

@@ -48,7 +48,7 @@ export function historyDrawing({ part, operations, stuck, reasons }: HistoryEvid
   const hint =
     stuck === undefined
       ? 'Each operation must come before the next number, and the last one before the first. So no order is possible.'
-      : 'Time runs to the right. The numbers are the longest order that gives every answer; ✗ fits nowhere in it.';
+      : 'Time runs to the right. The numbers are the longest order that gives every result; ✗ fits nowhere in it.';
   return element(
     'section',
     { class: 'history', 'aria-label': 'The history' },

@@ -34,7 +34,7 @@ export class Store {
   static async begin(folder: string, plan: Plan): Promise<Store> {
     const store = new Store(folder);
     if (await exists(store.path('storm.json'))) {
-      throw new UsageError(`--out: '${folder}' already has the results of a storm; continue it with --resume, or name another folder`);
+      throw new UsageError(`--out: '${folder}' already has the results of a storm; continue it with --resume, or name another directory`);
     }
     try {
       await mkdir(folder, { recursive: true });
@@ -117,7 +117,7 @@ async function readHeader(folder: string): Promise<Plan> {
   const path = join(folder, 'storm.json');
   const parsed = HEADER.safeParse(parseJson(await readFile(path, 'utf8')));
   if (!parsed.success)
-    throw new UsageError(`'${path}' is damaged, or another version of kelpie-dst wrote it; begin a new storm in another folder`);
+    throw new UsageError(`'${path}' is damaged, or another version of kelpie-dst wrote it; begin a new storm in another directory`);
   return parsed.data.plan;
 }
 
@@ -125,7 +125,7 @@ async function readHeader(folder: string): Promise<Plan> {
 async function readBatches(folder: string, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<number> {
   const path = join(folder, RESULTS);
   const { size } = await stat(path).catch((error: Error) => {
-    throw new UsageError(`the results in '${path}' cannot be read: ${error.message}; begin a new storm in another folder`);
+    throw new UsageError(`the results in '${path}' cannot be read: ${error.message}; begin a new storm in another directory`);
   });
   let whole = 0;
   let number = 0;

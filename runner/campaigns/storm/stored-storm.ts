@@ -73,7 +73,7 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
 
 function wholePlan(folders: readonly string[], plans: readonly Plan[]): Plan {
   const [first, ...others] = plans;
-  if (first === undefined) throw new UsageError("no folder is given; name the folders that 'kelpie-dst storm --out DIR' wrote");
+  if (first === undefined) throw new UsageError("no directory is given; name the directories that 'kelpie-dst storm --out DIR' wrote");
   if (others.length === 0) return first;
   const seen = new Map<number, string>();
   for (const [at, plan] of plans.entries()) {

@@ -15,7 +15,7 @@ export async function exploreFirst(
   const onUnstored = (folder: string, { message }: Error): void => {
     if (!warned)
       printError(
-        `the graphs of explored specs cannot be kept in '${folder}': ${message}. Every command explores them again; set XDG_CACHE_HOME to a writable folder`,
+        `the graphs of explored specs cannot be kept in '${folder}': ${message}. Every command explores them again; set XDG_CACHE_HOME to a writable directory`,
       );
     warned = true;
   };

@@ -56,7 +56,7 @@ test('the name of the file depends on the whole model', () => {
   expect(graphDigest({ ...model, configName: 'other.cfg' })).toBe(digests[0]);
 });
 
-test('without a writable folder, a graph is explored once in the process, for its threads too', async () => {
+test('without a writable directory, a graph is explored once in the process, for its threads too', async () => {
   const plain = join(folder, 'plain');
   writeFileSync(plain, '');
   const other = { ...model, module: 'N' };

@@ -59,7 +59,7 @@ export async function installTlc({ from, to = installedJar(), release = TLC_RELE
     await mkdir(dirname(to), { recursive: true });
     await writeWhole(to, bytes);
   } catch (error) {
-    throw new InstallError(`${to} cannot be written: ${(error as Error).message}; set XDG_CACHE_HOME to a folder that can`);
+    throw new InstallError(`${to} cannot be written: ${(error as Error).message}; set XDG_CACHE_HOME to a writable directory`);
   }
   return { ...installed, fetched: true };
 }

@@ -9,6 +9,6 @@ export function packageRoot(): string {
   for (let folder = start; ; folder = dirname(folder)) {
     if (existsSync(join(folder, 'package.json'))) return folder;
     if (dirname(folder) === folder)
-      throw new Error(`no parent folder of ${start} has a package.json: the installation is incomplete; install kelpie-dst again`);
+      throw new Error(`no parent directory of ${start} has a package.json: the installation is incomplete; install kelpie-dst again`);
   }
 }

@@ -49,7 +49,7 @@ test.each([
   [
     'two modules',
     { 'KelpieA.tla': MODULE, 'KelpieB.tla': MODULE },
-    'specs/counter has 2 modules (KelpieA, KelpieB); move each to its own folder',
+    'specs/counter has 2 modules (KelpieA, KelpieB); move each to its own directory',
   ],
   [
     'no model that must hold',
@@ -59,7 +59,7 @@ test.each([
   [
     'a configuration without a module',
     { 'KelpieCounter.tla': MODULE, 'Other.cfg': GOOD },
-    'specs/counter/Other.cfg belongs to no module of this folder; name it KelpieCounter_<Bug>.cfg',
+    'specs/counter/Other.cfg belongs to no module of this directory; name it KelpieCounter_<Bug>.cfg',
   ],
   [
     'a bug that does not name its invariant',

@@ -55,13 +55,13 @@ function readSpec(path: string, folder: string, withVariants: boolean): Spec | u
   const [module] = modules;
   if (module === undefined) return undefined;
   if (modules.length > 1)
-    throw new UsageError(`specs/${folder} has ${modules.length} modules (${modules.join(', ')}); move each to its own folder`);
+    throw new UsageError(`specs/${folder} has ${modules.length} modules (${modules.join(', ')}); move each to its own directory`);
   const source = readFileSync(join(path, `${module}.tla`), 'utf8');
   const configs: SpecConfig[] = [];
   for (const file of files.filter((one) => (withVariants ? one.endsWith('.cfg') : one === `${module}.cfg`))) {
     const name = file.slice(0, -'.cfg'.length);
     if (name !== module && !name.startsWith(`${module}_`))
-      throw new UsageError(`specs/${folder}/${file} belongs to no module of this folder; name it ${module}_<Bug>.cfg`);
+      throw new UsageError(`specs/${folder}/${file} belongs to no module of this directory; name it ${module}_<Bug>.cfg`);
     const config = readFileSync(join(path, file), 'utf8');
     const model: Model = { module, source, configName: file, config };
     const parsed = parseConfig(config, file);

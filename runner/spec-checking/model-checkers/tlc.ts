@@ -56,7 +56,7 @@ export async function findTlc({ jar, environment = process.env, library = [] }: 
   if (!found.isFile() || !(await holdsTlc(path, found.size))) {
     throw new ModelCheckError('jar-invalid', `${path} is not tla2tools.jar, because it does not contain tlc2/TLC.class; ${INSTALL}`);
   }
-  // TLC runs in another folder.
+  // TLC runs in another directory.
   return { jar: absolute(path), java, ...(library.length === 0 ? {} : { library }) };
 }
 

@@ -43,7 +43,7 @@ test('only the first state belongs to the numbered order', () => {
   const concurrent = history.map((one) => (one.call.f === 'write' ? { ...one, callAt: 0 } : one));
   expect(checkHistory('register', 'test', concurrent, 1_000).evidence?.reasons).toEqual([
     'After the numbered operations, the state is 2.',
-    'After another order that gives as many answers, the state is 1.',
+    'After another order that gives as many results, the state is 1.',
   ]);
 });
 

@@ -38,7 +38,7 @@ export function historyEvidence<Input, Output, Operation extends HistoryOperatio
     }),
     stuck: shown.findIndex((one) => one === stuck),
     reasons: states.map(
-      (state, at) => `After ${at === 0 ? 'the numbered operations' : 'another order that gives as many answers'}, the state is ${state}.`,
+      (state, at) => `After ${at === 0 ? 'the numbered operations' : 'another order that gives as many results'}, the state is ${state}.`,
     ),
   };
 }

@@ -131,7 +131,7 @@ export function fieldsOf(payload: Json | undefined, what: string): Fields {
 /** Errors: `invalid-argument`, `too-large`. */
 export function textField(fields: Fields, field: string, bytesMax: number = AGENT_TEXT_BYTES_MAX): string {
   const value = fields[field];
-  if (typeof value !== 'string') throw new KelpieError('invalid-argument', `${field} must be a text, is ${kindOf(value)}`);
+  if (typeof value !== 'string') throw new KelpieError('invalid-argument', `${field} must be a string, is ${kindOf(value)}`);
   checkTextBytes(value, bytesMax, field);
   return value;
 }

@@ -21,7 +21,7 @@ export const fieldsOf = (body: unknown): Fields => (typeof body === 'object' && 
 export function text(fields: Fields, name: string): string {
   const value = fields[name];
   if (typeof value !== 'string' || value.length === 0 || value.length > 1_000) {
-    throw new KelpieError('invalid-argument', `${name} must be a text of 1 to 1000 characters`);
+    throw new KelpieError('invalid-argument', `${name} must be a string of 1 to 1000 characters`);
   }
   return value;
 }

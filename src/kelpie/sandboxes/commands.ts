@@ -52,9 +52,9 @@ export function commandOf(payload: Json): Required<RunCommand> {
     );
   if (typeof program !== 'string') throw wrong('program', 'the name of a program');
   if (!Array.isArray(args) || args.length > ARGS_MAX || !args.every((arg) => typeof arg === 'string' && !arg.includes('\0'))) {
-    throw wrong('args', `a list of at most ${ARGS_MAX} texts without NUL`);
+    throw wrong('args', `a list of at most ${ARGS_MAX} strings without NUL`);
   }
-  if (typeof input !== 'string') throw wrong('input', 'a text');
+  if (typeof input !== 'string') throw wrong('input', 'a string');
   if (!Number.isSafeInteger(timeoutMicros) || timeoutMicros < 1 || timeoutMicros > TIMEOUT_MICROS_MAX) {
     throw wrong('timeoutMicros', `an integer from 1 to ${TIMEOUT_MICROS_MAX}`);
   }

@@ -100,7 +100,8 @@ export async function packHome(home: string, bytesMax: number): Promise<Omit<Pac
       await zipped.add('null]');
       return addAll(path);
     }
-    if (!entry.isFile()) throw new SandboxError('invalid-argument', `${path} is neither a file nor a folder and cannot be kept; remove it`);
+    if (!entry.isFile())
+      throw new SandboxError('invalid-argument', `${path} is neither a file nor a directory and cannot be kept; remove it`);
     // A program that still runs could replace the file by a link.
     const file = await open(join(home, path), constants.O_RDONLY | constants.O_NOFOLLOW);
     try {
@@ -118,7 +119,7 @@ export async function packHome(home: string, bytesMax: number): Promise<Omit<Pac
   const addAll = async (directory: string): Promise<void> => {
     const found: Dirent[] = [];
     for await (const entry of await opendir(join(home, directory))) {
-      if (++listed > ENTRIES_MAX) throw new SandboxError('too-large', `there are more than ${ENTRIES_MAX} files and folders`);
+      if (++listed > ENTRIES_MAX) throw new SandboxError('too-large', `there are more than ${ENTRIES_MAX} files and directories`);
       found.push(entry);
     }
     for (const entry of found.sort((a, b) => (a.name < b.name ? -1 : 1))) {

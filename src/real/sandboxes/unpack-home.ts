@@ -82,7 +82,7 @@ async function writeEntries(reader: Reader, home: string): Promise<void> {
     if (entries > 0) await reader.expect(',');
     const [head = '', quoted = '""', mode, content] = HEAD.exec(await reader.peek(HEAD_CHARACTERS_MAX)) ?? [];
     const path = JSON.parse(quoted) as string; // `HEAD` matches only strings
-    if (!isInside(path)) throw damaged('an entry is no file or folder inside of the sandbox');
+    if (!isInside(path)) throw damaged('an entry is no file or directory inside the sandbox');
     reader.skip(head.length);
     if (content === 'null') {
       await mkdir(join(home, path), { recursive: true });

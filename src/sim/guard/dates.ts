@@ -106,7 +106,7 @@ const dateParse: Rule = {
 const dateConstructor: Rule = {
   kind: 'served',
   api: 'Date (the current time, or local time)',
-  remedy: `${READ_CLOCK}; for a date in parts new Date(Date.UTC(...)); for a text say its zone, such as a final Z`,
+  remedy: `${READ_CLOCK}; for a date in parts new Date(Date.UTC(...)); for a string name its zone, such as a final Z`,
   // An instant given as a number, a date, or a text with a zone is the same on every machine.
   passes: (args, constructs) => constructs && args.length === 1 && (!isText(args[0]) || namesZone(args[0])),
   serve: constructDate,

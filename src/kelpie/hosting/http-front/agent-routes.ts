@@ -26,7 +26,7 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
   app.post('/v1/agents', async (request, reply) => {
     const { id, ...spec } = fieldsOf(request.body, 'an agent', ['id', ...PROFILE]);
     const options = optionsOf(request);
-    if (id !== undefined && typeof id !== 'string') throw new KelpieError('invalid-argument', 'id must be a text');
+    if (id !== undefined && typeof id !== 'string') throw new KelpieError('invalid-argument', 'id must be a string');
     const agent = id ?? newId(options.key);
     // The agent checks its fields.
     const created = valueOf(await agents().create(agent, spec as unknown as AgentSpec, options));
@@ -64,7 +64,7 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
   app.put<OneBlock>('/v1/agents/:agent/blocks/:label', async (request) => {
     const { agent, label } = request.params;
     const { text } = fieldsOf(request.body, 'a block', ['text']);
-    if (typeof text !== 'string') throw new KelpieError('invalid-argument', 'text must be a text; DELETE removes a block');
+    if (typeof text !== 'string') throw new KelpieError('invalid-argument', 'text must be a string; DELETE removes a block');
     return valueOf(await agents().update(agent, { blocks: [{ label, text }] }, optionsOf(request)));
   });
 

@@ -131,7 +131,9 @@ describe('agents over HTTP', () => {
     expect((await ask('POST', '/v1/agents', { id: 'x', nam: 'X' })).body).toMatchObject({
       message: expect.stringContaining('no field nam'),
     });
-    expect((await ask('POST', '/v1/agents', { id: 'x' })).body).toMatchObject({ message: expect.stringContaining('name must be a text') });
+    expect((await ask('POST', '/v1/agents', { id: 'x' })).body).toMatchObject({
+      message: expect.stringContaining('name must be a string'),
+    });
     expect(refused(await ask('POST', '/v1/agents', { id: 'a b', name: 'X' }))).toEqual([400, 'invalid-argument']);
     expect(refused(await ask('GET', '/v1/agents?limit=many'))).toEqual([400, 'invalid-argument']);
     expect(refused(await ask('GET', '/v1/nothing'))).toEqual([404, 'not-found']);

@@ -12,7 +12,7 @@ export interface RuntimeMetric {
 const KELPIE: Readonly<Record<KelpieCounter, RuntimeMetric>> = {
   activations: { name: 'kelpie_activations_total', help: 'Actors that became active on this node', labels: { outcome: 'active' } },
   'activations.failed': { name: 'kelpie_activations_total', help: '', labels: { outcome: 'failed' } },
-  deactivations: { name: 'kelpie_deactivations_total', help: 'Actors that were deactivated on this node in order' },
+  deactivations: { name: 'kelpie_deactivations_total', help: 'Actors that were deactivated gracefully on this node' },
   invocations: { name: 'kelpie_invocations_total', help: 'Runs of operations of actors, also repeated ones' },
   'invocations.failed': { name: 'kelpie_invocations_failed_total', help: 'Runs of operations of actors that failed and were undone' },
   pending: { name: 'kelpie_calls_open', help: 'Accepted calls that are not answered', isGauge: true },
