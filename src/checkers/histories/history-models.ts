@@ -5,7 +5,8 @@ import { type Json, valueText } from '../linearizability/value-text.js';
 import { firstValues } from './first-values.js';
 import { type Checked, type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
 import { historyEvidence } from './history-evidence.js';
-import { hasIndependentKeys, withoutKey } from './independent-keys.js';
+import { hasIndependentKeys, keyOf, withoutKey } from './independent-keys.js';
+import { keyNames } from './key-names.js';
 import { hasTransactions } from './transaction-history.js';
 import { type Complaint, type HistoryModel, OBJECTS } from './model-functions.js';
 import { UsageError } from '../../core/usage-error.js';
@@ -160,17 +161,19 @@ function stateSeen<State, Input>(
 
 /** Invocations as operations of the model: nearly always one each, and none for a failed one. */
 function operationsOf<State, Input>(
-  { model, functions }: HistoryModel<State, Input>,
+  { model, functions, isKeyed = false }: HistoryModel<State, Input>,
   file: string,
   invocations: readonly Invocation[],
   isIndependent: boolean,
 ): readonly ModelOperation<Input>[] {
   const byName = new Map(Object.entries(functions));
   const operations: ModelOperation<Input>[] = [];
-  const add = (invocation: Invocation, key: string, input: Input, output: Json | undefined): void => {
+  const keyName = isKeyed || isIndependent ? keyNames(invocations.map(({ call }) => keyOf(call))) : undefined;
+  const add = (invocation: Invocation, input: Input, output: Json | undefined): void => {
     const { call, callAt, answer, answerAt } = invocation;
     const end = answer?.type === 'ok' ? answerAt : undefined;
-    operations.push({ client: call.process, input, call: callAt, end, output, part: key === '' ? model.part(input) : key, invocation });
+    const part = keyName === undefined ? model.part(input) : keyName(keyOf(call));
+    operations.push({ client: call.process, input, call: callAt, end, output, part, invocation });
   };
   invocations.forEach((invocation) => {
     const { call, answer } = invocation;
@@ -186,14 +189,9 @@ function operationsOf<State, Input>(
     const { key, event: asked } = isIndependent ? withoutKey(call) : { key: '', event: call };
     const success = answer?.type === 'ok' ? (isIndependent ? responseFor(key, answer, file) : answer) : undefined;
     if (success !== undefined && known.inputs !== undefined) {
-      for (const input of known.inputs(success, complaint(file, success))) add(invocation, key, input, true);
+      for (const input of known.inputs(success, complaint(file, success))) add(invocation, input, true);
     } else {
-      add(
-        invocation,
-        key,
-        known.input(asked, complaint(file, asked), success),
-        success && known.output?.(success, complaint(file, success)),
-      );
+      add(invocation, known.input(asked, complaint(file, asked), success), success && known.output?.(success, complaint(file, success)));
     }
   });
   return operations;

@@ -2,8 +2,9 @@
  * Jepsen's independent keys: tests run a workload on many keys at once, and write `[key value]` in place of each value. A history does not say
  * that it does so.
  */
-import { type Json, valueText } from '../linearizability/value-text.js';
+import type { Json } from '../linearizability/value-text.js';
 import type { HistoryEvent, Invocation } from './history.js';
+import { plainName } from './key-names.js';
 
 const WITHOUT_INPUT: ReadonlySet<string> = new Set(['read', 'dequeue', 'drain', 'acquire', 'release']);
 
@@ -26,8 +27,12 @@ export function hasIndependentKeys(invocations: readonly Invocation[]): boolean 
 /** The key of an entry, and the entry as it would be without keys. */
 export function withoutKey(event: HistoryEvent): { readonly key: string; readonly event: HistoryEvent } {
   const { fields, value } = event;
-  if (fields['key'] !== undefined) return { key: keyText(fields['key']), event };
-  return isPair(value) ? { key: keyText(value[0]), event: { ...event, value: value[1] } } : { key: '', event };
+  if (fields['key'] !== undefined) return { key: plainName(fields['key']), event };
+  return isPair(value) ? { key: plainName(value[0]), event: { ...event, value: value[1] } } : { key: '', event };
 }
 
-const keyText = (key: Json): string => (typeof key === 'string' ? key : valueText(key));
+/** The key of a call that has one, as it was recorded. */
+export function keyOf({ fields, value }: HistoryEvent): Json {
+  if (fields['key'] !== undefined) return fields['key'];
+  return Array.isArray(value) ? ((value as readonly Json[])[0] ?? null) : null;
+}

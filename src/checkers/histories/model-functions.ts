@@ -12,6 +12,7 @@ import { setModel, type SetState, setStateOf } from '../linearizability/set-mode
 import type { SequentialModel } from '../linearizability/sequential-model.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
 import type { HistoryEvent } from './history.js';
+import { plainName } from './key-names.js';
 
 /** Makes the error for a field with a wrong value. */
 export type Complaint = (field: string, expected: string) => Error;
@@ -45,13 +46,10 @@ const always = (result: Json) => (): Json => result;
 
 /** Reads `[key value]`, as Jepsen writes independent keys, or a separate field `key`. */
 function keyed({ value, fields }: HistoryEvent, wrong: Complaint): { readonly key: string; readonly value: Json } {
-  if (fields['key'] !== undefined) return { key: textOf(fields['key']), value };
-  if (Array.isArray(value) && value.length === 2) return { key: textOf(value[0] as Json), value: value[1] as Json };
+  if (fields['key'] !== undefined) return { key: plainName(fields['key']), value };
+  if (Array.isArray(value) && value.length === 2) return { key: plainName(value[0] as Json), value: value[1] as Json };
   throw wrong('value', 'a key and a value, such as [x 1], unless the field key names the key');
 }
-
-/** Keys are numbers in some histories and strings in others. */
-const textOf = (value: Json): string => (typeof value === 'string' ? value : valueText(value));
 
 const pair = (value: Json, wrong: Complaint): readonly [Json, Json] => {
   if (Array.isArray(value) && value.length === 2) return [value[0] as Json, value[1] as Json];
@@ -76,14 +74,14 @@ const listOf = (value: Json, wrong: () => Error): readonly Json[] => {
   throw wrong();
 };
 
-/** Balances by account, as a map or as pairs. */
+/** Balances by account, as a map or as pairs. The keys of a map are strings, so the accounts `1` and `"1"` are the same. */
 const accountsOf = (value: Json, wrong: () => Error): readonly (readonly [string, number])[] => {
   if (typeof value !== 'object' || value === null) throw wrong();
   const isPair = (item: Json): item is readonly [Json, Json] => Array.isArray(item) && item.length === 2;
   const pairs = Array.isArray(value) ? (value as readonly Json[]) : Object.entries(value);
   return pairs.map((item) => {
     if (!isPair(item)) throw wrong();
-    return [textOf(item[0]), integerOf(item[1], wrong)];
+    return [plainName(item[0]), integerOf(item[1], wrong)];
   });
 };
 
@@ -201,14 +199,14 @@ const ledger: HistoryModel<ReadonlyMap<string, number>, Parameters<typeof ledger
     transfer: {
       input(call, wrong) {
         const { from = null, to = null, amount } = namesOf(call, ['from', 'to', 'amount'], wrong);
-        return { kind: 'transfer', from: textOf(from), to: textOf(to), amount: integerOf(amount, wrong, 0) };
+        return { kind: 'transfer', from: plainName(from), to: plainName(to), amount: integerOf(amount, wrong, 0) };
       },
       output: always(true),
     },
     deposit: {
       input(call, wrong) {
         const { to = null, amount } = namesOf(call, ['to', 'amount'], wrong);
-        return { kind: 'deposit', to: textOf(to), amount: integerOf(amount, wrong, 0) };
+        return { kind: 'deposit', to: plainName(to), amount: integerOf(amount, wrong, 0) };
       },
       output: always(null),
     },

@@ -6,6 +6,7 @@ import { checkTransactions, type TransactionsBounds, type TransactionsResult } f
 import { RepeatedWriteError } from '../transactions/dependencies.js';
 import { type Anomaly, type Dependency, hasSessions, type MicroOperation, type Transaction } from '../transactions/transaction.js';
 import { type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
+import { keyNames, plainName } from './key-names.js';
 
 export interface CheckedTransactions {
   readonly result: TransactionsResult;
@@ -46,9 +47,11 @@ export function checkTransactionHistory(file: string, invocations: readonly Invo
       'this transaction writes a register, and the history also appends to lists; use one of the two',
     );
   if (hasSessions(bounds.consistency)) refuseOverlaps(file, invocations);
-  const transactions = invocations.map(({ call, answer, callAt, answerAt }): Transaction => {
+  const keyName = keyNames(invocations.flatMap((invocation) => keysOf(completed(invocation))));
+  const transactions = invocations.map((invocation): Transaction => {
+    const { call, answer, callAt, answerAt } = invocation;
     const outcome = answer?.type === 'ok' ? 'ok' : answer?.type === 'fail' ? 'fail' : 'info';
-    const operations = microsOf(file, outcome === 'ok' && answer !== undefined && answer.value !== null ? answer : call);
+    const operations = microsOf(file, completed(invocation), keyName);
     return {
       operations: isList ? operations.map((one) => (one.kind === 'read' ? { ...one, value: one.value ?? [] } : one)) : operations,
       outcome,
@@ -93,9 +96,15 @@ function refuseOverlaps(file: string, invocations: readonly Invocation[]): void 
   }
 }
 
-function microsOf(file: string, { line, value, file: own = file }: HistoryEvent): readonly MicroOperation[] {
-  const items = Array.isArray(value) ? (value as readonly Json[]) : [value];
-  return items.map((item) => {
+/** The entry that has the values of the reads, if there is one. */
+const completed = ({ call, answer }: Invocation): HistoryEvent => (answer?.type === 'ok' && answer.value !== null ? answer : call);
+
+const itemsOf = (value: Json): readonly Json[] => (Array.isArray(value) ? (value as readonly Json[]) : [value]);
+
+const keysOf = ({ value }: HistoryEvent): readonly Json[] => itemsOf(value).map((item) => (isMicro(item) ? item[1] : null));
+
+function microsOf(file: string, { line, value, file: own = file }: HistoryEvent, keyName = plainName): readonly MicroOperation[] {
+  return itemsOf(value).map((item) => {
     const kind = isMicro(item) ? kindOf(item[0]) : undefined;
     if (!isMicro(item) || kind === undefined) {
       throw misread(
@@ -105,7 +114,7 @@ function microsOf(file: string, { line, value, file: own = file }: HistoryEvent)
       );
     }
     const [, key, seen = null] = item as readonly [string, Json, Json?];
-    return { kind, key: typeof key === 'string' ? key : valueText(key), value: seen };
+    return { kind, key: keyName(key), value: seen };
   });
 }
 
