@@ -5,6 +5,7 @@ import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { runHere } from '../../runner/testing/run-here.js';
 import { defineActor } from '../../src/kelpie/define-actor.js';
+import { KelpieError } from '../../src/kelpie/errors.js';
 import { type ActorSimulation, type ActorSimulationOptions, actorModel, kelpieSimulation } from '../../runner/entries/kelpie-simulation.js';
 import type { Simulated } from '../../src/sim/simulate-options.js';
 
@@ -95,6 +96,44 @@ describe('a simulation of actors', () => {
     expect(failure?.trace.map(({ words }) => words)).toContainEqual(
       expect.stringMatching(/^add of counter:\w throws TypeError: a mistake$/),
     );
+  });
+
+  describe('has a caveat with the error', () => {
+    type Hooks = Pick<Parameters<typeof defineActor<'alarm', { rings: unknown }, {}>>[0], 'onReminder' | 'onDeactivate'>;
+    async function caveatsWith(hooks: Hooks): Promise<readonly string[]> {
+      const Alarm = defineActor({
+        name: 'alarm',
+        state: (): { rings: unknown } => ({ rings: 0 }),
+        idleMicros: 1_000_000,
+        operations: { set: (ctx) => ctx.reminders.set('ring', { afterMicros: 0 }) },
+        onReminder: () => undefined,
+        ...hooks,
+      });
+      const scenario = kelpieSimulation('alarms', {
+        actors: [Alarm],
+        operations: { set: ({ actor, random }) => actor(Alarm, `a${random.int(3)}`).set() },
+      });
+      const { run } = await runHere(draw(0, scenario, { faults, profile: 'none' }), { scenario, faults });
+      expect(run.verdict).toBe('pass');
+      return (run.caveats ?? []).map(({ text }) => text);
+    }
+
+    test.each(['onReminder', 'onDeactivate'])('that %s throws', async (hook) => {
+      const broken = ({ self }: { readonly self: { readonly id: string } }) => Promise.reject(new TypeError(`a mistake in ${self.id}`));
+      expect(await caveatsWith({ [hook]: broken })).toEqual([
+        expect.stringContaining(`${hook} of alarm failed (actor-error: a mistake in #)`),
+      ]);
+    });
+
+    test('of a reminder whose state cannot be stored', async () => {
+      expect(await caveatsWith({ onReminder: (ctx) => void (ctx.state.rings = 1n) })).toEqual([
+        expect.stringContaining('state of alarm:ID'),
+      ]);
+    });
+
+    test('unless faults can cause it', async () => {
+      expect(await caveatsWith({ onReminder: () => Promise.reject(new KelpieError('timeout', 'too late')) })).toEqual([]);
+    });
   });
 
   test('fails where a client calls a type that is not among its actors', async () => {

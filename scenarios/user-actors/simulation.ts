@@ -32,6 +32,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { type CallArguments, callText, CODE_SENTENCES } from './call-events.js';
 import type { ActorSimulationOptions, ClientOperation } from './options.js';
 import { recordedClient } from './recorded-client.js';
+import { unseenErrors, watchedDelivery } from './unseen-errors.js';
 import { watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
@@ -122,11 +123,13 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     budget: kelpieBudget,
     async serve(platform, stage) {
       const { actors } = await stage.parts.program();
+      const { kelpie } = stage.parts;
+      const report = unseenErrors((caveat) => stage.caveat(caveat));
       await serveKelpie(
         platform,
-        { ...stage, parts: stage.parts.kelpie },
+        { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
-          actors: watchedActors(actors, platform.tracer),
+          actors: watchedActors(actors, platform.tracer, report),
           services: clusterServices(serverIds(stage.workload)),
         },
       );

@@ -2,15 +2,17 @@
  * Actors whose code emits what it does, so that a report can show the lines of a user that led to a failure. Nothing else about them changes.
  */
 import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
+import { KelpieError } from '../../src/kelpie/errors.js';
 import type { Json } from '../../src/kelpie/json.js';
 import type { Tracer } from '../../src/core/ports.js';
 import { keepBeside } from '../../src/simulation/simulation-events.js';
 import { asJson, type CodeEvent } from './call-events.js';
+import type { ReportUnseen } from './unseen-errors.js';
 
-export const watchedActors = (types: readonly ActorType[], tracer: Tracer): readonly ActorType[] =>
-  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), tracer) }));
+export const watchedActors = (types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): readonly ActorType[] =>
+  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), tracer, report) }));
 
-function watched(actor: Actor<unknown>, tracer: Tracer): Actor<unknown> {
+function watched(actor: Actor<unknown>, tracer: Tracer, report: ReportUnseen): Actor<unknown> {
   const emit = (event: CodeEvent): void => tracer.emit(event);
   const within = async <T>(ctx: ActorContext<unknown>, operation: string, code: (ctx: ActorContext<unknown>) => T): Promise<Awaited<T>> => {
     try {
@@ -19,6 +21,7 @@ function watched(actor: Actor<unknown>, tracer: Tracer): Actor<unknown> {
       const event: CodeEvent = { type: 'code.error', actor: ctx.actor.key, operation, error: textOf(error) };
       if (error instanceof Error) keepBeside(event, { stack: error.stack ?? '' });
       emit(event);
+      if (operation === 'onDeactivate' && !ctx.signal.aborted) report(ctx.actor, operation, KelpieError.from(error).toData());
       throw error;
     }
   };

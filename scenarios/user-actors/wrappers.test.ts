@@ -10,7 +10,7 @@ const cart = actorRef('cart', 'a');
 test('onEnd is called without a context', () => {
   const onEnd = vi.fn();
   const Cart = defineActor({ name: 'cart', state: () => ({}), operations: { look: () => null }, onEnd });
-  const [watched] = watchedActors([Cart], { emit() {} } as never);
+  const [watched] = watchedActors([Cart], { emit() {} } as never, () => undefined);
   expect(watched?.create(cart).onEnd?.()).toBeUndefined();
   expect(onEnd.mock.calls).toEqual([[]]);
 });

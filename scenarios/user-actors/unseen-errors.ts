@@ -1,0 +1,44 @@
+/**
+ * Failures of a user's actors that reach no client: those of reminders and of `onDeactivate`. They are caveats and fail no run, because
+ * throwing is how a reminder asks for another attempt.
+ */
+import type { Caveat } from '../../src/core/run.js';
+import { isRetriable, type KelpieErrorData } from '../../src/kelpie/errors.js';
+import type { ActorRef } from '../../src/kelpie/ids.js';
+import type { CallForReminder } from '../../src/kelpie/reminders/reminders.js';
+
+export type ReportUnseen = (actor: ActorRef, code: 'onReminder' | 'onDeactivate', error: KelpieErrorData) => void;
+
+const MESSAGE_LENGTH_MAX = 200;
+
+const EFFECTS = {
+  onReminder: 'Its changes were undone, and the reminder runs again later',
+  onDeactivate: 'Its changes were undone',
+} as const;
+
+/** Ignores the errors that faults cause, as the operations of clients do. */
+export const unseenErrors =
+  (caveat: (caveat: Caveat) => void): ReportUnseen =>
+  ({ namespace, key }, hook, { code, message, unsure }) => {
+    if (isRetriable(code) || unsure === true) return;
+    // Without ids and numbers, so that a storm lists the same error of many actors and runs once.
+    const error = `${code}: ${message
+      .replaceAll(key, `${namespace}:ID`)
+      .replace(/\s+/g, ' ')
+      .replace(/[\w-]*\d[\w-]*/g, '#')
+      .slice(0, MESSAGE_LENGTH_MAX)}`;
+    caveat({
+      id: `failed-hook/${namespace}/${hook}/${error}`,
+      text: `${hook} of ${namespace} failed (${error}). ${EFFECTS[hook]}. No client sees this error, so it fails no run; assert the hook's effect in 'check'.`,
+    });
+  };
+
+/** The response to a delivery also has the errors from outside of `onReminder`, such as a state that cannot be stored. */
+export const watchedDelivery =
+  (deliver: CallForReminder, report: ReportUnseen): CallForReminder =>
+  (access, call) => {
+    const delivery = deliver(access, call);
+    // Beside the caller and not before it, so that the order of events stays the same.
+    void delivery.then((answer) => answer.ok || report(call.actor, 'onReminder', answer.error));
+    return delivery;
+  };
