@@ -2,15 +2,7 @@
  * The key-value space of one invocation: its buffered writes over the stored keys. Reads use the transaction that commits the writes, so that
  * a change of what was read makes the commit conflict. An invocation may last longer than a transaction; see `StoreView`.
  */
-import {
-  type Bytes,
-  DatabaseError,
-  databaseErrorCode,
-  type Micros,
-  type Platform,
-  type Transaction,
-  type TransactionOptions,
-} from '../core/ports.js';
+import { type Bytes, DatabaseError, databaseErrorCode, type Micros, type Transaction } from '../core/ports.js';
 import type { ActorKv, KvEntry, ListOptions } from './actor.js';
 import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';
@@ -20,6 +12,7 @@ import { nextKey, span } from './keys.js';
 import { KV_KEY_BYTES_MAX, KV_VALUE_BYTES_MAX, TRANSACTION_KEYS_MAX } from './limits.js';
 import type { Runtime } from './runtime.js';
 import { chunkKey, parseStored, type ReadParts, type ReadValue, readSealed, type Sealed, seal, storedChecksum, unseal } from './sealed.js';
+import { newTransaction } from './store.js';
 
 /** Keys that an invocation wrote; null deletes a key. `cleared`: all stored keys are deleted first. */
 export interface WriteSet {
@@ -38,9 +31,7 @@ export const NO_WRITES: WriteSet = { cleared: false, entries: new Map(), bytes: 
  * holder of the claim writes the actor's keys, and it runs one invocation at a time.
  */
 export class StoreView {
-  readonly #platform: Platform;
-  readonly #options: Required<Pick<TransactionOptions, 'timeoutMicros'>>;
-  readonly #readValue: ReadValue;
+  readonly #runtime: Runtime<ReadParts>;
   #transaction: Transaction | undefined;
   #begunMicros: Micros = 0;
   #replaced = false;
@@ -50,17 +41,15 @@ export class StoreView {
   reads = 0;
 
   constructor(runtime: Runtime<ReadParts>) {
-    this.#platform = runtime.platform;
-    this.#options = { timeoutMicros: runtime.config.storeMicros };
-    this.#readValue = runtime.parts.readValue;
+    this.#runtime = runtime;
   }
 
   /** The transaction for the next read or the commit. Half of its time is left for what begins in it. */
   get transaction(): Transaction {
     if (this.#transaction === undefined || this.#isOld) {
       this.#replaced = this.#transaction !== undefined;
-      this.#transaction = this.#platform.database.transaction(this.#options);
-      this.#begunMicros = this.#platform.clock.monotonicMicros();
+      this.#transaction = newTransaction(this.#runtime, 'transaction of a call');
+      this.#begunMicros = this.#runtime.platform.clock.monotonicMicros();
     }
     return this.#transaction;
   }
@@ -71,7 +60,7 @@ export class StoreView {
   }
 
   get #isOld(): boolean {
-    return this.#platform.clock.monotonicMicros() - this.#begunMicros >= this.#options.timeoutMicros / 2;
+    return this.#runtime.platform.clock.monotonicMicros() - this.#begunMicros >= this.#runtime.config.storeMicros / 2;
   }
 
   /** Waits as long as the database asks after a conflict. Rejects when a repetition is pointless. */
@@ -82,7 +71,7 @@ export class StoreView {
   /** Runs a read. Errors: `transaction-conflict`, `store-unavailable`, and those of the read itself. */
   async read<T>(read: (transaction: Transaction, readValue: ReadValue) => Promise<T>): Promise<T> {
     try {
-      return await read(this.transaction, this.#readValue);
+      return await read(this.transaction, this.#runtime.parts.readValue);
     } catch (error) {
       this.failure ??= error;
       throw readError(error);

@@ -30,7 +30,7 @@ export async function inTransaction<T>(
   what: string,
   body: (transaction: Transaction) => Promise<T>,
 ): Promise<Committed<T>> {
-  const transaction = runtime.platform.database.transaction({ timeoutMicros: runtime.config.storeMicros });
+  const transaction = newTransaction(runtime, what);
   for (;;) {
     try {
       const value = await body(transaction);
@@ -44,6 +44,15 @@ export async function inTransaction<T>(
         throw storeError(last, what);
       }
     }
+  }
+}
+
+/** Errors: `store-unavailable` if the database is closed, which a node sees whose stop has exceeded its time limit. */
+export function newTransaction({ platform, config }: Pick<Runtime, 'platform' | 'config'>, what: string): Transaction {
+  try {
+    return platform.database.transaction({ timeoutMicros: config.storeMicros });
+  } catch (error) {
+    throw storeError(error, what);
   }
 }
 
