@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { encodeFrame, FrameError, FrameReader } from '../core/frame.js';
 import { type Clock, MESSAGE_BYTES_MAX, type Micros, type NodeId, type Timer } from '../core/ports.js';
 import { isProof, proofOf, type Role } from './shared-secret.js';
@@ -14,6 +15,9 @@ const HELLO_MAGIC = Buffer.from('kelpie/1 ');
 const SECRET_HELLO_MAGIC = Buffer.from('kelpie/1+secret ');
 const NONCE_BYTES = 16;
 const SAME_SECRET = 'give all nodes (secretFile or secretFromEnvironment) and clients (secret) the same one';
+const SAME_AUTHORITY = 'give all nodes and clients valid certificates of the authority in tls.authority';
+const TLS_OR_NOT = 'give both the setting tls, or neither';
+const HUNG_UP: ReadonlySet<string | undefined> = new Set(['ECONNRESET', 'EPIPE']);
 /** Time limit for the hello and the proof of the other side, connecting included. */
 const HELLO_MICROS_MAX: Micros = 5_000_000;
 /** After this time without progress in sending, the connection counts as dead. */
@@ -72,7 +76,10 @@ export class Connection {
     socket.setKeepAlive(true, KEEP_ALIVE_MILLIS);
     socket.on('data', (bytes) => this.#take(bytes));
     socket.on('drain', () => this.#drained());
-    socket.on('error', (error: NodeJS.ErrnoException) => this.end({ why: 'socket-error', detail: socketProblem(error) }));
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      const refusal = HUNG_UP.has(error.code) ? this.#likelyRefusal() : undefined;
+      this.end({ why: 'socket-error', detail: refusal === undefined ? socketProblem(error, socket) : `${error.message}: ${refusal}` });
+    });
     socket.on('close', () => this.#closed());
     this.#timer = clock.after(HELLO_MICROS_MAX, () => this.end({ why: 'hello-timeout', detail: `no hello within ${HELLO_MICROS_MAX} µs` }));
     socket.write(encodeFrame(this.#hello));
@@ -159,8 +166,21 @@ export class Connection {
   }
 
   #closed(): void {
-    if (this.#unproven === undefined || this.#role === 'acceptor') this.end({ why: 'closed' });
-    else this.#refuse(`the other side closed the connection, probably because it has a different shared secret; ${SAME_SECRET}`);
+    const refusal = this.#likelyRefusal();
+    if (refusal === undefined) this.end({ why: 'closed' });
+    else this.#refuse(refusal);
+  }
+
+  /** A node that rejects a certificate or a proof closes the connection without a reason. How far it got is the only hint. */
+  #likelyRefusal(): string | undefined {
+    if (this.#role === 'acceptor' || this.#peer !== undefined) return undefined;
+    const closed = 'the other side closed the connection';
+    if (this.#unproven !== undefined) return `${closed}, probably because it has a different shared secret; ${SAME_SECRET}`;
+    const { encrypted = false, authorized = false } = this.#socket as Partial<TLSSocket>;
+    if (!encrypted) return `${closed} before its hello, perhaps because it uses TLS; ${TLS_OR_NOT}`;
+    return authorized
+      ? `${closed} after the TLS handshake, probably because it rejects the certificate of this side; ${SAME_AUTHORITY}`
+      : `${closed} during the TLS handshake`;
   }
 
   #drained(): void {
@@ -171,11 +191,15 @@ export class Connection {
   }
 }
 
-/** What OpenSSL says when the other side speaks no TLS names a version that nobody has chosen. */
-export const socketProblem = ({ message, code = '' }: NodeJS.ErrnoException): string =>
-  /wrong version number|ERR_SSL_WRONG_VERSION_NUMBER|packet length too long/i.test(`${code} ${message}`)
-    ? 'the other side does not use TLS, and this one does; give both the setting tls, or neither'
+/** Why a connection failed. The messages of OpenSSL name neither TLS nor a remedy. */
+export function socketProblem({ message, code = '' }: NodeJS.ErrnoException, socket: Socket): string {
+  // Node sets a code here, although its types say Error.
+  const rejected: unknown = (socket as Partial<TLSSocket>).authorizationError;
+  if (typeof rejected === 'string') return `the TLS certificate of the other side is not accepted (${rejected}); ${SAME_AUTHORITY}`;
+  return /wrong version number|ERR_SSL_WRONG_VERSION_NUMBER|packet length too long/i.test(`${code} ${message}`)
+    ? `the other side does not use TLS, and this one does; ${TLS_OR_NOT}`
     : message;
+}
 
 function parseHello(payload: Uint8Array): { readonly peer: NodeId; readonly hasSecret: boolean } | undefined {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length);

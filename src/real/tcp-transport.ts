@@ -130,7 +130,7 @@ export class TcpTransport implements Transport {
     const { identity } = this.#options;
     if (identity === undefined) return createServer((socket) => this.#accept(socket));
     const server = createTlsServer({ ...identity, requestCert: true, rejectUnauthorized: true }, (socket) => this.#accept(socket));
-    server.on('tlsClientError', (error) => this.#refused('', socketProblem(error)));
+    server.on('tlsClientError', (error, socket) => this.#refused('', socketProblem(error, socket)));
     return server;
   }
 

@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { RealClock } from '../../real/clock.js';
+import { newAuthority } from '../../real/fixtures/certificates.js';
+import type { TlsFiles } from '../../real/node-identity.js';
 import { freePort } from '../../fixtures/free-ports.js';
 import { connect, defineActor, type KelpieError, type NodeOptions, type RunningNode, startNode } from '../../../runner/entries/kelpie.js';
 
@@ -170,6 +172,22 @@ describe('a client', () => {
     const client = await connect({ nodes: { n1: { host: '127.0.0.1', port: ports[0] } } });
     open.push({ stop: () => client.close() });
     await expect(client.actor(Counter, 'a').add(1, { deadlineMicros: 200_000 })).rejects.toThrow(/n1 cannot be reached: .*ECONNREFUSED/);
+  });
+
+  test('says that TLS is why no node answers', async () => {
+    const [own, other] = [await newAuthority(folder), await newAuthority(folder, 'other')];
+    const [tls, foreign] = [await own.filesFor('n1'), await other.filesFor('client')];
+    const node = await start({ ...optionsOf(0), tls });
+    const add = async (settings: { readonly tls?: TlsFiles }): Promise<number> => {
+      const client = await connect({ nodes: { n1: node.address }, ...settings });
+      open.push({ stop: () => client.close() });
+      return client.actor(Counter, 'a').add(1, { deadlineMicros: 1_000_000 });
+    };
+    await expect(add({ tls: { ...foreign, authority: tls.authority } })).rejects.toThrow(
+      /TLS handshake, probably because it rejects the certificate/,
+    );
+    await expect(add({ tls: foreign })).rejects.toThrow('the TLS certificate of the other side is not accepted');
+    await expect(add({})).rejects.toThrow('perhaps because it uses TLS');
   });
 
   test('refuses an address that cannot work', async () => {
