@@ -228,6 +228,7 @@ describe('kelpie-node', () => {
     dataDirectory: 'd',
     database: { kind: 'embedded', directory: 's' },
   };
+  const sandboxes = { isolation: 'wasm', image: { name: 'tools', version: '1.0.0' }, programs: {} };
   let files = 0;
   async function configFile(change: object): Promise<string> {
     const file = join(folder, `config-${files++}.json`);
@@ -246,6 +247,12 @@ describe('kelpie-node', () => {
 
   test.each([
     [{ node: 'n 1!' }, 'node id must be'],
+    [{ peers: { 'n 2': good.listen } }, 'peers: node id must be'],
+    [{ http: { port: good.listen.port } }, 'http.port: expected another port'],
+    [{ dataDirectory: 'config-0.json' }, 'dataDirectory: expected a directory'],
+    [{ database: { kind: 'embedded', directory: 'config-0.json/s' } }, 'database.directory: expected a directory'],
+    [{ services: { tools: { baseUrl: 'http://127.0.0.1', headers: { 'a b': 'c' } } } }, 'services.tools.headers.a b: expected the name'],
+    [{ sandboxes: { ...sandboxes, programs: { a: 'none.wasm' } } }, 'sandboxes.programs: program a'],
     [
       { services: { tools: { baseUrl: 'http://tools', headersFromEnvironment: { key: 'NOT_SET_ANYWHERE' } } } },
       'NOT_SET_ANYWHERE is not set',
@@ -268,11 +275,26 @@ describe('kelpie-node', () => {
     expect(unknown.errors()).toMatch(/config\.leseMicros is not a setting; they are .*leaseMicros/);
   });
 
-  test('actors in the namespace of agents are refused', async () => {
-    await writeFile(join(folder, 'agents-too.mjs'), 'export const actors = [{ namespace: "agents", create: () => ({}) }];');
-    const child = run('--config', await configFile({ actors: ['agents-too.mjs'] }));
+  test.each([
+    [[{ namespace: 'agents' }], 'actors: namespace agents is reserved for agents'],
+    [[{ namespace: 'sandboxes' }], 'actors: namespace sandboxes is reserved for sandboxes'],
+    [[{ namespace: 'a' }, { namespace: 'a' }], 'actors.0: namespace a has two types of actors; rename one'],
+    [[{ namespace: 'a b' }], 'actors.0: namespace must be'],
+    [[{ namespace: 'a', idleMicros: 0 }], 'actors.0: idleMicros of namespace a must be'],
+  ])('the actors %j end with exit code 2', async (types, message) => {
+    await writeFile(join(folder, 'wrong.mjs'), `export const actors = ${JSON.stringify(types)}.map((type) => ({ ...type, create() {} }));`);
+    const file = await configFile({ actors: ['wrong.mjs'], sandboxes });
+    const child = run('--config', file);
     expect(await child.ended).toBe(2);
-    expect(child.errors()).toContain('actors: namespace agents is reserved for agents');
+    expect(child.errors()).toContain(`${file}: ${message}`);
+  });
+
+  test('a stop that exceeds its time limit ends with exit code 1, and logs nothing else', { timeout: 60_000 }, async () => {
+    const node = await (await cluster('hasty', ['n1'], { stopMicrosMax: 1 })).start('n1');
+    await node.line('n1 is a member', (line) => line.includes('"msg":"member.join"'));
+    node.kill('SIGTERM');
+    expect(await node.ended).toBe(1);
+    expect(node.lines.filter((line) => line.includes('"level":50'))).toEqual([expect.stringContaining('too-slow')]);
   });
 
   test('a node that no member admits ends with exit code 1 and the reason', { timeout: 60_000 }, async () => {

@@ -5,14 +5,10 @@
  */
 import { parseArgs } from 'node:util';
 import { printableLines } from '../../reports/text.js';
-import { actorTypes } from '../../src/kelpie/hosting/actor-modules.js';
-import { prepareHttpFront } from '../../src/kelpie/hosting/http-front/open-front.js';
-import { runtimeSettings } from '../../src/kelpie/hosting/runtime-settings.js';
+import { nodeProgram } from '../../src/kelpie/hosting/node-program.js';
 import { type NodeProgram, serveNode } from '../../src/kelpie/hosting/serve-node.js';
 import { realPlatform } from '../entries/real.js';
-import { ConfigError, type NodeConfig, readNodeConfig } from '../../src/real/node-config.js';
-import { serviceAddresses } from '../../src/real/platform.js';
-import { nodeId } from '../../src/kelpie/ids.js';
+import { ConfigError, readNodeConfig } from '../../src/real/node-config.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { actors as demoActors } from './demo-actors.js';
 import { messageOf } from '../../src/core/values.js';
@@ -68,26 +64,13 @@ async function main(args: readonly string[]): Promise<number> {
       return 0;
     }
     const config = await readNodeConfig(file);
-    refuseWrongNames(file, config);
-    const settings = runtimeSettings(file, config);
-    const actors = config.actors === undefined ? demoActors : await actorTypes(file, config.actors);
-    const code = await serve({ config, settings, actors, openFront: await prepareHttpFront(file, config) });
+    const code = await serve(await nodeProgram(file, config, config.actors ?? demoActors));
     // A slow stop handler or an open call to a service may keep the process alive.
     process.exit(code);
   } catch (error) {
     const isUsage = error instanceof UsageError || error instanceof ConfigError;
     console.error(printableLines(`kelpie-node: ${messageOf(error)}`));
     return isUsage ? 2 : 1;
-  }
-}
-
-/** The start would find these too, but as a failure, and after it has created directories. Errors: `UsageError`. */
-function refuseWrongNames(file: string, config: NodeConfig): void {
-  try {
-    nodeId(config.node);
-    serviceAddresses(config);
-  } catch (error) {
-    throw new UsageError(`${file}: ${messageOf(error)}`);
   }
 }
 

@@ -326,11 +326,12 @@ export class KelpieNode {
 }
 
 /** Errors: `invalid-argument`, `too-large`. */
-function typesByNamespace(actors: readonly ActorType[]): ReadonlyMap<string, ActorType> {
+export function typesByNamespace(actors: readonly ActorType[]): ReadonlyMap<string, ActorType> {
   const types = new Map<string, ActorType>();
   for (const type of actors) {
     const { namespace } = actorRef(type.namespace, 'any');
-    if (types.has(namespace)) throw new KelpieError('invalid-argument', `namespace ${namespace} has two types of actors`);
+    if (types.has(namespace))
+      throw new KelpieError('invalid-argument', `namespace ${namespace} has two types of actors; rename one, or list it only once`);
     const { idleMicros } = type;
     if (idleMicros !== undefined && (!Number.isSafeInteger(idleMicros) || idleMicros < 1 || idleMicros > IDLE_MICROS_MAX)) {
       throw new KelpieError('invalid-argument', `idleMicros of namespace ${namespace} must be an integer from 1 to ${IDLE_MICROS_MAX}`);

@@ -5,12 +5,15 @@ import type { DestinationStream } from 'pino';
 import { buggifyPort } from '../core/former-fields.js';
 import {
   type Database,
+  DatabaseError,
+  databaseErrorCode,
   type Disk,
   neverBuggify,
   type NodeId,
   noSandboxes,
   type Platform,
   PortError,
+  SandboxError,
   type Services,
 } from '../core/ports.js';
 import { ChatCompletions } from './chat-completions.js';
@@ -28,7 +31,7 @@ import { openPortWarning } from './node-port.js';
 import { loggedDatabase, peerLog } from './operator-log.js';
 import { RealRandom } from './random.js';
 import { readSecret } from './read-secret.js';
-import { openSandboxes } from './sandboxes/real-sandboxes.js';
+import { openSandboxes, type RealSandboxes } from './sandboxes/real-sandboxes.js';
 import { openTcpTransport, type TcpTransport } from './tcp-transport.js';
 import { LogTracer } from './tracer.js';
 
@@ -50,8 +53,8 @@ export interface PlatformOptions {
 }
 
 /**
- * Opens the platform. Errors: ConfigError for a file of `tls` or the secret; DatabaseError; SandboxError; PortError with `in-use`, `unavailable`, a
- * DiskErrorCode, or `invalid-argument` for a header whose environment variable is not set.
+ * Opens the platform. Errors: ConfigError for a secret or a file of the configuration that cannot be used; DatabaseError; SandboxError; PortError
+ * with `in-use`, `unavailable`, a DiskErrorCode, or `invalid-argument` for a header of a service.
  */
 export async function realPlatform(config: NodeConfig, { logs, signals }: PlatformOptions = {}): Promise<RealPlatform> {
   const clock = new RealClock();
@@ -70,8 +73,7 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
   try {
     const disk: Disk = await openFiles(config.dataDirectory);
     opened.push(await lockDirectory(await realpath(config.dataDirectory), `node ${config.node}, process ${process.pid}`));
-    const sandboxes =
-      config.sandboxes === undefined ? undefined : await openSandboxes(join(config.dataDirectory, 'sandboxes'), config.sandboxes);
+    const sandboxes = await sandboxesOf(config);
     if (sandboxes !== undefined) opened.push(sandboxes);
     const database = loggedDatabase(await openDatabase(config, clock, random), tracer.log, clock);
     opened.push(database);
@@ -133,7 +135,17 @@ const identityOf = (files: TlsFiles, node: NodeId): Promise<NodeIdentity> =>
     throw new ConfigError(`node ${node}`, [{ field: `tls.${error.field}`, problem: error.problem }]);
   });
 
-async function openDatabase({ database }: NodeConfig, clock: RealClock, random: RealRandom): Promise<Database> {
+/** Errors: ConfigError for a program that cannot be used, SandboxError. */
+async function sandboxesOf({ node, dataDirectory, sandboxes }: NodeConfig): Promise<RealSandboxes | undefined> {
+  if (sandboxes === undefined) return undefined;
+  return openSandboxes(join(dataDirectory, 'sandboxes'), sandboxes).catch((error: unknown) => {
+    if (!(error instanceof SandboxError) || error.code !== 'invalid-argument') throw error;
+    const problem = `${error.message}; name the file of a WebAssembly module for WASI preview 1`;
+    throw new ConfigError(`node ${node}`, [{ field: 'sandboxes.programs', problem }]);
+  });
+}
+
+async function openDatabase({ node, database }: NodeConfig, clock: RealClock, random: RealRandom): Promise<Database> {
   switch (database.kind) {
     case 'embedded': {
       const { directory, bytesMax } = database;
@@ -146,36 +158,53 @@ async function openDatabase({ database }: NodeConfig, clock: RealClock, random: 
       return openFoundationDatabase({
         ...(clusterFile === undefined ? {} : { clusterFile }),
         ...(apiVersion === undefined ? {} : { apiVersion }),
+      }).catch((error: unknown) => {
+        if (!(error instanceof DatabaseError) || error.code !== databaseErrorCode.noClusterFile) throw error;
+        throw new ConfigError(`node ${node}`, [{ field: 'database.clusterFile', problem: error.message }]);
       });
     }
   }
 }
 
-/** With the secrets from the environment. Errors: `invalid-argument` for a variable that is not set. */
+/** With the secrets from the environment. Errors: `invalid-argument` for a variable that is not set, or a header that cannot be sent. */
 export function serviceAddresses(config: NodeConfig): Map<string, HttpService> {
   const services = new Map<string, HttpService>();
   for (const [name, service] of Object.entries(config.services)) {
-    const { baseUrl, headers, headersFromEnvironment } = service;
-    const secrets = Object.entries(headersFromEnvironment).map(([header, variable]): [string, string] => [
-      header,
-      fromEnvironment(variable, `services.${name}.headersFromEnvironment.${header}`),
-    ]);
-    const key = service.kind === 'openai' ? service.keyFromEnvironment : undefined;
-    const authorization =
-      key === undefined ? {} : { authorization: `Bearer ${fromEnvironment(key, `services.${name}.keyFromEnvironment`)}` };
-    services.set(name, { baseUrl, headers: { ...headers, ...authorization, ...Object.fromEntries(secrets) } });
+    const refuse = (field: string, problem: string): never => {
+      throw new PortError('invalid-argument', `services.${name}.${field}: ${problem}`);
+    };
+    const headers: Record<string, string> = {};
+    const add = (field: string, header: string, value: string): void => {
+      // The message does not show the value, since it may be a secret.
+      if (!isHeader(header, value)) refuse(field, 'expected the name of an HTTP header, and a value of Latin-1 characters on one line');
+      headers[header] = value;
+    };
+    const variable = (field: string, called: string): string =>
+      process.env[called] ?? refuse(field, `the environment variable ${called} is not set`);
+    for (const [header, value] of Object.entries(service.headers)) add(`headers.${header}`, header, value);
+    if (service.kind === 'openai' && service.keyFromEnvironment !== undefined) {
+      add('keyFromEnvironment', 'authorization', `Bearer ${variable('keyFromEnvironment', service.keyFromEnvironment)}`);
+    }
+    for (const [header, called] of Object.entries(service.headersFromEnvironment)) {
+      const field = `headersFromEnvironment.${header}`;
+      add(field, header, variable(field, called));
+    }
+    services.set(name, { baseUrl: service.baseUrl, headers });
   }
   return services;
+}
+
+/** Whether `fetch` accepts it. */
+function isHeader(name: string, value: string): boolean {
+  try {
+    return new Headers([[name, value]]).has(name);
+  } catch {
+    return false;
+  }
 }
 
 function httpServices(config: NodeConfig, clock: RealClock): Services {
   const plain = new HttpServices({ services: serviceAddresses(config), clock });
   const { model } = config.services;
   return model?.kind === 'openai' ? new ChatCompletions(plain, model) : plain;
-}
-
-function fromEnvironment(variable: string, field: string): string {
-  const value = process.env[variable];
-  if (value === undefined) throw new PortError('invalid-argument', `${field}: the environment variable ${variable} is not set`);
-  return value;
 }

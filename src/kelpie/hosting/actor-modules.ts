@@ -3,14 +3,21 @@ import { pathToFileURL } from 'node:url';
 import type { ActorType } from '../actor.js';
 import { AGENTS } from '../agents/agent-state.js';
 import { AGENT_DIRECTORY } from '../agents/directory.js';
+import { typesByNamespace } from '../node.js';
+import { SANDBOXES } from '../sandboxes/commands.js';
 import { ConfigError } from '../../real/node-config.js';
 import { messageOf } from '../../core/values.js';
+import { inField } from './runtime-settings.js';
 
 /** Namespaces of the runtime's own actors. */
 export const RESERVED: readonly string[] = [AGENTS, AGENT_DIRECTORY];
 
 /** Throws ConfigError; `source` is the name of the configuration in its message. */
-export async function actorTypes(source: string, actors: readonly (ActorType | string)[]): Promise<readonly ActorType[]> {
+export async function actorTypes(
+  source: string,
+  actors: readonly (ActorType | string)[],
+  hasSandboxes: boolean,
+): Promise<readonly ActorType[]> {
   const given: unknown = actors;
   if (!Array.isArray(given)) throw new ConfigError(source, [{ field: 'actors', problem: 'expected an array, which may be empty' }]);
   const found: ActorType[] = [];
@@ -21,10 +28,14 @@ export async function actorTypes(source: string, actors: readonly (ActorType | s
     if (typeof one === 'string') found.push(...(await exportedBy(one, refuse)));
     else if (isActorType(one)) found.push(one);
     else refuse('expected a type of actors, { namespace, create }, or the path of a module that exports some');
+    inField(source, `actors.${index}`, () => typesByNamespace(found));
   }
-  const reserved = found.find(({ namespace }) => RESERVED.includes(namespace));
-  if (reserved === undefined) return found;
-  throw new ConfigError(source, [{ field: 'actors', problem: `namespace ${reserved.namespace} is reserved for agents; use another one` }]);
+  for (const { namespace } of found) {
+    const owner = RESERVED.includes(namespace) ? 'agents' : hasSandboxes && namespace === SANDBOXES ? 'sandboxes' : undefined;
+    if (owner === undefined) continue;
+    throw new ConfigError(source, [{ field: 'actors', problem: `namespace ${namespace} is reserved for ${owner}; use another one` }]);
+  }
+  return found;
 }
 
 async function exportedBy(path: string, refuse: (problem: string) => never): Promise<readonly ActorType[]> {

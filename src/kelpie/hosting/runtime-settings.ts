@@ -21,7 +21,8 @@ export const runtimeSettings = (
   sandboxPool: inField(source, 'sandboxPool', () => sandboxOptions(sandboxPool)),
 });
 
-function inField<T>(source: string, field: string, check: () => T): T {
+/** Reports a `KelpieError` of the check as a ConfigError of this field. */
+export function inField<T>(source: string, field: string, check: () => T): T {
   try {
     return check();
   } catch (error) {

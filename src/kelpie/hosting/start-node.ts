@@ -7,9 +7,7 @@ import type { NodeId } from '../../core/ports.js';
 import { checkNodeConfig, type NodeSettings } from '../../real/node-config.js';
 import { realPlatform } from '../../real/platform.js';
 import type { PeerAddress } from '../../real/tcp-transport.js';
-import { actorTypes } from './actor-modules.js';
-import { prepareHttpFront } from './http-front/open-front.js';
-import { runtimeSettings } from './runtime-settings.js';
+import { nodeProgram } from './node-program.js';
 import { type NodeEnd, serveNode } from './serve-node.js';
 
 /** The settings of `kelpie-node`, with actors as values. Relative paths start from the current directory. */
@@ -38,12 +36,7 @@ const NO_SIGNALS = { on: () => undefined, off: () => undefined };
 /** The function behind `startNode`. */
 export async function startHere({ actors, logs, stopsOnSignals = false, ...given }: NodeOptions): Promise<RunningNode> {
   const config = checkNodeConfig('startNode', given);
-  const program = {
-    config,
-    settings: runtimeSettings('startNode', config),
-    actors: await actorTypes('startNode', actors),
-    openFront: await prepareHttpFront('startNode', config),
-  };
+  const program = await nodeProgram('startNode', config, actors);
   const platform = await realPlatform(config, { logs, signals: stopsOnSignals ? undefined : NO_SIGNALS });
   const served = await serveNode(platform, program).catch(async (error: unknown) => {
     await platform.close();
