@@ -57,7 +57,7 @@ function eventIn(event: TraceEvent, types: readonly string[]): TraceEvent | unde
 
 function printedBy({ text = '' }: TraceEvent): ProgramEvent | undefined {
   try {
-    return text.startsWith('{') ? (JSON.parse(text) as ProgramEvent) : undefined;
+    return text.trimStart().startsWith('{') ? (JSON.parse(text) as ProgramEvent) : undefined;
   } catch {
     return undefined;
   }

@@ -41,7 +41,7 @@ test.each([
 ])('wal reads events that are printed: a recovery with %i entries', async (entries, violated) => {
   const run = await runOf(wal, () => {
     console.log(JSON.stringify({ type: 'wal.append', id: 1, key: 'a' }));
-    console.log(JSON.stringify({ type: 'wal.recover', entries, pending: entries, nextId: 2 }));
+    console.log(' ', JSON.stringify({ type: 'wal.recover', entries, pending: entries, nextId: 2 }));
   });
   expect(violatedIn(run)).toEqual(violated);
 });
