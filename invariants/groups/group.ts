@@ -49,13 +49,19 @@ const completed = (event: ProgramEvent): ProgramEvent => ({ ...(DEFAULTS as Read
 const missingField = (event: ProgramEvent): string | undefined =>
   (REQUIRED as Readonly<Record<string, readonly string[]>>)[event.type]?.find((field) => Reflect.get(event, field) === undefined);
 
-/** The event itself, or the one that a program has printed as a line of JSON. Undefined unless it has one of the types. */
-function eventIn(event: TraceEvent, types: readonly string[]): TraceEvent | undefined {
-  const body = event.body.type === 'log' ? printedBy(event) : event.body;
-  return body !== undefined && types.includes(body.type) ? { ...event, body: completed(body) } : undefined;
+/** The event itself, or those that a program has printed as JSON, if they have one of the types. */
+function eventsIn(event: TraceEvent, types: readonly string[]): readonly TraceEvent[] {
+  const bodies = event.body.type === 'log' ? printedBy(event) : [event.body];
+  return bodies.filter(({ type }) => types.includes(type)).map((body) => ({ ...event, body: completed(body) }));
 }
 
-function printedBy({ text = '' }: TraceEvent): ProgramEvent | undefined {
+/** One call of `console` in a host function is one event, even if it prints several lines. */
+function printedBy({ text = '' }: TraceEvent): readonly ProgramEvent[] {
+  const whole = parsed(text);
+  return whole === undefined ? text.split('\n').flatMap((line) => parsed(line) ?? []) : [whole];
+}
+
+function parsed(text: string): ProgramEvent | undefined {
   try {
     return text.trimStart().startsWith('{') ? (JSON.parse(text) as ProgramEvent) : undefined;
   } catch {
@@ -76,11 +82,14 @@ function memberOf(invariant: Invariant, groupTypes: readonly string[]): Invarian
       return {
         observe(event) {
           if (event.body.type !== 'log' && !own.includes(event.body.type)) return checker.observe(event);
-          const read = eventIn(event, own);
-          // `eventsArrive` reports an incomplete event.
-          if (read === undefined || missingField(read.body) !== undefined) return undefined;
-          hasSeen = true;
-          return checker.observe(read);
+          for (const read of eventsIn(event, own)) {
+            // `eventsArrive` reports an incomplete event.
+            if (missingField(read.body) !== undefined) continue;
+            hasSeen = true;
+            const violation = checker.observe(read);
+            if (violation !== undefined) return violation;
+          }
+          return undefined;
         },
         finish: () => (hasSeen ? checker.finish?.() : 'unknown'),
       };
@@ -108,13 +117,12 @@ function eventsArrive({ name, main, others }: GroupDescription<EventType>): Inva
           last = event;
           hasFault ||= event.body.type === 'fault';
           isInterrupted ||= INTERRUPTIONS.includes(event.body.type);
-          const body = eventIn(event, types)?.body;
-          if (body === undefined) return undefined;
-          hasSeen ||= main.some((type) => type === body.type);
-          const missing = missingField(body);
-          return missing === undefined
-            ? undefined
-            : violationAt(event, `the event ${body.type} has the field '${missing}'`, 'it is missing');
+          for (const { body } of eventsIn(event, types)) {
+            hasSeen ||= main.some((type) => type === body.type);
+            const missing = missingField(body);
+            if (missing !== undefined) return violationAt(event, `the event ${body.type} has the field '${missing}'`, 'it is missing');
+          }
+          return undefined;
         },
         finish() {
           if (hasSeen) return undefined;

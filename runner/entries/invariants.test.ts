@@ -44,6 +44,10 @@ test.each([
     console.log(' ', JSON.stringify({ type: 'wal.recover', entries, pending: entries, nextId: 2 }));
   });
   expect(violatedIn(run)).toEqual(violated);
+  const together = await runOf(wal, () => {
+    console.log('opened\n%j\n%j', { type: 'wal.append', id: 1, key: 'a' }, { type: 'wal.recover', entries, pending: entries, nextId: 2 });
+  });
+  expect(violatedIn(together)).toEqual(violated);
 });
 
 test.each([
