@@ -82,6 +82,28 @@ describe('a synchronous function of fs that was saved before', () => {
     expect([fs.readdirSync(at), fs.readFileSync(join(at, 'old'), 'utf8')]).toEqual([['old'], 'old']);
   });
 
+  test.each<readonly [string, (fd: number) => unknown]>([
+    ['writeSync of a string', (fd) => saved.writeSync(fd, 'new')],
+    ['writeSync of a buffer', (fd) => saved.writeSync(fd, Buffer.from('new'))],
+    ['writevSync', (fd) => saved.writevSync(fd, [Buffer.from('new')])],
+    ['ftruncateSync', (fd) => saved.ftruncateSync(fd)],
+    ['fchmodSync', (fd) => saved.fchmodSync(fd, 0o400)],
+    ['futimesSync', (fd) => saved.futimesSync(fd, 1, 1)],
+  ])('%s on a real descriptor fails the run, and leaves the file alone', async (_name, change) => {
+    const old = join(directory(), 'old');
+    const fd = fs.openSync(old, 'r+');
+    onTestFinished(() => fs.closeSync(fd));
+    const state = () => [fs.readFileSync(old, 'utf8'), fs.statSync(old).mode, fs.statSync(old).mtimeMs];
+    const before = state();
+    expect((await run(() => Promise.resolve(fd).then(change).catch(String))).reason).toContain('one used the real file system');
+    expect(state()).toEqual(before);
+  });
+
+  test('may write to stdout and stderr', async () => {
+    const print = () => [saved.writeSync(1, ''), saved.writeSync(2, Buffer.alloc(0)), saved.writeFileSync(1, '')];
+    expect((await run(print)).verdict).toBe('pass');
+  });
+
   test('may read', async () => {
     const old = join(directory(), 'old');
     expect(await run(() => saved.readFileSync(old, 'utf8'))).toEqual({ verdict: 'pass', reason: undefined, value: 'old' });

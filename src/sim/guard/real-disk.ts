@@ -7,7 +7,6 @@ import type { Section } from './swap.js';
 import type { Callable } from '../../core/ambient.js';
 
 const CHANGES = [
-  'writeFileUtf8',
   'mkdir',
   'mkdtemp',
   'rename',
@@ -25,6 +24,8 @@ const CHANGES = [
   'utimes',
   'lutimes',
 ];
+/** These take a descriptor. `writeFileUtf8` also takes a path. */
+const CHANGES_OF_OPEN_FILES = ['writeFileUtf8', 'writeBuffer', 'writeBuffers', 'writeString', 'ftruncate', 'fchmod', 'fchown', 'futimes'];
 /** Loaders write their caches when a host function calls `require`. */
 const LOADER_FRAME = /^node:internal\/modules\/|[\\/]jest-runtime[\\/]/;
 const FRAMES_MAX = 30;
@@ -33,6 +34,8 @@ const REMEDY =
   "a function of fs was saved before the simulation began. In a test, import 'kelpie-dst/vitest' first, or start the program as a module: sim.host(name, './main.js')";
 
 const isForLoader = (): boolean => framesBelow(isForLoader, FRAMES_MAX).some((frame) => LOADER_FRAME.test(frame.getFileName() ?? ''));
+
+const isOutput = ([descriptor]: readonly unknown[]): boolean => descriptor === 1 || descriptor === 2;
 
 function opensToRead([, flags]: readonly unknown[]): boolean {
   const changing = ['O_WRONLY', 'O_RDWR', 'O_CREAT', 'O_TRUNC'].map((name) => Number(memberOf(memberOf(builtin('fs'), 'constants'), name)));
@@ -57,5 +60,6 @@ const refused = (passes: (args: readonly unknown[]) => boolean): Rule => ({
 
 export const realDiskSection: Section = rules('the native module fs', nativeFiles, {
   ...eachRule(CHANGES, () => refused(isForLoader)),
+  ...eachRule(CHANGES_OF_OPEN_FILES, () => refused((args) => isOutput(args) || isForLoader())),
   ...eachRule(['open', 'openFileHandle'], () => refused((args) => opensToRead(args) || isForLoader())),
 });
