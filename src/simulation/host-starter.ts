@@ -86,8 +86,9 @@ export function hostStarter(
       returned?.();
       return value;
     };
-    const handle = start(name, run, options);
-    const methods = (program as Partial<ServerProgram<object>>).methodsOf?.(handle) ?? {};
+    const server = program as Partial<ServerProgram<object>>;
+    const handle = start(name, run, { ...options, restart: options?.restart ?? server.restart ?? 'never' });
+    const methods = server.methodsOf?.(handle) ?? {};
     return Object.defineProperties(handle, Object.getOwnPropertyDescriptors(methods));
   }
   return host;

@@ -6,7 +6,7 @@ import type { SpecOptions } from '../core/mapping.js';
 import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../core/environment.js';
-import type { HostGroup, HostHandle, HostOptions } from '../core/hosts.js';
+import type { HostGroup, HostHandle, HostOptions, RestartPolicy } from '../core/hosts.js';
 
 /** A function that runs on a host of its own. It runs again when the host restarts. A host that handles requests stays up after it returns. */
 export type HostProgram<T> = (host: HostContext) => Promise<T> | T;
@@ -16,6 +16,8 @@ export interface ServerProgram<Methods extends object> {
   (): Promise<void>;
   /** Called by `sim.host`, which adds the result to the handle. */
   methodsOf(handle: HostHandle<unknown>): Methods;
+  /** The policy of its host when the option `restart` is left out. */
+  readonly restart?: RestartPolicy;
 }
 
 /** Thrown when the state that a check reads is not available at this moment. `always` skips the moment, and `eventually` tries again. */

@@ -2,6 +2,7 @@
 import type nodeFs from 'node:fs';
 import type { RunningProcess } from '../../core/environment.js';
 import { filesOf } from '../../node/fs/files.js';
+import { NotReadyError } from '../../simulation/sim.js';
 import { CommandReader } from './command-reader.js';
 import { encode, ReplyError } from './reply.js';
 
@@ -33,21 +34,35 @@ export interface CommandLog {
 const encoded = ({ at, database, random, salt, commands }: AppendedCommands): string =>
   [[at, database, random, commands.length, salt].map(String), ...commands].map((words) => encode(words, 2)).join('');
 
+/** What outlives the processes of a host. */
+export interface FileHistory {
+  hasFailedSync?: boolean;
+}
+
 export class AppendOnlyFile implements CommandLog {
   readonly #appendOnly: AppendOnly;
   readonly #process: RunningProcess;
   readonly #fs: typeof nodeFs;
-  readonly #file: number;
+  readonly #history: FileHistory;
+  #file: number;
   #willSync = false;
 
-  constructor(process: RunningProcess, appendOnly: AppendOnly) {
+  constructor(process: RunningProcess, appendOnly: AppendOnly, history: FileHistory) {
+    this.#history = history;
     this.#process = process;
     this.#fs = filesOf(process);
     this.#appendOnly = appendOnly;
-    this.#file = this.#fs.openSync(PATH, 'a+');
-    const directory = this.#fs.openSync('.', 'r');
-    this.#fs.fsyncSync(directory);
-    this.#fs.closeSync(directory);
+    this.#file = this.#open();
+  }
+
+  #open(): number {
+    return this.#onDisk((fs) => {
+      const file = fs.openSync(PATH, 'a+');
+      const directory = fs.openSync('.', 'r');
+      fs.fsyncSync(directory);
+      fs.closeSync(directory);
+      return file;
+    });
   }
 
   /** Returns what is in the file, and cuts off an end that a crash has damaged. */
@@ -56,7 +71,7 @@ export class AppendOnlyFile implements CommandLog {
     let head: readonly number[] | undefined;
     let commands: (readonly string[])[] = [];
     try {
-      for (const words of new CommandReader().read(this.#fs.readFileSync(PATH))) {
+      for (const words of new CommandReader().read(this.#onDisk((fs) => fs.readFileSync(PATH)))) {
         if (head === undefined) head = words.map(Number);
         else commands.push(words);
         const [at = Number.NaN, database = 0, random = 0, count = 0, salt = 0] = head;
@@ -68,18 +83,45 @@ export class AppendOnlyFile implements CommandLog {
     } catch (error) {
       if (!(error instanceof ReplyError)) throw error;
     }
-    this.#fs.ftruncateSync(this.#file, found.map(encoded).join('').length);
+    const content = found.map(encoded).join('');
+    if (this.#history.hasFailedSync === true) this.#replace(content);
+    else this.#onDisk((fs) => fs.ftruncateSync(this.#file, content.length));
     return found;
   }
 
+  /** After a failed sync, the page cache has data that no later sync writes. A crash would cut the file there, before acknowledged commands. */
+  #replace(content: string): void {
+    this.#onDisk((fs) => {
+      fs.closeSync(this.#file);
+      fs.writeFileSync(`${PATH}.new`, content, { encoding: 'latin1', flush: true });
+      fs.renameSync(`${PATH}.new`, PATH);
+    });
+    this.#file = this.#open();
+    this.#history.hasFailedSync = false;
+  }
+
   append(commands: AppendedCommands): void {
-    this.#fs.writeSync(this.#file, Buffer.from(encoded(commands), 'latin1'));
-    if (this.#appendOnly === 'always') this.#fs.fsyncSync(this.#file);
+    this.#onDisk((fs) => fs.appendFileSync(this.#file, encoded(commands), { encoding: 'latin1', flush: this.#appendOnly === 'always' }));
     if (this.#appendOnly !== 'everysec' || this.#willSync) return;
     this.#willSync = true;
     this.#process.ambient.after(SYNC_MICROS, () => {
       this.#willSync = false;
-      this.#fs.fsyncSync(this.#file);
+      this.#onDisk((fs) => fs.fsyncSync(this.#file));
     });
+  }
+
+  /** A disk error ends the server with code 1, since its keys and its file no longer agree. That is no failure of the system under test. */
+  #onDisk<T>(work: (fs: typeof nodeFs) => T): T {
+    try {
+      return work(this.#fs);
+    } catch (error) {
+      if (!(error instanceof Error && 'syscall' in error)) throw error;
+      this.#history.hasFailedSync ||= error.syscall === 'fsync';
+      const message = `Redis on '${this.#process.platform.node}' has ended after a disk error (${error.message})`;
+      this.#process.ambient.print?.(message);
+      this.#process.exit(1);
+      // Only a caller of the handle's `command` sees this: errors of a process that has ended are ignored.
+      throw new NotReadyError(message);
+    }
   }
 }

@@ -7,6 +7,8 @@ import { resultOf } from '../../node/fixtures/result-of.js';
 import { simulation } from '../../node/simulation.js';
 import { redis } from './server.js';
 
+/** So that the next write does not store again what a failed sync has dropped. */
+const TWO_PAGES = 8_192;
 const SEEDS_MAX = 50;
 
 test('ioredis gets the answers of a server through a bad network', async () => {
@@ -100,6 +102,30 @@ test('a server that syncs before it answers loses nothing that it acknowledged',
   );
   expect(result).toEqual(['50 members, 50 entries, expires: true']);
 });
+
+test.each(['disk/write-fail', 'disk/fsync-fail disk/lost-unsynced', 'disk/short-write', 'disk/read-only'])(
+  'after %s the server is back without the option restart, with what it acknowledged',
+  async (ids) => {
+    const result = await resultOf(
+      async (sim) => {
+        const server = sim.host('redis', redis({ appendOnly: 'always' }));
+        const size = (): number => server.command<number>('SCARD', 'members');
+        for (let member = 0; member < 50; member++) {
+          await sim.eventually('the member is added', () => server.command('SADD', 'members', `${member}`.padEnd(TWO_PAGES)) !== null, {
+            withinMs: 300_000,
+          });
+          await sim.sleep(100);
+        }
+        server.crash();
+        server.restart();
+        await sim.eventually('the server is back', () => size() >= 0, { withinMs: 300_000 });
+        return size();
+      },
+      { faults: ids.split(' '), timeoutMs: 600_000 },
+    );
+    expect(result).toBe(50);
+  },
+);
 
 test('a simulation finds the increment that ioredis sends again after a broken connection', async () => {
   const scenario = simulation('an increment counts once', async (sim) => {

@@ -1,7 +1,7 @@
 /** A simulated Redis server. Unmodified clients reach it over the simulated network. */
 import net from 'node:net';
 import { UsageError } from '../../core/usage-error.js';
-import { APPEND_ONLY, type AppendOnly, AppendOnlyFile } from './append-only-file.js';
+import { APPEND_ONLY, type AppendOnly, AppendOnlyFile, type FileHistory } from './append-only-file.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
@@ -30,7 +30,7 @@ export interface RedisOptions {
   readonly port?: number;
   /**
    * Keeps the keys on the disk of the host, for a restart. Changes are synced before the reply (`'always'`), within a second, or never
-   * (`'no'`). Without it the server begins empty.
+   * (`'no'`). Without it the server begins empty. With it, a disk error ends the server, and `restart` defaults to `'on-failure'`.
    */
   readonly appendOnly?: AppendOnly;
   /** Settings as in redis.conf: `{ requirepass: 'secret', maxmemory: '10mb', 'notify-keyspace-events': 'Ex' }`. */
@@ -104,7 +104,7 @@ function serve(state: RedisState, server: net.Server, socket: net.Socket): void 
   session.open();
 }
 
-interface Host {
+interface Host extends FileHistory {
   /** Of its latest incarnation. */
   state?: RedisState;
   readonly replica: Replica | undefined;
@@ -131,7 +131,7 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
     const known = hosts.get(node);
     const host = known === undefined || (known.state ?? { process }).process.names !== process.names ? newHost() : known;
     hosts.set(node, host);
-    const log = host.replica ?? (appendOnly === undefined ? undefined : new AppendOnlyFile(process, appendOnly));
+    const log = host.replica ?? (appendOnly === undefined ? undefined : new AppendOnlyFile(process, appendOnly, host));
     const state = new RedisState(process, port, settingsOf(options), log);
     host.replica?.promote(process, () => state.serveWaiting());
     restore(state);
@@ -148,5 +148,5 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
       host.state?.process.tcp.isListening() === true ? host.state : undefined,
     );
   };
-  return Object.assign(program, { methodsOf });
+  return Object.assign(program, { methodsOf, restart: appendOnly === undefined ? 'never' : 'on-failure' } as const);
 }
