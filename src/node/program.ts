@@ -86,6 +86,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
     reads: (file, source) => noteRead(running, file, source),
     evaluates: () => patches.expectMore(),
     refuse: (api) => refuse(running, api),
+    caveat: (caveat) => running.caveat(caveat),
   });
   const functions = {
     getBuiltinModule: (name: string) => (isBuiltin(name) ? loader.provided(name) : undefined),

@@ -1,6 +1,6 @@
 /** Links and evaluates the ES modules of one process. `module-text.ts` says how their code takes part. */
 import { moduleError } from './commonjs.js';
-import type { Foreign, Links } from './module-text.js';
+import type { Foreign, JsonKeyword, Links } from './module-text.js';
 
 /** What the linker needs to know of a module. */
 export type Linkable = EsModule | OtherModule;
@@ -23,8 +23,8 @@ export interface OtherModule {
 }
 
 export interface EsHost {
-  /** The id of the module that a specifier names. Throws if there is none. */
-  locate(specifier: string, from: string): string;
+  /** The id of the module that a specifier names. Throws if there is none. @param json left out where the program did not write the import */
+  locate(specifier: string, from: string, json?: JsonKeyword): string;
   open(id: string): Linkable;
 }
 
@@ -211,9 +211,9 @@ export class EsModules {
   }
 
   /** `import()`. Resolves to the namespace. */
-  async import(specifier: string, from: string): Promise<object> {
+  async import(specifier: string, from: string, json?: JsonKeyword): Promise<object> {
     await Promise.resolve();
-    const record = this.#linked(this.#host.locate(specifier, from));
+    const record = this.#linked(this.#host.locate(specifier, from, json));
     if (this.#starting.length > 0) await Promise.all(this.#starting);
     this.#starting = [];
     await record.evaluate();
@@ -258,7 +258,8 @@ export class EsModules {
     record.state = 'linked';
     if (module.links === undefined) return;
     fresh.push(record);
-    record.needs = module.links.requests.map((specifier) => this.#record(this.#host.locate(specifier, record.id)));
+    const { requests, jsonKeywords } = module.links;
+    record.needs = requests.map((specifier, at) => this.#record(this.#host.locate(specifier, record.id, jsonKeywords[at])));
     record.steps = module.start(record);
     const first = record.steps.next();
     if (module.links.isAsync) this.#starting.push(first);

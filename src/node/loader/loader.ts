@@ -2,12 +2,15 @@
 import type fs from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
+import { unescape } from 'node:querystring';
 import { pathToFileURL } from 'node:url';
+import type { Caveat } from '../../core/run.js';
 import { type CommonJs, commonJs, moduleError, type OwnModule, pathOf } from './commonjs.js';
 import { decoratorHelpers } from './decorator-helpers.js';
 import { EsModules, type Linkable, type OtherModule } from './es-modules.js';
+import { jsonKeywordOf, LENIENT_IMPORTS_MAX, lenientImport } from './lenient-imports.js';
 import type { ModuleFile } from './module-file.js';
-import { functionWith } from './module-text.js';
+import { functionWith, type JsonKeyword } from './module-text.js';
 import { isWithin, WORKING_DIRECTORY } from './places.js';
 import type { Package, Project } from './project.js';
 import { isTyped, type Manner } from './resolution.js';
@@ -35,10 +38,13 @@ export interface LoadingProcess {
   /** Called before a module is evaluated. */
   evaluates(): void;
   refuse(api: string): never;
+  caveat(caveat: Caveat): void;
 }
 
 const isPath = (specifier: string): boolean => /^(?:\.\.?(?:\/|$)|\/)/.test(specifier);
 const withoutQuery = (id: string): string => id.replace(/\?.*/, '');
+/** Becomes a query, which also makes a separate module. Names of directories may contain `#`. */
+const FRAGMENT = /^([^?]*\.\w+)(#[^/]*)$/;
 const ENDINGS = ['', '.js', '.json', '/index.js'];
 
 export class Loader {
@@ -50,6 +56,8 @@ export class Loader {
   readonly #onDisk: Set<string>;
   /** Specifiers of the option `modules` that the program has imported. */
   readonly #replacedSoFar = new Set<string>();
+  /** Ids of their caveats. */
+  readonly #lenientImports = new Set<string>();
   #entry = '';
   #evaluated: { readonly source: string; readonly path: string } | undefined;
 
@@ -68,7 +76,10 @@ export class Loader {
       },
       WORKING_DIRECTORY,
     );
-    this.#esModules = new EsModules({ locate: (specifier, from) => this.#imported(specifier, from), open: (id) => this.#open(id) });
+    this.#esModules = new EsModules({
+      locate: (specifier, from, json) => this.#imported(specifier, from, json),
+      open: (id) => this.#open(id),
+    });
   }
 
   get mainModule(): OwnModule | undefined {
@@ -163,20 +174,34 @@ export class Loader {
     return found;
   }
 
-  #imported(specifier: string, from: string): string {
+  #imported(specifier: string, from: string, json?: JsonKeyword): string {
     const isAddress = isPath(specifier) || specifier.startsWith('file:');
-    const [, name = specifier, query = ''] = isAddress ? (/^([^?]*)(.*)$/.exec(specifier) ?? []) : [];
+    const [, name = specifier, query = ''] = isAddress ? (/^([^?]*)(.*)$/.exec(specifier.replace(FRAGMENT, '$1?$2')) ?? []) : [];
     if (/^(?:data|https?):/.test(specifier)) this.#own.refuse(`import of a ${specifier.split(':')[0]} URL`);
-    const found = this.#locate(pathOf(name), withoutQuery(from), 'import');
+    const [path, importer] = [isPath(name) ? unescape(name) : pathOf(name), withoutQuery(from)];
+    const found = this.#locate(path, importer, 'import');
     if (found === undefined) {
       throw moduleError('ERR_MODULE_NOT_FOUND', `Cannot find ${isAddress ? 'module' : 'package'} '${specifier}' imported from ${from}`);
     }
-    return found.startsWith('/') ? found + query : found.replace(/^(?:node:)?/, isBuiltin(found) ? 'node:' : '');
+    if (!found.startsWith('/')) return found.replace(/^(?:node:)?/, isBuiltin(found) ? 'node:' : '');
+    if (json !== undefined) this.#compareWithNode(path, importer, found, json);
+    return found + query;
+  }
+
+  #compareWithNode(name: string, from: string, loaded: string, json: JsonKeyword): void {
+    if (this.#lenientImports.size === LENIENT_IMPORTS_MAX || isBuiltin(name)) return;
+    // Node would load the original of a module that the option `modules` replaces.
+    const found = this.#onDisk.has(loaded) ? loaded : this.#project.resolve(name, from, 'import');
+    const caveat = found === undefined ? undefined : lenientImport(this.#project, { name, from, found, json });
+    if (caveat === undefined) return;
+    this.#lenientImports.add(caveat.id);
+    this.#own.caveat(caveat);
   }
 
   #scope(path: string, record?: object): readonly unknown[] {
     const { process, console, global } = this.#own;
-    const ownImport = (specifier: unknown): Promise<object> => this.#esModules.import(String(specifier), path);
+    const ownImport = (specifier: unknown, options?: unknown): Promise<object> =>
+      this.#esModules.import(String(specifier), path, jsonKeywordOf(options));
     ownImport.Function = functionWith(ownImport);
     this.#own.evaluates();
     return [process, console, global, global, decoratorHelpers, ownImport, record];

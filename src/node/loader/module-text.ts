@@ -7,16 +7,29 @@
  */
 import { basename } from 'node:path';
 import type MagicString from 'magic-string';
-import type { ExportDefaultDeclaration, ExportNamedDeclaration, ModuleExportName, Node, ParseResult, Program } from 'oxc-parser';
+import type {
+  ExportDefaultDeclaration,
+  ExportNamedDeclaration,
+  ImportAttribute,
+  ModuleExportName,
+  Node,
+  ParseResult,
+  Program,
+  StringLiteral,
+} from 'oxc-parser';
 import { library } from './libraries.js';
 import { BEFORE_TEXT } from './mapped-function.js';
 
 /** A name that another module exports: the index of that module in `requests`, and the name, or `*` for its namespace. */
 export type Foreign = readonly [request: number, name: string];
 
+export type JsonKeyword = 'with' | 'assert' | '';
+
 /** What the linker needs to know of an ES module. */
 export interface Links {
   readonly requests: readonly string[];
+  /** For each request, the keyword before its attribute `type: 'json'`. Empty if it has none. */
+  readonly jsonKeywords: readonly JsonKeyword[];
   /** In the order of the setters that the module hands over. */
   readonly imports: readonly Foreign[];
   /** Exported names, each with the index of its getter, or with the name that it passes on. */
@@ -123,6 +136,7 @@ class Rewriting {
   readonly #text: MagicString;
   readonly #program: Program;
   readonly #requests: string[] = [];
+  readonly #jsonKeywords: JsonKeyword[] = [];
   /** By the name of the variable. */
   readonly #imports = new Map<string, Foreign>();
   /** The variable of each exported name, or what it passes on. */
@@ -153,6 +167,7 @@ class Rewriting {
     const start = `function(${SCOPE},${COMMONJS}){"use strict";return ${this.#isAsync ? 'async ' : ''}function*(){yield ${RECORD}Link();`;
     const links: Links = {
       requests: this.#requests,
+      jsonKeywords: this.#jsonKeywords,
       imports: [...this.#imports.values()],
       exports,
       stars: this.#stars,
@@ -171,9 +186,12 @@ class Rewriting {
     return index;
   }
 
-  #request({ value }: { readonly value: string }): number {
+  #request({ value, end }: StringLiteral, attributes: readonly ImportAttribute[]): number {
     const known = this.#requests.indexOf(value);
-    return known === -1 ? this.#requests.push(value) - 1 : known;
+    if (known !== -1) return known;
+    const json = attributes.find((one) => nameOf(one.key) === 'type' && one.value.value === 'json');
+    this.#jsonKeywords.push(json === undefined ? '' : this.#code.slice(end, json.start).includes('assert') ? 'assert' : 'with');
+    return this.#requests.push(value) - 1;
   }
 
   /** Removes code, and keeps its lines. The semicolon separates its neighbours. */
@@ -185,25 +203,25 @@ class Rewriting {
     if (statement.type === 'ExportDefaultDeclaration') return this.#declareDefault(statement);
     if (statement.type === 'ExportNamedDeclaration') return this.#declareNamed(statement);
     if (statement.type === 'ImportDeclaration') {
-      const request = this.#request(statement.source);
+      const request = this.#request(statement.source, statement.attributes);
       for (const one of statement.specifiers) {
         const name = one.type === 'ImportSpecifier' ? nameOf(one.imported) : one.type === 'ImportDefaultSpecifier' ? 'default' : '*';
         this.#imports.set(one.local.name, [request, name]);
       }
     } else if (statement.type === 'ExportAllDeclaration') {
-      const request = this.#request(statement.source);
+      const request = this.#request(statement.source, statement.attributes);
       if (statement.exported === null) this.#stars.push(request);
       else this.#exports.set(nameOf(statement.exported), [request, '*']);
     } else return;
     this.#blank(statement.start, statement.end);
   }
 
-  #declareNamed({ declaration, source, specifiers, start, end }: ExportNamedDeclaration): void {
+  #declareNamed({ declaration, source, attributes, specifiers, start, end }: ExportNamedDeclaration): void {
     this.#blank(start, declaration?.start ?? end);
     if (declaration !== null) {
       for (const name of namesIn('id' in declaration ? declaration.id : declaration)) this.#exports.set(name, name);
     }
-    const request = source === null ? undefined : this.#request(source);
+    const request = source === null ? undefined : this.#request(source, attributes);
     for (const { local, exported } of specifiers) {
       this.#exports.set(nameOf(exported), request === undefined ? nameOf(local) : [request, nameOf(local)]);
     }

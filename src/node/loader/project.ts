@@ -31,10 +31,10 @@ function once<K, V>(known: Map<K, V>, key: K, compute: () => V): V {
   return computed;
 }
 
-/** All paths are those that programs see, unless they are called real. */
 /** Node's names for code that is in no file, and so in no package. */
 const EVALUATED = /\/\[(?:worker )?eval\]$/;
 
+/** All paths are those that programs see, unless they are called real. */
 export class Project {
   readonly places: Places;
   readonly files: ProjectFiles;
@@ -43,6 +43,7 @@ export class Project {
   readonly #found = {
     require: new Map<string, Map<string, string | undefined>>(),
     import: new Map<string, Map<string, string | undefined>>(),
+    exact: new Map<string, Map<string, string | undefined>>(),
   };
   readonly #sources = new Map<string, string>();
   readonly #modules = new Map<string, Map<string, ModuleFile>>();

@@ -4,7 +4,8 @@ import { dirname, resolve } from 'node:path';
 import type { NapiResolveOptions, ResolverFactory } from 'oxc-resolver';
 import { library } from './libraries.js';
 
-export type Manner = 'require' | 'import';
+/** `exact` is `import` as in Node itself, which completes no path. */
+export type Manner = 'require' | 'import' | 'exact';
 
 const NODES_EXTENSIONS = ['.js', '.json', '.node'];
 const OWN_FILES: NapiResolveOptions = {
@@ -27,7 +28,7 @@ export class Resolution {
 
   /** Undefined if there is no such file. @param from the real path of the importing file */
   find(specifier: string, from: string, manner: Manner): string | undefined {
-    const isOwn = !isPackaged(from);
+    const isOwn = manner !== 'exact' && !isPackaged(from);
     const by = (tried: Manner, hasPaths: boolean): string | undefined =>
       this.#resolver(tried, isOwn, hasPaths).resolveFileSync(from, specifier).path;
     // A tsconfig.json that cannot be read must not hide the packages.
@@ -42,7 +43,8 @@ export class Resolution {
     if (known !== undefined) return known;
     this.#base ??= new (library('oxc-resolver').ResolverFactory)();
     const resolver = this.#base.cloneWithOptions({
-      conditionNames: ['node', 'node-addons', 'module-sync', manner],
+      conditionNames: ['node', 'node-addons', 'module-sync', manner === 'require' ? 'require' : 'import'],
+      fullySpecified: manner === 'exact',
       mainFields: ['main'],
       extensions: NODES_EXTENSIONS,
       nodePath: false,

@@ -1,0 +1,47 @@
+/** Imports in JavaScript that load here, as with tsx or a bundler, but not in Node. Without a caveat, a program that cannot start would pass. */
+import { posix } from 'node:path';
+import type { Caveat } from '../../core/run.js';
+import type { JsonKeyword } from './module-text.js';
+import type { Project } from './project.js';
+
+/** A program that is written for a bundler has hundreds. */
+export const LENIENT_IMPORTS_MAX = 5;
+
+const NEEDS_COMPILER = /\.(?:[cm]?ts|[jt]sx)$/;
+/** Whether Node loads TypeScript depends on its version and flags. */
+const IMPORTABLE = /(?:\.[cm]?[jt]s|\.json|\/\.?[^./]+)$/;
+const HAS_ASSERT = Number.parseInt(process.versions.node, 10) < 22;
+
+export interface Import {
+  /** A package or a path, without a query. */
+  readonly name: string;
+  readonly from: string;
+  /** The file that it leads to here. */
+  readonly found: string;
+  readonly json: JsonKeyword;
+}
+
+/** For the second argument of `import()`. */
+export function jsonKeywordOf(options: unknown): JsonKeyword {
+  const given = options as Partial<Record<JsonKeyword, { readonly type?: unknown }>> | undefined;
+  return (['with', 'assert'] as const).find((keyword) => given?.[keyword]?.type === 'json') ?? '';
+}
+
+function remedyOf(project: Project, { name, from, found, json }: Import): string | undefined {
+  // Most imports end with the name of their file, and need no second search.
+  const isExact = name.endsWith(found.slice(found.lastIndexOf('/'))) && /^[./]/.test(name);
+  if (!isExact && project.resolve(name, from, 'exact') === undefined) return `name the file ${posix.basename(found)} in full`;
+  if (!IMPORTABLE.test(found)) return `import no ${posix.extname(found)} file`;
+  if (found.endsWith('.json') && json !== 'with' && !(json === 'assert' && HAS_ASSERT)) return "add `with { type: 'json' }`";
+  return undefined;
+}
+
+/** Undefined if Node accepts the import, or if a compiler sees it first. */
+export function lenientImport(project: Project, one: Import): Caveat | undefined {
+  const remedy = NEEDS_COMPILER.test(one.from) ? undefined : remedyOf(project, one);
+  if (remedy === undefined) return undefined;
+  return {
+    id: `import/${one.from}/${one.name}`,
+    text: `${one.from} imports '${one.name}', which loads here but not in Node. Unless the program runs through tsx or a bundler, ${remedy}.`,
+  };
+}
