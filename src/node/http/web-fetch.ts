@@ -4,8 +4,10 @@
  */
 import { createRequire } from 'node:module';
 import { compileFunction } from 'node:vm';
+import type { Callable } from '../../core/ambient.js';
 import { loading } from '../../sim/guard/gate.js';
 import { separateGlobal } from './separate-global.js';
+import { unchangedCheck } from '../process/built-ins.js';
 import { afterRun, beginRun } from '../previous-run.js';
 
 /** What Node's own copy of undici exports. */
@@ -142,6 +144,7 @@ class Copy implements OwnWeb {
   readonly #global: object;
   readonly #resets: (() => void)[] = [];
   readonly #canReset: boolean;
+  readonly #isUnpatched: () => boolean;
   #runs = 0;
 
   constructor({ evaluate, canReset }: Source) {
@@ -150,6 +153,8 @@ class Copy implements OwnWeb {
     evaluate(module.exports, require, module, own, own, StrongRef, NoFinalization, webAssembly, timeline, this.#resets);
     this.#global = own;
     this.exports = module.exports as WebFetch;
+    const classes = [this.exports.Request, this.exports.Response, this.exports.Headers, this.exports.FormData] as readonly Callable[];
+    this.#isUnpatched = unchangedCheck(classes.flatMap((one) => [one, one.prototype as object]));
     this.#canReset = canReset && this.exports.getGlobalDispatcher !== undefined && this.exports.setGlobalDispatcher !== undefined;
   }
 
@@ -159,7 +164,7 @@ class Copy implements OwnWeb {
 
   /** Makes the copy as good as new. Returns false if that is not possible. */
   reset(): boolean {
-    if (!this.#canReset || ++this.#runs >= RUNS_MAX) return false;
+    if (!this.#canReset || ++this.#runs >= RUNS_MAX || !this.#isUnpatched()) return false;
     for (const reset of this.#resets) reset();
     const Agent = this.exports.getGlobalDispatcher?.().constructor;
     if (Agent !== undefined) this.exports.setGlobalDispatcher?.(new Agent());

@@ -51,14 +51,29 @@ export function changes(): Property[] {
   for (const [target, before] of usual) {
     let kept = 0;
     for (const key of keysOf(target)) {
-      const [old, descriptor] = [before.get(key), getOwnPropertyDescriptor(target, key)];
+      const old = before.get(key);
       if (old !== undefined) kept++;
+      // Constants and the prototypes of classes cannot change.
+      if (old?.configurable === false && old.writable !== true) continue;
+      const descriptor = getOwnPropertyDescriptor(target, key);
       if (!isSame(old, descriptor)) changed.push({ target, key, descriptor });
     }
     if (kept === before.size) continue;
     for (const key of before.keys()) if (!Object.hasOwn(target, key)) changed.push({ target, key, descriptor: undefined });
   }
   return changed;
+}
+
+/** For objects that belong to one process at a time. Returns the function that says whether they are still as they are now. */
+export function unchangedCheck(targets: readonly object[]): () => boolean {
+  const before = targets.map((target) => ownKeys(target).map((key) => [key, getOwnPropertyDescriptor(target, key)] as const));
+  return () =>
+    targets.every(
+      (target, at) =>
+        Object.isExtensible(target) &&
+        ownKeys(target).length === before[at]?.length &&
+        before[at].every(([key, old]) => isSame(old, getOwnPropertyDescriptor(target, key))),
+    );
 }
 
 /** From now on, the property is usually as given. */

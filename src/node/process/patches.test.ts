@@ -40,3 +40,33 @@ test('freezing a built-in object is refused, because it cannot be undone', async
     expect.stringMatching(/^Object\.freeze of a built-in object cannot be simulated.* true$/),
   ]);
 });
+
+const SETTINGS = `const events = require('events'), stream = require('stream'), buffer = require('buffer'), { inspect } = require('util');
+  const places = [Response, Response.prototype, Headers.prototype, Request.prototype, FormData.prototype, AbortSignal, TextDecoder.prototype, Blob.prototype,
+    CompressionStream.prototype, MessagePort.prototype, crypto, crypto.subtle, performance, require('http').STATUS_CODES];
+  const state = () => JSON.stringify([places.map((place) => place.mark), events.defaultMaxListeners, events.captureRejections, buffer.INSPECT_MAX_BYTES,
+    stream.getDefaultHighWaterMark(false), stream.getDefaultHighWaterMark(true), inspect.defaultOptions.depth, require('dns').getDefaultResultOrder()]);
+  const change = () => {
+    for (const place of places) place.mark = 1;
+    events.defaultMaxListeners++, buffer.INSPECT_MAX_BYTES++, inspect.defaultOptions.depth++, events.captureRejections = true;
+    stream.setDefaultHighWaterMark(false, 5), stream.setDefaultHighWaterMark(true, 6), require('dns').setDefaultResultOrder('ipv4first');
+    return state();
+  };
+  console.log(state());
+  if (process.argv[2] === 'late') setTimeout(change, 1000);
+  else { const changed = change(); setTimeout(() => console.log(state() === changed), 10); }`;
+
+test('patches of web classes and settings of Node reach no other host and no later run', async () => {
+  const entry = join(projectWith({ 'main.js': SETTINGS }), 'main.js');
+  const [first, second, late] = await resultOf(async (sim) => {
+    const hosts = ['a', 'b', 'late'].map((name) => sim.host(name, entry, { args: [name] }));
+    await Promise.all(hosts.map(({ finished }) => finished));
+    return hosts.map(({ logs }) => logs);
+  });
+  const [untouched] = late ?? [];
+  expect(untouched).toMatch(/^\[\[[nul,]+\],10,false,50,\d{5},16,2,"verbatim"\]$/);
+  expect([first, second]).toEqual([
+    [untouched, 'true'],
+    [untouched, 'true'],
+  ]);
+});

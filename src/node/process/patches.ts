@@ -7,13 +7,30 @@ import events from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
 import stream from 'node:stream';
+import { inspect } from 'node:util';
 import type { Presence } from '../../core/environment.js';
+import { loading } from '../../sim/guard/gate.js';
 import { changes, isWatched, makeUsual, type Property, put, usualOf, watch } from './built-ins.js';
+import { nodeSettings } from './node-settings.js';
 import { OwnChannels } from './own-channels.js';
 
 const { getOwnPropertyDescriptor } = Reflect;
 /** A program reaches the classes of these modules without asking for them. */
-const ALWAYS_WATCHED = [globalThis, Buffer, events, stream, net, http];
+const ALWAYS_WATCHED = [globalThis, Buffer, events, stream, net, http, http.STATUS_CODES, inspect.defaultOptions, nodeSettings];
+/** Globals behind getters, which `watch` does not call. Most are plain values after Node 20. Each process has its own classes of `fetch`. */
+const LAZY_GLOBAL = /^(?:crypto|performance|(?!(?:Request|Response|Headers|FormData|WebSocket|EventSource)$)[A-Z]\w*)$/;
+
+let isWatching = false;
+
+function watchGlobals(): void {
+  isWatching = true;
+  // First, because some getters replace themselves.
+  const lazy = Object.getOwnPropertyNames(globalThis).filter(
+    (name) => LAZY_GLOBAL.test(name) && getOwnPropertyDescriptor(globalThis, name)?.get !== undefined,
+  );
+  const values = loading(() => [crypto.subtle, ...lazy.map((name): unknown => Reflect.get(globalThis, name))]);
+  for (const shared of [...ALWAYS_WATCHED, ...values]) watch(shared);
+}
 
 /** How the shared objects were before this run changed them for all processes. Undefined until a run has started a program. */
 let beforeRun: Property[] | undefined;
@@ -65,7 +82,7 @@ const CAREFUL: readonly (readonly [owner: object, functions: object])[] = [
 
 /** What has changed since the last look is not the work of the process that starts now. */
 function beginProcess(): void {
-  for (const shared of ALWAYS_WATCHED) watch(shared);
+  if (!isWatching) watchGlobals();
   const isFirst = beforeRun === undefined;
   // A global variable of a host function or of the test stays, also after the run.
   for (const property of changes()) (isFirst || property.target === globalThis ? makeUsual : share)(property);
