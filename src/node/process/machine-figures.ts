@@ -1,5 +1,6 @@
 /** What `os` and `process` say about a simulated machine: the same everywhere, so that a program behaves in the same way on every real one. */
 import type { CpuInfo, NetworkInterfaceInfo, UserInfo } from 'node:os';
+import type { EventLoopUtilization } from 'node:perf_hooks';
 import type { RunningProcess } from '../../core/environment.js';
 import { USER } from '../../sim/disk/attributes.js';
 
@@ -8,6 +9,8 @@ export const MEMORY_BYTES = 8 * 1024 ** 3;
 export const PROCESS_BYTES = 64 * 1024 ** 2;
 
 const cpu = (): CpuInfo => ({ model: 'simulated', speed: 2_000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } });
+
+const utilization = (): EventLoopUtilization => ({ idle: 0, active: 0, utilization: 0 });
 
 const networkInterface = (address: string, internal: boolean): NetworkInterfaceInfo => ({
   address,
@@ -21,6 +24,8 @@ const networkInterface = (address: string, internal: boolean): NetworkInterfaceI
 /** By the names of the refusals that they replace. */
 export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unknown>> = {
   'os.availableParallelism': () => CPUS,
+  'navigator.hardwareConcurrency': () => CPUS,
+  'navigator.language': () => 'en-US',
   'os.cpus': () => Array.from({ length: CPUS }, cpu),
   'os.freemem': () => MEMORY_BYTES / 2,
   'os.totalmem': () => MEMORY_BYTES,
@@ -55,6 +60,8 @@ export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unkno
     },
   ],
   // Only loops on the clock take simulated time, so the event loop counts as never late.
+  'performance.eventLoopUtilization': utilization,
+  'perf_hooks.eventLoopUtilization': utilization,
   'perf_hooks.monitorEventLoopDelay': () => ({
     ...{ min: 0, max: 0, mean: 0, stddev: 0, exceeds: 0, count: 0 },
     ...{ percentile: () => 0, enable: () => true, disable: () => true, reset: () => undefined },

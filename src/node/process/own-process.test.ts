@@ -75,3 +75,9 @@ test('nothing of the real machine reaches the output', async () => {
   };
   expect(await printed(files)).toEqual(['["/tmp","/home/node","6.1.0"]']);
 });
+
+test('the CPUs of navigator and the utilization of the event loop are the same on every machine', async () => {
+  const main = `const { hardwareConcurrency = 4, language = 'en-US' } = globalThis.navigator ?? {};
+    console.log(hardwareConcurrency, language, performance.eventLoopUtilization().utilization);`;
+  expect(await printed({ 'main.js': main })).toEqual(['4 en-US 0']);
+});
