@@ -68,11 +68,12 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
   const stopped = new Set<NodeId>();
   const goals = new Set<string>();
   const offers = new Set<Capability>(ALWAYS_OFFERED);
+  const timeoutMicros = simulation.convergenceMicros;
   let sendsDatagrams = false;
   let chaosAt: Micros = 0;
   let endAt: Micros = 0;
   const recorder = ({ node, body, at }: TraceEvent): void => {
-    endAt = at;
+    if (at <= timeoutMicros) endAt = at;
     if (body.type === 'phase' && 'phase' in body && body.phase === 'chaos') chaosAt = at;
     if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);
     if (body.type === 'handle' && outside.has(node)) offers.add('service');
@@ -86,11 +87,12 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
     if (shown !== undefined) offers.add(shown);
   };
   const meter = new PaceMeter(LATENCY_MICROS);
-  const { badInput } = await simulate(plainCase(simulation), {
+  // A run has its timeout once more after the chaos phase. A host that ends in that time is a client too.
+  const { badInput } = await simulate(plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros }), {
     scenario: simulation,
     faults: [],
     recorder,
-    onStep: (step) => meter.see(step),
+    onStep: (step) => void (step.atMicros <= timeoutMicros && meter.see(step)),
     ...watching,
   });
   if (badInput !== undefined) throw new UsageError(`simulation '${simulation.summary}': ${badInput}`);

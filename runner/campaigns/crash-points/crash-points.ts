@@ -59,6 +59,8 @@ export interface Observed {
   readonly otherHosts: readonly NodeId[];
   /** Steps of servers before or after the chaos phase. */
   readonly stepsOutsideChaos: number;
+  /** The chaos phase was to end with the clients, but its time ran out first. */
+  readonly outlastsChaos: boolean;
   readonly timeouts: readonly Micros[];
   readonly caveats: readonly Caveat[];
 }
@@ -73,7 +75,7 @@ export interface SweepOptions {
 }
 
 /** Why a sweep ended before it had tried every crash point and its pairs. */
-export type SweepEnd = 'failure' | 'fails-without-faults' | 'no-crash-points' | 'not-repeatable' | 'runs' | 'interrupted';
+export type SweepEnd = 'failure' | 'fails-without-faults' | 'no-crash-points' | 'not-repeatable' | 'timeout' | 'runs' | 'interrupted';
 
 export interface SweepReport {
   readonly cutShort: SweepEnd | undefined;

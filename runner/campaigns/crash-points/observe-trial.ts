@@ -1,6 +1,6 @@
 /** Runs one trial in this thread, and notes what its last fault did and at which steps another one could follow. */
 import type { Catalogue } from '../../../src/core/catalogue.js';
-import type { NodeId } from '../../../src/core/ports.js';
+import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Step } from '../../../src/core/steps.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { verdictOf } from '../../runs/case-verdict.js';
@@ -16,21 +16,29 @@ class TrialWatch {
   readonly #faulted = new Map<string, NodeId>();
   /** The last incarnation of each host that has sent anything. */
   readonly #sent = new Map<NodeId, number>();
+  readonly #endsWithClients: boolean;
   #isChaos = false;
+  #chaosAt: Micros = 0;
+  #outlastsChaos = false;
   #stepsOutsideChaos = 0;
   #fault: Observed['fault'];
   /** From the beginning of the last fault to the next step. */
   #isStriking = false;
   #unsynced: Unsynced = { writes: 0, names: 0 };
 
-  constructor(trial: Trial) {
+  constructor(trial: Trial, endsWithClients: boolean) {
+    this.#endsWithClients = endsWithClients;
     this.#trial = trial;
     this.#fault = trial.run.faults.length === 0 ? 'applied' : 'missed';
   }
 
-  event({ node, body }: TraceEvent): void {
-    const { faults } = this.#trial.run;
-    if (body.type === 'phase' && 'phase' in body) this.#isChaos = body.phase === 'chaos';
+  event({ node, body, at }: TraceEvent): void {
+    const { faults, chaosMicros } = this.#trial.run;
+    if (body.type === 'phase' && 'phase' in body) {
+      if (this.#isChaos) this.#outlastsChaos = this.#endsWithClients && at >= this.#chaosAt + chaosMicros;
+      this.#isChaos = body.phase === 'chaos';
+      if (this.#isChaos) this.#chaosAt = at;
+    }
     if (body.type === 'fault' && 'label' in body && 'action' in body) {
       const fault = faults.find(({ label }) => label === body.label);
       if (fault?.before === undefined) return;
@@ -77,6 +85,7 @@ class TrialWatch {
       steps: [...this.#steps.values()],
       otherHosts: [...this.#otherHosts],
       stepsOutsideChaos: this.#stepsOutsideChaos,
+      outlastsChaos: this.#outlastsChaos,
     };
   }
 }
@@ -87,7 +96,7 @@ export async function observeTrial(
   catalogue: Catalogue,
   watching: Pick<Watching, 'onProgress' | 'keepAlive'> = {},
 ): Promise<Observed | Refusal> {
-  const watch = new TrialWatch(trial);
+  const watch = new TrialWatch(trial, catalogue.scenarios.find(({ id }) => id === trial.run.scenario)?.endsWithClients === true);
   const simulated = await simulateCase(trial.run, catalogue, {
     ...watching,
     listeners: [(event) => watch.event(event)],

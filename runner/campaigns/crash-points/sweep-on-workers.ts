@@ -36,6 +36,7 @@ export async function sweepOnWorkers(sweep: Sweep, options: WorkerSweepOptions):
       steps: [],
       otherHosts: [],
       stepsOutsideChaos: 0,
+      outlastsChaos: false,
       timeouts: [],
       caveats: run.caveats ?? [],
     };

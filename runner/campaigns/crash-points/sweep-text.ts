@@ -54,7 +54,7 @@ function notTriedLines({ notTried, pairs, crashPoints: { tried, total } }: Sweep
   return lines.filter(([applies]) => applies).map(([, text]) => text);
 }
 
-function resultText({ cutShort, failure, crashPoints }: SweepReport, { servers, downMax }: Sweep): string {
+function resultText({ cutShort, failure, crashPoints }: SweepReport, { servers, downMax, run }: Sweep): string {
   switch (cutShort) {
     case undefined:
       return 'no failure found';
@@ -69,6 +69,8 @@ function resultText({ cutShort, failure, crashPoints }: SweepReport, { servers, 
       return `nothing was tested: no message, disk write or timer of ${servers.join(', ')} was seen; add a client that sends requests`;
     case 'not-repeatable':
       return 'undecided: a run did not reach a step that an earlier one had; the program probably keeps state between runs, such as a variable of a module';
+    case 'timeout':
+      return `undecided: without faults the simulation takes longer than ${duration(run.chaosMicros)}, and later steps were not tried; raise its timeoutMs (in a scenario, chaosMicros)`;
     case 'runs':
       return 'no failure found before the search reached its bound on runs; --runs raises it';
     case 'interrupted':

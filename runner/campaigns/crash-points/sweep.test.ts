@@ -206,6 +206,21 @@ test('says why it could not try anything', async () => {
   expect((await swept((sim) => echo(++runs > 2 ? 0 : 1)(sim))).cutShort).toBe('not-repeatable');
 });
 
+test('does not claim a complete search of a simulation that outlasts its timeout, and spares its slow client', async () => {
+  const slow: SimulationProgram = async (sim) => {
+    sim.host('server', (host) => host.handle(() => true));
+    await sim.host('client', async (host) => {
+      await insist(host, 'server', 'first');
+      await host.sleep(70_000);
+      await insist(host, 'server', 'second');
+    }).finished;
+  };
+  const { cutShort, cases } = await swept(slow, { actions: ['kill'] });
+  expect(cutShort).toBe('timeout');
+  expect(new Set(cases.flatMap((run) => run.faults.map(({ before }) => before?.host)))).toEqual(new Set(['server']));
+  expect((await swept(slow, { actions: ['kill'] }, { timeoutMs: 80_000 })).cutShort).toBeUndefined();
+});
+
 test('reports what it had tried when it is interrupted', async () => {
   const stop = new AbortController();
   const onRun: SweepOptions['onRun'] = (report) => report().runs === 5 && stop.abort();

@@ -39,6 +39,8 @@ class Sweeper {
   async run(): Promise<SweepReport> {
     try {
       if ((await this.#withoutFaults()) && (await this.#singles())) await this.#doubles();
+      // The later steps were never listed, so more runs or servers would not complete the search.
+      if (this.#plain?.outlastsChaos === true && this.#failure === undefined) this.#end('timeout');
     } catch (error) {
       if (this.#options.signal?.aborted !== true) throw error;
       this.#cutShort = 'interrupted';
