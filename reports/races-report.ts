@@ -64,6 +64,8 @@ export interface RacesReport {
   /** Parts of the state that are ignored, or differ even between equal serial runs. */
   readonly notCompared: readonly string[];
   readonly notes: readonly string[];
+  /** Those of the notes that name an `ignore` pattern or an accepted id that matched nothing. Empty after `--only` or a stop. */
+  readonly unmatched: readonly string[];
   readonly caveats: readonly Caveat[];
   /** Where findings can be accepted. */
   readonly acceptedFile: string;

@@ -137,7 +137,10 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const findings = [...additions.keys()].map(findingOf);
   const hasErrors = findings.some((one) => one.level === 'error' && one.accepted === undefined);
   const isWhole = isComplete && !signal.aborted;
-  const gone = isWhole && args.only === undefined ? [...accepted.keys()].filter((id) => !findings.some((one) => one.id === id)) : [];
+  const gone = [...accepted.keys()].filter((id) => !findings.some((one) => one.id === id));
+  // A part of the search says nothing about the rest.
+  const unmatched =
+    isWhole && args.only === undefined ? [...runs.ignored.notes(), ...gone.map((id) => `${acceptedFile} accepts ${id}, which was not found`)] : [];
   const report: RacesReport = {
     file,
     seed,
@@ -149,7 +152,8 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
       ...(signal.aborted ? ['the remaining trials, because the command was interrupted'] : []),
       ...(isWhole && explored.tried.pairs === 0 ? ['anything at all, because no request writes; add one that does'] : []),
     ],
-    notes: [...notes, ...gone.map((id) => `${acceptedFile} accepts ${id}, which was not found`)],
+    notes: [...notes, ...unmatched],
+    unmatched,
     acceptedFile,
     wallMs: Math.round(performance.now() - begunMs),
   };

@@ -42,6 +42,7 @@ export async function runRaces(races: string | object, options: CheckRacesOption
   const report = JSON.parse(output) as RacesReport;
   if (report.verdict === 'pass') {
     for (const caveat of report.caveats) console.warn(`${report.file}: caveat: ${caveat.text}`);
+    for (const note of report.unmatched) console.warn(`${report.file}: note: ${note}`);
     return report;
   }
   const open = report.findings.filter(({ accepted }) => accepted === undefined);

@@ -126,6 +126,15 @@ export function matcherOf(patterns: readonly string[]): (path: string) => boolea
   return (path) => patterns.length > 0 && all.test(path);
 }
 
+/** The paths that a pattern of `ignore` can name in a value, including those of empty arrays and objects. */
+export function pathsIn(value: JsonValue, path: string): readonly string[] {
+  if (value === null || typeof value !== 'object') return [path];
+  const below = Array.isArray(value)
+    ? (value as readonly JsonValue[]).flatMap((item) => pathsIn(item, `${path}[]`))
+    : Object.entries(value).flatMap(([key, field]) => pathsIn(field, `${path}.${isData(key) ? '#' : key}`));
+  return [path, ...below];
+}
+
 export class Comparer {
   readonly rules: Rules;
   readonly #volatile: ReadonlySet<string>;

@@ -99,7 +99,7 @@ export class Explorer {
       tried,
       notTried: [...this.#notTried, ...(this.#skipped > 0 ? [`${this.#skipped} trials, because the run was stopped`] : [])],
       notCompared: [
-        ...ignored.filter((path) => !path.startsWith('file *')),
+        ...ignored.filter((path) => !path.startsWith('file *') && !this.#runs.ignored.unmatched.includes(path)),
         ...volatile.filter((path) => !names.includes(path) && !path.startsWith('response ')),
         ...journals.filter((source) => !ignored.includes(source)).map((source) => `${source} (after a rejection or interruption)`),
       ],

@@ -237,6 +237,19 @@ describe('a small description', () => {
     expect(races('small.races.js')).toMatchObject({ code: 0, findings: [], tried: { onTwoInstances: 0 } });
   });
 
+  test('names the patterns and accepted ids that match nothing, even in a test that passes', () => {
+    describing(`${COUNTS}, ignore: ['read count', 'response count', 'read cuont'], instances: 1`);
+    project.write({
+      'small.races.accepted.json': '{ "race/old": "fixed" }',
+      'quiet.js': "import { checkRaces } from 'kelpie-dst'; await checkRaces('./small.races.js', { triples: 0, workers: 1 });",
+    });
+    const { output } = project.shell('node quiet.js; rm small.races.accepted.json');
+    expect(output.trim().split('\n')).toEqual([
+      expect.stringContaining("'read cuont' in 'ignore' matched nothing in any run; did you mean 'read count'?"),
+      expect.stringContaining('accepts race/old, which was not found'),
+    ]);
+  });
+
   test('runs from a test', () => {
     describing(COUNTS);
     project.write({

@@ -7,6 +7,7 @@ import { caseOf, type Observed } from '../../../src/races/scenario.js';
 import { runCase } from '../../runs/run-case.js';
 import type { Refusal } from '../../runs/simulate-case.js';
 import { WatchedPool, type WatchedPoolOptions } from '../../runs/watched-pool.js';
+import { IgnorePatterns } from './ignore-patterns.js';
 import type { RacesOrder, Recorded } from './races-worker.js';
 
 const WORKER = new URL('races-worker.js', import.meta.url);
@@ -18,6 +19,7 @@ export interface RunsOptions extends WatchedPoolOptions {
 
 export class Runs {
   count = 0;
+  readonly ignored = new IgnorePatterns();
   readonly #options: RunsOptions;
   readonly #pool: WatchedPool;
   /** Only serial runs are needed again. */
@@ -33,7 +35,10 @@ export class Runs {
     const run = caseOf(plan, seed, faults);
     const observed =
       this.#serial.get(key) ??
-      this.#run<Observed>({ run }, { trace: [], observation: undefined, mistake: undefined, steps: [], output: [] });
+      this.#run<Observed>({ run }, { trace: [], observation: undefined, mistake: undefined, steps: [], output: [] }).then((result) => {
+        if (result.observation !== undefined) this.ignored.see(result.observation);
+        return result;
+      });
     if (plan.trial.kind === 'serial') this.#serial.set(key, observed);
     return observed;
   }
