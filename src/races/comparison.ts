@@ -20,8 +20,9 @@ const ID_LENGTH = 9;
 /** For a source of which only other outcomes show something. */
 const LACKING: Partial<Record<SourceKind, string>> = { table: 'no such row', redis: 'no such key', file: 'no such file' };
 
-function labelOf({ sent }: Serial, { kind }: Trial): string {
-  if (kind === 'concurrent') return sent.map(({ name }) => name).join(', then ');
+function labelOf({ sent }: Serial, { kind, sent: all }: Trial): string {
+  if (kind === 'concurrent' && sent.length > 0)
+    return `${sent.length < all.length ? 'only ' : ''}${sent.map(({ name }) => name).join(', then ')}`;
   return ['not sent', 'sent once', 'sent twice'][sent.length] ?? '';
 }
 
@@ -58,18 +59,18 @@ function textOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): string 
   return text.length <= FACT_LENGTH_MAX ? text : `${text.slice(0, FACT_LENGTH_MAX - 3)}...`;
 }
 
-export function compare(trial: Trial, { problem, outcome, expected }: Objection, comparer: Comparer): readonly ComparedOutcome[] {
+export function compare(trial: Trial, { problem, outcome, expected, withoutRejected }: Objection, comparer: Comparer): readonly ComparedOutcome[] {
   const serial = new Map<string, Outcome>();
   for (const {
     serial: one,
     outcomes: [first],
-  } of expected) {
+  } of withoutRejected ?? expected) {
     if (first !== undefined && !serial.has(labelOf(one, trial))) serial.set(labelOf(one, trial), first);
   }
   const isRetry = problem === 'retry' || problem === 'repeated';
   const wrong = trial.kind === 'concurrent' ? 'at the same time' : isRetry ? 'retried' : 'interrupted';
   const all = [...serial, [wrong, outcome] as const];
-  const showsBodies = trial.kind === 'concurrent' && problem !== 'state';
+  const showsBodies = trial.kind === 'concurrent' && problem !== 'state' && problem !== 'recorded';
   const isShown = ([source]: Fact): boolean => trial.kind === 'concurrent' || !comparer.rules.journals.includes(source);
   const facts = all.map(([, one]) => (showsBodies ? responseFacts(one) : comparer.compared(one.state).filter(isShown)));
   const common = facts.reduce((shared, own) => comparer.minus(shared, comparer.minus(shared, own)));

@@ -33,6 +33,10 @@ describe('two requests at the same time', () => {
     [undefined, outcome({ stock: 5, audit: 2 }, [409], [503])],
     ['rejected', outcome({ stock: 4, audit: 2 }, [500], [200, 4])],
     ['state', outcome({ stock: 5, audit: 2 }, [409], [200, 4])],
+    ['recorded', outcome({ stock: 4, audit: 1, busy: 1 }, [409], [200, 4])],
+    ['state', outcome({ stock: 5, audit: 1, busy: 1 }, [409], [200, 4])],
+    ['state', outcome({ stock: 3, audit: 2, busy: 1 }, [200, 4], [200, 3])],
+    ['state', outcome({ stock: 4, audit: 1, 'call POST bank/refunds': 1 }, [409], [200, 4])],
   ])('are %s: case %#', (problem, seen) => expect(judge(trial, seen, baselines, comparer)?.problem).toBe(problem));
 });
 

@@ -1,11 +1,13 @@
 /** Judges the outcome of a concurrent or interrupted trial by the outcomes of serial ones. */
 import { canonical } from '../core/trace.js';
 import type { Comparer } from './comparer.js';
-import type { Fact, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
-import { kindOf, responseSource } from './sources.js';
+import type { Fact, Message, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
+import { keySource, kindOf, responseSource } from './sources.js';
 
 /** By these a service says: somebody else was faster, try again. */
 const CONFLICT_STATUSES: readonly number[] = [409, 412, 423, 429, 503];
+
+export const isConflict = ({ status }: Result): boolean => CONFLICT_STATUSES.includes(status);
 
 export const PROBLEMS = {
   state: { level: 'error', says: 'left a state that no serial order leaves' },
@@ -18,6 +20,7 @@ export const PROBLEMS = {
   body: { level: 'warning', says: 'got a body that fits no serial order' },
   bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one' },
   rejected: { level: 'warning', says: 'failed without an effect, with a status that does not ask for a retry' },
+  recorded: { level: 'warning', says: 'got a rejection, and left data that no serial order writes' },
   'repaired-by-retry': { level: 'warning', says: 'stays half done until it is retried' },
 } as const;
 
@@ -35,6 +38,8 @@ export interface Objection {
   readonly outcome: Outcome;
   /** What it was compared with. */
   readonly expected: readonly Baseline[];
+  /** If requests got a conflict that no serial order gets: the serial runs without them. */
+  readonly withoutRejected?: readonly Baseline[];
 }
 
 function orders<T>(items: readonly T[]): readonly (readonly T[])[] {
@@ -100,6 +105,12 @@ const withBody = ({ name, body }: Result): Fact => [responseSource(name), body];
 const without = (facts: readonly Fact[], isLeftOut: (source: string) => boolean): readonly Fact[] =>
   facts.filter(([source]) => !isLeftOut(source));
 
+function mayWrite({ isWrite, protocol, keys, text }: Message, source: string): boolean {
+  if (!isWrite) return false;
+  if (protocol === 'redis') return keys.some((key) => keySource(key) === source);
+  return text.toLowerCase().split(/\W+/).includes(source.slice(source.lastIndexOf('/') + 1).toLowerCase());
+}
+
 class Judge {
   readonly #comparer: Comparer;
   readonly #baselines: readonly Baseline[];
@@ -125,14 +136,19 @@ class Judge {
           this.#comparer.rules.journals,
         );
         if (bodies === 'other') return [];
-        const isConflict = rejected.every(({ status }) => CONFLICT_STATUSES.includes(status));
-        return [isConflict ? bodies : 'rejected'] as const;
+        return [rejected.every(isConflict) ? bodies : 'rejected'] as const;
       });
     if (rejections.includes('equal')) return undefined;
     const [mildest] = rejections.filter((one) => one !== 'equal');
     if (mildest !== undefined) return object(mildest);
     if (results.some(({ status }) => status === 0)) return object('no-response');
-    return object(this.#any(results, (other) => this.#comparer.isEqual(state, other.state)) ? 'status' : 'state');
+    if (this.#any(results, (other) => this.#comparer.isEqual(state, other.state))) return object('status');
+    const accepted = results.filter((one) => !isConflict(one));
+    const isUsual = this.#any(results, (other) => this.#comparer.isEqual(statusFacts(results), statusFacts(other.results)));
+    if (accepted.length === results.length || isUsual) return object('state');
+    // Serial runs never show this rejection, so they cannot show where the service records it.
+    const records = [...this.#comparer.rules.journals, ...this.#unwrittenInTurn(state)];
+    return { ...object(this.#bodies(accepted, state, records) === 'other' ? 'state' : 'recorded'), withoutRejected: this.#of(accepted) };
   }
 
   interrupted({ retry, ...first }: Observation): Objection | undefined {
@@ -161,6 +177,16 @@ class Judge {
       without(state, (source) => kindOf(source) === 'read' || this.#comparer.rules.journals.includes(source));
     const isOnce = this.#any(once, (other) => this.#comparer.isEqual(stored(outcome), stored(other)));
     return isOnce ? undefined : { problem: 'repeated', outcome, expected: this.#of(once) };
+  }
+
+  /** The tables, keys and files of a state that no serial run changes, not even for a moment. */
+  #unwrittenInTurn(state: readonly Fact[]): readonly string[] {
+    const serial = this.#baselines.flatMap(({ outcomes }) => outcomes);
+    const changed = new Set(serial.flatMap((one) => this.#comparer.differing(serial[0]?.state ?? [], one.state)));
+    const messages = serial.flatMap(({ results }) => results.flatMap((result) => result.messages));
+    return [...new Set(state.map(([source]) => source))].filter(
+      (source) => !['call', 'read'].includes(kindOf(source)) && !changed.has(source) && !messages.some((one) => mayWrite(one, source)),
+    );
   }
 
   #of(results: readonly Result[]): readonly Baseline[] {

@@ -37,7 +37,13 @@ const SERIAL = z.strictObject({
 /** Held messages are released together, when the last request has ended or has had `holdMs`. */
 const CONCURRENT = z.strictObject({ kind: z.literal('concurrent'), ...COMMON, holdMs: z.number().min(0) });
 /** One request, and then its retry. A fault of the case does the kill. The response to `lostAt` is lost, or else the client disconnects. */
-const INTERRUPTED = z.strictObject({ kind: z.literal(['kill', 'lose']), ...COMMON, lostAt: MESSAGE_NAME.optional() });
+const INTERRUPTED = z.strictObject({
+  kind: z.literal(['kill', 'lose']),
+  ...COMMON,
+  lostAt: MESSAGE_NAME.optional(),
+  /** A retry that is told to try again later does so. */
+  isPatient: z.literal(true).optional(),
+});
 /** Watches the service without requests. */
 const IDLE = z.strictObject({ kind: z.literal('idle'), ...COMMON });
 

@@ -2,6 +2,7 @@
 import type { ProgramEvent, Random, Tracer } from '../core/ports.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { RacesDefinition } from './definition.js';
+import { isConflict } from './judge.js';
 import type { Fact, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
 import { type Service, sleep } from './service.js';
 import { LOOK_MS, type Tap } from './tap.js';
@@ -12,6 +13,8 @@ const IDLE_MS = 64_000;
 const SHIFT_MS_MAX = 2_000;
 /** After a response, while another request is held. */
 const AFTERMATH_MS = 20;
+/** Before each further retry of a patient client. They outlast leases of one and of ten minutes. */
+const RETRY_WAITS_MS: readonly number[] = [65_000, 605_000];
 
 export type RacesEvent =
   | { readonly type: 'races.send'; readonly name: string; readonly isRetry: boolean }
@@ -107,7 +110,7 @@ async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): 
   return { ...(await outcomeOf(stage, await Promise.all(all.map(({ result }) => result)))), isBlockedInApp };
 }
 
-async function interrupted(stage: Stage, { kind, sent: [sent], lostAt }: Extract<Trial, { kind: 'kill' | 'lose' }>): Promise<Observation> {
+async function interrupted(stage: Stage, { kind, sent: [sent], lostAt, isPatient }: Extract<Trial, { kind: 'kill' | 'lose' }>): Promise<Observation> {
   const { service, tap } = stage;
   if (sent === undefined) throw new Error('the trial has no request');
   const incarnations = (): string => [...tap.processes.values()].map(({ incarnation }) => incarnation).join();
@@ -123,7 +126,13 @@ async function interrupted(stage: Stage, { kind, sent: [sent], lostAt }: Extract
   if (kind === 'kill') await service.recover();
   if (kind === 'kill' ? incarnations() === before : lostAt !== undefined && !tap.isHit) stage.onMissed();
   const first = await outcomeOf(stage, [result]);
-  return { ...first, retry: await outcomeOf(stage, [await start(stage, sent, undefined, true).result]) };
+  let retried = await start(stage, sent, undefined, true).result;
+  for (const waitMs of isPatient === true ? RETRY_WAITS_MS : []) {
+    if (!isConflict(retried)) break;
+    await sleep(waitMs);
+    retried = await start(stage, sent, undefined, true).result;
+  }
+  return { ...first, retry: await outcomeOf(stage, [retried]) };
 }
 
 async function idle({ service, tap, definition: { ignore = [], instances = 2, settleMs, setUp = [] } }: Stage): Promise<Observation> {

@@ -105,7 +105,7 @@ export class Service {
   async recover(): Promise<void> {
     await this.#listening(this.#in.apps[0] as HostHandle<number>, this.#urls[0]?.port);
     await this.settle();
-    for (const store of this.#stores.values()) store.expire?.(this.#in.habits.transient);
+    for (const store of this.#stores.values()) store.expire?.();
   }
 
   async restart(): Promise<void> {

@@ -24,7 +24,7 @@ export interface Store {
   /** Called before the setup. Returns the function that takes a snapshot after it, if it can. */
   beginSnapshot(): () => Restoring | undefined;
   /** Skips the time until the locks of a killed process have expired. */
-  expire?(transient: readonly string[]): void;
+  expire?(): void;
   readonly tables?: readonly string[];
 }
 
@@ -40,6 +40,7 @@ function expiryOf(ttlMs: number): boolean | string {
 export function redisStore({ command }: RedisMethods): Store {
   type List = readonly RedisValue[];
   const counters = new Set<string>();
+  let transient: readonly string[] = [];
   const items = (...words: [string, ...(string | number)[]]): readonly unknown[] =>
     command<List>(...words).map((item) => structured(String(item)));
   const readers: Readonly<Record<string, (key: string) => unknown>> = {
@@ -69,6 +70,7 @@ export function redisStore({ command }: RedisMethods): Store {
   return {
     beginSnapshot: () => () => redisSnapshot({ command } as RedisMethods, eachKey),
     prepare(habits) {
+      ({ transient } = habits);
       for (const [nth, key] of habits.counters.entries()) {
         counters.add(key);
         command('SET', key, FIRST_RANGE + RANGE * (RANGES + (nth % 20)));
@@ -78,9 +80,11 @@ export function redisStore({ command }: RedisMethods): Store {
       eachKey((key): readonly Fact[] => {
         if (counters.has(key)) return [];
         const value = readers[command<string>('TYPE', key)]?.(key) ?? null;
+        // A count of requests in progress at zero is a released lock.
+        if (value === '0' && transient.includes(keySource(key))) return [];
         return [[keySource(key), { key: partsOf(key), value, expires: expiryOf(command<number>('PTTL', key)) } as JsonValue]];
       }).flat(),
-    expire: (transient) =>
+    expire: () =>
       void eachKey((key) => transient.includes(keySource(key)) && command<number>('PTTL', key) >= 0 && command('DEL', key)),
   };
 }

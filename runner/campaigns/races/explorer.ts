@@ -5,7 +5,7 @@
 import type { RacesReport, Tried } from '../../../reports/races-report.js';
 import { canonical } from '../../../src/core/trace.js';
 import { Comparer } from '../../../src/races/comparer.js';
-import { type Baseline, baselinesOf, judge, type Objection, samplesOfCase, serialOf } from '../../../src/races/judge.js';
+import { type Baseline, baselinesOf, isConflict, judge, type Objection, samplesOfCase, serialOf } from '../../../src/races/judge.js';
 import type { Outcome, Plan, Serial } from '../../../src/races/plan.js';
 import { caseOf, type Observed } from '../../../src/races/scenario.js';
 import { withLearned } from '../../../src/races/volatile.js';
@@ -180,9 +180,20 @@ export class Explorer {
     this.#tried[counter]++;
     if (trial.instances === 2) this.#tried.onTwoInstances++;
     const suspicion = await this.#suspect(experiment, observed);
-    if (suspicion !== undefined && levelOf(suspicion) === 'error') return [suspicion];
+    if (suspicion !== undefined && levelOf(suspicion) === 'error') return this.#afterLease(suspicion);
     const onTwo = this.#needsSecondInstance(experiment, observed) ? await this.#attempt(onTwoInstances(experiment)) : [];
     return suspicion === undefined ? onTwo : [suspicion, ...onTwo.filter((one) => levelOf(one) === 'error')];
+  }
+
+  /** An interrupted request may have left a claim that expires. Its retry is then rejected as "in progress", and a later one succeeds. */
+  async #afterLease(suspicion: Suspicion): Promise<readonly Suspicion[]> {
+    const { experiment, observed } = suspicion;
+    const { trial } = experiment;
+    if ((trial.kind !== 'kill' && trial.kind !== 'lose') || observed.observation?.retry?.results.some(isConflict) !== true) return [suspicion];
+    const patient = { ...experiment, trial: { ...trial, isPatient: true } } as const;
+    const later = await this.#suspect(patient, await this.#observe(patient));
+    if (later === undefined) return [];
+    return [levelOf(later) === 'error' ? suspicion : later];
   }
 
   /**

@@ -8,7 +8,7 @@ import { compare } from '../../../src/races/comparison.js';
 import { type Objection, PROBLEMS } from '../../../src/races/judge.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import type { Experiment } from './experiments.js';
-import { type Diagnosis, diagnose, remedyOf } from './kinds.js';
+import { type Diagnosis, diagnose, type Kind, remedyOf } from './kinds.js';
 import type { Profile } from './profile.js';
 import type { Recorded } from './races-worker.js';
 
@@ -33,6 +33,8 @@ interface Cause extends Diagnosis {
 }
 
 const MESSAGE_LENGTH_MAX = 70;
+/** Warnings that no other warning explains. */
+const OF_REJECTIONS: readonly Kind[] = ['unhandled conflict', 'write after a rejection'];
 
 export const levelOf = ({ objection }: Pick<Suspicion, 'objection'>): RaceFinding['level'] =>
   objection === undefined ? 'error' : PROBLEMS[objection.problem].level;
@@ -60,7 +62,7 @@ function explains(known: Cause, cause: Cause): boolean {
   if (known.kind === 'partial write' && ['race', 'visible intermediate state', 'read after the write'].includes(cause.kind)) return true;
   if (known.isRace !== cause.isRace) return isAlike;
   if (cause.level === 'warning')
-    return isAlike || known.level === 'error' || (known.kind !== 'unhandled conflict' && cause.kind !== 'unhandled conflict');
+    return isAlike || known.level === 'error' || ![known, cause].some(({ kind }) => OF_REJECTIONS.includes(kind));
   if (known.level === 'warning' || (!isAlike && [known.kind, cause.kind].includes('crash'))) return false;
   return (
     isAlike || known.sources.length === 0 || cause.sources.length === 0 || known.sources.some((source) => cause.sources.includes(source))

@@ -37,6 +37,7 @@ const KINDS = {
     'This is harmless if the value is only displayed. If it must be unique, take it from the write itself (returning).',
   'unhandled conflict':
     'Retry the transaction, or respond with 409, when the database reports a deadlock, a serialization failure or a duplicate key.',
+  'write after a rejection': "This is harmless if the data only records the rejection, as a metric does. Then add it to 'ignore'.",
   'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
 } as const;
 
@@ -59,7 +60,11 @@ const ACROSS_STORES =
 const WITH_CALL =
   'A call to another service cannot join a transaction. Store all data and a record of the call in one step, and send the call from there with an idempotency key until it succeeds (an outbox).';
 
-export function remedyOf({ kind, culprit }: Pick<Diagnosis, 'kind' | 'culprit'>): string {
+const AFTER_REJECTION =
+  "A rejected request must leave nothing behind, so take the lock before the first write. If what differs only counts attempts, as a rate limit does, add it to 'ignore'.";
+
+export function remedyOf({ kind, culprit, hasRejection }: Omit<Diagnosis, 'sources'>): string {
+  if (hasRejection === true) return AFTER_REJECTION;
   const protocolsOf = (isPicked: (touch: Touch) => boolean): readonly string[] =>
     culprit.touches.filter(isPicked).map(({ message }) => message.protocol);
   const written = protocolsOf(({ message }) => message.isWrite);
@@ -79,6 +84,8 @@ export interface Diagnosis {
   readonly culprit: Profile;
   /** Where the state differs from the nearest serial one. */
   readonly sources: readonly string[];
+  /** Whether all requests but one got a conflict, so that the difference comes from a rejected one. */
+  readonly hasRejection?: boolean;
 }
 
 const countIn = (facts: readonly Fact[], source: string): number => facts.filter(([one]) => one === source).length;
@@ -132,7 +139,8 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
   );
   const [sources = []] = differences.toSorted((a, b) => a.length - b.length);
   const [held, ...others] = experiment.profiles as readonly [Profile, ...Profile[]];
-  if (problem === 'state' || problem === 'status') return { ...ofRace(experiment, objection, sources), sources };
+  const hasRejection = objection.withoutRejected?.some(({ serial }) => serial.sent.length < 2) === true;
+  if (problem === 'state' || problem === 'status') return { ...ofRace(experiment, objection, sources), sources, hasRejection };
   const calls = sources.filter((source) => kindOf(source) === 'call');
   const [once] = expected[0]?.outcomes ?? [];
   const hasMoreCalls = calls.some((source) => countIn(outcome.state, source) > countIn(once?.state ?? [], source));
@@ -149,6 +157,7 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
       return outcome.results.some(({ status }) => status >= 400) ? 'different response' : 'overwritten value';
     },
     bodies: () => 'read after the write',
+    recorded: () => 'write after a rejection',
     rejected: () => 'unhandled conflict',
     'repaired-by-retry': () => 'half done until retried',
   };

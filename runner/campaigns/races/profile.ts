@@ -121,6 +121,14 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   return points.sort((a, b) => rank(a) - rank(b));
 }
 
+/** The Redis keys that a request counts up and down again, as a limit on concurrency does. */
+export function slotsIn(messages: readonly Message[]): readonly string[] {
+  const keysOf = (command: string): readonly string[] => messages.flatMap(({ text, keys }) => (text.startsWith(`${command} `) ? keys : []));
+  return keysOf('incr')
+    .filter((key) => keysOf('decr').includes(key))
+    .map(keySource);
+}
+
 /** The keys that a request sets after it has read them and then the database. */
 function fillsIn(messages: readonly Message[]): readonly Message[] {
   return messages.filter(({ text, keys: [key] }, at) => {

@@ -157,6 +157,49 @@ test('finds a lost update behind a lock in memory that gives a warning, and one 
   expect(errors.map(({ id }: { id: string }) => id)).toEqual(expect.arrayContaining(['lost-update/locked', 'race-in-the-app/file']));
 });
 
+test('tells correct rejections of overlapping requests from those that leave work behind', () => {
+  project.write({
+    'busy.js': `import http from 'node:http';
+      import { Redis } from 'ioredis';
+      const redis = new Redis({ host: 'redis' });
+      const claim = (key, seconds) => redis.set(key, 'pending', 'EX', seconds, 'NX');
+      const once = (name, seconds) => async () => {
+        if (!(await claim(name, seconds))) return (await redis.get(name)) === 'done' ? 200 : 409;
+        return redis.multi().incr(name + ':work').set(name, 'done').exec().then(() => 200);
+      };
+      const routes = {
+        '/counts': async () => (await claim('a', 9)) ? redis.multi().incr('a:work').del('a').exec().then(() => 200) : redis.incr('busy').then(() => 409),
+        '/leaks': async () => {
+          await redis.incr('b:slots');
+          return (await claim('b', 9)) ? redis.multi().incr('b:work').del('b', 'b:slots').exec().then(() => 200) : redis.del('b:work').then(() => 429);
+        },
+        '/limit': async () => {
+          const [[, running]] = await redis.multi().incr('running').expire('running', 30).exec();
+          if (running === 1) await redis.incr('e:work');
+          return redis.decr('running').then(() => (running === 1 ? 200 : 429));
+        },
+        '/lease': once('c', 300),
+        '/stuck': once('d', 86_400),
+      };
+      http.createServer(async (request, response) => response.writeHead(await routes[request.url]()).end()).listen(80);`,
+    'busy.races.js': `import { redis } from 'kelpie-dst';
+      const requests = Object.fromEntries(['counts', 'leaks', 'limit', 'lease', 'stuck'].map((name) => [name, ['POST', '/' + name]]));
+      export default { app: './busy.js', hosts: { redis: redis() }, requests };`,
+  });
+  const { findings } = races('busy.races.js --triples 0');
+  const of = (name: string) => findings.filter(({ requests }: { requests: string[] }) => requests[0] === name);
+  expect(of('counts')).toMatchObject([{ level: 'warning', kind: 'write after a rejection' }]);
+  expect(of('limit')).toEqual([]);
+  expect(of('lease')).toMatchObject([{ level: 'warning', kind: 'half done until retried' }]);
+  expect(of('stuck')).toMatchObject([{ level: 'error', kind: 'partial write' }]);
+  expect(of('leaks')[0]).toMatchObject({
+    level: 'error',
+    outcomes: [{ label: 'only leaks' }, { label: 'at the same time' }],
+    remedy: expect.stringMatching(/^A rejected request must leave nothing behind/),
+  });
+  expect(project.shell(of('lease')[0].reproduce).output).toContain('reproduced');
+});
+
 test('finds bugs at commands that polling sends too, and in values of Date.now()', () => {
   const { findings } = races('polls.races.js');
   expect(findings.map(({ id }: { id: string }) => id).sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);

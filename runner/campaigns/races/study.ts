@@ -7,7 +7,7 @@ import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols
 import type { Observed } from '../../../src/races/scenario.js';
 import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
 import { differingPaths, withLearned } from '../../../src/races/volatile.js';
-import { cachesIn, type Profile, profileOf } from './profile.js';
+import { cachesIn, type Profile, profileOf, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
 
 const SETTLE_MS = 1_500;
@@ -177,7 +177,9 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   if (reads.length > READS_MAX)
     notTried.push(`as state, the responses to ${reads.length - READS_MAX} GET requests after the first ${READS_MAX}`);
   const messages = working.flatMap(({ result }) => result.messages);
-  const kept = new Set([plainBase, ...working.map(({ state }) => state)].flat().map(([source]) => source));
+  const slots = working.flatMap(({ result }) => slotsIn(result.messages));
+  const isReleased = ([source, fact]: Fact): boolean => slots.includes(source) && (fact as { value: unknown }).value === '0';
+  const kept = new Set([plainBase, ...working.map(({ state }) => state)].flat().flatMap((fact) => (isReleased(fact) ? [] : [fact[0]])));
   const touched = [
     ...messages.flatMap(({ keys, isWrite }) => (isWrite ? keys.map(keySource) : [])),
     ...working.flatMap(({ steps }) => steps.flatMap(({ kind, object }) => (kind === 'disk' ? [fileSource(`/${object}`)] : []))),
