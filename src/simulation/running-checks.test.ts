@@ -33,6 +33,20 @@ test('a check that is skipped at every moment, or not awaited, is a caveat', asy
   expect(ids).toEqual(['never-checked/never', 'never-checked/not awaited']);
 });
 
+test.each<[string, (state: { list?: number[] }) => void, (list: number[]) => boolean | void, boolean]>([
+  ['fails for false', ({ list }) => void list?.push(1), (list) => list.length === 0, true],
+  ['fails for an assertion', ({ list }) => void list?.push(1), (list) => expect(list).toEqual([]), true],
+  ['may find its data gone', (state) => void delete state.list, (list) => list.length === 0, false],
+])('in the last step of the function, always %s', async (_name, last, check, fails) => {
+  const scenario = simulation('last', async (sim) => {
+    const state = { list: [] };
+    sim.always('empty', () => check(state.list));
+    await sim.sleep(10);
+    last(state);
+  });
+  expect((await checkSeeds(scenario, { seeds: 1 }, {}))?.run.violations[0]?.invariant).toBe(fails ? 'empty' : undefined);
+});
+
 const WITHIN = { withinMs: 100 };
 test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
   ['eventually awaits its check', (sim) => sim.eventually('late', () => sim.sleep(5).then(() => sim.now() > 50), WITHIN), undefined],

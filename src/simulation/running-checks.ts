@@ -25,6 +25,9 @@ class AssertionFailed extends Error {
 
 const messageOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
+/** Of `node:assert`, Chai or Vitest. */
+const isAssertion = (error: unknown): boolean => (error as Partial<Error> | undefined)?.name === 'AssertionError';
+
 const isPromise = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 
@@ -53,6 +56,7 @@ export class Checks {
   readonly #reached = new Map<string, boolean>();
   readonly #histories: RecordedHistory[] = [];
   #failed = false;
+  #hasEnded = false;
 
   constructor(platform: Platform, stage: Stage<unknown>) {
     this.#platform = platform;
@@ -131,7 +135,8 @@ export class Checks {
       try {
         seen = check();
       } catch (error) {
-        if (error instanceof NotReadyError) continue;
+        // In its last step, the function may have closed what the check reads.
+        if (error instanceof NotReadyError || (this.#hasEnded && !isAssertion(error))) continue;
         seen = messageOf(error);
       }
       this.#unchecked.delete(name);
@@ -145,8 +150,11 @@ export class Checks {
     }
   }
 
-  /** The function has returned: histories are complete, and what it created may be taken apart now. */
+  /** The function has returned, so histories are complete. */
   ended(): void {
+    this.#hasEnded = true;
+    // The run may stop within this step.
+    this.step();
     for (const history of this.#histories) {
       const violation = history.violation();
       if (violation === undefined || this.#failed) continue;
