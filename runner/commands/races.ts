@@ -140,7 +140,9 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const gone = [...accepted.keys()].filter((id) => !findings.some((one) => one.id === id));
   // A part of the search says nothing about the rest.
   const unmatched =
-    isWhole && args.only === undefined ? [...runs.ignored.notes(), ...gone.map((id) => `${acceptedFile} accepts ${id}, which was not found`)] : [];
+    isWhole && args.only === undefined
+      ? [...runs.ignored.notes(), ...gone.map((id) => `${acceptedFile} accepts ${id}, which was not found`)]
+      : [];
   const report: RacesReport = {
     file,
     seed,

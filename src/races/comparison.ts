@@ -59,7 +59,11 @@ function textOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): string 
   return text.length <= FACT_LENGTH_MAX ? text : `${text.slice(0, FACT_LENGTH_MAX - 3)}...`;
 }
 
-export function compare(trial: Trial, { problem, outcome, expected, withoutRejected }: Objection, comparer: Comparer): readonly ComparedOutcome[] {
+export function compare(
+  trial: Trial,
+  { problem, outcome, expected, withoutRejected }: Objection,
+  comparer: Comparer,
+): readonly ComparedOutcome[] {
   const serial = new Map<string, Outcome>();
   for (const {
     serial: one,

@@ -108,7 +108,10 @@ const without = (facts: readonly Fact[], isLeftOut: (source: string) => boolean)
 function mayWrite({ isWrite, protocol, keys, text }: Message, source: string): boolean {
   if (!isWrite) return false;
   if (protocol === 'redis') return keys.some((key) => keySource(key) === source);
-  return text.toLowerCase().split(/\W+/).includes(source.slice(source.lastIndexOf('/') + 1).toLowerCase());
+  return text
+    .toLowerCase()
+    .split(/\W+/)
+    .includes(source.slice(source.lastIndexOf('/') + 1).toLowerCase());
 }
 
 class Judge {

@@ -110,7 +110,10 @@ async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): 
   return { ...(await outcomeOf(stage, await Promise.all(all.map(({ result }) => result)))), isBlockedInApp };
 }
 
-async function interrupted(stage: Stage, { kind, sent: [sent], lostAt, isPatient }: Extract<Trial, { kind: 'kill' | 'lose' }>): Promise<Observation> {
+async function interrupted(
+  stage: Stage,
+  { kind, sent: [sent], lostAt, isPatient }: Extract<Trial, { kind: 'kill' | 'lose' }>,
+): Promise<Observation> {
   const { service, tap } = stage;
   if (sent === undefined) throw new Error('the trial has no request');
   const incarnations = (): string => [...tap.processes.values()].map(({ incarnation }) => incarnation).join();

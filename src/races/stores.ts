@@ -84,8 +84,7 @@ export function redisStore({ command }: RedisMethods): Store {
         if (value === '0' && transient.includes(keySource(key))) return [];
         return [[keySource(key), { key: partsOf(key), value, expires: expiryOf(command<number>('PTTL', key)) } as JsonValue]];
       }).flat(),
-    expire: () =>
-      void eachKey((key) => transient.includes(keySource(key)) && command<number>('PTTL', key) >= 0 && command('DEL', key)),
+    expire: () => void eachKey((key) => transient.includes(keySource(key)) && command<number>('PTTL', key) >= 0 && command('DEL', key)),
   };
 }
 

@@ -189,7 +189,8 @@ export class Explorer {
   async #afterLease(suspicion: Suspicion): Promise<readonly Suspicion[]> {
     const { experiment, observed } = suspicion;
     const { trial } = experiment;
-    if ((trial.kind !== 'kill' && trial.kind !== 'lose') || observed.observation?.retry?.results.some(isConflict) !== true) return [suspicion];
+    if ((trial.kind !== 'kill' && trial.kind !== 'lose') || observed.observation?.retry?.results.some(isConflict) !== true)
+      return [suspicion];
     const patient = { ...experiment, trial: { ...trial, isPatient: true } } as const;
     const later = await this.#suspect(patient, await this.#observe(patient));
     if (later === undefined) return [];
