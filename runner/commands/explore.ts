@@ -94,6 +94,7 @@ function documentOf(found: ExploreReport, search: Search, wallMs: number, outcom
     beyond,
     beyondPercent: beyondPercent(found),
     longest,
+    caveats: found.caveats,
     route: failure?.route ?? null,
     traceHash: outcome?.run.traceHash ?? null,
     wallMs: Math.round(wallMs),

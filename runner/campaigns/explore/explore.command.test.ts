@@ -102,3 +102,26 @@ test.each([
   },
   120_000,
 );
+
+test.each([
+  [500, ['never-checked/forgotten']],
+  [1_500, ['explore/timeout', 'never-checked/forgotten']],
+])(
+  'lists the caveats of its runs, and says if a run of %i ms outlasts timeoutMs',
+  (ms, ids) => {
+    const project = new UserProject({
+      'slow.sim.js': `import { simulation } from 'kelpie-dst';
+      export default simulation('slow', { timeoutMs: 1_000 }, async (sim) => {
+        void sim.eventually('forgotten', () => false, { withinMs: 9_000 });
+        await sim.sleep(${ms});
+      });`,
+    });
+    onTestFinished(() => project.remove());
+    expect(project.shell('npx kelpie-dst explore --workers 1').output).toMatch(
+      /caveat in \d+ runs?: The check 'forgotten' was never decided/,
+    );
+    const { output } = project.shell('npx kelpie-dst explore --workers 1 --json');
+    expect(JSON.parse(output)).toMatchObject({ caveats: ids.map((id) => ({ id })) });
+  },
+  120_000,
+);

@@ -3,7 +3,7 @@ import { type ChosenCommit, chosenCommits, fateVerdict } from '../../../faults/d
 import type { Fault } from '../../../src/core/fault.js';
 import { judging } from '../../../src/core/fault.js';
 import type { Scenario } from '../../../src/core/scenario.js';
-import type { Case } from '../../../src/core/run.js';
+import type { Case, Caveat } from '../../../src/core/run.js';
 import { type DecisionPoint, Exploration } from '../../../src/sim/explorer.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
 import { EffectsHash } from '../../runs/effects.js';
@@ -26,9 +26,16 @@ export interface Explored {
   readonly branches: number;
   readonly events: number;
   readonly verdict: CaseVerdict;
+  /** Empty for a run that ended early. */
+  readonly caveats: readonly Caveat[];
   /** The case that repeats a failing run. */
   readonly failing?: Case;
 }
+
+const OUTLASTS_CHAOS: Caveat = {
+  id: 'explore/timeout',
+  text: 'The simulation took longer than its timeoutMs, and later decisions were not varied. Raise timeoutMs (in a scenario, chaosMicros).',
+};
 
 /** @param table states that were searched; when undefined, no run ends early. */
 export async function exploreRun(
@@ -61,6 +68,8 @@ export async function exploreRun(
   exploration.end();
   const { isCut, points, decisions, branches, indexes } = exploration;
   const verdict = verdictOf(simulated.run, effects.digest());
+  const { caveats = [], simMicros } = simulated.run;
+  const outlastsChaos = scenario.endsWithClients === true && simMicros > run.chaosMicros;
   return {
     points,
     isCut,
@@ -68,6 +77,7 @@ export async function exploreRun(
     branches,
     events: simulated.run.events,
     verdict,
+    caveats: isCut ? [] : [...caveats, ...(outlastsChaos ? [OUTLASTS_CHAOS] : [])],
     ...(isCut || verdict.verdict === 'pass' ? {} : { failing: chosenCase(run, indexes, commits) }),
   };
 }

@@ -3,6 +3,7 @@
  * choices. The decisions that it meets give new routes. Batches have a fixed size, and their results are added in order, so that the search
  * is the same for any number of workers.
  */
+import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
 import type { ExploreAnswer, ExploreOrder } from './explore-worker.js';
 import type { Explored } from './explored-run.js';
@@ -27,11 +28,13 @@ export async function explore(search: Search, options: ExploreOptions): Promise<
   const table = new StateTable(STATES);
   const odometer = new Odometer();
   const counts = { runs: 0, cut: 0, decisions: 0, beyond: 0, longest: 0 };
+  const caveats = new CaveatCounts();
   const report = (cutShort: CutShort | undefined, failure?: Failure): ExploreReport => ({
     ...counts,
     states: table.size,
     routes: odometer.known,
     turns: odometer.turns,
+    caveats: caveats.all(),
     cutShort,
     failure,
   });
@@ -51,6 +54,7 @@ export async function explore(search: Search, options: ExploreOptions): Promise<
         if (answer.kind === 'refused') throw new Error(answer.reason);
         const { explored } = answer;
         addRun(explored, route, table, odometer, counts);
+        caveats.add(explored.caveats);
         if (explored.failing !== undefined) {
           return report('failure', { route, found: { case: explored.failing, verdict: explored.verdict } });
         }

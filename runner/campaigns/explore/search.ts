@@ -2,6 +2,7 @@
 import type { Micros } from '../../../src/core/ports.js';
 import type { Case } from '../../../src/core/run.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
+import type { CountedCaveat } from '../../runs/caveat-counts.js';
 import type { Route } from './odometer.js';
 
 export interface Search {
@@ -38,6 +39,7 @@ export interface ExploreReport {
   readonly beyond: number;
   /** The most decisions of one run. */
   readonly longest: number;
+  readonly caveats: readonly CountedCaveat[];
   readonly cutShort: CutShort | undefined;
   readonly failure: Failure | undefined;
 }
