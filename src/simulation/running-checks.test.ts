@@ -17,6 +17,16 @@ test('a liveness check waits, and its failure says what is missing', async () =>
   expect(failure?.run.violations).toMatchObject([{ invariant: 'the count is 4', seen: 'the count is 3' }]);
 });
 
+test('an invariant that returns 0 or null instead of false is a caveat', async () => {
+  const scenario = simulation('falsy', async (sim) => {
+    for (const result of [0, null, 1, true, undefined]) sim.always(String(result), () => result as never);
+    await sim.sleep(10);
+  });
+  const ids: string[] = [];
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
+  expect(ids).toEqual(['falsy-result/0', 'falsy-result/null']);
+});
+
 test('a check that is skipped at every moment, or not awaited, is a caveat', async () => {
   const scenario = simulation('skipping', async (sim) => {
     const readyAfter = (ms: number) => () => {

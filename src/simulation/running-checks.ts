@@ -5,7 +5,7 @@ import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transaction
 import { type HistoryOptions, NotReadyError } from './sim.js';
 import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
-import type { HistoryEvidence } from '../core/run.js';
+import type { Caveat, HistoryEvidence } from '../core/run.js';
 import { keepEvidence } from './checks.js';
 import { RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
@@ -30,6 +30,12 @@ const isAssertion = (error: unknown): boolean => (error as Partial<Error> | unde
 
 const isPromise = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+
+/** `a && b` may give these where its author meant false. A check that only calls assertions may return anything, so they fail no run. */
+const falsyResult = (name: string, seen: unknown): Caveat => ({
+  id: `falsy-result/${name}`,
+  text: `The invariant '${name}' returned ${String(seen)}, which counts as holding. To fail, return false or a string.`,
+});
 
 function notReady(error: unknown): string {
   if (error instanceof NotReadyError) return error.message;
@@ -144,6 +150,7 @@ export class Checks {
         seen.then(undefined, () => undefined);
         seen = 'sim.always cannot wait for a promise; pass a function that is not async, or use sim.eventually';
       }
+      if (seen === null || seen === 0 || Number.isNaN(seen)) this.#stage.caveat(falsyResult(name, seen));
       if (seen !== false && typeof seen !== 'string') continue;
       this.#fail(name, name, seen === false ? 'it does not hold' : seen);
       return;
