@@ -22,9 +22,15 @@ export interface OtherModule {
   load(): (name: string) => unknown;
 }
 
+export interface WrittenImport {
+  readonly json: JsonKeyword;
+  /** Whether it takes a name other than `default`. */
+  readonly takesName?: () => boolean;
+}
+
 export interface EsHost {
-  /** The id of the module that a specifier names. Throws if there is none. @param json left out where the program did not write the import */
-  locate(specifier: string, from: string, json?: JsonKeyword): string;
+  /** The id of the module that a specifier names. Throws if there is none. @param written left out where the program did not write the import */
+  locate(specifier: string, from: string, written?: WrittenImport): string;
   open(id: string): Linkable;
 }
 
@@ -211,9 +217,9 @@ export class EsModules {
   }
 
   /** `import()`. Resolves to the namespace. */
-  async import(specifier: string, from: string, json?: JsonKeyword): Promise<object> {
+  async import(specifier: string, from: string, written?: WrittenImport): Promise<object> {
     await Promise.resolve();
-    const record = this.#linked(this.#host.locate(specifier, from, json));
+    const record = this.#linked(this.#host.locate(specifier, from, written));
     if (this.#starting.length > 0) await Promise.all(this.#starting);
     this.#starting = [];
     await record.evaluate();
@@ -258,14 +264,20 @@ export class EsModules {
     record.state = 'linked';
     if (module.links === undefined) return;
     fresh.push(record);
-    const { requests, jsonKeywords } = module.links;
-    record.needs = requests.map((specifier, at) => this.#record(this.#host.locate(specifier, record.id, jsonKeywords[at])));
+    const { links } = module;
+    record.needs = links.requests.map((specifier, at) => this.#record(this.#host.locate(specifier, record.id, writtenImport(links, at))));
     record.steps = module.start(record);
     const first = record.steps.next();
     if (module.links.isAsync) this.#starting.push(first);
     record.publish(undefined, ...module.links.hoisted);
     for (const need of record.needs) this.#start(need, fresh);
   }
+}
+
+function writtenImport({ jsonKeywords, imports, exports }: Links, request: number): WrittenImport {
+  const isName = (one: number | Foreign): boolean =>
+    typeof one !== 'number' && one[0] === request && one[1] !== 'default' && one[1] !== '*';
+  return { json: jsonKeywords[request] ?? '', takesName: () => imports.some(isName) || exports.some(([, source]) => isName(source)) };
 }
 
 function connect({ id, module, needs, setters }: ModuleRecord): void {

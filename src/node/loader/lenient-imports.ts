@@ -1,6 +1,7 @@
 /** Imports in JavaScript that load here, as with tsx or a bundler, but not in Node. Without a caveat, a program that cannot start would pass. */
 import { posix } from 'node:path';
 import type { Caveat } from '../../core/run.js';
+import type { WrittenImport } from './es-modules.js';
 import type { JsonKeyword } from './module-text.js';
 import type { Project } from './project.js';
 
@@ -12,13 +13,12 @@ const NEEDS_COMPILER = /\.(?:[cm]?ts|[jt]sx)$/;
 const IMPORTABLE = /(?:\.[cm]?[jt]s|\.json|\/\.?[^./]+)$/;
 const HAS_ASSERT = Number.parseInt(process.versions.node, 10) < 22;
 
-export interface Import {
+export interface Import extends WrittenImport {
   /** A package or a path, without a query. */
   readonly name: string;
   readonly from: string;
   /** The file that it leads to here. */
   readonly found: string;
-  readonly json: JsonKeyword;
 }
 
 /** For the second argument of `import()`. */
@@ -27,13 +27,14 @@ export function jsonKeywordOf(options: unknown): JsonKeyword {
   return (['with', 'assert'] as const).find((keyword) => given?.[keyword]?.type === 'json') ?? '';
 }
 
-function remedyOf(project: Project, { name, from, found, json }: Import): string | undefined {
+function remedyOf(project: Project, { name, from, found, json, takesName }: Import): string | undefined {
   // Most imports end with the name of their file, and need no second search.
   const isExact = name.endsWith(found.slice(found.lastIndexOf('/'))) && /^[./]/.test(name);
   if (!isExact && project.resolve(name, from, 'exact') === undefined) return `name the file ${posix.basename(found)} in full`;
   if (!IMPORTABLE.test(found)) return `import no ${posix.extname(found)} file`;
-  if (found.endsWith('.json') && json !== 'with' && !(json === 'assert' && HAS_ASSERT)) return "add `with { type: 'json' }`";
-  return undefined;
+  if (!found.endsWith('.json')) return undefined;
+  if (json !== 'with' && !(json === 'assert' && HAS_ASSERT)) return "add `with { type: 'json' }`";
+  return takesName?.() === true ? 'import only its default export' : undefined;
 }
 
 /** Undefined if Node accepts the import, or if a compiler sees it first. */

@@ -7,10 +7,10 @@ import { pathToFileURL } from 'node:url';
 import type { Caveat } from '../../core/run.js';
 import { type CommonJs, commonJs, moduleError, type OwnModule, pathOf } from './commonjs.js';
 import { decoratorHelpers } from './decorator-helpers.js';
-import { EsModules, type Linkable, type OtherModule } from './es-modules.js';
+import { EsModules, type Linkable, type OtherModule, type WrittenImport } from './es-modules.js';
 import { jsonKeywordOf, LENIENT_IMPORTS_MAX, lenientImport } from './lenient-imports.js';
 import type { ModuleFile } from './module-file.js';
-import { functionWith, type JsonKeyword } from './module-text.js';
+import { functionWith } from './module-text.js';
 import { isWithin, WORKING_DIRECTORY } from './places.js';
 import type { Package, Project } from './project.js';
 import { isTyped, type Manner } from './resolution.js';
@@ -77,7 +77,7 @@ export class Loader {
       WORKING_DIRECTORY,
     );
     this.#esModules = new EsModules({
-      locate: (specifier, from, json) => this.#imported(specifier, from, json),
+      locate: (specifier, from, written) => this.#imported(specifier, from, written),
       open: (id) => this.#open(id),
     });
   }
@@ -174,7 +174,7 @@ export class Loader {
     return found;
   }
 
-  #imported(specifier: string, from: string, json?: JsonKeyword): string {
+  #imported(specifier: string, from: string, written?: WrittenImport): string {
     const isAddress = isPath(specifier) || specifier.startsWith('file:');
     const [, name = specifier, query = ''] = isAddress ? (/^([^?]*)(.*)$/.exec(specifier.replace(FRAGMENT, '$1?$2')) ?? []) : [];
     if (/^(?:data|https?):/.test(specifier)) this.#own.refuse(`import of a ${specifier.split(':')[0]} URL`);
@@ -184,15 +184,15 @@ export class Loader {
       throw moduleError('ERR_MODULE_NOT_FOUND', `Cannot find ${isAddress ? 'module' : 'package'} '${specifier}' imported from ${from}`);
     }
     if (!found.startsWith('/')) return found.replace(/^(?:node:)?/, isBuiltin(found) ? 'node:' : '');
-    if (json !== undefined) this.#compareWithNode(path, importer, found, json);
+    if (written !== undefined) this.#compareWithNode(path, importer, found, written);
     return found + query;
   }
 
-  #compareWithNode(name: string, from: string, loaded: string, json: JsonKeyword): void {
+  #compareWithNode(name: string, from: string, loaded: string, written: WrittenImport): void {
     if (this.#lenientImports.size === LENIENT_IMPORTS_MAX || isBuiltin(name)) return;
     // Node would load the original of a module that the option `modules` replaces.
     const found = this.#onDisk.has(loaded) ? loaded : this.#project.resolve(name, from, 'import');
-    const caveat = found === undefined ? undefined : lenientImport(this.#project, { name, from, found, json });
+    const caveat = found === undefined ? undefined : lenientImport(this.#project, { name, from, found, ...written });
     if (caveat === undefined) return;
     this.#lenientImports.add(caveat.id);
     this.#own.caveat(caveat);
@@ -201,7 +201,7 @@ export class Loader {
   #scope(path: string, record?: object): readonly unknown[] {
     const { process, console, global } = this.#own;
     const ownImport = (specifier: unknown, options?: unknown): Promise<object> =>
-      this.#esModules.import(String(specifier), path, jsonKeywordOf(options));
+      this.#esModules.import(String(specifier), path, { json: jsonKeywordOf(options) });
     ownImport.Function = functionWith(ownImport);
     this.#own.evaluates();
     return [process, console, global, global, decoratorHelpers, ownImport, record];
