@@ -27,7 +27,7 @@ const ONE_ORDER: Readonly<Record<string, string>> = {
     "let turn = setImmediate(function next() { turn = setImmediate(next); }); setTimeout(() => note('timer')(clearImmediate(turn)), 20);",
   'a loop of messages lets a timer fire':
     "const { port1, port2 } = new MessageChannel(); port1.on('message', () => port2.postMessage(0)); port2.postMessage(0); setTimeout(() => port1.close(note('timer')), 5);",
-  'loops on each clock end': `for (const now of [Date.now, () => +new Date(), () => performance.now(), () => Number(process.hrtime.bigint()) / 1e6, () => process.uptime() * 1e3]) {
+  'loops on each clock end': `for (const now of [Date.now, () => +new Date(), () => performance.now(), () => Number(process.hrtime.bigint()) / 1e6, () => process.uptime() * 1e3, () => require('os').uptime() * 1e3]) {
     for (const end = now() + 2; now() < end; ); console.log('later'); }`,
   'Atomics.wait delays the timers of its process': `const start = Date.now(); setTimeout(() => console.log(Date.now() - start >= 50), 1);
     console.log(Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50), Date.now() - start >= 50);`,

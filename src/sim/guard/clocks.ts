@@ -202,7 +202,15 @@ const hrtime: Rule = {
 
 /** Seconds on the monotonic clock, whose origin counts as the start of the process. */
 function uptime(api: string): Rule {
-  return { kind: 'served', api, remedy: MONOTONIC, serve: ({ ambient }) => ambient.monotonicMicros() / 1e6 };
+  return {
+    kind: 'served',
+    api,
+    remedy: MONOTONIC,
+    serve({ ambient }) {
+      ambient.readsClock?.();
+      return ambient.monotonicMicros() / 1e6;
+    },
+  };
 }
 
 export const clockSections: readonly Section[] = [
