@@ -18,6 +18,7 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [/^process\.kill/, 'send the signal to each process by its pid'],
   [/^Atomics\./, 'a simulated thread cannot block until another one has acted; use Atomics.waitAsync or a message'],
   [/^worker_threads\.|^BroadcastChannel/, 'send messages through parentPort or a MessageChannel'],
+  [/^a transfer of/, 'send its chunks as messages'],
   [/^dgram\./, "UDP is not simulated; replace the module that uses it with the option 'modules'"],
   [/^SQLite/, 'use the package node-sqlite3-wasm, whose files are on the simulated disk'],
   [/^net\./, 'use a port or a path, not a descriptor or a handle'],

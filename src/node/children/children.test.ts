@@ -17,6 +17,16 @@ const project = (main: string, child = ''): Files => ({
 });
 
 const PROGRAMS: Readonly<Record<string, Files>> = {
+  'events of children, ports and timeout signals keep the async context': project(
+    `const store = new (require('async_hooks').AsyncLocalStorage)(); const alive = setInterval(() => {}, 99);
+    const starts = [(done) => execFile(process.execPath, ['-e', '1'], done), (done) => fork('./child.cjs').once('message', done),
+      (done) => new Worker('./child.cjs').once('message', done), (done) => new Worker('./child.cjs').once('exit', done),
+      (done) => { const { port1, port2 } = new MessageChannel(); port1.once('message', done); port2.postMessage(1); },
+      (done) => (globalThis.kept = AbortSignal.timeout(1)).addEventListener('abort', done)];
+    for (const start of starts) log(await store.run('own', () => new Promise((resolve) => start(() => resolve(store.getStore())))));
+    clearInterval(alive);`,
+    'if (parentPort) parentPort.postMessage(1); else process.send(1);',
+  ),
   'a fork has its own arguments, variables and globals, and exchanges JSON': project(
     `globalThis.mark = 1; const child = fork('./child.cjs', ['a'], { env: { NAME: 7 } }); child.send({ at: new Date(0) });
     const [reply] = await once(child, 'message'); log(reply.seen, reply.pid === child.pid, reply.ppid === process.pid);
@@ -153,3 +163,9 @@ test.each(['tinypool-threads', 'tinypool-processes', 'workerpool-thread', 'worke
     expect(await printedBy(entry, { args: pool.split('-') })).toEqual(['1 4 9 16 25', 'negative']);
   },
 );
+
+test('the transfer of a web stream is refused, since its reader would wait for ever', async () => {
+  const main = `const stream = new Blob(['a']).stream();
+    try { new MessageChannel().port1.postMessage(stream, [stream]); } catch (error) { console.log(error.code); }`;
+  expect(await printed(project(main))).toEqual(['ERR_FEATURE_UNAVAILABLE_ON_PLATFORM']);
+});

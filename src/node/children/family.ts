@@ -1,4 +1,5 @@
 /** What a process needs to start further processes and threads, and the line between it and one of them. */
+import { AsyncResource } from 'node:async_hooks';
 import type { ChildKind, RunningProcess } from '../../core/environment.js';
 import { Mailbox } from '../../sim/guard/mailbox.js';
 import type { Launch, OwnProcess } from '../process/own-process.js';
@@ -27,9 +28,10 @@ export class Line {
     this.#mailbox.post(action);
   }
 
-  /** Actions wait until the process has called this. */
+  /** Actions wait until the process has called this, and run in the async context of that call. */
   open({ ambient }: RunningProcess): void {
-    this.#mailbox.open(ambient, (action) => action());
+    const context = new AsyncResource('SimulatedPipe');
+    this.#mailbox.open(ambient, (action) => context.runInAsyncScope(action));
   }
 }
 

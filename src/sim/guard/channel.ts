@@ -3,10 +3,11 @@
  * delivers each message as an event of the simulation.
  */
 import type { Rule } from './gate.js';
-import { builtin, rules } from './gate.js';
+import { builtin, REFUSAL, rules, running } from './gate.js';
 import { Mailbox } from './mailbox.js';
 import { packed } from './packing.js';
 import type { Section } from './swap.js';
+import { asyncContext } from './timers.js';
 import type { Ambient } from '../../core/ambient.js';
 
 /** Finishes a message for the thread that gets it. */
@@ -21,12 +22,24 @@ interface End {
 
 const cloneError = (message: string): DOMException => new DOMException(message, 'DataCloneError');
 
+const isStream = (value: unknown): boolean =>
+  /^\[object (?:Readable|Writable|Transform)Stream]$/.test(Object.prototype.toString.call(value));
+
+/** The platform would connect the two ends of the stream by real ports, and its reader would wait for ever. */
+function streamRefusal(): Error {
+  const [ambient, api] = [running(), 'a transfer of a web stream'];
+  const refusal = ambient?.provide?.(REFUSAL, { ambient, original: isStream, receiver: undefined, args: [api], newTarget: undefined });
+  return refusal instanceof Error ? refusal : cloneError(`${api} cannot be simulated; send its chunks as messages`);
+}
+
 type Listener = (value: unknown) => void;
 type EventHandler = (event: Event) => void;
 
 /** A port with the methods of `MessagePort` on the Web and the additional ones of Node. */
 export class SimulatedPort extends EventTarget {
   readonly #ambient: Ambient;
+  /** As in Node, events have the async context in which the port was made. */
+  readonly #context = asyncContext('MESSAGEPORT');
   readonly #listeners = new Map<string, Map<Listener, EventHandler>>();
   /** All listeners of messages. */
   readonly #handlers = new Set<unknown>();
@@ -58,6 +71,7 @@ export class SimulatedPort extends EventTarget {
       throw cloneError('Object that needs transfer was found in message but not listed in transferList');
     };
     const others = list.filter((one) => !(one instanceof SimulatedPort));
+    if (others.some(isStream)) throw streamRefusal();
     const unpack = packed(message, others, isPort);
     const ends = moved.map((port) => port.#detach() as End); // checked above
     return (receiver) => {
@@ -87,8 +101,13 @@ export class SimulatedPort extends EventTarget {
       const { data, ports } = item(this.#ambient);
       const event = new MessageEvent('message', { data });
       // The platform accepts only its own ports.
-      this.dispatchEvent(Object.defineProperties(event, { data: { value: data }, ports: { value: ports } }));
+      this.#emit(Object.defineProperties(event, { data: { value: data }, ports: { value: ports } }));
     });
+  }
+
+  #emit(event: Event): void {
+    if (this.#context === undefined) this.dispatchEvent(event);
+    else this.#context.runInAsyncScope(() => this.dispatchEvent(event), undefined);
   }
 
   close(closed?: () => void): void {
@@ -102,7 +121,7 @@ export class SimulatedPort extends EventTarget {
     this.#end = undefined;
     end.inbox.shut();
     this.unref();
-    this.#ambient.after(0, () => this.dispatchEvent(new Event('close')), 'close');
+    this.#ambient.after(0, () => this.#emit(new Event('close')), 'close');
     return end;
   }
 

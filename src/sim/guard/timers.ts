@@ -195,7 +195,9 @@ const abortSignal: Record<string, Rule> = {
     serve: ({ ambient, args: [millis] }) => {
       const controller = new AbortController();
       const abort = (): void => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
-      const timer = ambient.after(Math.trunc(Number(millis)) * 1000, abort, 'timers');
+      const context = asyncContext('Timeout');
+      const fire = context === undefined ? abort : (): void => void context.runInAsyncScope(abort, undefined);
+      const timer = ambient.after(Math.trunc(Number(millis)) * 1000, fire, 'timers');
       timer.keepsRunning?.(false);
       return controller.signal;
     },
