@@ -45,7 +45,16 @@ const CHUNK_BYTES = 64 * 1024;
 
 /** Descriptors below this number are standard input, output and errors. */
 const STANDARD_STREAMS = 3;
-const STANDARD_PATHS: readonly string[] = ['/dev/stdin', '/dev/stdout', '/dev/stderr'];
+/** The descriptor of `/dev/null`, far above those of files. */
+const NULL_DEVICE = 2 ** 30;
+const DEVICES: ReadonlyMap<string, number> = new Map([
+  ['/dev/stdin', 0],
+  ['/dev/stdout', 1],
+  ['/dev/stderr', 2],
+  ['/dev/null', NULL_DEVICE],
+]);
+
+const isOnDisk = (fd: number): boolean => fd >= STANDARD_STREAMS && fd !== NULL_DEVICE;
 
 /** A call that never reaches the disk. */
 const local = <T>(path: string, effect: () => T): Call<T> => ({ request: { operation: 'stat', path }, effect });
@@ -73,9 +82,10 @@ export type ContentFunctions = ReturnType<typeof contentFunctions>;
 export function contentFunctions({ calls, absolute, wallMicros, print, umask, readInput }: Context) {
   function* open(path: unknown, flags?: unknown, mode?: unknown): Steps<number> {
     const name = pathOf(path);
-    if (STANDARD_PATHS.includes(name))
+    const device = DEVICES.get(name);
+    if (device !== undefined)
       return yield* ask(
-        local(name, () => STANDARD_PATHS.indexOf(name)),
+        local(name, () => device),
         'open',
         name,
       );
@@ -84,12 +94,12 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
 
   function* close(fd: unknown): Steps<void> {
     const number = descriptor(fd);
-    if (number >= STANDARD_STREAMS) yield* ask(calls.close(number), 'close');
+    if (isOnDisk(number)) yield* ask(calls.close(number), 'close');
   }
 
   /** Fills the bytes from their start, and ends with how many were read. */
   function* read(fd: number, into: Uint8Array, position: unknown): Steps<number> {
-    if (into.length === 0) return 0;
+    if (into.length === 0 || fd === NULL_DEVICE) return 0;
     const from = positionOf(position);
     const bytes = fd === 0 ? readInput(into.length) : yield* ask(calls.read(fd, into.length, from), 'read');
     // As on a pipe that does not block.
@@ -100,6 +110,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
 
   /** Ends with how many bytes were written, which may be fewer than given. */
   function* write(fd: number, bytes: Uint8Array, position: unknown): Steps<number> {
+    if (fd === NULL_DEVICE) return bytes.length;
     if (fd !== 1 && fd !== 2) return yield* ask(calls.write(fd, bytes, positionOf(position)), 'write');
     const own = new Uint8Array(bytes);
     const printing = local(`standard stream ${fd}`, () => print(fd === 1 ? 'stdout' : 'stderr', own));
@@ -185,7 +196,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
   }
 
   function* statusOf(fd: number): Steps<Status> {
-    if (fd >= STANDARD_STREAMS) return yield* ask(calls.statOf(fd), 'fstat');
+    if (isOnDisk(fd)) return yield* ask(calls.statOf(fd), 'fstat');
     const now = wallMicros();
     const times = { accessed: now, modified: now, changed: now, created: now };
     return { ...times, kind: 'file', number: fd, permissions: 0o600, user: 0, group: 0, length: 0, bytesUsed: 0, names: 1 };
@@ -197,8 +208,8 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
 
   function* sync(fd: unknown, syscall: string): Steps<void> {
     const number = descriptor(fd);
-    // A pipe cannot be synced.
-    if (number < STANDARD_STREAMS) throw systemError('EINVAL', syscall);
+    // A pipe or device cannot be synced.
+    if (!isOnDisk(number)) throw systemError('EINVAL', syscall);
     yield* ask(calls.sync(number), syscall);
   }
 
