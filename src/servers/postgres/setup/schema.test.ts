@@ -8,3 +8,7 @@ test('a file that undoes a migration is left out, and one whose name only ends w
   const project = projectWith(Object.fromEntries([...back, ...forward].map((name) => [`sql/${name}`, name])));
   expect(scriptsOf({ files: './sql' }, project).map(({ sql }) => sql)).toEqual(forward);
 });
+
+test('a byte order mark is dropped, as psql does', () => {
+  expect(scriptsOf({ files: './a.sql' }, projectWith({ 'a.sql': '\uFEFFselect 1' }))[0]?.sql).toBe('select 1');
+});

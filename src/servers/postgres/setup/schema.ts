@@ -34,8 +34,8 @@ export interface Script {
 }
 
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
-/** Commands for psql that pg_dump writes around its output. */
-const PSQL_GUARDS = /^\\(?:un)?restrict \w+$/gm;
+/** What psql takes out of a file: a byte order mark, and the commands that pg_dump writes around its output. */
+const FOR_PSQL = /^\uFEFF|^\\(?:un)?restrict \w+$/gm;
 
 export function checkSchema(schema: unknown): void {
   if (schema === undefined || typeof schema === 'string') return;
@@ -79,7 +79,7 @@ export function scriptsOf(schema: string | SchemaFiles | undefined, directory: s
   return [schema.files]
     .flat()
     .flatMap((given) => filesAt(given, directory))
-    .map((path) => ({ name: `the schema file ${relative(directory, path)}`, sql: readFileSync(path, 'utf8').replace(PSQL_GUARDS, '') }));
+    .map((path) => ({ name: `the schema file ${relative(directory, path)}`, sql: readFileSync(path, 'utf8').replace(FOR_PSQL, '') }));
 }
 
 export function scriptError({ name, sql }: Script, { code, message, position }: ServerError): UsageError {
