@@ -53,7 +53,9 @@ function hello(call: Call): Reply {
   return { kind: 'map', entries: [...Object.entries(fields), ['modules', []]] };
 }
 
-function info({ state }: Call): Reply {
+function info({ args, state }: Call): Reply {
+  const wanted = args.rest().map((name) => name.toLowerCase());
+  const wantsAll = wanted.length === 0 || ['default', 'all', 'everything'].some((name) => wanted.includes(name));
   const keyspace = state.databases.flatMap((db, index) => {
     const keys = db.keys();
     const expires = keys.filter((key) => db.expiresAt(key) !== undefined).length;
@@ -76,6 +78,7 @@ function info({ state }: Call): Reply {
     Keyspace: keyspace,
   };
   return Object.entries(sections)
+    .filter(([name]) => wantsAll || wanted.includes(name.toLowerCase()))
     .map(([name, lines]) => `# ${name}\r\n${lines.map((line) => `${line}\r\n`).join('')}`)
     .join('\r\n');
 }

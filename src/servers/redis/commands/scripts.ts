@@ -58,6 +58,10 @@ function fromLua(value: LuaValue): Reply {
   const [error, status] = [value.get('err'), value.get('ok')];
   if (typeof error === 'string') return new ReplyError(error);
   if (typeof status === 'string') return { status };
+  const [double, map, set] = [value.get('double'), value.get('map'), value.get('set')];
+  if (typeof double === 'number') return { double };
+  if (map instanceof Map) return { kind: 'map', entries: [...map].map(([key, item]) => [fromLua(key), fromLua(item)]) };
+  if (set instanceof Map) return { members: [...set.keys()].map(fromLua) };
   const items: Reply[] = [];
   for (let index = 1; value.get(index) !== undefined; index++) items.push(fromLua(value.get(index)));
   return items;

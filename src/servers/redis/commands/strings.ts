@@ -160,6 +160,7 @@ export const strings: Commands = {
   }),
   STRLEN: command(2, ({ args, db }) => db.get(args.next(), STRING)?.length ?? 0),
   GETRANGE: command(4, getRange),
+  SUBSTR: command(4, getRange),
   SETRANGE: command(4, setRange),
   INCR: command(2, (call) => increase(call, () => 1n)),
   DECR: command(2, (call) => increase(call, () => -1n)),

@@ -82,7 +82,9 @@ export const LIBRARIES: Readonly<Record<string, LuaFunction>> = {
   'cjson.encode': ([value]) => [toJson(value)],
   'cjson.decode': ([text]) => [fromJson(textOf(text))],
   'cmsgpack.pack': (values) => [values.map(pack).join('')],
-  'cmsgpack.unpack': ([text]) => unpack(textOf(text)),
+  'cmsgpack.unpack': ([text]) => unpack(textOf(text)).slice(1),
+  'cmsgpack.unpack_one': ([text, offset = 0]) => unpack(textOf(text), 1, numberOf(offset)),
+  'cmsgpack.unpack_limit': ([text, limit, offset = 0]) => unpack(textOf(text), numberOf(limit), numberOf(offset)),
   'own.integer': (args) => [formatInteger(args)],
   'own.parse': ([text, base]) => [Number.parseInt(textOf(text), numberOf(base))],
 };

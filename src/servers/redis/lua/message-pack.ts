@@ -1,10 +1,10 @@
 /** `cmsgpack.unpack` and `cmsgpack.pack`. See https://github.com/msgpack/msgpack/blob/master/spec.md */
 import { JSON_NULL, LuaError, luaList, type LuaValue } from './values.js';
 
-/** All values that follow each other in the bytes. */
-export function unpack(text: string): LuaValue[] {
+/** Up to `limit` values that follow each other from `offset`, and the offset of the next one, or -1 at the end. */
+export function unpack(text: string, limit = Infinity, offset = 0): [next: number, ...values: LuaValue[]] {
   const bytes = Buffer.from(text, 'latin1');
-  let position = 0;
+  let position = offset;
   const skip = (count: number): number => {
     const start = position;
     position += count;
@@ -66,8 +66,8 @@ export function unpack(text: string): LuaValue[] {
     }
   }
   const values: LuaValue[] = [];
-  while (position < bytes.length) values.push(value());
-  return values;
+  while (position < bytes.length && values.length < limit) values.push(value());
+  return [position === bytes.length ? -1 : position, ...values];
 }
 
 /** A type byte and a number. */
