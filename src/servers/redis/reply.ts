@@ -1,5 +1,4 @@
 /** Answers of the server, and how RESP2 and RESP3 write them. Strings hold one byte a character. */
-import { formatNumber } from './lua/values.js';
 
 /** `map` is a flat list in RESP2. `pairs` are flat there and lists of two in RESP3. `named` are lists of two there and a map in RESP3. */
 type EntriesKind = 'map' | 'pairs' | 'named';
@@ -29,10 +28,11 @@ export const NO_ARRAY = { absent: 'array' } as const;
 
 export type Protocol = 2 | 3;
 
-/** Redis 7.0 writes 1.1 as 1.1000000000000001. */
-const DOUBLE_DIGITS = 17;
-
-export const formatDouble = (value: number): string => formatNumber(value, DOUBLE_DIGITS);
+/** With the fewest digits, as Redis 8 does. Redis 7.0 writes 1.1 as 1.1000000000000001. */
+export const formatDouble = (value: number): string => {
+  if (Number.isFinite(value)) return Object.is(value, -0) ? '-0' : String(value);
+  return value > 0 ? 'inf' : '-inf';
+};
 
 /** Narrows readonly lists too, unlike `Array.isArray`. */
 export const isList = (reply: object): reply is readonly Reply[] => Array.isArray(reply);
