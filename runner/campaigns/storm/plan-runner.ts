@@ -8,7 +8,7 @@ import { DeterminismCheck } from '../determinism/determinism-check.js';
 import type { Signal } from '../guided/signal.js';
 import { type Attempt, WatchedPool } from '../../runs/watched-pool.js';
 import { type Batch, batchSize, type BatchSource, CountedBatches } from './batches.js';
-import { caseAt, type Plan, runAt, runsOf } from './plan.js';
+import { caseAt, isSampled, type Plan, runAt, runsOf } from './plan.js';
 import { afterCheck, resultOf, type SeedResult } from './seed-result.js';
 import type { BatchAnswer, BatchOrder } from './storm-worker.js';
 import type { StormOptions, Stopped } from './storm-options.js';
@@ -137,10 +137,10 @@ class PlanRunner {
     return own === undefined ? result : { ...result, seed: runAt(this.#plan, result.position).seed, case: own };
   }
 
-  /** Checks the determinism of every n-th position. A run that did not finish has no trace hash to compare. */
+  /** Checks the determinism of every n-th run of each scenario. A run that did not finish has no trace hash to compare. */
   async #checked(result: SeedResult): Promise<SeedResult> {
     const { checkedOneIn, catalogue } = this.#options;
-    if (checkedOneIn === undefined || result.position % checkedOneIn !== 0 || result.traceHash === '') return result;
+    if (checkedOneIn === undefined || !isSampled(this.#plan, result.position, checkedOneIn) || result.traceHash === '') return result;
     return afterCheck(result, await this.#determinismCheck.check(result.case ?? caseAt(this.#plan, result.position, catalogue), result));
   }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seedAfter } from '../../cases/seed.js';
-import { type Plan, runAt, runsOf, spreadOf } from './plan.js';
+import { isSampled, type Plan, runAt, runsOf, spreadOf } from './plan.js';
 import { signatureOf } from '../../runs/signature.js';
 
 const plan: Plan = { scenarios: ['a', 'b'], profile: 'swarm', bug: null, from: 10, seeds: 7, shard: { index: 1, of: 1 } };
@@ -13,6 +13,12 @@ test('scenarios take turns, seeds count up', () => {
     { scenario: 'a', seed: 11 },
     { scenario: 'b', seed: 11 },
   ]);
+});
+
+test.each([{}, { spread: [40, 40] }])('a sample has its share of each scenario: %j', (more) => {
+  const both = { ...plan, seeds: 40, ...more };
+  const sampled = all(both).filter((_, position) => isSampled(both, position, 20));
+  expect(sampled.map(({ scenario }) => scenario)).toEqual(['a', 'b', 'a', 'b']);
 });
 
 test('runs are divided by weight, and every scenario gets one', () => {

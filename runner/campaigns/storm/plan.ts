@@ -65,19 +65,24 @@ export function spreadOf(runs: number, scenarios: readonly string[], { weights }
   return own.map((_, at) => 1 + upTo(at + 1) - upTo(at));
 }
 
-/** Scenarios take turns, and each drops out after its last seed. */
-function spreadRunAt(
-  { scenarios, from }: Plan,
-  spread: readonly number[],
-  position: number,
-): { readonly scenario: string; readonly seed: Seed } {
+/** A scenario, and how many of its runs in this shard come before. */
+interface Turn {
+  readonly scenario: string;
+  readonly nth: number;
+}
+
+/** Scenarios take turns, so that a storm that ends early has run all of them. With a spread, each drops out after its last seed. */
+function turnAt({ scenarios, spread }: Plan, position: number): Turn {
+  // A remainder of the length is an index.
+  if (spread === undefined)
+    return { scenario: scenarios[position % scenarios.length] as string, nth: Math.floor(position / scenarios.length) };
   let left = position;
   let begin = 0;
   for (const end of [...new Set(spread)].sort((a, b) => a - b)) {
     const taking = scenarios.filter((_, at) => (spread[at] ?? 0) >= end);
     const scenario = taking[left % taking.length];
     const nth = begin + Math.floor(left / taking.length);
-    if (nth < end && scenario !== undefined) return { scenario, seed: seedAfter(from, nth) };
+    if (nth < end && scenario !== undefined) return { scenario, nth };
     left -= (end - begin) * taking.length;
     begin = end;
   }
@@ -90,13 +95,17 @@ export function runsOf({ scenarios, seeds, spread, shard }: Plan): number {
   return scenarios.length * Math.ceil((seeds - (shard.index - 1)) / shard.of);
 }
 
-/** The run at a position of this shard. Scenarios take turns, so that a storm that ends early has run all of them. */
+/** The run at a position of this shard. */
 export function runAt(plan: Plan, position: number): { readonly scenario: string; readonly seed: Seed } {
-  const { scenarios, from, spread, shard } = plan;
-  if (spread !== undefined) return spreadRunAt(plan, spread, position);
-  const scenario = scenarios[position % scenarios.length] as string; // a remainder of the length is an index
-  const nth = Math.floor(position / scenarios.length);
+  const { from, shard } = plan;
+  const { scenario, nth } = turnAt(plan, position);
   return { scenario, seed: seedAfter(from, nth * shard.of + shard.index - 1) };
+}
+
+/** Chooses one in `oneIn` runs of each scenario. Counting positions would never choose the second of two scenarios. */
+export function isSampled(plan: Plan, position: number, oneIn: number): boolean {
+  const { scenario, nth } = turnAt(plan, position);
+  return nth % oneIn === plan.scenarios.indexOf(scenario) % oneIn;
 }
 
 /** Whether each result has the scenario and the seed that the plan has at its position. */

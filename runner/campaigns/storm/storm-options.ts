@@ -14,7 +14,7 @@ export interface StormOptions extends WatchedPoolOptions {
   readonly pool?: WatchedPool;
   /** Wall time after which no more runs begin. */
   readonly budgetMs?: number;
-  /** Every n-th run is repeated in another process, where it must do the same. Never when absent. */
+  /** Every n-th run of each scenario is repeated in another process, where it must do the same. Never when absent. */
   readonly checkedOneIn?: number;
   /** Begins no more runs after the first failure. */
   readonly failFast?: boolean;
