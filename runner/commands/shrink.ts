@@ -150,6 +150,11 @@ async function given({ what, scenario, bug, out, json }: ShrinkArguments): Promi
   }
   refuseSeedFlags(what, { scenario, bug });
   const { file, project } = await readSavedCase(what, scenario);
+  if (file.expected.verdict === 'nondeterminism') {
+    throw new UsageError(
+      `'${what}' cannot be shrunk, because it fails only when two runs are compared; 'kelpie-dst replay' shows where they differ`,
+    );
+  }
   const run = file.case;
   return {
     project,

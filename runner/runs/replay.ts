@@ -40,10 +40,8 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
     return { outcome: 'changed', explanation: `${what} is gone, and there is another failure: ${signatureOf(run)} (${hashes})` };
   }
   if (sameEvents) return { outcome: 'reproduced', explanation: `${what} again, after the same events (${hashes})` };
-  return {
-    outcome: 'drifted',
-    explanation: `${what} again, after other events (${hashes}): the code or the version of Node.js has changed`,
-  };
+  const why = run.verdict === 'nondeterminism' ? 'the program is not deterministic' : 'the code or the version of Node.js has changed';
+  return { outcome: 'drifted', explanation: `${what} again, after other events (${hashes}): ${why}` };
 }
 
 /** Whether the same invariant is violated again, not necessarily first. */

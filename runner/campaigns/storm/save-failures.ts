@@ -19,7 +19,7 @@ import { specStateOf } from '../../spec-checking/spec-state.js';
 import { shrunkText } from '../shrink/shrunk-text.js';
 import type { CaseFile } from '../../cases/case.js';
 import { writeResult } from '../../files/write-whole.js';
-import { logOf, writeCaseFile } from '../../cases/case-file.js';
+import { logOf, readCaseFile, writeCaseFile } from '../../cases/case-file.js';
 import { caseAt, type Plan } from './plan.js';
 import type { SeedResult } from './seed-result.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
@@ -29,6 +29,7 @@ import type { Catalogue } from '../../../src/core/catalogue.js';
 /** Most groups that are saved. More are not worth reading. */
 const SAVED_MAX = 50;
 const NAME_LENGTH_MAX = 40;
+const SAVED_ENDINGS = ['.json', '.min.json', '.txt', '.html'];
 /** Groups that are shrunk, with a bound on runs that takes about half a minute for each. The command `shrink` tries more. */
 const SHRUNK_MAX = 5;
 const SHRINK_RUNS = 400;
@@ -54,8 +55,7 @@ export interface SaveOptions {
 export async function saveFailures(folder: string, plan: Plan, examples: readonly SeedResult[], asked: SaveOptions): Promise<string[]> {
   const options: Saving = { ...asked, when: { leftMs: WHEN_IN_STORM_MS } };
   // The claim to shrink these belongs to the process that wrote them.
-  const earlier = (await readdir(folder).catch(() => [])).map((name) => name.replace(/^\d+-/, ''));
-  await rm(folder, { recursive: true, force: true });
+  const earlier = (await removeSaved(folder)).map((name) => name.replace(/^\d+-/, ''));
   if (examples.length === 0) return [];
   await mkdir(folder, { recursive: true });
   const paths: string[] = [];
@@ -79,6 +79,8 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
     } else if (
       options.shrinkWorkers !== undefined &&
       minimised < SHRUNK_MAX &&
+      // Each try of a case that hangs takes the whole hang timeout, so shrinking it could outlast a CI job.
+      !(example.verdict === 'hang' && example.traceHash === '') &&
       !options.signal.aborted &&
       (earlier.includes(`${slug(signature)}.min.json`) || (await options.claims?.(example)) !== false)
     ) {
@@ -91,6 +93,21 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   }
   return paths;
 }
+
+/** Resolves to the names of the removed files. Others stay: `--out .` may name a project that has its own `failures/`. */
+async function removeSaved(folder: string): Promise<readonly string[]> {
+  const names = await readdir(folder).catch((): string[] => []);
+  const stems: string[] = [];
+  for (const name of names.filter((one) => /^\d\d-[a-z\d-]+\.json$/.test(one))) {
+    if (await isCaseFile(join(folder, name))) stems.push(name.replace(/\.json$/, ''));
+  }
+  const saved = stems.flatMap((stem) => SAVED_ENDINGS.map((ending) => `${stem}${ending}`)).filter((name) => names.includes(name));
+  for (const name of saved) await rm(join(folder, name));
+  if (saved.length > 0 && saved.length === names.length) await rm(folder, { recursive: true });
+  return saved;
+}
+
+const isCaseFile = (path: string): Promise<boolean> => readCaseFile(path).then(Boolean, () => false);
 
 /** The wall time that is left for finding out when failures became inevitable. */
 interface Saving extends SaveOptions {

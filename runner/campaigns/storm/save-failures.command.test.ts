@@ -1,0 +1,42 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const simulationOf = (body: string): string =>
+  `import { simulation } from 'kelpie-dst'; export default simulation('it', async (sim) => { ${body} });`;
+
+const project = new UserProject({
+  'fails.js': simulationOf("sim.assert(false, 'wrong');"),
+  'hangs.js': simulationOf("await sim.host('a', () => { for (;;); }).finished;"),
+  'leaks.js': simulationOf(
+    "sim.host('a', (host) => host.handle(() => 0)); await sim.host('b', (host) => host.request('a', (globalThis.runs = (globalThis.runs ?? 0) + 1))).finished;",
+  ),
+  'own/failures/notes.md': 'mine',
+  'own/failures/07-outage.json': '{}',
+});
+afterAll(() => project.remove());
+
+const kelpie = (words: string) => project.shell(`node_modules/.bin/kelpie-dst ${words}`);
+const savedIn = (out: string) => readdirSync(join(project.directory, out, 'failures')).sort();
+
+test("a storm replaces the failures that it saved earlier, and leaves the user's files", () => {
+  const storm = 'storm --scenario ./fails.js --seeds 1 --out own';
+  expect(kelpie(storm).code).toBe(1);
+  expect(savedIn('own')).toContain('01-assert-wrong.min.json');
+  expect(kelpie(`${storm} --resume --no-shrink`).code).toBe(1);
+  expect(savedIn('own')).toEqual(['01-assert-wrong.html', '01-assert-wrong.json', '01-assert-wrong.txt', '07-outage.json', 'notes.md']);
+}, 120_000);
+
+test('a storm saves a case that hangs its thread without shrinking it', () => {
+  expect(kelpie('storm --scenario ./hangs.js --seeds 1 --out hung').code).toBe(1);
+  expect(savedIn('hung').map((name) => name.replace(/^01-hang[^.]*/, ''))).toEqual(['.html', '.json', '.txt']);
+}, 180_000);
+
+test('replay and shrink do not blame changed code for a saved nondeterminism', () => {
+  expect(kelpie('storm --scenario ./leaks.js --seeds 45 --workers 1 --out leaked').code).toBe(1);
+  const replayed = kelpie('replay leaked/failures/01-*.json');
+  expect(replayed.code).toBe(1);
+  expect(replayed.output).not.toContain('has changed');
+  expect(kelpie('shrink leaked/failures/01-*.json')).toEqual({ code: 2, output: expect.stringContaining('two runs are compared') });
+}, 120_000);
