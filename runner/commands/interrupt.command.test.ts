@@ -3,7 +3,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { StormReport } from '../../reports/storm-report.js';
 import type { CaseFile } from '../cases/case.js';
 import { bin } from '../fixtures/built.js';
@@ -144,3 +144,19 @@ test('a storm that was killed and resumed gives the same report as an uninterrup
   expect(timeless(resumed)).toEqual(timeless(whole));
   expect(timeless(whole)).toMatchObject({ seeds: 40, notRun: 0, stopped: null });
 }, 120_000);
+
+test.each([
+  ['waits for a debugger', ['run', '--scenario', 'wal-recovery', '--debug', '--debug-port', '0']],
+  ['loads a module with an endless loop', ['storm', '--scenario', './endless.mjs']],
+])(
+  'Ctrl-C ends a command that %s',
+  async (_, args) => {
+    writeFileSync(join(folder, 'endless.mjs'), "import { writeSync } from 'node:fs'; writeSync(2, 'Waiting'); for (;;);");
+    let running: ChildProcess | undefined;
+    onTestFinished(() => void running?.kill('SIGKILL'));
+    const interrupt = (child: ChildProcess) => (running = child).kill('SIGINT');
+    const { code } = await endedAt(args, (stderr) => stderr.includes('Waiting'), interrupt);
+    expect(code).toBeNull();
+  },
+  60_000,
+);

@@ -12,20 +12,46 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 /** Ctrl-C reaches both `npx` and the command, and `npx` can forward it. A signal that follows so soon is that copy. */
 const COPY_WITHIN_MS = 300;
 
+/** One for each running `interruptible`. */
+const listeners = new Set<() => void>();
+let blocking = 0;
+
+/** With a listener, a signal waits for the event loop. Without one, the system ends the process. */
+function listen(listener: () => void): void {
+  for (const name of SIGNALS) {
+    process.removeListener(name, listener);
+    if (blocking === 0 && listeners.has(listener)) process.on(name, listener);
+  }
+}
+
 /** Runs `work` with a signal that aborts on SIGINT or SIGTERM. A second signal ends the process at once. */
 export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();
   const release = (): void => {
-    for (const name of SIGNALS) process.removeListener(name, stop);
+    listeners.delete(stop);
+    listen(stop);
   };
   const stop = (): void => {
     controller.abort(new Interrupted());
     setTimeout(release, COPY_WITHIN_MS).unref();
   };
-  for (const name of SIGNALS) process.on(name, stop);
+  listeners.add(stop);
+  listen(stop);
   try {
     return await work(controller.signal);
   } finally {
     release();
+  }
+}
+
+/** For work that may block the main thread, as a user's code or a debugger does: meanwhile the first signal ends the process. */
+export async function killable<T>(work: () => Promise<T>): Promise<T> {
+  blocking++;
+  listeners.forEach(listen);
+  try {
+    return await work();
+  } finally {
+    blocking--;
+    listeners.forEach(listen);
   }
 }

@@ -14,6 +14,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { unguarded } from '../../src/sim/guard/gate.js';
 import { find } from '../cases/catalogue.js';
 import type { Debugging } from '../commands/debug-flags.js';
+import { killable } from '../commands/interrupt.js';
 import type { UserCall } from './recording/call-origins.js';
 import { recordingOf } from './recording/recording.js';
 import type { CaseOutcome } from './run-case.js';
@@ -99,7 +100,10 @@ function waitForDebugger(port: number, target: Target | undefined): void {
 }
 
 /** Throws UsageError for an event that the run does not have, and for a port that is in use. */
-export async function debugRun(run: Case, catalogue: Catalogue, { port, at }: Debugging): Promise<CaseOutcome> {
+export const debugRun = (run: Case, catalogue: Catalogue, debugging: Debugging): Promise<CaseOutcome> =>
+  killable(() => debugged(run, catalogue, debugging));
+
+async function debugged(run: Case, catalogue: Catalogue, { port, at }: Debugging): Promise<CaseOutcome> {
   process.setSourceMapsEnabled(true);
   const target = at === undefined ? undefined : await targetOf(run, catalogue, at);
   waitForDebugger(port, target);
