@@ -132,6 +132,24 @@ test('it pauses in the source of the user at a command and at a request, while t
   }
 });
 
+test('it pauses at the start of a host whose function is the value of a constant', async () => {
+  const cwd = programs({
+    'app.sim.ts': `import { simulation } from 'kelpie-dst';
+      export default simulation('starts', async (sim) => {
+        const work = async (host) => {
+          await host.sleep(1);
+        };
+        await sim.host('ann', work).finished;
+      });`,
+  })('.');
+  spawnSync(process.execPath, [CLI, ...RUN, '--trace', 'events.jsonl'], { cwd });
+  const at = readFileSync(join(cwd, 'events.jsonl'), 'utf8')
+    .split('\n')
+    .findIndex((line) => /"boot".*"ann"/.test(line));
+  const debugged = await paused(cwd, [CLI, ...RUN, '--debug', '--debug-port', '0', '--at', String(at)]);
+  expect(await debugged.evaluate('typeof host.sleep')).toBe('function');
+});
+
 test('it pauses in the case of a race, and not in the serial runs before it', async () => {
   const cwd = programs({
     'app.races.js': "export default { app: './app.ts', instances: 1, requests: { add: ['POST', '/'], count: ['GET', '/'] } };",

@@ -73,6 +73,9 @@ interface Promised {
 
 const NONE: Context = {};
 
+const isAtEntry = (frame: NodeJS.CallSite): boolean =>
+  frame.getLineNumber() === frame.getEnclosingLineNumber() && frame.getColumnNumber() === frame.getEnclosingColumnNumber();
+
 export class CallOrigins {
   lastWrite: Write | undefined;
   /** By the index of its `send` event, and of the events that its arrival has caused at once. */
@@ -230,7 +233,8 @@ export class CallOrigins {
     const call = {
       file: frame.getFileName() ?? '',
       line: frame.getLineNumber() ?? 1,
-      column: frame.getColumnNumber() ?? 1,
+      // An async function makes its promise at its own position. A breakpoint there would be on the statement that defines it.
+      column: (frame.getColumnNumber() ?? 1) + (isAtEntry(frame) ? 1 : 0),
       turn: this.turn,
     };
     const origin: Origin = { node, line, caller, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
