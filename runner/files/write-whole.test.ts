@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { writeWhole } from './write-whole.js';
+import { probeWritable, writeWhole } from './write-whole.js';
 
 let folder: string;
 let path: string;
@@ -27,4 +29,13 @@ test('changes nothing when the content fails halfway', async () => {
   }
   await expect(writeWhole(path, content())).rejects.toThrow('no more');
   expect([readdirSync(folder), readFileSync(path, 'utf8')]).toEqual([['file'], 'before']);
+});
+
+test('writes into a pipe instead of replacing it', async () => {
+  const pipe = join(folder, 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  const read = readFile(pipe, 'utf8');
+  await probeWritable(pipe, 'trace');
+  await writeWhole(pipe, ['af', 'ter']);
+  expect([await read, statSync(pipe).isFIFO()]).toEqual(['after', true]);
 });

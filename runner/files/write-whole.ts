@@ -1,6 +1,6 @@
 /** Writes files whole or not at all, also on a disk that fills up. */
 import { randomUUID } from 'node:crypto';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, type Stats, writeFileSync } from 'node:fs';
 import { open, realpath, rename, stat, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -9,6 +9,9 @@ export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 
 /** Beside the file, because a rename is atomic only within one file system. */
 const temporaryFor = (path: string): string => join(dirname(path), `.${randomUUID()}.tmp`);
+
+/** A pipe or a device, such as /dev/stdout. A rename would put a file in its place. */
+const isStream = (stats: Stats | undefined): boolean => stats !== undefined && !stats.isFile() && !stats.isDirectory();
 
 /** Files that are being written. A second Ctrl-C ends the process without running `finally`. */
 const unfinished = new Set<string>();
@@ -24,6 +27,7 @@ function removeUnfinished(): void {
 export async function writeWhole(path: string, content: FileContent): Promise<void> {
   const target = await realpath(path).catch(() => path);
   const before = await stat(target).catch(() => undefined);
+  if (isStream(before)) return writeFile(path, content);
   const temporary = temporaryFor(target);
   const file = await open(temporary, 'wx', before?.mode);
   if (unfinished.size === 0) process.on('exit', removeUnfinished);
@@ -81,6 +85,8 @@ export async function errorOf(writing: Promise<void>): Promise<UsageError | unde
 
 /** Checks before long work whether its result can be written. Throws UsageError if not. Changes nothing. */
 export async function probeWritable(path: string, what: string): Promise<void> {
+  // The reader of a pipe would take the close after a probe for the end.
+  if (isStream(await stat(path).catch(() => undefined))) return;
   const neighbour = `${path}.${process.pid}.probe`;
   try {
     // Permissions are not reliable (root, read-only mounts), so this creates a file.
