@@ -12,6 +12,11 @@ test.each([
   ['{"password":1234,"token":123456789,"secrets":["a","b"],"n":1}', '{"password":***,"token":***,"secrets":***,"n":1}'],
   ['request body={user={password=x age=3}}', 'request body={user={password=*** age=3}}'],
   ['request body={password="x y" secret="a b"}', 'request body={password="***" secret="***"}'],
+  ['postgres://app:p@ss@db/bank', 'postgres://app:***@db/bank'],
+  ['{"url":"redis://:pw@db","to":"ann@x"}', '{"url":"redis://:***@db","to":"ann@x"}'],
+  ['POST /in?user[password]=abc user%5Bpassword%5D=abc', 'POST /in?user[password]=*** user%5Bpassword%5D=***'],
+  ['https://app/#access_token=abc&state=1', 'https://app/#access_token=***&state=1'],
+  ['{"password" : "abc","db.password":"abc"}', '{"password" : "***","db.password":"***"}'],
   ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
   ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
 ])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));
