@@ -165,7 +165,10 @@ export class Selection {
       ...unsynced,
     ]);
     const written = interrupted.flatMap(({ writes }) => writes);
-    const all = [...(observation === undefined ? [] : dataOf(observation)), ...named, ...written];
+    // A check that follows a write has read its data unseen, as with `db.query`. Any write of that request may be the one that it means.
+    const request = observation?.kind === 'access' && observation.writes.length > 0 ? observation.within : undefined;
+    const alongside = request === undefined ? [] : partsOf(request, this.#all).flatMap(({ writes }) => writes);
+    const all = [...(observation === undefined ? [] : dataOf(observation)), ...named, ...written, ...alongside];
     return [...new Set(all)].filter((name) => !CATALOGUE.test(name) && !name.startsWith('names ')).slice(0, DATA_MAX);
   }
 

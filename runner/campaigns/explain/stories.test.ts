@@ -101,6 +101,26 @@ const BANK = `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgre
     response.end();
   }).listen(80);`;
 
+test('a lost update that db.query finds is shown, although its requests end with a write to another table', async () => {
+  const server = `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
+    require('http').createServer(async (request, response) => {
+      const { rows } = await pool.query('select n from counter');
+      await pool.query('update counter set n = $1', [rows[0].n + 1]);
+      await pool.query('insert into audit values (1)');
+      response.end();
+    }).listen(80);`;
+  const app = programs({ 'app.js': server })('app.js');
+  const { story } = await report(async (sim) => {
+    const db = sim.host('db', postgres({ schema: 'create table counter as select 0 as n; create table audit (n int)' }));
+    await db.ready;
+    await sim.host('app', app).listening();
+    const together = (host: HostContext) => host.sleep(1_000 - sim.now()).then(() => fetch('http://app'));
+    await Promise.all(['ann', 'ben'].map((name) => sim.host(name, together).finished));
+    sim.assert(db.query('select from counter where n = 2').length === 1, 'an increment is lost');
+  });
+  expect(story).toMatch(/read table counter, another request has written to it/);
+});
+
 test('a kill shows the interrupted request with its statements, and only the fault that is needed', async () => {
   const bank = programs({ 'bank.js': BANK })('bank.js');
   const { story, passingSide, explanation } = await report(
