@@ -54,9 +54,12 @@ function specText(module: string, { statesVisited, statesReachable, transitionsV
   return `${module.padEnd(SPEC_WIDTH)}  states ${share(statesVisited, statesReachable)}, transitions ${share(transitionsVisited, transitionsReachable)}`;
 }
 
-function caveatsOf({ caveats = [], coverage, withoutEffect }: StormReport): readonly string[] {
+function caveatsOf({ caveats = [], coverage, withoutEffect, stopped, notRun }: StormReport): readonly string[] {
   const isUnchecked = coverage.decides && coverage.goalsOnly !== true && withoutEffect === null;
   return [
+    ...(stopped === null && notRun > 0
+      ? [`No results for ${counted(notRun, 'run')} of this storm: name the directories of all its shards.`]
+      : []),
     ...caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
     ...(isUnchecked ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.'] : []),
   ];

@@ -179,3 +179,7 @@ test('the terminal names a few of the coverage goals that a small storm missed, 
   expect(coverageText(false)).toContain('goal 7, and 12 more rule');
   expect(coverageText(true)).toContain('goal 18, goal 19 rule');
 });
+
+test('a report that lacks a shard says so', () => {
+  expect(stormTerminal({ colour: false }).report({ ...clean, notRun: 500 })).toMatch(/caveat +No results for 500 runs .* shards/);
+});
