@@ -29,7 +29,8 @@ const withoutComments = (json: string): string => json.replace(/("(?:[^"\\]|\\.)
 function outputsOf(directory: string, names: readonly string[]): readonly string[] {
   const configured = names
     .filter((name) => /^tsconfig.*\.json$/.test(name))
-    .flatMap((name) => /"outDir"\s*:\s*"([^"]+)"/.exec(withoutComments(textOf(join(directory, name))))?.[1] ?? []);
+    .flatMap((name) => /"outDir"\s*:\s*"([^"]+)"/.exec(withoutComments(textOf(join(directory, name))))?.[1] ?? [])
+    .map((path) => path.replace(/^\$\{configDir\}/, '.'));
   return [...configured, ...(names.includes('package.json') ? BUILD_OUTPUT : [])].map((path) => resolve(directory, path));
 }
 

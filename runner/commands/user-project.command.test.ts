@@ -49,7 +49,8 @@ test('a bare storm runs every simulation of the project, and none of packages or
   expect(kelpie('run', '--scenario', 'wal-recovery', '--seed', '3').code).toBe(0);
   expect(kelpie('list', 'bugs').stdout).toContain('racy-claim');
   write('four.sim.tsx', failing('four'));
-  write('four.sim.js', 'throw new Error("not a source");');
+  write('tsconfig.build.json', `{ "compilerOptions": { "outDir": "\${configDir}/built" } }`);
+  for (const path of ['four.sim.js', 'built/a.sim.js']) write(path, 'throw new Error("not a source");');
   expect(storm()).toMatchObject({ code: 1, stdout: expect.stringContaining('0 of 4 runs passed') as string });
 });
 
