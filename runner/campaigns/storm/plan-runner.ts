@@ -141,7 +141,11 @@ class PlanRunner {
   async #checked(result: SeedResult): Promise<SeedResult> {
     const { checkedOneIn, catalogue } = this.#options;
     if (checkedOneIn === undefined || !isSampled(this.#plan, result.position, checkedOneIn) || result.traceHash === '') return result;
-    return afterCheck(result, await this.#determinismCheck.check(result.case ?? caseAt(this.#plan, result.position, catalogue), result));
+    const run = result.case ?? caseAt(this.#plan, result.position, catalogue);
+    const outcome = await this.#determinismCheck.check(run, result);
+    // Otherwise both processes may have the same runs behind them, and so the same state that runs leave behind.
+    const isRepeated = result.position === 0 && outcome.kind === 'equal';
+    return afterCheck(result, isRepeated ? await this.#determinismCheck.check(run, result) : outcome);
   }
 
   /** When the worker was lost, the answer says during which run. */

@@ -40,3 +40,8 @@ test('replay and shrink do not blame changed code for a saved nondeterminism', (
   expect(replayed.output).not.toContain('has changed');
   expect(kelpie('shrink leaked/failures/01-*.json')).toEqual({ code: 2, output: expect.stringContaining('two runs are compared') });
 }, 120_000);
+
+test('state that survives a run is found even if the second process repeats every seed in the same order', () => {
+  const { code, output } = kelpie('storm --scenario ./leaks.js --seeds 3 --workers 1 --check-determinism');
+  expect([code, output]).toEqual([1, expect.stringContaining('nondeterminism')]);
+}, 120_000);
