@@ -35,3 +35,9 @@ test('two runs that differ are nondeterminism, and the reason names both', async
   const died = { ...failed, run: { ...run, traceHash: '', verdict: 'hang' as const }, completed: false };
   expect((await withTrace(failed, () => Promise.resolve(died))).run.reason).toContain('then no trace hash and verdict hang');
 });
+
+test('a run that differed in another process stays nondeterministic when it repeats here', async () => {
+  const differed = { ...failed, run: { ...run, verdict: 'nondeterminism' as const } };
+  const outcome = await withTrace(differed, () => Promise.resolve({ ...failed, run: { ...run, verdict: 'pass' }, trace: [event] }));
+  expect(outcome).toEqual({ ...differed, trace: [event] });
+});

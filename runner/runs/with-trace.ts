@@ -10,7 +10,9 @@ import { differenceOf } from '../../src/core/printed-output.js';
 export async function withTrace(first: CaseOutcome, again: () => Promise<CaseOutcome>): Promise<CaseOutcome> {
   if (first.run.verdict === 'pass' || !first.completed || first.trace.length > 0) return first;
   const second = await again();
-  if (second.completed && differenceOf(first.run, second.run) === undefined) return second;
+  // A run that differed in another process is still nondeterministic when it repeats here.
+  if (second.completed && differenceOf(first.run, second.run) === undefined)
+    return first.run.verdict === 'nondeterminism' ? { ...second, run: first.run } : second;
   const printed = first.run.traceHash === second.run.traceHash ? ' with other printed output' : '';
   const summary = ({ run }: CaseOutcome): string =>
     `${run.traceHash === '' ? 'no trace hash' : `trace hash ${run.traceHash}`} and verdict ${run.verdict}`;
