@@ -52,8 +52,8 @@ const JSON_TOKEN = /(?:[\s,]|\/\/[^\n]*)*([[\]{}:]|"(?:[^"\\]|\\[\s\S])*"|[^\s,:
 const NUMBER = /^[+-]?\d+(\.\d+)?([eE][+-]?\d+)?[NM]?$/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', b: '\b', f: '\f', '"': '"', '\\': '\\', '/': '/' };
 const CHARACTERS: Readonly<Record<string, string>> = { newline: '\n', space: ' ', tab: '\t', return: '\r' };
-/** The field that every operation has. */
-const TYPE_FIELD = /[:"]type\b/g;
+/** What every operation has: the field `type` in a map, and in a tuple its type after the process. */
+const OPERATION = /[:"]type\b|\[\s*[^\s,[\]]+[\s,]+(?::|":?)(?:invoke|ok|fail|info)\b/g;
 
 /** Throws EdnError. */
 export const parseEdn = (text: string): EdnDocument => new Reader(text, false, { at: 0, line: 1 }).document();
@@ -93,7 +93,7 @@ class Reader {
       return this.#value(depth);
     } catch (error) {
       // With another operation behind it, the value lacks a bracket or a quote, and the rest of the file must not be ignored.
-      if (!(error instanceof EndError) || (this.#text.slice(begin).match(TYPE_FIELD) ?? []).length > 1) throw error;
+      if (!(error instanceof EndError) || (this.#text.slice(begin).match(OPERATION) ?? []).length > 1) throw error;
       this.#cut = line + newlines(/^[\s,]*/.exec(this.#text.slice(begin))?.[0] ?? '');
       this.#closing = '';
       this.#at = this.#text.length;

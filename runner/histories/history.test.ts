@@ -42,6 +42,14 @@ describe('EDN', () => {
     expect(document.values.flat()).toHaveLength(whole);
   });
 
+  it.each([
+    ['[0 :invoke :read nil', '[0 :ok :read 2]'],
+    ['["ann", "invoke", "read", null', '["ann", "ok", "read", 2]'],
+  ])('tells the missing bracket of %s from a cut', (open, next) => {
+    expect(() => parseEdn(`${next}\n${open}\n${next}`)).toThrow("for the '[' of line 2");
+    expect(parseEdn(`${next}\n${open}`).cut).toBe(2);
+  });
+
   it('accepts a cut at any character of an operation', () => {
     const last = '#jepsen.history.Op{:type :ok, :at #inst "2026\\n", :value #{1.5 \\a}, #_ :x :f [nil ##Inf]}';
     for (const first of ['{:type :invoke}\n', '[{:type :invoke}\n'])
