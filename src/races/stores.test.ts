@@ -4,5 +4,13 @@ import { callFacts } from './stores.js';
 test('fetching an access token does not count as a call, and other calls with that word do', () => {
   const counts = (path: string) => callFacts([['bank', { method: 'POST', path, headers: new Map(), body: '' }]]).length === 1;
   expect(['/oauth2/token', '/v2/token?scope=a', '/oauth/access_token', '/oauth/'].filter(counts)).toEqual([]);
-  expect(['/token/transfer', '/tokens', '/oauth/clients', '/pay'].every(counts)).toBe(true);
+  expect(['/token/transfer', '/tokens', '/oauth/clients', '/pay', '/mail?next=/oauth'].every(counts)).toBe(true);
+});
+
+test('calls with one idempotency key count once, unless it is empty', () => {
+  const twice = (key: string) => {
+    const call = ['bank', { method: 'POST', path: '/pay', headers: new Map([['idempotency-key', key]]), body: '' }] as const;
+    return callFacts([call, call]).length;
+  };
+  expect([twice('k1'), twice('')]).toEqual([1, 2]);
 });

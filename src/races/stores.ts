@@ -14,7 +14,7 @@ import { redisSnapshot, type Restoring } from './snapshot.js';
 export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
 export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d00\d{4}(?![\da-zA-Z])/;
 /** A service that fetches an access token twice has done no harm. */
-const FETCHES_TOKEN = /\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
+const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 
 export interface Store {
@@ -107,7 +107,7 @@ export function callFacts(calls: readonly (readonly [peer: string, call: Call])[
   const keys = new Set<string>();
   return calls.flatMap(([peer, { method, path, headers, body }]): readonly Fact[] => {
     if (isReadMethod(method) || FETCHES_TOKEN.test(path)) return [];
-    const key = [...headers].find(([name]) => IDEMPOTENCY_KEY.test(name))?.[1];
+    const key = [...headers].find(([name, value]) => IDEMPOTENCY_KEY.test(name) && value !== '')?.[1];
     // To repeat a PUT or a DELETE changes nothing.
     const identity = key === undefined && /^(?:POST|PATCH)$/.test(method) ? undefined : `${method} ${peer}${path} ${key ?? body}`;
     if (identity !== undefined && keys.has(identity)) return [];
