@@ -146,7 +146,9 @@ export interface Survey {
   readonly tables: readonly string[];
   /** At the beginning, in the middle and at the end. */
   readonly states: readonly (readonly Fact[])[];
+  /** Those of the app. */
   readonly messages: readonly Message[];
+  readonly ofOtherHosts: readonly Message[];
   readonly durationMs: number;
   readonly options: {
     readonly ignore: readonly string[];
@@ -169,6 +171,6 @@ export interface AppStep {
   readonly kind: 'message' | 'response' | 'disk' | 'timer';
   /** The signature of a message, the path of a file, or the length of a timer. */
   readonly object: string;
-  /** Since the app got the request. */
+  /** Since the app got the request, or in a run without requests since the run began. */
   readonly atMs: number;
 }

@@ -3,7 +3,7 @@ import type { ProgramEvent, Random, Tracer } from '../core/ports.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { RacesDefinition } from './definition.js';
 import { isConflict } from './judge.js';
-import type { Fact, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
+import type { Fact, Message, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
 import { type Service, sleep } from './service.js';
 import { LOOK_MS, type Tap } from './tap.js';
 
@@ -140,11 +140,13 @@ async function interrupted(
 
 async function idle({ service, tap, definition: { ignore = [], instances = 2, settleMs, setUp = [] } }: Stage): Promise<Observation> {
   const states: (readonly Fact[])[] = [await service.state()];
-  const messages = [];
+  const [messages, ofOtherHosts]: [Message[], Message[]] = [[], []];
+  tap.onOtherHost = (message) => void ofOtherHosts.push(message);
+  const begunMs = tap.nowMs();
   for (let half = 0; half < 2; half++) {
-    const seen = tap.begin();
+    const [seen, offsetMs] = [tap.begin(), tap.nowMs() - begunMs];
     await sleep(IDLE_MS / 2);
-    messages.push(...seen);
+    messages.push(...seen.map((one) => ({ ...one, atMs: offsetMs + one.atMs })));
     states.push(await service.state());
   }
   const { facts: requests, unusable } = service.named;
@@ -155,6 +157,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
     tables: service.tables,
     states,
     messages,
+    ofOtherHosts,
     durationMs: IDLE_MS,
     options: { ignore, instances, settleMs, hasSetup: typeof setUp === 'function' || setUp.length > 0 },
   };

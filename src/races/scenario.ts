@@ -213,11 +213,12 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       await prepare(run, options);
       const steps: AppStep[] = [];
       let receivedMicros: number | undefined;
+      const isIdle = planOf(run.workload).trial.kind === 'idle';
       current = { apps: [], isRacing: false };
       const onStep = (step: Step): void => {
         if (!current.isRacing || current.tap?.apps[0] !== step.host) return;
         if (step.operation.kind === 'receive' && step.operation.peer === 'test') receivedMicros ??= step.atMicros;
-        const own = stepOf(step, current.tap, receivedMicros ?? step.atMicros);
+        const own = stepOf(step, current.tap, isIdle ? 0 : (receivedMicros ?? step.atMicros));
         if (own !== undefined) steps.push(own);
       };
       const simulated = await simulate(run, { ...options, scenario, onStep });

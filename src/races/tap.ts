@@ -33,6 +33,8 @@ export class Tap {
   isQueued = false;
   /** Requests of the trial that wait for their response. */
   openRequests = 0;
+  /** Called with the messages of workers and other hosts. Their signatures begin with the name of the host. */
+  onOtherHost: ((message: Message) => void) | undefined;
   /** Whether a connection that was used since `begin` waits for its server. */
   readonly #waiting = new Set<TcpConnection>();
   readonly #background: ReadonlySet<string>;
@@ -91,6 +93,7 @@ export class Tap {
 
   #watch(process: RunningProcess, connection: TcpConnection, handler: TcpHandler): void {
     const peer = connection.remote.node;
+    const isApp = this.apps.includes(process.node);
     const protocol = this.protocols.get(peer) ?? 'other';
     const read = READERS[protocol](peer);
     const chunks: Uint8Array[] = [];
@@ -115,10 +118,13 @@ export class Tap {
     };
 
     connection.send = (bytes, done) => {
-      const begun = read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), hasRead).filter(isForeground);
+      const begun = read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), hasRead)
+        .map((one) => (isApp ? one : { ...one, signature: `${process.node}: ${one.signature}` }))
+        .filter(isForeground);
       hasRead = false;
       if (begun.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
-      const step = this.apps.includes(process.node) ? this.#note(begun) : undefined;
+      if (!isApp) for (const one of begun) if (one.isStep) this.onOtherHost?.({ ...one, occurrence: 1, atMs: this.nowMs() });
+      const step = isApp ? this.#note(begun) : undefined;
       const action = this.#actionAt(step);
       if (step !== undefined && held.length > 0) this.isQueued = true;
       else if (step !== undefined) this.#waiting.add(connection);

@@ -3,16 +3,14 @@ import { UsageError } from '../../../src/core/usage-error.js';
 import { Comparer } from '../../../src/races/comparer.js';
 import { serialOf } from '../../../src/races/judge.js';
 import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Rules, Survey, Trial } from '../../../src/races/plan.js';
-import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
+import { isReadMethod } from '../../../src/races/protocols.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
 import { differingPaths, withLearned } from '../../../src/races/volatile.js';
+import { backgroundOf } from './polling.js';
 import { cachesIn, type Profile, profileOf, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
 
-const SETTLE_MS = 1_500;
-/** Polling that is rarer than this is not waited for. */
-const PERIOD_MS_MAX = 11_000;
 /** Seeds of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;
 /** Polling seldom meets a request in each of these runs, if the request takes less than this part of its period. */
@@ -58,17 +56,6 @@ function observationOf({ observation, mistake, run, output }: Observed, during: 
     .slice(0, REASON_LINES_MAX)
     .join('\n');
   throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, output);
-}
-
-function backgroundOf({ messages, durationMs, options }: Survey): Pick<Habits, 'background' | 'settleMs'> {
-  const counts = new Map<string, number>();
-  for (const { signature, text } of messages) if (!SQL_ENDS_TRANSACTION.test(text)) counts.set(signature, (counts.get(signature) ?? 0) + 1);
-  const repeated = [...counts].filter(([, count]) => count > 1);
-  const periods = repeated.map(([, count]) => durationMs / count).filter((ms) => ms <= PERIOD_MS_MAX);
-  return {
-    background: repeated.map(([signature]) => signature).sort(),
-    settleMs: options.settleMs ?? Math.max(SETTLE_MS, Math.ceil(1.25 * Math.max(0, ...periods))),
-  };
 }
 
 /** What changes again and again without any request cannot be compared. */
@@ -155,7 +142,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   if (unknown !== undefined)
     throw new UsageError(`--only: there is no request '${unknown}'; choose from ${survey.requests.map(({ name }) => name).join(', ')}`);
   const wanted = survey.requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
-  studying.habits = { ...studying.habits, ...backgroundOf(survey) };
+  studying.habits = { ...studying.habits, ...backgroundOf(survey, idle.steps) };
   await studying.learnShared(wanted, survey);
 
   const [{ state: plainBase }, ...first] = await Promise.all([studying.serial([]), ...wanted.map((one) => studying.alone(one))]);

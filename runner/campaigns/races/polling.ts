@@ -1,0 +1,54 @@
+/** What a service repeats without requests, and so how long a trial waits for the work that follows a response. */
+import { matcherOf } from '../../../src/races/comparer.js';
+import type { AppStep, Habits, Message, Survey } from '../../../src/races/plan.js';
+import { SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
+import { fileSource, LOG_FILES } from '../../../src/races/sources.js';
+
+const SETTLE_MS = 1_500;
+/** Polling that is rarer than this is not waited for. */
+const PERIOD_MS_MAX = 11_000;
+const isLog = matcherOf(LOG_FILES);
+
+type Occurrence = Pick<Message, 'signature' | 'atMs'>;
+
+/** The period of each signature that comes more than once. */
+function periodsOf(all: readonly Occurrence[], durationMs: number): ReadonlyMap<string, number> {
+  const seen = new Map<string, { count: number; lastMs: number; gapMs: number }>();
+  for (const { signature, atMs } of all) {
+    const { count = 0, lastMs = atMs, gapMs = 0 } = seen.get(signature) ?? {};
+    seen.set(signature, { count: count + 1, lastMs: atMs, gapMs: Math.max(gapMs, atMs - lastMs) });
+  }
+  // One round of polling may send a signature several times, and then the mean is too short.
+  return new Map(
+    [...seen].flatMap(([signature, { count, gapMs }]) =>
+      count > 1 ? [[signature, Math.max(durationMs / count, gapMs <= PERIOD_MS_MAX ? gapMs : 0)] as const] : [],
+    ),
+  );
+}
+
+/** @param steps those of the app during the survey */
+export function backgroundOf(
+  { messages, ofOtherHosts, durationMs, options }: Pick<Survey, 'messages' | 'ofOtherHosts' | 'durationMs' | 'options'>,
+  steps: readonly Pick<AppStep, 'kind' | 'object' | 'atMs'>[],
+): Pick<Habits, 'background' | 'settleMs'> {
+  const polled = (all: readonly Message[]): ReadonlyMap<string, number> =>
+    periodsOf(
+      all.filter(({ text }) => !SQL_ENDS_TRANSACTION.test(text)),
+      durationMs,
+    );
+  const written = periodsOf(
+    steps.flatMap(({ kind, object, atMs }) => (kind === 'disk' && !isLog(fileSource(`/${object}`)) ? [{ signature: object, atMs }] : [])),
+    durationMs,
+  );
+  const waitingFor = (polling: ReadonlyMap<string, number>): Pick<Habits, 'background' | 'settleMs'> => {
+    const periods = [...polling.values(), ...written.values()].filter((ms) => ms <= PERIOD_MS_MAX);
+    return {
+      background: [...polling.keys()].sort(),
+      settleMs: options.settleMs ?? Math.max(SETTLE_MS, Math.ceil(1.25 * Math.max(0, ...periods))),
+    };
+  };
+  const [own, others] = [polled(messages), polled(ofOtherHosts)];
+  const ofApp = waitingFor(own);
+  // A worker that never falls silent makes every wait as long as it can be, which also covers its slow jobs.
+  return [...others.values()].some((ms) => ms < ofApp.settleMs) ? ofApp : waitingFor(new Map([...own, ...others]));
+}
