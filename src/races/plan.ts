@@ -144,6 +144,7 @@ export interface Survey {
   /** Requests of the setup with a status from 400, which may be intended. */
   readonly rejectedInSetup: readonly string[];
   readonly tables: readonly string[];
+  readonly views: readonly string[];
   /** At the beginning, in the middle and at the end. */
   readonly states: readonly (readonly Fact[])[];
   /** Those of the app. */

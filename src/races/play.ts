@@ -155,6 +155,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
     unusable,
     rejectedInSetup: service.rejectedInSetup,
     tables: service.tables,
+    views: service.views,
     states,
     messages,
     ofOtherHosts,

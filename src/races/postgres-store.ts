@@ -13,6 +13,7 @@ const NOW = 'select txid_current() % 4294967296 as since';
 const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
 const TABLES = `select n.nspname as schema, c.relname as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
+const VIEWS = "select viewname as name from pg_views where schemaname !~ '^(pg_|information_schema$)' order by 1";
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
   where seqincrement > 0 and seqmax >= ${FIRST_RANGE + 300 * RANGE} and seqmin < ${FIRST_RANGE} order by 1`;
 
@@ -47,7 +48,14 @@ function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
     });
     return tables.length === 0
       ? []
-      : [{ database, tables, sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal) }];
+      : [
+          {
+            database,
+            tables,
+            views: query<Table>(VIEWS).map(({ name }) => name),
+            sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal),
+          },
+        ];
   });
 }
 
@@ -72,6 +80,9 @@ export function postgresStore(
   return {
     get tables() {
       return dumps.flatMap(([{ tables }]) => tables.map(({ source }) => source));
+    },
+    get views() {
+      return dumps.flatMap(([{ views }]) => views);
     },
     beginSnapshot() {
       const [{ since = 0 } = {}] = server.query<{ since?: number }>(NOW);

@@ -68,6 +68,10 @@ export class Service {
     return [...this.#stores.values()].flatMap(({ tables = [] }) => tables);
   }
 
+  get views(): readonly string[] {
+    return [...this.#stores.values()].flatMap(({ views = [] }) => views);
+  }
+
   /** Throws UsageError if it does not start, or the setup fails. */
   async start(instances: number): Promise<void> {
     const { snapshot, directory, habits } = this.#in;

@@ -26,6 +26,8 @@ export interface Store {
   /** Skips the time until the locks of a killed process have expired. */
   expire?(): void;
   readonly tables?: readonly string[];
+  /** Without their schemas. */
+  readonly views?: readonly string[];
 }
 
 const pairsOf = (flat: readonly RedisValue[]): Readonly<Record<string, unknown>> =>

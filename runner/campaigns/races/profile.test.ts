@@ -19,7 +19,7 @@ const messagesOf = (texts: readonly string[]): Message[] =>
 function profile(texts: readonly string[], changed: readonly string[] = []) {
   const request = { name: 'one', method: 'POST', route: 'POST /', hasIdempotencyKey: false, isImported: false };
   const result = { name: 'one', status: 200, body: '', durationMs: 1, messages: messagesOf(texts) };
-  return profileOf({ request, result, steps: [], changed, isRepeated: false }, ['users', 'stock', 'totals']);
+  return profileOf({ request, result, steps: [], changed, isRepeated: false }, ['users', 'stock', 'totals'], ['in_stock']);
 }
 
 test('requests conflict if one writes what the other uses, even through a trigger or a function', () => {
@@ -28,6 +28,16 @@ test('requests conflict if one writes what the other uses, even through a trigge
   expect(conflict(reader, profile(['update stock set n = 1']))).toBe(false);
   expect(conflict(reader, profile(['update stock set n = 1'], ['stock', 'totals']))).toBe(true);
   expect(conflict(profile(['select report()']), profile(['update stock set n = 1']))).toBe(true);
+});
+
+test('a statement that joins a table with a view may read any table', () => {
+  expect(conflict(profile(['select from users join in_stock on true']), profile(['update stock set n = 1']))).toBe(true);
+});
+
+test('a request with a store may also read the file that another one writes, at any of its steps', () => {
+  const [order, upload] = [profile(['select from users', 'update stock set n = 1']), profile([], ['file /app/prices.json'])];
+  expect(conflict(order, upload)).toBe(true);
+  expect(holdPoints(order, upload)).toHaveLength(2);
 });
 
 test('a request is held only where the other can get between two of its steps, and first before its write', () => {

@@ -3,9 +3,11 @@ import type { AppStep, Message, RequestFacts, Result } from '../../../src/races/
 import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
 import { keySource, kindOf } from '../../../src/races/sources.js';
 
-/** Resources besides tables, keys and other hosts. `ANY` is what a statement touches that names no table, such as a call of a function. */
+/** Resources besides tables, keys and other hosts. `ANY` is what a statement touches that names a view or no table, such as a call of a function. */
 const [MEMORY, FILES] = ['(memory)', '(files)'];
 const ANY = '(any)';
+/** The files that are compared. Reading a file is no step, so every request may read them. */
+const DATA_FILES = '(data files)';
 const WRITTEN_TABLE =
   /\b(?:insert\s+into|delete\s+from|merge\s+into|truncate(?:\s+table)?|(?<!\b(?:for|key|do)\s)update)\s+(?:only\s+)?(?:"?\w+"?\.)?"?(\w+)/gi;
 const SETS = /^(?:set|setex|psetex|hset|hmset) /;
@@ -45,7 +47,7 @@ export const joined = (all: readonly Access[]): Access => ({
   writes: new Set(all.flatMap(({ writes }) => [...writes])),
 });
 
-function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: readonly string[]): Access {
+function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: readonly string[], views: readonly string[]): Access {
   if (protocol !== 'sql') {
     const own = new Set(protocol === 'redis' ? keys.map(keySource) : [`host ${peer}`]);
     return { reads: own, writes: isWrite ? own : new Set() };
@@ -54,7 +56,8 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
     const lower = new Set(words.map((word) => word.toLowerCase()));
     return tables.filter((table) => lower.has(table.slice(table.lastIndexOf('/') + 1).toLowerCase()));
   };
-  const reads = named(text.match(/\w+/g) ?? []);
+  const words: readonly string[] = text.toLowerCase().match(/\w+/g) ?? [];
+  const reads = [...named(words), ...(views.some((view) => words.includes(view.toLowerCase())) ? [ANY] : [])];
   const writes = named([...text.matchAll(WRITTEN_TABLE)].map(([, name = '']) => name));
   return {
     reads: new Set(reads.length === 0 && READS_A_RELATION.test(text) ? [ANY] : reads),
@@ -65,8 +68,9 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
 export function profileOf(
   { request, result, steps, changed, isRepeated, repeatsInMemory = false }: Seen,
   tables: readonly string[],
+  views: readonly string[] = [],
 ): Profile {
-  const direct = result.messages.map((message): Touch => ({ message, ...accessOf(message, tables) }));
+  const direct = result.messages.map((message): Touch => ({ message, ...accessOf(message, tables, views) }));
   const named = joined(direct).writes;
   // Triggers, functions and scripts write what no message names.
   const hidden = changed.filter((source) => ['table', 'redis'].includes(kindOf(source)) && !named.has(source));
@@ -87,6 +91,7 @@ export function profileOf(
   const waits = steps.slice(0, steps.findLastIndex(({ kind }) => kind !== 'timer') + 1).some(({ kind }) => kind === 'timer');
   const mayWrite = !isReadMethod(request.method) || changed.length > 0;
   const inMemory = hasOwnState || waits || (mayWrite && !isStored && changed.length > 0) ? [MEMORY] : [];
+  const dataFiles = changed.some((source) => kindOf(source) === 'file') ? [DATA_FILES] : [];
   return {
     ...request,
     result,
@@ -94,9 +99,9 @@ export function profileOf(
     steps,
     isRepeated,
     repeatsInMemory,
-    // Reading a file is no step, so a request without a store may read any.
-    reads: new Set([...reads, ...inMemory, ...(hasOwnState ? [FILES] : [])]),
-    writes: new Set([...writes, ...hidden, ...(mayWrite ? inMemory : []), ...(hasFiles ? [FILES] : [])]),
+    // A request without a store may also read temporary files.
+    reads: new Set([...reads, ...inMemory, ...(hasOwnState ? [FILES] : []), DATA_FILES]),
+    writes: new Set([...writes, ...hidden, ...(mayWrite ? inMemory : []), ...(hasFiles ? [FILES] : []), ...dataFiles]),
   };
 }
 
@@ -111,7 +116,8 @@ export const conflict = (a: Access, b: Access): boolean =>
 export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   const steps = held.touches.filter(({ message }) => message.isStep);
   // Then it is not known when the request uses what.
-  const isOpaque = [MEMORY, FILES].some((resource) => held.reads.has(resource) || held.writes.has(resource));
+  const isOpaque =
+    other.writes.has(DATA_FILES) || [MEMORY, FILES].some((resource) => held.reads.has(resource) || held.writes.has(resource));
   // A client of Redis has one connection. Behind its first command that conflicts, both requests go on in lockstep.
   const hasGap = (touch: Touch, at: number): boolean =>
     conflict(joined(steps.slice(at)), other) && conflict(joined(steps.slice(0, touch.message.protocol === 'sql' ? at : at + 1)), other);

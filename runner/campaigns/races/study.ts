@@ -253,7 +253,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
       const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
       const repeatsInMemory = isSuccess(again) && second.length > 0 && stored(second).length === 0;
-      return profileOf({ request, result, steps: own, changed, isRepeated, repeatsInMemory }, survey.tables);
+      return profileOf({ request, result, steps: own, changed, isRepeated, repeatsInMemory }, survey.tables, survey.views);
     });
   return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried };
 }
