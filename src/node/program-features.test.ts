@@ -43,8 +43,8 @@ describe('a refusal', () => {
 test('an addon that is named is loaded', async () => {
   const main = "try { console.log(typeof require('msgpackr-extract').extractStrings) } catch { console.log('refused') }";
   expect(await printed({ 'main.cjs': main, ...PACKAGES })).toEqual(['refused']);
-  const addons = ['@msgpackr-extract/msgpackr-extract'];
-  expect(await printed({ 'main.cjs': main, ...PACKAGES }, { addons })).toEqual(['function']);
+  for (const name of ['msgpackr-extract', '@msgpackr-extract/msgpackr-extract'])
+    expect(await printed({ 'main.cjs': main, ...PACKAGES }, { addons: [name] })).toEqual(['function']);
 });
 
 test("a misspelled name in 'modules' is a caveat", async () => {

@@ -12,7 +12,7 @@ import type { ChildModules, Family, Script } from './children/family.js';
 import { workerThreadsModule } from './children/worker-threads.js';
 import { mount, usualSurroundings } from './fs/files.js';
 import type { Agents } from './http/http.js';
-import { loadAddon, PURE_ADDONS } from './loader/addons.js';
+import { isAllowedAddon, loadAddon, withoutPlatform } from './loader/addons.js';
 import { builtinModules, STAND_INS } from './loader/builtin-modules.js';
 import type { EntryFile } from './loader/entry-file.js';
 import { Loader } from './loader/loader.js';
@@ -36,11 +36,10 @@ export interface Program {
 
 function addonOf({ project }: EntryFile, path: string, allowed: readonly string[], { running, files }: OwnProcess): unknown {
   const name = project.packageOf(path)?.name ?? path;
-  // Many addons come in one package for each platform, such as `name-linux-x64`.
-  const owner = name.replace(/-(?:linux|darwin|win32)\w*-.*$/, '');
+  const owner = withoutPlatform(name);
   const real = project.places.real(path);
   if (real !== undefined && owner === 'better-sqlite3') return betterSqlite(real, running, files);
-  if (real === undefined || ![...PURE_ADDONS, ...allowed].includes(owner)) refuse(running, `the native addon of ${owner}`);
+  if (real === undefined || !isAllowedAddon(name, allowed)) refuse(running, `the native addon of ${owner}`);
   return loadAddon(real, running.ambient);
 }
 

@@ -8,7 +8,17 @@ import { loading, unguarded } from '../../sim/guard/gate.js';
 import { throughPool } from '../../sim/guard/pool.js';
 
 /** They take their salt from `node:crypto`, and so from the seed. */
-export const PURE_ADDONS: readonly string[] = ['argon2', 'bcrypt'];
+const PURE_ADDONS: readonly string[] = ['argon2', 'bcrypt'];
+
+/** Many addons come in one package for each platform, such as `name-linux-x64`. */
+export const withoutPlatform = (name: string): string => name.replace(/-(?:linux|darwin|win32)\w*-.*$/, '');
+
+/** Users name the package that they import: `sharp` for `@img/sharp-linux-x64`, `oxc-parser` for `@oxc-parser/binding-linux-x64-gnu`. */
+export function isAllowedAddon(name: string, allowed: readonly string[]): boolean {
+  const owner = withoutPlatform(name);
+  const parts = owner === name ? [] : owner.replace(/^@/, '').split('/');
+  return PURE_ADDONS.includes(owner) || [name, owner, ...parts].some((one) => allowed.includes(one));
+}
 
 /** About the time of a password hash with the usual settings. */
 const WORK_MICROS = 50_000;
