@@ -86,6 +86,8 @@ export interface StormReport {
   readonly codeCoverage?: CodeCoverage;
   readonly scenarios: readonly { readonly id: string; readonly seeds: number; readonly failed: number }[];
   readonly profile: Profile;
+  /** No profile was named, so each simulation had its own faults. `profile` is `swarm` if these differ or are a list. */
+  readonly ownFaults?: true;
   readonly bug: string | null;
   readonly from: Seed;
   readonly shard: { readonly index: number; readonly of: number };
@@ -134,3 +136,7 @@ export interface StormReport {
   /** Of the last session, when a storm was resumed. */
   readonly seedsPerSecond: number;
 }
+
+/** With which faults a storm ran. */
+export const faultsText = ({ profile, ownFaults }: StormReport): string =>
+  ownFaults === true && profile === 'swarm' ? "each simulation's own faults" : `profile ${profile}`;

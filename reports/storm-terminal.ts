@@ -1,7 +1,7 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk } from 'chalk';
 import type { StormReporter } from './reporter.js';
-import type { FailureGroup, SpecFigures, StepFigures, StormReport, Untried } from './storm-report.js';
+import { type FailureGroup, faultsText, type SpecFigures, type StepFigures, type StormReport, type Untried } from './storm-report.js';
 import type { TerminalOptions } from './terminal.js';
 import { counted, folded, grouped, printable } from './text.js';
 
@@ -76,7 +76,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
     ],
     [
       'seeds',
-      `from ${storm.from}, profile ${storm.profile}${storm.bug === null ? '' : `, bug ${storm.bug}`}${shard.of === 1 ? '' : `, shard ${shard.index} of ${shard.of}`}`,
+      `from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, bug ${storm.bug}`}${shard.of === 1 ? '' : `, shard ${shard.index} of ${shard.of}`}`,
     ],
     ...(storm.guidedRuns === undefined
       ? []

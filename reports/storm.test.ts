@@ -91,6 +91,13 @@ test('the terminal says when a storm that must cover its faults has not checked 
   expect(textOf({ decides: false, rule: '' }, null)).not.toMatch(unchecked);
 });
 
+test('a storm does not claim the profile swarm for simulations that kept their own faults', () => {
+  const textOf = (more) => stormTerminal({ colour: false, verbose: true }).report({ ...clean, ...more });
+  expect(textOf({ profile: 'swarm' })).toContain(', profile swarm');
+  expect(textOf({ profile: 'swarm', ownFaults: true })).toContain(", each simulation's own faults");
+  expect(textOf({ profile: 'calm', ownFaults: true })).toContain(', profile calm');
+});
+
 test('the terminal says how many steps had each kind of fault, and names a few that had none', () => {
   const steps = {
     seen: 40,

@@ -125,6 +125,7 @@ export class Tally {
     return {
       scenarios: [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed })),
       profile: plan.profile,
+      ...(plan.ownFaults === true ? { ownFaults: true } : {}),
       bug: plan.bug,
       from: plan.from,
       shard: plan.shard,
