@@ -43,7 +43,7 @@ const EPISODE_MICROS_SHRUNK = 1_000;
 const RATE_DENOMINATOR = 1_000;
 const RATE_DENOMINATOR_MAX = 1_000_000;
 /** Longest list in a stored case. */
-const MEMBERS_MAX = 10_000;
+export const MEMBERS_MAX = 10_000;
 const NOT_ALLOWED = 'the budget does not permit this fault; call its `allowed` before `draw`';
 
 /** `draw`, `shrink` and `check` of a fault with an episode and these fields. */

@@ -4,7 +4,7 @@
  */
 import type { NodeId, Random, TraceValue } from '../src/core/ports.js';
 import type { Budget, PacketEvent } from '../src/core/seams.js';
-import { checkNames, allAddresses, databaseOf, type Field, fewer, inOrder } from './parameters.js';
+import { checkNames, allAddresses, databaseOf, type Field, fewer, inOrder, MEMBERS_MAX } from './parameters.js';
 
 export type Groups = readonly (readonly NodeId[])[];
 
@@ -27,6 +27,12 @@ function drawGroups(random: Random, budget: Budget): Groups {
   return groups.map((group) => inOrder(allAddresses(budget), group));
 }
 
+function withClientHosts(split: Groups, { clients: [first] = [], clientHosts = [] }: Budget): Groups {
+  const placed = split.flat();
+  const added = clientHosts.filter((host) => !placed.includes(host)).slice(0, Math.max(0, MEMBERS_MAX - placed.length));
+  return split.map((group) => (first !== undefined && group.includes(first) ? [...group, ...added] : group));
+}
+
 /** Fewer groups first, then fewer members. */
 export function* shrinkGroups(groups: Groups): Iterable<Groups> {
   if (groups.length > 2) for (const some of fewer(groups, 2)) yield some;
@@ -42,7 +48,11 @@ export function checkGroups(value: TraceValue | undefined): string | undefined {
   return checkNames(value.flat(), 0) === undefined && value.every((group) => checkNames(group, 0) === undefined) ? undefined : wanted;
 }
 
-export const groups: Field<Groups> = { draw: drawGroups, shrink: shrinkGroups, check: checkGroups };
+export const groups: Field<Groups> = {
+  draw: (random, budget) => withClientHosts(drawGroups(random, budget), budget),
+  shrink: shrinkGroups,
+  check: checkGroups,
+};
 
 /** Whether sender and receiver are in different groups. */
 export function separated(packet: Pick<PacketEvent, 'from' | 'to'>, split: Groups): boolean {

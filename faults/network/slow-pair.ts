@@ -6,7 +6,7 @@ import { amount, checkNames, allAddresses, type Field, LONG_EPISODE, parameters 
 const pair: Field<readonly NodeId[]> = {
   draw(random, budget) {
     const from = random.pick(budget.nodes);
-    const to = random.pick(allAddresses(budget).filter((address) => address !== from));
+    const to = random.pick([...allAddresses(budget), ...(budget.clientHosts ?? [])].filter((address) => address !== from));
     return random.chance(1, 2) ? [from, to] : [to, from];
   },
   shrink: () => [],

@@ -152,3 +152,16 @@ test('a run has the goals that only it states', async () => {
   expect(goals).toContainEqual({ spilled: 1, 'spilled twice': 0 });
   expect(goals).toContainEqual({});
 });
+
+test.each(['network/partition', 'network/partition-oneway', 'network/flap', 'network/slow-pair'])(
+  '%s reaches the link between a server and a host that ends by itself',
+  async (id) => {
+    const runs = await runsOf({ faults: [id] }, async (sim) => {
+      sim.host('server', (host) => host.handle(() => 'ok'));
+      await sim.host('client', async (host) => {
+        for (let item = 0; item < 40; item++) await host.request('server', item, { timeoutMs: 50 }).catch(() => undefined);
+      }).finished;
+    });
+    expect(firedIn(runs, id)).toBeGreaterThan(2);
+  },
+);

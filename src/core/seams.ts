@@ -325,6 +325,8 @@ export interface Budget {
   readonly nodes: readonly NodeId[];
   /** Clients. Faults may partition them but never kill them. */
   readonly clients?: readonly NodeId[];
+  /** Further hosts of the first client, such as those that a simulation starts to send requests. A partition puts them on its side. */
+  readonly clientHosts?: readonly NodeId[];
   /** Most servers that may be killed, stopped or paused at once. Isolated ones do not count. */
   readonly downMax: number;
   /** Most servers whose disk may lie or lose data that it reported as durable. 0 where a disk has the only copy. */

@@ -130,6 +130,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
       nodes: workloadOf({ workload }).hosts,
       // Like the test, outside services may be cut off but are never killed.
       clients: [TEST_HOST, ...discovery.outside],
+      clientHosts: discovery.clients,
       downMax: 1,
       lyingDisksMax: 0,
       clockSkewMicrosMax: SKEW_MICROS_MAX,
