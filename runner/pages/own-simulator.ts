@@ -91,6 +91,8 @@ function trial(script: string, order: SimulationOrder): Promise<SimulationAnswer
       for (const listener of listeners) listener(event);
       if (!isHandled) throw reason;
     });
+    // Node 24 loads these classes at their first use, and needs Buffer for that.
+    void globalThis.Response;
     for (const name of ${JSON.stringify(NODE_GLOBALS)}) Object.defineProperty(globalThis, name, { value: undefined, configurable: true, writable: true });
     (function (${NODE_GLOBALS.join(', ')}) { ${script}\n })();
     parentPort.on('message', (data) => globalThis.onmessage({ data }));`;
