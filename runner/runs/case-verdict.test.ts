@@ -35,6 +35,7 @@ test.each([
   ['ann is overdrawn by #', 'bob is overdrawn by #', true],
   ['lost keys: a, b, c, d', 'lost keys: e', true],
   ['#', '#', true],
+  ['the balance is wrong', '# != #', false],
 ])("the assertions '%s' and '%s' are alike: %s", (one, other, isAlike) => {
   const asserted = (message: string) => failure({ invariant: 'assert', signature: `assert: ${message}` });
   expect(failsAlike(asserted(one), asserted(other))).toBe(isAlike);

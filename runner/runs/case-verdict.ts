@@ -56,6 +56,7 @@ type Failure = Pick<CaseVerdict, 'verdict' | 'invariant' | 'signature'>;
 function areSimilar(one: string, other: string): boolean {
   const wordsOf = (signature: string): ReadonlySet<string> => new Set(signature.match(/\p{L}+/gu)?.slice(1));
   const [words, others] = [wordsOf(one), wordsOf(other)];
+  if (words.size === 0 || others.size === 0) return words.size === others.size;
   return 2 * [...words].filter((word) => others.has(word)).length >= Math.min(words.size, others.size);
 }
 
