@@ -1,5 +1,5 @@
 /** The GitHub workflow that `init` writes, for a project that may be one package of a larger repository. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
 
 interface PackageManager {
@@ -42,11 +42,26 @@ export function repositoryOf(project: string): Repository {
 /** A JSON string is also a YAML string. */
 const yaml = (text: string): string => (/^[a-z][\w./-]*$/i.test(text) ? text : JSON.stringify(text));
 
+const pathOf = (name: string, root: string): string => join(root, '.github', 'workflows', `${name}.yml`);
+
+/** `apps/web-api` and `apps/web/api` would have the same name, so the later one gets a number. */
+function nameOf(directory: string, root: string): string {
+  const flat = (path: string): string => `simulation-${path.replace(/[^\p{L}\p{N}_.-]+/gu, '-')}`;
+  const isOfOther = (path: string): boolean =>
+    existsSync(path) &&
+    [...readFileSync(path, 'utf8').matchAll(/working-directory: "?([^"\r\n]+)/g)].some(
+      ([, other = '']) => other !== directory && flat(other) === flat(directory),
+    );
+  let name = flat(directory);
+  for (let nth = 2; isOfOther(pathOf(name, root)); nth++) name = `${flat(directory)}-${nth}`;
+  return name;
+}
+
 /** Each package of a repository gets a workflow of its own. */
 export function workflowOf(project: string, { root, manager, installIn }: Repository): { readonly path: string; readonly text: string } {
   const fromRoot = (directory: string): string => relative(root, directory).replaceAll(sep, '/');
   const workingIn = (directory: string): string => (directory === root ? '' : `\n        working-directory: ${yaml(fromRoot(directory))}`);
-  const name = project === root ? 'simulation' : `simulation-${fromRoot(project).replace(/[^\p{L}\p{N}_.-]+/gu, '-')}`;
+  const name = project === root ? 'simulation' : nameOf(fromRoot(project), root);
   const text = `# Runs all simulations with new seeds for every commit. A failure names the seed that repeats it.
 name: ${name}
 on: [push, pull_request]
@@ -72,5 +87,5 @@ jobs:
           name: storm
           path: ${yaml(posix.join(fromRoot(project), 'found'))}
 `;
-  return { path: join(root, '.github', 'workflows', `${name}.yml`), text };
+  return { path: pathOf(name, root), text };
 }
