@@ -222,7 +222,7 @@ describe('check-history', () => {
     [
       'orphan.jsonl',
       ['', '{"type":"ok","process":3,"f":"read","value":1}'],
-      /orphan\.jsonl, line 2: .*has not invoked an operation; is a line missing\?/,
+      /orphan\.jsonl, line 2: .*has not invoked one; is a line missing\?/,
     ],
     [
       'jump.edn',
