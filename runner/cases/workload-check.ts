@@ -36,7 +36,7 @@ export function wrongInWorkload(run: Case, scenario: Scenario): string | undefin
     if (wrongOperation !== undefined) return text(`workload.operations.${index}`, wrongOperation);
   }
   // Shrinking leaves the names of removed servers and clients in faults.
-  const addresses = new Set([...allAddresses(budget), ...drawn.addresses]);
+  const addresses = new Set([...allAddresses(budget), ...(budget.clientHosts ?? []), ...drawn.addresses]);
   for (const [index, fault] of run.faults.entries()) {
     const unknown = unknownTarget(fault, fault.dormant?.host === undefined ? addresses : new Set([...addresses, OTHER_HOST]));
     if (unknown !== undefined) return text(`faults.${index}.params`, unknown);

@@ -156,12 +156,15 @@ test('a run has the goals that only it states', async () => {
 test.each(['network/partition', 'network/partition-oneway', 'network/flap', 'network/slow-pair'])(
   '%s reaches the link between a server and a host that ends by itself',
   async (id) => {
-    const runs = await runsOf({ faults: [id] }, async (sim) => {
+    const program: SimulationProgram = async (sim) => {
       sim.host('server', (host) => host.handle(() => 'ok'));
       await sim.host('client', async (host) => {
         for (let item = 0; item < 40; item++) await host.request('server', item, { timeoutMs: 50 }).catch(() => undefined);
       }).finished;
-    });
+    };
+    const runs = await runsOf({ faults: [id] }, program);
     expect(firedIn(runs, id)).toBeGreaterThan(2);
+    const scenarios = [await prepared({ faults: [id] }, program)];
+    for (const run of runs) checkCase(run.case, { scenarios, faults, bugs: [] });
   },
 );
