@@ -41,7 +41,7 @@ const INTERRUPTED = z.strictObject({
   kind: z.literal(['kill', 'lose']),
   ...COMMON,
   lostAt: MESSAGE_NAME.optional(),
-  /** A retry that is told to try again later does so. */
+  /** The client waits and retries again while its retry gets a conflict status. */
   isPatient: z.literal(true).optional(),
 });
 /** Watches the service without requests. */
