@@ -478,6 +478,20 @@ describe.skipIf(!hasRedis)(NAME, () => {
     await server.kill();
   });
 
+  test.each([
+    'MULTI; SUBSCRIBE a; EXEC',
+    'MULTI; SET k 1; SUBSCRIBE a b; GET k; PING; EXEC; PING',
+    'MULTI; UNSUBSCRIBE; PSUBSCRIBE x; PUNSUBSCRIBE x; EXEC',
+    'HELLO 3; SUBSCRIBE a; MULTI; GET k; PUBLISH a m; GET k; EXEC',
+    'MULTI; GET k; HELLO 3; GET k; EXEC',
+    'SET k 1 PXAT 9999999999999; EXPIRETIME k',
+  ])('%s', async (line) => {
+    const state = new RedisState(REAL_PROCESS, 6379, new Settings(false));
+    const ours = await withListener(() => simulated(state));
+    const sent = `FLUSHALL; ${line}`.split('; ').map((command) => command.split(' '));
+    expect(comparable(await ours(sent), [])).toEqual(comparable(await real(sent), []));
+  });
+
   test.each(Object.entries(TEMPLATES).flatMap(([family, templates]) => ['2', '3'].map((protocol) => ({ family, protocol, templates }))))(
     '$family with version $protocol of the protocol',
     async ({ family, protocol, templates }) => {

@@ -91,6 +91,8 @@ export class Session implements Connection {
   #backedUpAt: number | undefined;
   /** The server was full when the running command began, and that has written nothing yet. */
   #isOutOfMemory = false;
+  /** The running command is an EXEC that writes its own reply. None of that may leave before the transaction is in the log. */
+  #isExecuting = false;
 
   constructor(state: RedisState, peer: Peer, log: (words: readonly string[]) => void = () => undefined) {
     this.state = state;
@@ -183,13 +185,17 @@ export class Session implements Connection {
   /** Sends what is no answer to a command of this connection. */
   push(reply: Reply): void {
     this.answer(reply);
-    this.#flush();
+    if (!this.#isExecuting) this.#flush();
   }
 
   answer(reply: Reply): void {
+    this.#write(encode(reply, this.protocol));
+  }
+
+  #write(text: string): void {
     if (this.#isClosed) return;
     this.activeAt = this.state.now();
-    this.#output += encode(reply, this.protocol);
+    this.#output += text;
     if (this.#isAboveLimit()) this.drop();
   }
 
@@ -224,7 +230,8 @@ export class Session implements Connection {
       const reply = this.#run(words);
       this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), false);
       if (this.state.replica?.progress.written !== before) this.written = this.state.replica?.progress.written ?? 0;
-      if (reply !== WAITING) this.answer(reply);
+      if (reply !== WAITING && !this.#isExecuting) this.answer(reply);
+      this.#isExecuting = false;
       this.state.serveWaiting();
     }
   }
@@ -346,7 +353,7 @@ export class Session implements Connection {
     return WAITING;
   }
 
-  /** Runs the transaction. */
+  /** Runs the transaction. As in Redis, each command writes its own part of the reply: SUBSCRIBE has one for each channel, and HELLO changes the protocol. */
   execute(): Reply {
     const { queued = [], hasRefused } = this;
     const haveChanged = this.watched.haveChanged;
@@ -354,10 +361,14 @@ export class Session implements Connection {
     if (hasRefused) throw new ReplyError('EXECABORT Transaction discarded because of previous errors.');
     if (haveChanged) return NO_ARRAY;
     const replies: Reply[] = [];
+    this.#isExecuting = true;
+    this.#write(`*${queued.length}\r\n`);
     for (const plan of queued) {
       const reply = this.#runPlanned(plan, false);
       this.state.process.calls?.ranCommand(plan.words, reply === WAITING ? '' : shownReply(reply), true);
-      if (reply !== WAITING) replies.push(reply);
+      if (reply === WAITING) continue;
+      this.answer(reply);
+      replies.push(reply);
     }
     return replies;
   }

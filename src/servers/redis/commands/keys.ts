@@ -48,7 +48,7 @@ const remaining =
     if (!db.has(key)) return -2;
     const expiresAt = db.expiresAt(key);
     if (expiresAt === undefined) return -1;
-    return isMoment ? Math.floor(expiresAt / unitMs) : Math.round((expiresAt - db.now()) / unitMs);
+    return Math.round((isMoment ? expiresAt : expiresAt - db.now()) / unitMs);
   };
 
 function rename({ args, db }: Call, mayReplace: boolean): boolean {
