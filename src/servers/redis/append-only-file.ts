@@ -29,6 +29,8 @@ export interface AppendedCommands {
 export interface CommandLog {
   read(): readonly AppendedCommands[];
   append(commands: AppendedCommands): void;
+  /** Makes all writes durable, as Redis does before it shuts down. */
+  flush(): void;
 }
 
 const encoded = ({ at, database, random, salt, commands }: AppendedCommands): string =>
@@ -86,6 +88,8 @@ export class AppendOnlyFile implements CommandLog {
     const content = found.map(encoded).join('');
     if (this.#history.hasFailedSync === true) this.#replace(content);
     else this.#onDisk((fs) => fs.ftruncateSync(this.#file, content.length));
+    // The previous process may have been killed before its sync was due.
+    if (this.#appendOnly === 'everysec' && found.length > 0) this.flush();
     return found;
   }
 
@@ -106,8 +110,12 @@ export class AppendOnlyFile implements CommandLog {
     this.#willSync = true;
     this.#process.ambient.after(SYNC_MICROS, () => {
       this.#willSync = false;
-      this.#onDisk((fs) => fs.fsyncSync(this.#file));
+      this.flush();
     });
+  }
+
+  flush(): void {
+    this.#onDisk((fs) => fs.fsyncSync(this.#file));
   }
 
   /** A disk error ends the server with code 1, since its keys and its file no longer agree. That is no failure of the system under test. */

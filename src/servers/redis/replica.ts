@@ -51,8 +51,12 @@ export class Replica implements CommandLog {
     const ambient = this.#primary?.ambient;
     if (this.#writes.push(commands) > this.#received + 1 || ambient === undefined) return;
     ambient.after(ambient.random.between(0, this.#lagMicrosMax), () => {
-      this.#received = this.#writes.length;
+      this.flush();
       this.#caughtUp();
     });
+  }
+
+  flush(): void {
+    this.#received = this.#writes.length;
   }
 }

@@ -117,6 +117,41 @@ test.each<[string, Program, boolean]>([
   expect(await resultOf((sim) => isLockLost(sim, afterLocking), { latencyMs: 0.1 })).toBe(isLost);
 });
 
+test.each<RedisOptions>([{ appendOnly: 'everysec' }, { appendOnly: 'no' }, { replicaLagMs: 3_000 }])(
+  'a graceful shutdown makes every write durable with %j',
+  async (options) => {
+    const result = await resultOf(async (sim) => {
+      const server = sim.host('redis', redis(options));
+      await server.listening();
+      for (let count = 0; count < 20; count++) server.command('INCR', 'count');
+      await server.stop();
+      server.restart();
+      await server.listening();
+      server.crash();
+      server.restart();
+      await server.listening();
+      return server.command('GET', 'count');
+    });
+    expect(result).toBe('20');
+  },
+);
+
+test("'everysec' syncs what a killed process has left in the page cache", async () => {
+  const result = await resultOf(async (sim) => {
+    const neighbour = sim.host('neighbour', (host) => host.handle(() => null));
+    const server = sim.host('redis', redis({ appendOnly: 'everysec' }), { machine: 'neighbour' });
+    await server.listening();
+    for (let count = 0; count < 20; count++) server.command('INCR', 'count');
+    for (const hosts of [[server], [neighbour, server]]) {
+      for (const host of hosts) host.crash();
+      server.restart();
+      await sim.sleep(2_000);
+    }
+    return server.command('GET', 'count');
+  });
+  expect(result).toBe('20');
+});
+
 test('a restarted server remembers what consumer groups have acknowledged', async () => {
   const result = await resultOf(async (sim) => {
     const server = sim.host('redis', redis({ appendOnly: 'always' }));

@@ -137,6 +137,7 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
     restore(state);
     state.applySettings();
     host.state = state;
+    process.platform.lifecycle.onStop(async () => log?.flush());
     const server: net.Server = net.createServer((socket) => serve(state, server, socket));
     server.listen(port);
   };
