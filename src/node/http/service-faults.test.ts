@@ -103,6 +103,20 @@ describe('an outside service', () => {
     expect(noted).toEqual(['TimeoutError', 'gets [1]']);
   });
 
+  test('that sets Transfer-Encoding itself has no chunk sizes in a changed body', async () => {
+    const noted = await notedUnder(['service/malformed-body'], async (sim, note) => {
+      const server = () => http.createServer((_, response) => response.setHeader('transfer-encoding', 'chunked').end(BODY));
+      await sim.host('bank', () => void server().listen(80), { outside: true }).listening();
+      await sim.host('shop', async (host) => {
+        for (let order = 0; order < ORDERS; order++) {
+          note(await (await fetch('http://bank/')).text());
+          await host.sleep(200);
+        }
+      }).finished;
+    });
+    expect(noted).toEqual([BODY, 'cha\uFFFD\0']);
+  });
+
   test('is never crashed, and swarm keeps it well-behaved', async () => {
     const noted = await notedUnder(
       'swarm',

@@ -15,6 +15,8 @@ const SILENCE_MICROS = 30_000_000;
 /** Headers that describe how the original response was framed. */
 const FRAMING = /^(?:content-length|transfer-encoding|connection|keep-alive)$/i;
 
+const NEVER: PropertyDescriptor = { get: () => false, set: () => undefined };
+
 interface Captured {
   readonly status: number;
   /** Names and values in turn. */
@@ -32,8 +34,8 @@ function capture(handle: Handle, request: http.IncomingMessage, captured: (respo
   const chunks: Buffer[] = [];
   const sink = new Writable({ write: (chunk: Buffer, _encoding, written) => written(void chunks.push(chunk)) });
   const response = new http.ServerResponse(request);
-  // The body then has no framing.
-  response.useChunkedEncodingByDefault = false;
+  // The body then has no framing, even if the program sets Transfer-Encoding.
+  Object.defineProperty(response, 'chunkedEncoding', NEVER);
   response.assignSocket(withSocketMethods(sink));
   response.once('finish', () => {
     const bytes = Buffer.concat(chunks);
@@ -74,6 +76,16 @@ function withCopies(request: http.IncomingMessage, then: (copy: () => http.Incom
   );
 }
 
+/** Express sets `response.req` to the copy that it handles. Node.js 24 asserts, in the first listener of 'finish', that it is the original. */
+function finishWithOriginal(request: http.IncomingMessage, response: http.ServerResponse): void {
+  let { req } = response;
+  response.prependOnceListener('finish', () => {
+    ({ req } = response);
+    Object.assign(response, { req: request });
+  });
+  response.once('finish', () => Object.assign(response, { req }));
+}
+
 function apply(
   process: RunningProcess,
   verdict: ServiceVerdict,
@@ -82,6 +94,7 @@ function apply(
   response: http.ServerResponse,
 ): void {
   const { socket } = request;
+  finishWithOriginal(request, response);
   const send = ({ status, headers, body }: Captured): http.ServerResponse =>
     response.writeHead(status, [...headers, 'Content-Length', String(body.length)]);
   const withBody = (change: (body: Buffer) => Buffer): void =>
