@@ -21,6 +21,9 @@ const DELAY = { writes: 3, reads: 12, micros: [250, 1_000, 4_000, 16_000] };
 const DELAYS_MAX = 2;
 const WRITE_TAG = /^(?:COMMIT|INSERT|UPDATE|DELETE|MERGE|COPY)\b/;
 
+/** These fail while another session is connected to the database, or to its template. */
+export const NEEDS_UNUSED_DATABASE = /\b(?:create|drop|alter)\s+database\b/i;
+
 /** What the connections of one incarnation of the host share. */
 export interface Shared {
   readonly cluster: Cluster;
@@ -31,6 +34,8 @@ export interface Shared {
   /** Those that have a backend, by its pid. */
   readonly connections: Map<number, Connection>;
   nextTransaction(): number;
+  /** Closes the sessions of `query()`. */
+  closeDirectSessions(): void;
 }
 
 export class Connection {
@@ -64,6 +69,10 @@ export class Connection {
 
   get origin(): Origin {
     return { from: this.#from, pid: this.#session?.pid ?? 0, transaction: this.#transaction };
+  }
+
+  get needsUnusedDatabase(): boolean {
+    return NEEDS_UNUSED_DATABASE.test(this.#statements.current?.sql ?? '');
   }
 
   /** The backend rolls back, tells its client, and exits. */
@@ -105,6 +114,7 @@ export class Connection {
 
   #begin({ sql }: Statement): boolean {
     if (!this.#shared.process.step('statement', sql.trim().split(/\s+/, 3).join(' '))) return false;
+    if (NEEDS_UNUSED_DATABASE.test(sql)) this.#shared.closeDirectSessions();
     const verdict = this.#judge('statement');
     if (verdict?.kind === 'terminate') this.terminate();
     this.#slowMicros = verdict?.kind === 'delay' ? verdict.micros : 0;

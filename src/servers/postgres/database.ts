@@ -5,7 +5,7 @@ import { UsageError } from '../../core/usage-error.js';
 import { unwatched } from '../../sim/guard/gate.js';
 import { NotReadyError } from '../../simulation/sim.js';
 import { MAIN_DATABASE, nameOfMainDatabase } from './accounts.js';
-import { Connection, type Shared } from './connection.js';
+import { Connection, NEEDS_UNUSED_DATABASE, type Shared } from './connection.js';
 import { DirectSession, type Result, type Row } from './direct-session.js';
 import type { Cluster } from './engine/cluster.js';
 import { ServerEvents } from './events.js';
@@ -17,6 +17,7 @@ export class Database {
   /** For `query()`, by the name that it was given. */
   readonly #sessions = new Map<string | undefined, DirectSession>();
   #walWriter: WalWriter | undefined;
+  #connections = new Map<number, Connection>();
   /** True while a process serves it, and after that process was killed. */
   #isInUse = false;
   #transactions = 0;
@@ -42,8 +43,8 @@ export class Database {
     this.recover();
     this.#isInUse = true;
     // Their timers belonged to the previous process.
-    for (const { session } of this.#sessions.values()) session.close();
-    this.#sessions.clear();
+    this.#closeSessions();
+    this.#connections = new Map();
     this.#walWriter = new WalWriter(cluster, ambient, (sql) => void this.query(sql, [], undefined));
     const shared: Shared = {
       cluster,
@@ -51,7 +52,8 @@ export class Database {
       random: random.fork('delays'),
       events: new ServerEvents(platform.tracer),
       walWriter: this.#walWriter,
-      connections: new Map(),
+      connections: this.#connections,
+      closeDirectSessions: () => this.#closeSessions(),
       nextTransaction: () => ++this.#transactions,
     };
     server.on('connection', (socket) => void new Connection(shared, socket));
@@ -63,17 +65,24 @@ export class Database {
     });
   }
 
+  #closeSessions(): void {
+    for (const { session } of this.#sessions.values()) session.close();
+    this.#sessions.clear();
+  }
+
   /** Runs crash recovery if the last process was killed. No process may serve now. */
   recover(): void {
     if (!this.#isInUse) return;
     this.#isInUse = false;
     this.#sessions.clear();
+    this.#connections = new Map();
     unwatched(() => this.#cluster.recover());
   }
 
   query(sql: string, values: readonly unknown[], database: string | undefined): Row[] {
     if (this.#failure !== undefined) throw this.#failure;
     this.#walWriter?.sees(Buffer.from(sql));
+    if (NEEDS_UNUSED_DATABASE.test(sql)) this.#closeSessions();
     const known = this.#sessions.get(database);
     const isMain = database === undefined || database === MAIN_DATABASE;
     const session = known ?? new DirectSession(this.#cluster, isMain ? nameOfMainDatabase(this.#cluster) : database);
@@ -84,9 +93,10 @@ export class Database {
       // An application may terminate all other backends.
       if (known !== undefined) return this.query(sql, values, database);
     }
+    if (result?.isInTransaction === true) session.run('rollback');
+    if ([...this.#connections.values()].some((connection) => connection.needsUnusedDatabase)) this.#closeSessions();
     if (result === undefined) throw new NotReadyError(`query() cannot wait, and this statement has to, probably for a lock: ${sql}`);
     const { rows, error, isInTransaction } = result;
-    if (isInTransaction) session.run('rollback');
     if (error !== undefined) throw Object.assign(new Error(`${error.message}, in query(): ${sql}`), { code: error.code });
     if (isInTransaction)
       throw new UsageError(`query() cannot leave a transaction open, and has rolled it back; commit in the same call: ${sql}`);

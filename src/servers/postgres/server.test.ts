@@ -31,6 +31,21 @@ describe('accounts', () => {
     expect(seen).toEqual([['app,shop,1', 'postgres,shop,1', 'b"ill,bill ing,2'], [{ count: 1 }], [{ count: 2 }], [{ count: 1 }]]);
   });
 
+  test('query() does not keep a client from copying or dropping a database', async () => {
+    const seen = await resultOf(async (sim) => {
+      const db = await database(sim);
+      sim.always('there are rows', () => db.query('select from t').length > 0);
+      return sim.host('app', async () => {
+        const client = await connect({ database: 'template1' });
+        await client.query('create database copy template postgres');
+        const rows = db.query('select count(*) from t', [], { database: 'copy' });
+        await client.query('drop database copy');
+        return rows;
+      }).finished;
+    });
+    expect(seen).toEqual([{ count: 2 }]);
+  });
+
   test('the server takes 100 connections, and query() works beside them', async () => {
     let seen: unknown;
     await runs(1, async (sim) => {
