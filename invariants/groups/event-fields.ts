@@ -52,3 +52,15 @@ export const REQUIRED: { readonly [Type in EventType]?: readonly (keyof Full<Typ
   'commit.resolved': ['actor', 'commit', 'applied'],
   rollback: ['actor', 'token'],
 };
+
+/** Required fields that invariants order or count. Database clients such as pg return 64-bit integers as strings, and '10' < '9'. */
+export const INTEGERS: ReadonlySet<string> = new Set([
+  'id',
+  'entries',
+  'pending',
+  'nextId',
+  'token',
+  'version',
+  'readVersion',
+  'leaseVersion',
+]);

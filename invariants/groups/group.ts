@@ -4,7 +4,7 @@ import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { invariants } from '../index.js';
-import { DEFAULTS, type EventOf, type EventType, REQUIRED } from './event-fields.js';
+import { DEFAULTS, type EventOf, type EventType, INTEGERS, REQUIRED } from './event-fields.js';
 
 /** The invariants of one spec. Pass it as `invariants` to `simulation()` or `defineScenario()`. */
 export interface InvariantGroup<Type extends EventType> extends ReadonlyArray<Invariant> {
@@ -44,10 +44,21 @@ export function groupOf<const Type extends EventType>(description: GroupDescript
   });
 }
 
-const completed = (event: ProgramEvent): ProgramEvent => ({ ...(DEFAULTS as Readonly<Record<string, object>>)[event.type], ...event });
+const requiredOf = ({ type }: ProgramEvent): readonly string[] => (REQUIRED as Readonly<Record<string, readonly string[]>>)[type] ?? [];
+
+/** With the defaults, and with numbers for integers that were given as strings. */
+function completed(event: ProgramEvent): ProgramEvent {
+  const whole = { ...(DEFAULTS as Readonly<Record<string, object>>)[event.type], ...event };
+  for (const field of requiredOf(event)) {
+    const value: unknown = Reflect.get(event, field);
+    const isInteger = INTEGERS.has(field) && typeof value === 'string' && /^-?\d+$/.test(value) && Number.isSafeInteger(Number(value));
+    if (isInteger) Reflect.set(whole, field, Number(value));
+  }
+  return whole;
+}
 
 const missingField = (event: ProgramEvent): string | undefined =>
-  (REQUIRED as Readonly<Record<string, readonly string[]>>)[event.type]?.find((field) => Reflect.get(event, field) === undefined);
+  requiredOf(event).find((field) => Reflect.get(event, field) === undefined);
 
 /** The event itself, or those that a program has printed as JSON, if they have one of the types. */
 function eventsIn(event: TraceEvent, types: readonly string[]): readonly TraceEvent[] {

@@ -61,6 +61,18 @@ test.each([
   expect(violatedIn(run)).toEqual(violated);
 });
 
+test.each([
+  ['10', []],
+  ['9', ['no-zombie-write']],
+])('tokens and versions that are strings are ordered as numbers: a write under token %s', async (token, violated) => {
+  const run = await runOf(singleActivation, () => {
+    console.log('%j', { type: 'claim.commit', actor: 'lock', claim: 'a', token: '9', version: '98' });
+    console.log('%j', { type: 'claim.commit', actor: 'lock', claim: 'b', token: '10', version: '99' });
+    console.log('%j', { type: 'commit.done', actor: 'lock', commit: 'c', token, version: '100' });
+  });
+  expect(violatedIn(run)).toEqual(violated);
+});
+
 test('several groups are checked together', async () => {
   const grant: HostProgram<void> = (host) =>
     singleActivation.emit(host, { type: 'claim.commit', actor: 'lock', claim: host.name, token: 1, version: -1 });
