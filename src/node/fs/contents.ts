@@ -30,6 +30,8 @@ export interface Context {
   umask(): number;
   /** Takes bytes from the standard input. Undefined while more may come and none is there. */
   readInput(lengthMax: number): Uint8Array | undefined;
+  /** Serves `/dev/urandom`. */
+  randomBytes(length: number): Uint8Array;
   warn(message: string, type: string, code: string): void;
   /** Takes what is written to the standard streams. */
   print(stream: 'stdout' | 'stderr', bytes: Uint8Array): void;
@@ -47,17 +49,25 @@ const CHUNK_BYTES = 64 * 1024;
 const STANDARD_STREAMS = 3;
 /** The descriptor of `/dev/null`, far above those of files. */
 const NULL_DEVICE = 2 ** 30;
-const DEVICES: ReadonlyMap<string, number> = new Map([
+const RANDOM_DEVICE = NULL_DEVICE + 1;
+export const DEVICES: ReadonlyMap<string, number> = new Map([
   ['/dev/stdin', 0],
   ['/dev/stdout', 1],
   ['/dev/stderr', 2],
   ['/dev/null', NULL_DEVICE],
+  ['/dev/random', RANDOM_DEVICE],
+  ['/dev/urandom', RANDOM_DEVICE],
 ]);
 
-const isOnDisk = (fd: number): boolean => fd >= STANDARD_STREAMS && fd !== NULL_DEVICE;
+const isOnDisk = (fd: number): boolean => fd >= STANDARD_STREAMS && fd < NULL_DEVICE;
+
+export function deviceStatus(fd: number, now: Micros): Status {
+  const times = { accessed: now, modified: now, changed: now, created: now };
+  return { ...times, kind: 'file', number: fd, permissions: 0o600, user: 0, group: 0, length: 0, bytesUsed: 0, names: 1 };
+}
 
 /** A call that never reaches the disk. */
-const local = <T>(path: string, effect: () => T): Call<T> => ({ request: { operation: 'stat', path }, effect });
+export const local = <T>(path: string, effect: () => T): Call<T> => ({ request: { operation: 'stat', path }, effect });
 
 /** The position in a file, or undefined for the current one. */
 function positionOf(value: unknown): number | undefined {
@@ -79,7 +89,7 @@ export function appending(given: unknown): Options {
 
 export type ContentFunctions = ReturnType<typeof contentFunctions>;
 
-export function contentFunctions({ calls, absolute, wallMicros, print, umask, readInput }: Context) {
+export function contentFunctions({ calls, absolute, wallMicros, print, umask, readInput, randomBytes }: Context) {
   function* open(path: unknown, flags?: unknown, mode?: unknown): Steps<number> {
     const name = pathOf(path);
     const device = DEVICES.get(name);
@@ -101,7 +111,8 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
   function* read(fd: number, into: Uint8Array, position: unknown): Steps<number> {
     if (into.length === 0 || fd === NULL_DEVICE) return 0;
     const from = positionOf(position);
-    const bytes = fd === 0 ? readInput(into.length) : yield* ask(calls.read(fd, into.length, from), 'read');
+    const readDevice = fd === 0 ? readInput : fd === RANDOM_DEVICE ? randomBytes : undefined;
+    const bytes = readDevice !== undefined ? readDevice(into.length) : yield* ask(calls.read(fd, into.length, from), 'read');
     // As on a pipe that does not block.
     if (bytes === undefined) throw systemError('EAGAIN', 'read');
     into.set(bytes);
@@ -110,7 +121,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
 
   /** Ends with how many bytes were written, which may be fewer than given. */
   function* write(fd: number, bytes: Uint8Array, position: unknown): Steps<number> {
-    if (fd === NULL_DEVICE) return bytes.length;
+    if (fd === NULL_DEVICE || fd === RANDOM_DEVICE) return bytes.length;
     if (fd !== 1 && fd !== 2) return yield* ask(calls.write(fd, bytes, positionOf(position)), 'write');
     const own = new Uint8Array(bytes);
     const printing = local(`standard stream ${fd}`, () => print(fd === 1 ? 'stdout' : 'stderr', own));
@@ -162,6 +173,8 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
     const options = optionsOf(given);
     checkSignal(options);
     const content = yield* within(target, options.flag ?? 'r', 0o666, function* (fd) {
+      // It has no end. Node reads until it runs out of memory.
+      if (fd === RANDOM_DEVICE) throw systemError('EINVAL', 'read');
       const { length } = yield* statusOf(fd);
       const chunks: Uint8Array[] = [];
       let total = 0;
@@ -196,10 +209,7 @@ export function contentFunctions({ calls, absolute, wallMicros, print, umask, re
   }
 
   function* statusOf(fd: number): Steps<Status> {
-    if (isOnDisk(fd)) return yield* ask(calls.statOf(fd), 'fstat');
-    const now = wallMicros();
-    const times = { accessed: now, modified: now, changed: now, created: now };
-    return { ...times, kind: 'file', number: fd, permissions: 0o600, user: 0, group: 0, length: 0, bytesUsed: 0, names: 1 };
+    return isOnDisk(fd) ? yield* ask(calls.statOf(fd), 'fstat') : deviceStatus(fd, wallMicros());
   }
 
   function* fstat(fd: unknown, options?: unknown) {

@@ -37,6 +37,7 @@ export function filesOf(
     clock: running.platform.clock,
     workingDirectory: () => surroundings.directory,
     umask: () => surroundings.umask,
+    randomBytes: (length) => running.ambient.random.bytes(length),
     hold: (resource) => running.hold(resource),
     warn: (message, type, code) => running.ambient.settings?.warn?.(message, type, code),
     installed: Object.fromEntries(Object.entries(files).map(([path, content]) => [resolve(WORKING_DIRECTORY, path), content])),

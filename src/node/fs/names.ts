@@ -2,9 +2,9 @@
 import { constants, type Dirent, type Stats } from 'node:fs';
 import { posix } from 'node:path';
 import type { Follow } from '../../sim/disk/paths.js';
-import type { Entry } from '../../sim/disk/system-calls.js';
+import type { Call, Entry, Status } from '../../sim/disk/system-calls.js';
 import { boolean, encoded, integer, modeOf, objectOf, optionsOf, pathOf, timeOf } from './arguments.js';
-import { type Context, ownerOf } from './contents.js';
+import { type Context, DEVICES, deviceStatus, local, ownerOf } from './contents.js';
 import { fileError, systemError } from './errors.js';
 import { direntOf, statsOf } from './stats.js';
 import { ask, type Steps } from './steps.js';
@@ -24,14 +24,19 @@ const RECURSIVE_RMDIR =
 export type NameFunctions = ReturnType<typeof nameFunctions>;
 
 export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Context) {
+  function statusAt(name: string, follow: Follow): Call<Status> {
+    const device = DEVICES.get(name);
+    return device === undefined ? calls.stat(absolute(name), follow) : local(name, () => deviceStatus(device, wallMicros()));
+  }
+
   function* stat(path: unknown, options?: unknown): Steps<Stats> {
     const name = pathOf(path);
-    return statsOf(yield* ask(calls.stat(absolute(name), 'always'), 'stat', name), optionsOf(options).bigint === true);
+    return statsOf(yield* ask(statusAt(name, 'always'), 'stat', name), optionsOf(options).bigint === true);
   }
 
   function* lstat(path: unknown, options?: unknown): Steps<Stats> {
     const name = pathOf(path);
-    return statsOf(yield* ask(calls.stat(absolute(name), 'before-slash'), 'lstat', name), optionsOf(options).bigint === true);
+    return statsOf(yield* ask(statusAt(name, 'before-slash'), 'lstat', name), optionsOf(options).bigint === true);
   }
 
   function* statfs(path: unknown, options?: unknown): Steps<object> {
@@ -49,7 +54,7 @@ export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Cont
   function* access(path: unknown, mode: unknown = 0): Steps<void> {
     const name = pathOf(path);
     const wanted = integer(mode ?? 0, 'mode', 0, 7);
-    const { kind, permissions } = yield* ask(calls.stat(absolute(name), 'always'), 'access', name);
+    const { kind, permissions } = yield* ask(statusAt(name, 'always'), 'access', name);
     if ((wanted & X_OK) !== 0 && kind === 'file' && (permissions & EXECUTABLE) === 0) throw systemError('EACCES', 'access', name);
   }
 

@@ -23,7 +23,7 @@ import { readTransfer, writeTransfer } from './transfers.js';
 import { watchFunctions } from './watching.js';
 
 /** What the file functions need of their process. */
-export interface FsProcess extends Partial<Pick<Context, 'umask' | 'readInput' | 'warn'>> {
+export interface FsProcess extends Partial<Pick<Context, 'umask' | 'readInput' | 'randomBytes' | 'warn'>> {
   /** That of its simulated platform. Events of this disk run the callbacks, as the process that owns it. */
   readonly disk: Disk;
   /** For the times of files. */
@@ -59,6 +59,7 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     print: own.print ?? (() => {}),
     umask: own.umask ?? (() => UMASK),
     readInput: own.readInput ?? (() => new Uint8Array()),
+    randomBytes: own.randomBytes ?? ((length) => new Uint8Array(length)),
     warn(message, type, code) {
       if (!warned.has(code)) own.warn?.(message, type, code);
       warned.add(code);
