@@ -1,5 +1,7 @@
 /** Keeps SQL inside the simulation: time and randomness are those of the process, and no statement opens a real file. */
+import type { Ambient } from '../../core/ambient.js';
 import type { RunningProcess } from '../../core/environment.js';
+import { instantOf, offsetMillis } from '../../sim/guard/zones.js';
 import { refusalOf } from '../refusals.js';
 
 /** What both drivers can do. Integers are bigints. */
@@ -18,6 +20,31 @@ const OPENS_FILE = /(?:^|;|\*\/)\s*(?:attach\b|vacuum\b[^;]*\binto\b)/im;
 /** Waiting for the real disk would protect nothing. */
 export const WITHOUT_SYNC = 'pragma synchronous = off';
 
+const ZONE_MODIFIER = /^(?:localtime|utc)$/i;
+const TIME_IN_UTC = /^now$|:\d\d(?:\.\d+)? ?(?:z|[+-]\d\d:\d\d)$/i;
+
+const call = (driver: Driver, name: string, args: readonly unknown[]): unknown =>
+  driver.evaluate(`select ${name}(${args.map(() => '?').join()}) as result`, args) ?? null;
+
+/**
+ * SQLite would take the modifiers `localtime` and `utc` from the zone of the real machine. They become shifts by the offset of the process.
+ * @param zone that in which the time is known to be, where the same modifier does nothing
+ */
+function inOwnZone(driver: Driver, ambient: Ambient, [time, ...modifiers]: readonly unknown[], zone: string | undefined): unknown[] {
+  const args = [time];
+  for (const modifier of modifiers) {
+    if (!ZONE_MODIFIER.test(String(modifier))) {
+      args.push(modifier);
+      continue;
+    }
+    const [from, millis] = [zone, Number(call(driver, 'unixepoch', args)) * 1_000];
+    zone = String(modifier).toLowerCase();
+    const shift = zone === from ? 0 : zone === 'utc' ? instantOf(ambient, millis) - millis : offsetMillis(ambient, millis);
+    args.push(`${shift / 1_000} seconds`);
+  }
+  return args;
+}
+
 export function simulateFunctions(driver: Driver, { ambient }: RunningProcess): void {
   const now = (): string => new Date(Math.floor(ambient.wallMicros() / 1_000)).toISOString().replace('T', ' ').slice(0, -1);
   driver.define('random', false, () => Buffer.from(ambient.random.bytes(8)).readBigInt64BE());
@@ -26,13 +53,15 @@ export function simulateFunctions(driver: Driver, { ambient }: RunningProcess): 
   for (const [name, at] of Object.entries(DATE_FUNCTIONS)) {
     driver.define(name, true, (...args) => {
       if (/^subsec(?:ond)?$/i.test(String(args[at]))) args.splice(at, 0, 'now');
-      if (args.length === at || /^now$/i.test(String(args[at]))) args[at] = now();
-      return driver.evaluate(`select ${name}(${args.map(() => '?').join()}) as result`, args) ?? null;
+      if (args.length === at) args[at] = 'now';
+      const zone = TIME_IN_UTC.test(String(args[at])) ? 'utc' : undefined;
+      if (/^now$/i.test(String(args[at]))) args[at] = now();
+      return call(driver, name, [...args.slice(0, at), ...inOwnZone(driver, ambient, args.slice(at), zone)]);
     });
   }
   driver.define('timediff', true, (...args) => {
     const times = args.map((time) => (/^now$/i.test(String(time)) ? now() : time));
-    return driver.evaluate(`select timediff(${args.map(() => '?').join()}) as result`, times) ?? null;
+    return call(driver, 'timediff', times);
   });
 }
 
