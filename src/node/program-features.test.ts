@@ -47,6 +47,11 @@ test('an addon that is named is loaded', async () => {
     expect(await printed({ 'main.cjs': main, ...PACKAGES }, { addons: [name] })).toEqual(['function']);
 });
 
+test('a program takes NODE_OPTIONS and NODE_PATH from the option env', async () => {
+  const files = { 'main.cjs': "console.log(require('named'))", 'first.cjs': "console.log('first')", 'lib/named.js': 'module.exports = 7' };
+  expect(await printed(files, { env: { NODE_OPTIONS: '-C dev -r ./first.cjs', NODE_PATH: 'lib' } })).toEqual(['first', '7']);
+});
+
 test("a misspelled name in 'modules' is a caveat", async () => {
   const entry = join(projectWith({ 'main.mjs': "import 'stripe'", 'fake.mjs': '' }), 'main.mjs');
   const modules = Object.fromEntries(['stripe', 'strpe', 'fs'].map((name) => [name, join(entry, '../fake.mjs')]));
@@ -60,6 +65,10 @@ test.each([
   ['process.exitCode = 1', {}, ['exit-code/one']],
   ['process.exit(3)', {}, ['exit-code/one']],
   ['process.exit(0)', {}, []],
+  ['', { env: { TZ: 'JST-9' } }, ['time-zone/JST-9']],
+  ['', { env: { TZ: 'europe/berlin' } }, ['time-zone/europe/berlin']],
+  ["for (const name of ['', 'UTC', 'UTC0', ':Asia/Tokyo', 'America/Port-au-Prince']) process.env.TZ = name", {}, []],
+  ['', { env: { NODE_OPTIONS: '--max-old-space-size=64 --conditions dev --import tsx' } }, ['node-options/--conditions']],
   ["setTimeout(() => { throw new Error('soon'); }, 50)", { restart: 'on-failure' }, ['restarted/one']],
   ["process.on('SIGTERM', () => process.exit(143)); setInterval(() => 0, 100)", {}, []],
   ["require('http2').createServer().listen(80)", { outside: true }, ['service/http2/one']],
@@ -211,6 +220,17 @@ test.skipIf(isOldNode).each([
     { timeoutMs: 200_000 },
   );
   expect(lines).toEqual(['0 null true', '1 2 true']);
+});
+
+test.skipIf(isOldNode).each([
+  ['node:sqlite', '{ DatabaseSync as Database }'],
+  ['better-sqlite3', 'Database'],
+])('%s takes local time from the zone of its process', async (name, imported) => {
+  const main = `import ${imported} from '${name}';
+    const times = ["'2020-07-01 12:00', 'localtime'", "'2020-01-01 12:00', 'utc', '+1 day'", "'2020-01-01 12:00Z', 'utc'", "null, 'localtime'"];
+    for (const time of times) console.log(new Database(':memory:').prepare('select time(' + time + ') as at').get().at);`;
+  const lines = await printed({ 'main.mjs': main, ...PACKAGES }, { env: { TZ: 'Europe/Berlin' } });
+  expect(lines).toEqual(['14:00:00', '11:00:00', '12:00:00', 'null']);
 });
 
 test.skipIf(isOldNode)('two processes share a database of SQLite, whose timediff has the simulated time', async () => {

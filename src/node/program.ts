@@ -8,6 +8,7 @@ import { UsageError } from '../core/usage-error.js';
 import type { Session } from '../sim/disk/session.js';
 import { childProcessModule } from './children/child-process.js';
 import { clusterModule } from './children/cluster.js';
+import { preloadsIn } from './children/command-line.js';
 import type { ChildModules, Family, Script } from './children/family.js';
 import { workerThreadsModule } from './children/worker-threads.js';
 import { mount, usualSurroundings } from './fs/files.js';
@@ -75,6 +76,7 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
     files,
     installed: new Set(Object.keys(options.files ?? {}).map((name) => posix.resolve(WORKING_DIRECTORY, name))),
     replaced,
+    searched: (process.env['NODE_PATH'] ?? '').split(':').flatMap((one) => (one === '' ? [] : posix.resolve(process.cwd(), one))),
     provides: (name) => STAND_INS.includes(name),
     provided: builtinModules({ process: own, files, agents, running, patches, children, load: (file) => loader.import(file) }),
     addon: (addon) => addonOf(entry, addon, options.addons ?? [], own),
@@ -102,7 +104,8 @@ async function run(program: Program, own: OwnProcess, { main, preloads }: Script
   const loader = loaderOf(program, own, modules);
   const { directory } = own.launch.surroundings;
   try {
-    for (const preload of preloads) await loader.import(loader.find(preload, directory));
+    for (const preload of [...preloadsIn(own.running, own.object.env['NODE_OPTIONS'] ?? ''), ...preloads])
+      await loader.import(loader.find(preload, directory));
     if ('source' in main) await loader.evaluate(main.source, posix.join(directory, main.name));
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
   } catch (error) {

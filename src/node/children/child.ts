@@ -17,6 +17,7 @@ import { type ChildModules, type Family, Hold, Line } from './family.js';
 import { ChannelEnd } from './ipc.js';
 
 export interface ChildOptions {
+  readonly argv0?: string | undefined;
   readonly cwd?: string | URL | undefined;
   readonly env?: Readonly<Record<string, unknown>> | undefined;
   readonly stdio?: string | readonly unknown[] | undefined;
@@ -110,7 +111,7 @@ export class ChildProcess extends EventEmitter {
     const commandLine = commandLineOf(running, words);
     const [script, args] = scriptOf(commandLine, directory) ?? [];
     if (script === undefined || args === undefined) throw refusalOf(running, 'node without a script');
-    this.spawnargs = [NODE_PATH, ...words];
+    this.spawnargs = [options.argv0 ?? NODE_PATH, ...words];
     this.stdin = stdin === 'pipe' ? pipeTo(() => this.#child?.launch.stdin, down) : null;
     this.stdout = stdout === 'pipe' ? new Input(running) : null;
     this.stderr = stderr === 'pipe' ? new Input(running) : null;
@@ -128,6 +129,7 @@ export class ChildProcess extends EventEmitter {
       script,
       (started) => ({
         args,
+        argv0: options.argv0,
         execArgv: commandLine.execArgv,
         env: options.env ?? own.object.env,
         surroundings: { ...launch.surroundings, directory },

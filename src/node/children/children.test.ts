@@ -27,6 +27,16 @@ const PROGRAMS: Readonly<Record<string, Files>> = {
     clearInterval(alive);`,
     'if (parentPort) parentPort.postMessage(1); else process.send(1);',
   ),
+  'a child follows argv0, NODE_OPTIONS and NODE_PATH': {
+    ...project(
+      `const env = { NODE_OPTIONS: '--import "' + require('url').pathToFileURL('with space.mjs') + '" --require=./first.cjs', NODE_PATH: 'none:lib' };
+      const child = fork('./child.cjs', { argv0: 'named', env }); await once(child, 'exit'); log(child.spawnargs[0]);`,
+      "log(process.argv0, require('found')); import('found').catch(({ code }) => log(code));",
+    ),
+    'first.cjs': "console.log('required')",
+    'with space.mjs': "console.log('imported')",
+    'lib/found/index.js': 'module.exports = 7',
+  },
   'a fork has its own arguments, variables and globals, and exchanges JSON': project(
     `globalThis.mark = 1; const child = fork('./child.cjs', ['a'], { env: { NAME: 7 } }); child.send({ at: new Date(0) });
     const [reply] = await once(child, 'message'); log(reply.seen, reply.pid === child.pid, reply.ppid === process.pid);

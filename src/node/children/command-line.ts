@@ -19,21 +19,56 @@ export interface CommandLine {
   readonly rest: readonly string[];
 }
 
-/** Throws the refusal of a flag that cannot be followed. */
-export function commandLineOf(running: RunningProcess, words: readonly string[]): CommandLine {
+function parse(words: readonly string[], unsupported: (flag: string) => void): CommandLine {
   const rest = [...words];
-  const preloads: string[] = [];
+  const required: string[] = [];
+  const imported: string[] = [];
   let source: string | undefined;
   while (rest[0]?.startsWith('-') === true && rest[0] !== '--') {
     const word = rest.shift() ?? '';
     if (WITHOUT_EFFECT.test(word)) continue;
     const [flag] = WITH_VALUE.exec(word) ?? [];
-    if (flag === undefined) throw refusalOf(running, `the flag ${word} of node`);
+    if (flag === undefined) {
+      unsupported(word);
+      continue;
+    }
     const value = word === flag ? (rest.shift() ?? '') : word.slice(flag.length + 1);
     if (flag === '-e' || flag === '--eval') source = value;
-    else if (!TYPESCRIPT_HOOK.test(value)) preloads.push(value);
+    else if (!TYPESCRIPT_HOOK.test(value)) (flag === '--import' ? imported : required).push(value);
   }
+  const preloads = [...required, ...imported];
   return { execArgv: words.slice(0, words.length - rest.length), preloads, source, rest: rest[0] === '--' ? rest.slice(1) : rest };
+}
+
+/** Throws the refusal of a flag that cannot be followed. */
+export function commandLineOf(running: RunningProcess, words: readonly string[]): CommandLine {
+  return parse(words, (flag) => {
+    throw refusalOf(running, `the flag ${flag} of node`);
+  });
+}
+
+/** The modules that a value of `NODE_OPTIONS` preloads. It is often copied from production, so a flag that cannot be followed is only a caveat. */
+export function preloadsIn(running: RunningProcess, options: string): readonly string[] {
+  const words = (options.match(/(?:"[^"]*"|[^\s"])+/g) ?? []).map((word) => word.replaceAll('"', ''));
+  const { preloads, rest } = parse(words, (flag) =>
+    running.caveat({
+      id: `node-options/${flag}`,
+      text: `NODE_OPTIONS of ${running.platform.node} has the flag ${flag}, which is not simulated. The program ran without it.`,
+    }),
+  );
+  // The value of an unknown flag ends the flags of a command line.
+  return rest.length === 0
+    ? preloads
+    : [
+        ...preloads,
+        ...preloadsIn(
+          running,
+          rest
+            .slice(1)
+            .map((word) => `"${word}"`)
+            .join(' '),
+        ),
+      ];
 }
 
 /** The script of a command line, and `process.argv` from its second entry. */

@@ -26,6 +26,8 @@ export interface LoadingProcess {
   readonly installed: ReadonlySet<string>;
   /** The files that stand for specifiers, or for other files. */
   readonly replaced: ReadonlyMap<string, string>;
+  /** The directories of `NODE_PATH`, in which `require` looks last. */
+  readonly searched: readonly string[];
   /** Whether `provided` has a package of this name. */
   provides(name: string): boolean;
   /** One of Node's modules, or a package that the simulation serves. */
@@ -95,9 +97,9 @@ export class Loader {
 
   /** The module that the command line of a process names. A path may name the source in TypeScript by its compiled form. */
   find(specifier: string, directory: string): string {
-    const names = [specifier, specifier.replace(/\.([cm]?)js$/, '.$1ts')];
-    for (const name of names) {
-      const found = this.#locate(name, `${directory}/_`, 'require');
+    const [given, from] = [pathOf(specifier), `${directory}/_`];
+    for (const name of [given, given.replace(/\.([cm]?)js$/, '.$1ts')]) {
+      const found = this.#locate(name, from, 'require') ?? this.#locate(name, from, 'import');
       if (found !== undefined) return found;
     }
     throw moduleError('MODULE_NOT_FOUND', `Cannot find module '${specifier}'`);
@@ -152,12 +154,21 @@ export class Loader {
     }
     if (isBuiltin(specifier) || this.#own.provides(specifier)) return specifier;
     const found = this.#project.resolve(specifier, from, manner);
-    if (found === undefined) return isPath(specifier) ? this.#findOnDisk(posix.resolve(posix.dirname(from), specifier)) : undefined;
+    if (found === undefined && isPath(specifier)) return this.#findOnDisk(posix.resolve(posix.dirname(from), specifier));
+    if (found === undefined) return manner === 'require' ? this.#search(specifier, from) : undefined;
     if (!isPath(specifier) && !isWithin(found, WORKING_DIRECTORY, '/')) {
       const owner = this.#project.packageOf(found);
       if (owner !== undefined) this.#own.usesPackage(owner);
     }
     return instead(found) ?? found;
+  }
+
+  #search(specifier: string, from: string): string | undefined {
+    for (const directory of this.#own.searched) {
+      const found = this.#locate(posix.join(directory, specifier), from, 'require');
+      if (found !== undefined) return found;
+    }
+    return undefined;
   }
 
   #findOnDisk(path: string): string | undefined {

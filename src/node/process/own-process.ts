@@ -36,6 +36,7 @@ const STOPPING_SIGNALS: ReadonlySet<string> = new Set(['SIGSTOP', 'SIGTSTP', 'SI
 export interface Launch {
   /** From `process.argv[1]`. */
   readonly args: readonly string[];
+  readonly argv0?: string | undefined;
   readonly execArgv?: readonly string[];
   /** The variables that it gets a copy of, or the process whose variables it shares. */
   readonly env: Readonly<Record<string, unknown>> | OwnProcess;
@@ -227,13 +228,20 @@ export class OwnProcess {
   }
 
   #identity(): object {
-    const { env, args, execArgv = [], ppid = 1, isThread = false } = this.launch;
+    const { env, args, argv0 = 'node', execArgv = [], ppid = 1, isThread = false } = this.launch;
     const { settings } = this.running.ambient;
     const setZone = (name: string | undefined): void => {
-      if (settings !== undefined && !isThread) settings.timeZone = zoneNamed(name);
+      if (settings === undefined || isThread) return;
+      const zone = zoneNamed(name);
+      settings.timeZone = zone === 'UTC' ? undefined : zone;
+      if (zone !== undefined) return;
+      this.running.caveat({
+        id: `time-zone/${name}`,
+        text: `TZ of ${this.running.platform.node} is '${name}', which is no IANA name, so the program ran in UTC. Use a name such as Europe/Berlin or Etc/GMT-9.`,
+      });
     };
     const own: Env = env instanceof OwnProcess ? env.object.env : ownEnv(env, setZone);
-    const names = { title: 'node', argv0: 'node', execPath: NODE_PATH, argv: [NODE_PATH, ...args], execArgv: [...execArgv] };
+    const names = { title: 'node', argv0, execPath: NODE_PATH, argv: [NODE_PATH, ...args], execArgv: [...execArgv] };
     return { ...names, pid: this.running.pid, ppid, env: own, debugPort: 9_229, sourceMapsEnabled: true, _exiting: false };
   }
 

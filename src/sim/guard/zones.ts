@@ -15,12 +15,14 @@ function nameAt(timeZone: string, millis: number, timeZoneName: 'long' | 'longOf
   return format.formatToParts(millis).find(({ type }) => type === 'timeZoneName')?.value ?? '';
 }
 
-/** The zone for a value of `TZ`. Node takes UTC for a name that it does not know. */
-export function zoneNamed(name: string | undefined): string | undefined {
-  if (name === undefined) return undefined;
+/** The zone for a value of `TZ`. Undefined if that is no IANA name. */
+export function zoneNamed(given = ''): string | undefined {
+  const name = given.replace(/^:/, '');
+  if (name === '' || name === 'UTC0') return 'UTC';
+  // `Intl` also takes offsets and names in lower case, which mean UTC in `TZ`.
+  if (!/^[A-Z][^/]*(?:\/[A-Z][^/]*)*$/.test(name)) return undefined;
   try {
-    const { timeZone } = new Intl.DateTimeFormat('en-US', { timeZone: name.replace(/^:/, '') }).resolvedOptions();
-    return timeZone === 'UTC' ? undefined : timeZone;
+    return new Intl.DateTimeFormat('en-US', { timeZone: name }).resolvedOptions().timeZone;
   } catch {
     return undefined;
   }
