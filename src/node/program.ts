@@ -104,8 +104,8 @@ async function run(program: Program, own: OwnProcess, { main, preloads }: Script
   const loader = loaderOf(program, own, modules);
   const { directory } = own.launch.surroundings;
   try {
-    for (const preload of [...preloadsIn(own.running, own.object.env['NODE_OPTIONS'] ?? ''), ...preloads])
-      await loader.import(loader.find(preload, directory));
+    for (const { specifier, manner } of [...preloadsIn(own.running, own.object.env['NODE_OPTIONS'] ?? ''), ...preloads])
+      await loader.import(loader.find(specifier, directory, manner));
     if ('source' in main) await loader.evaluate(main.source, posix.join(directory, main.name));
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
   } catch (error) {

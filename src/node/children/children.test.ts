@@ -29,12 +29,15 @@ const PROGRAMS: Readonly<Record<string, Files>> = {
   ),
   'a child follows argv0, NODE_OPTIONS and NODE_PATH': {
     ...project(
-      `const env = { NODE_OPTIONS: '--import "' + require('url').pathToFileURL('with space.mjs') + '" --require=./first.cjs', NODE_PATH: 'none:lib' };
+      `const env = { NODE_OPTIONS: '--import "' + require('url').pathToFileURL('with space.mjs') + '" --import dual --require=./first.cjs -r dual', NODE_PATH: 'none:lib' };
       const child = fork('./child.cjs', { argv0: 'named', env }); await once(child, 'exit'); log(child.spawnargs[0]);`,
       "log(process.argv0, require('found')); import('found').catch(({ code }) => log(code));",
     ),
     'first.cjs': "console.log('required')",
     'with space.mjs': "console.log('imported')",
+    'node_modules/dual/package.json': '{ "exports": { "import": "./a.mjs", "require": "./b.cjs" } }',
+    'node_modules/dual/a.mjs': "console.log('ES module')",
+    'node_modules/dual/b.cjs': "console.log('CommonJS')",
     'lib/found/index.js': 'module.exports = 7',
   },
   'a fork has its own arguments, variables and globals, and exchanges JSON': project(

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
 import { refusalOf } from '../refusals.js';
-import type { Script } from './family.js';
+import type { Preload, Script } from './family.js';
 
 /** Flags that tune the engine, the debugger or warnings, or switch on what is always on here. */
 const WITHOUT_EFFECT =
@@ -13,7 +13,7 @@ const WITH_VALUE = /^(?:-r|--require|--import|-e|--eval)(?==|$)/;
 
 export interface CommandLine {
   readonly execArgv: readonly string[];
-  readonly preloads: readonly string[];
+  readonly preloads: readonly Preload[];
   readonly source: string | undefined;
   /** The script and its arguments. */
   readonly rest: readonly string[];
@@ -21,8 +21,8 @@ export interface CommandLine {
 
 function parse(words: readonly string[], unsupported: (flag: string) => void): CommandLine {
   const rest = [...words];
-  const required: string[] = [];
-  const imported: string[] = [];
+  const required: Preload[] = [];
+  const imported: Preload[] = [];
   let source: string | undefined;
   while (rest[0]?.startsWith('-') === true && rest[0] !== '--') {
     const word = rest.shift() ?? '';
@@ -34,7 +34,9 @@ function parse(words: readonly string[], unsupported: (flag: string) => void): C
     }
     const value = word === flag ? (rest.shift() ?? '') : word.slice(flag.length + 1);
     if (flag === '-e' || flag === '--eval') source = value;
-    else if (!TYPESCRIPT_HOOK.test(value)) (flag === '--import' ? imported : required).push(value);
+    else if (TYPESCRIPT_HOOK.test(value)) continue;
+    else if (flag === '--import') imported.push({ specifier: value, manner: 'import' });
+    else required.push({ specifier: value, manner: 'require' });
   }
   const preloads = [...required, ...imported];
   return { execArgv: words.slice(0, words.length - rest.length), preloads, source, rest: rest[0] === '--' ? rest.slice(1) : rest };
@@ -48,7 +50,7 @@ export function commandLineOf(running: RunningProcess, words: readonly string[])
 }
 
 /** The modules that a value of `NODE_OPTIONS` preloads. It is often copied from production, so a flag that cannot be followed is only a caveat. */
-export function preloadsIn(running: RunningProcess, options: string): readonly string[] {
+export function preloadsIn(running: RunningProcess, options: string): readonly Preload[] {
   const words = (options.match(/(?:"[^"]*"|[^\s"])+/g) ?? []).map((word) => word.replaceAll('"', ''));
   const { preloads, rest } = parse(words, (flag) =>
     running.caveat({

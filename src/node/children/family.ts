@@ -4,12 +4,18 @@ import type { ChildKind, RunningProcess } from '../../core/environment.js';
 import { Mailbox } from '../../sim/guard/mailbox.js';
 import type { Launch, OwnProcess } from '../process/own-process.js';
 
+export interface Preload {
+  readonly specifier: string;
+  /** Decides which of a package's exports is loaded. */
+  readonly manner: 'require' | 'import';
+}
+
 /** What a child runs. */
 export interface Script {
   /** An absolute path on the host, or code. */
   readonly main: { readonly path: string } | { readonly source: string; readonly name: string };
   /** Modules that are loaded before. */
-  readonly preloads: readonly string[];
+  readonly preloads: readonly Preload[];
 }
 
 /** Modules of Node that a child has in another form than its parent. Called as the child, before its first code. */

@@ -96,10 +96,10 @@ export class Loader {
   }
 
   /** The module that the command line of a process names. A path may name the source in TypeScript by its compiled form. */
-  find(specifier: string, directory: string): string {
+  find(specifier: string, directory: string, manner: Manner = 'require'): string {
     const [given, from] = [pathOf(specifier), `${directory}/_`];
     for (const name of [given, given.replace(/\.([cm]?)js$/, '.$1ts')]) {
-      const found = this.#locate(name, from, 'require') ?? this.#locate(name, from, 'import');
+      const found = this.#locate(name, from, manner);
       if (found !== undefined) return found;
     }
     throw moduleError('MODULE_NOT_FOUND', `Cannot find module '${specifier}'`);
@@ -113,7 +113,8 @@ export class Loader {
   }
 
   import(path: string): Promise<object> {
-    return this.#esModules.import(path, this.#entry);
+    // A preloaded module comes before the entry.
+    return this.#esModules.import(path, this.#entry === '' ? path : this.#entry);
   }
 
   /** Specifiers of the option `modules` that nothing has imported so far, and that name no module. */
