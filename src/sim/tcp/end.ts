@@ -21,6 +21,7 @@ const JOINED_OF_16 = [2, 8, 15, 15] as const;
 const SPLIT_ONE_IN = 16;
 const LONG_SPLIT_ONE_IN = 4;
 const FRAME_BYTES = 1_448;
+const NO_BYTES = new Uint8Array();
 
 /** What an end needs of the TCP of its run. */
 export interface Stacks extends Wire {
@@ -268,7 +269,7 @@ export class End implements TcpConnection, OutboxOwner, Probed {
     const { host } = this.#tcp;
     if (segment.kind === 'data' && this.isOpen) {
       if (segment.cause !== undefined) host.cause = segment.cause;
-      host.steps?.message(this.owner, 'receive', this.remote.node, segment.bytes);
+      host.steps?.message(this.owner, 'receive', this.remote.node, segment.begins);
     }
     if (this.#isGone) return;
     this.#keepAlive.heard();
@@ -391,15 +392,15 @@ export class End implements TcpConnection, OutboxOwner, Probed {
       before + cut <= READ_BYTES_MAX && (before === 0 || this.peer?.owner === this.owner || random.chance(this.#joinedOf16, 16));
     this.#sentBytes += length;
     this.#unreadThere += length;
-    this.#sendPart(bytes.subarray(0, cut), joins);
-    if (isSplit) this.#sendPart(bytes.subarray(cut));
+    this.#sendPart(bytes.subarray(0, cut), bytes, joins);
+    if (isSplit) this.#sendPart(bytes.subarray(cut), NO_BYTES);
   }
 
-  #sendPart(bytes: Uint8Array, joins?: (before: number) => boolean): void {
+  #sendPart(bytes: Uint8Array, begins: Uint8Array, joins?: (before: number) => boolean): void {
     const { host } = this.#tcp;
     const { cause } = host;
     this.#tcp.traceSent(this, bytes);
-    this.#outbox.send({ kind: 'data', bytes, cause: host.cause }, joins);
+    this.#outbox.send({ kind: 'data', bytes, begins, cause: host.cause }, joins);
     // What the process does next does not follow from this segment.
     if (cause !== undefined) host.cause = cause;
   }

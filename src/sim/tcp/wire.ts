@@ -7,8 +7,8 @@ export type Segment =
   /** Completes the handshake. */
   | { readonly kind: 'open' }
   | { readonly kind: 'hello'; readonly hello: TlsHello }
-  /** `cause` is the index of the trace event that sent it. */
-  | { readonly kind: 'data'; readonly bytes: Uint8Array; readonly cause: number | undefined }
+  /** `cause` is the index of the trace event that sent it. `begins` is the whole write of its first part, and empty for the second. */
+  | { readonly kind: 'data'; readonly bytes: Uint8Array; readonly begins: Uint8Array; readonly cause: number | undefined }
   | { readonly kind: 'end' }
   | { readonly kind: 'reset' }
   /** The program has read this many bytes more. With 0, it probes a peer whose window is closed. */
