@@ -9,6 +9,7 @@ import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { RunningProcess } from '../core/environment.js';
 import type { Caveat } from '../core/run.js';
+import { isAssertion } from './running-checks.js';
 import { handleUnder } from './service-faults.js';
 
 type Answer =
@@ -62,7 +63,7 @@ export function topicOfMessage(bytes: Uint8Array): string | undefined {
 
 /** `fetch` reports a failure of the network as a TypeError with a cause. */
 const isProgrammingError = (error: unknown): error is Error =>
-  error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined);
+  error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined) || isAssertion(error);
 
 const brokenHandler = (node: string, error: Error): Caveat => ({
   id: `handler/${node}`,

@@ -78,3 +78,24 @@ test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
   expect(failure?.run.violations[0]?.seen).toEqual(seen && expect.stringMatching(seen));
   expect(failure === undefined).toBe(seen === undefined);
 });
+
+test('a coverage goal is reached without a condition or with a truthy one, and not with undefined', async () => {
+  const scenario = simulation('goals', (sim) => {
+    sim.sometimes('omitted');
+    sim.sometimes('truthy', 2 as never);
+    sim.sometimes('undefined', undefined);
+  });
+  const runs: unknown[] = [];
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ sometimes }) => void runs.push(sometimes) });
+  expect(runs).toEqual([{ omitted: 1, truthy: 1, undefined: 0 }]);
+});
+
+test("a failed expectation in a request handler is a caveat, since it fails only the client's request", async () => {
+  const scenario = simulation('expecting', async (sim) => {
+    sim.host('server', (host) => host.handle((body) => (expect(body).toBe(1), null)));
+    await sim.host('client', (host) => host.request('server', 2).catch(() => null)).finished;
+  });
+  const ids: string[] = [];
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
+  expect(ids).toEqual(['handler/server']);
+});

@@ -26,7 +26,7 @@ class AssertionFailed extends Error {
 const messageOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
 /** Of `node:assert`, Chai or Vitest. */
-const isAssertion = (error: unknown): boolean => (error as Partial<Error> | undefined)?.name === 'AssertionError';
+export const isAssertion = (error: unknown): boolean => (error as Partial<Error> | undefined)?.name === 'AssertionError';
 
 const isPromise = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';

@@ -172,6 +172,7 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
       return checks.eventually(name, check, micros(options?.withinMs), callers.pauser());
     },
     history: (model, options) => checks.history(model, options),
-    sometimes: (name, condition = true) => checks.sometimes(name, condition),
+    // `a?.b` may be undefined, which is no omitted condition.
+    sometimes: (name, ...condition) => checks.sometimes(name, condition.length === 0 || Boolean(condition[0])),
   };
 }
