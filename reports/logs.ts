@@ -13,7 +13,13 @@ function linesOf(event: TraceEvent): readonly string[] {
   return [text, ...frames].flatMap((printed) => printed.replace(STYLE, '').replaceAll('\t', '  ').split(/\r?\n/));
 }
 
-export function logsText(trace: readonly TraceEvent[]): string {
+const withUnfinishedLines = (event: TraceEvent): readonly TraceEvent[] => [
+  event,
+  ...(event.unfinishedLines ?? []).map((line) => ({ ...event, ...line, frames: undefined })),
+];
+
+export function logsText(recorded: readonly TraceEvent[]): string {
+  const trace = recorded.flatMap(withUnfinishedLines);
   const printing = new Set(trace.filter(({ text }) => text !== undefined).map(({ node }) => node));
   if (printing.size === 0)
     return `\n${trace.length === 0 ? 'The run did not come to its end, so its output is lost.' : 'No host printed anything.'}\n`;

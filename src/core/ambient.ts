@@ -52,6 +52,8 @@ export interface Ambient {
   readonly unwatched?: <T>(work: () => T) => T;
   /** Takes what the program prints, one call of `console` at a time. Returns whether the real console prints it too. */
   readonly print?: (text: string) => boolean;
+  /** `take` returns the output that waits for a line break. It is called when the process or the run has ended. */
+  readonly buffersLine?: (take: () => string) => void;
   /** Serves what the simulator itself refuses, by the name of the rule. Returns `NOT_PROVIDED` for what it does not serve. */
   readonly provide?: (api: string, call: Call) => unknown;
 }

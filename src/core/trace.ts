@@ -178,6 +178,8 @@ export interface TraceEvent<Body extends ProgramEvent = ProgramEvent> extends Fo
   readonly text?: string;
   /** The lines of a stack that were printed after `text`, if the run was recorded. Neither hashed nor stored. */
   frames?: string[] | undefined;
+  /** Output without a line break at its end, of processes that were killed or still ran after this event. Neither hashed nor stored. */
+  unfinishedLines?: { readonly node: NodeId; readonly text: string }[] | undefined;
 }
 
 /** Called once for each event, in order. */
@@ -216,7 +218,7 @@ export function canonical(value: unknown): string {
  * const lines = trace.map(encodeEvent);
  */
 export function encodeEvent(event: TraceEvent): string {
-  return canonical({ ...event, meaning: undefined, observed: undefined, frames: undefined });
+  return canonical({ ...event, meaning: undefined, observed: undefined, frames: undefined, unfinishedLines: undefined });
 }
 
 /** A recorder that adds to each event what reports need to know of it. `sentences` are those of a scenario. */

@@ -54,6 +54,8 @@ export interface MachineOptions {
   /** What happens to the output of the program: `kept` makes events of it. */
   readonly logs: 'kept' | 'printed' | 'kept and printed';
   readonly output: OutputHash;
+  /** Takes the last output of a process if no line break followed it. Undefined unless the run is recorded. */
+  readonly unfinishedLine: ((text: string) => void) | undefined;
   /** See `HostControl.serviceKind`. */
   serviceKind(): 'outside' | 'unmarked' | undefined;
   isClient(node: NodeId): boolean;
@@ -236,7 +238,7 @@ export class Machine {
   /** Time and randomness of the running process, for code that does not use its platform. */
   ambient(process: Process): Ambient {
     if (process.ambient !== undefined) return process.ambient;
-    const { kernel, random, logs, output, environment } = this.#options;
+    const { kernel, random, logs, output, unfinishedLine, environment } = this.#options;
     const [timers, loop] = [this.#timersOf(process), loopOf(process)];
     let provide: Provide | undefined;
     process.ambient = {
@@ -270,6 +272,12 @@ export class Machine {
         if (text === '' || comparableOutput(text) !== '') kernel.trace(process, { type: 'log' }, text);
         else kernel.traceFrame(process, text);
         return logs === 'kept and printed';
+      },
+      buffersLine: (take) => {
+        if (unfinishedLine === undefined) return;
+        const end = (): void => unfinishedLine(take());
+        process.endings.push(end);
+        kernel.presences.atEnd(end);
       },
     };
     return process.ambient;

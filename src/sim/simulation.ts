@@ -424,6 +424,7 @@ export class Simulation<Parts> {
             : 'kept'
           : 'printed',
       output: this.#output,
+      unfinishedLine: this.#options.record === true ? (text) => this.#keepUnfinishedLine(node, text) : undefined,
       serviceKind: () => this.#hosts.serviceKind(node),
       isClient: (other) => this.#budget.clients?.includes(other) === true,
       // Like faults, buggify points are active only in the chaos phase.
@@ -440,6 +441,12 @@ export class Simulation<Parts> {
     this.#machines.set(node, machine);
     this.#names.add(node, machine.hardware.name);
     return machine;
+  }
+
+  /** It is no event, because its process or the whole run is over. */
+  #keepUnfinishedLine(node: NodeId, text: string): void {
+    const last = this.#trace.at(-1);
+    if (last !== undefined && text !== '') (last.unfinishedLines ??= []).push({ node, text });
   }
 
   #refused(use: AmbientUse): void {

@@ -20,6 +20,12 @@ export function logOf({ ambient }: RunningProcess): Sink {
   const print = (line: string): void => {
     if (ambient.print?.(line) === true) unguarded(() => globalThis.console.log(line));
   };
+  const take = (): string => {
+    const line = rest;
+    rest = '';
+    return line;
+  };
+  ambient.buffersLine?.(take);
   return {
     write(bytes) {
       const lines = (rest + decoder.write(bytes)).split('\n');
@@ -27,8 +33,7 @@ export function logOf({ ambient }: RunningProcess): Sink {
       for (const line of lines) print(line);
     },
     flush() {
-      if (rest !== '') print(rest);
-      rest = '';
+      if (rest !== '') print(take());
     },
   };
 }
