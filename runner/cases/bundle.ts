@@ -1,6 +1,6 @@
 /** Turns a user's module, TypeScript or JavaScript, with all files that it imports into one module that worker threads can load. */
 import { createHash } from 'node:crypto';
-import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -50,7 +50,10 @@ function packagesOf(entry: string): string | undefined {
   }
 }
 
-/** Where the bundle can find the packages of the module: below its `node_modules`, or beside a link to them. Throws UsageError. */
+/**
+ * Where the bundle can find the packages of the module: below its `node_modules`, or beside a link to them. It is a real path, because Node
+ * resolves the relative names of a source map from there. Throws UsageError.
+ */
 export function bundleFolder(entry: string): string {
   const packages = packagesOf(entry);
   if (packages !== undefined) {
@@ -58,7 +61,7 @@ export function bundleFolder(entry: string): string {
     try {
       mkdirSync(cache, { recursive: true });
       accessSync(cache, constants.W_OK);
-      return cache;
+      return realpathSync(cache);
     } catch {
       // The project cannot be written.
     }
@@ -68,7 +71,7 @@ export function bundleFolder(entry: string): string {
     const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-'));
     process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
     if (packages !== undefined) symlinkSync(packages, join(folder, 'node_modules'), 'junction');
-    return folder;
+    return realpathSync(folder);
   } catch (error) {
     throw new UsageError(
       `'${entry}' cannot be compiled, because there is no directory for the result: ${(error as Error).message}; set TMPDIR to a writable directory`,
