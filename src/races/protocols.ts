@@ -16,8 +16,9 @@ const SQL_PREPARATION = /^\s*(?:$|(?:set|show|begin|start|deallocate|discard|lis
 export const SQL_ENDS_TRANSACTION = /^\s*(?:commit|end|rollback)\b/i;
 const REDIS_PREPARATION = /^(?:hello|info|client|auth|select|ping|p?subscribe|script|quit|config)$/;
 const REDIS_READ =
-  /^(?:[mh]?get|hgetall|hmget|h?exists|p?ttl|type|keys|[hsz]?scan|[hlx]len|strlen|[lxz](?:rev)?range\w*|lindex|smembers|sismember|[sz]card|zscore|zcount|(?:un)?watch|multi)$/;
-const REDIS_ONLY_KEYS = /^(?:mget|del|unlink|exists|watch|rename\w*|b?rpoplpush)$/;
+  /^(?:[mh]?get|hgetall|hmget|h?exists|p?ttl|type|keys|[hsz]?scan|[hlx]len|strlen|[lxz](?:rev)?range\w*|lindex|smembers|sm?ismember|[sz](?:inter|union|diff)|pfcount|xread|hkeys|hvals|z(?:rev)?rank|[sz]card|zscore|zcount|(?:un)?watch|multi)$/;
+const REDIS_ONLY_KEYS = /^(?:mget|del|unlink|exists|watch|rename\w*|b?rpoplpush|s(?:inter|union|diff)(?:store)?|pf(?:count|merge))$/;
+const REDIS_TWO_KEYS = /^(?:b?lmove|smove|copy|zrangestore)$/;
 const HTTP_HEAD = /^([A-Z]{3,7}) (\S+) HTTP\/1\.[01]\r\n/;
 
 function statement(peer: string, sql: string): Begun {
@@ -51,14 +52,26 @@ function sqlReader(peer: string): Reader {
     });
 }
 
+function keysOf(command: string, args: readonly string[]): readonly string[] {
+  const counted = (at: number): readonly string[] => args.slice(at + 1, at + 1 + Number(args[at]));
+  if (command.startsWith('eval')) return counted(1);
+  if (command.startsWith('mset')) return args.filter((_, at) => at % 2 === 0);
+  if (/^z(?:inter|union|diff)store$/.test(command)) return [...args.slice(0, 1), ...counted(1)];
+  if (/^z(?:inter|union|diff)$/.test(command)) return counted(0);
+  if (command.startsWith('xread')) {
+    const streamsAndIds = args.slice(args.findIndex((one) => one.toLowerCase() === 'streams') + 1);
+    return streamsAndIds.slice(0, streamsAndIds.length / 2);
+  }
+  return REDIS_ONLY_KEYS.test(command) ? args : args.slice(0, REDIS_TWO_KEYS.test(command) ? 2 : 1);
+}
+
 function redisReader(peer: string): Reader {
   const reader = new CommandReader();
   return (bytes) =>
     [...reader.read(bytes)].map(([name = '', ...args]): Begun => {
       const command = name.toLowerCase();
       const isStep = !REDIS_PREPARATION.test(command);
-      const own = command.startsWith('eval') ? args.slice(2, 2 + Number(args[1])) : REDIS_ONLY_KEYS.test(command) ? args : args.slice(0, 1);
-      const keys = isStep ? own.map((key) => Buffer.from(key, 'latin1').toString()) : [];
+      const keys = isStep ? keysOf(command, args).map((key) => Buffer.from(key, 'latin1').toString()) : [];
       // A client sends a script once, and then its hash.
       const signature = [command.replace(/^evalsha/, 'eval'), ...keys.map(patternOf)].join(' ');
       return { protocol: 'redis', peer, text: signature, signature, keys, isWrite: isStep && !REDIS_READ.test(command), isStep };
