@@ -61,7 +61,7 @@ function textOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): string 
 
 export function compare(
   trial: Trial,
-  { problem, outcome, expected, withoutRejected }: Objection,
+  { problem, outcome, expected, withoutRejected, sources }: Objection,
   comparer: Comparer,
 ): readonly ComparedOutcome[] {
   const serial = new Map<string, Outcome>();
@@ -71,11 +71,12 @@ export function compare(
   } of withoutRejected ?? expected) {
     if (first !== undefined && !serial.has(labelOf(one, trial))) serial.set(labelOf(one, trial), first);
   }
-  const isRetry = problem === 'retry' || problem === 'repeated';
+  const isRetry = problem === 'retry' || problem === 'repeated' || problem === 'lost-ttl';
   const wrong = trial.kind === 'concurrent' ? 'at the same time' : isRetry ? 'retried' : 'interrupted';
   const all = [...serial, [wrong, outcome] as const];
   const showsBodies = trial.kind === 'concurrent' && problem !== 'state' && problem !== 'recorded';
-  const isShown = ([source]: Fact): boolean => trial.kind === 'concurrent' || !comparer.rules.journals.includes(source);
+  const isShown = ([source]: Fact): boolean =>
+    sources?.includes(source) ?? (trial.kind === 'concurrent' || !comparer.rules.journals.includes(source));
   const facts = all.map(([, one]) => (showsBodies ? responseFacts(one) : comparer.compared(one.state).filter(isShown)));
   const common = facts.reduce((shared, own) => comparer.minus(shared, comparer.minus(shared, own)));
   const differing = facts.map((own) => comparer.minus(own, common));

@@ -3,6 +3,7 @@ import { canonical } from '../core/trace.js';
 import type { Comparer } from './comparer.js';
 import type { Fact, Message, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
 import { keySource, kindOf, responseSource } from './sources.js';
+import { neverExpires } from './stores.js';
 
 /** By these a service says: somebody else was faster, try again. */
 const CONFLICT_STATUSES: readonly number[] = [409, 412, 423, 429, 503];
@@ -22,6 +23,7 @@ export const PROBLEMS = {
   rejected: { level: 'warning', says: 'failed without an effect, with a status that does not ask for a retry' },
   recorded: { level: 'warning', says: 'got a rejection, and left data that no serial order writes' },
   'repaired-by-retry': { level: 'warning', says: 'stays half done until it is retried' },
+  'lost-ttl': { level: 'warning', says: 'left a Redis key without its TTL, even after a retry' },
 } as const;
 
 export type Problem = keyof typeof PROBLEMS;
@@ -40,6 +42,8 @@ export interface Objection {
   readonly expected: readonly Baseline[];
   /** If requests got a conflict that no serial order gets: the serial runs without them. */
   readonly withoutRejected?: readonly Baseline[];
+  /** The sources that are wrong, if the others do not matter. */
+  readonly sources?: readonly string[];
 }
 
 function orders<T>(items: readonly T[]): readonly (readonly T[])[] {
@@ -169,7 +173,8 @@ class Judge {
     if (!isDone && isUndone && isAcknowledged) return { problem: 'lost-after-response', outcome: first, expected };
     if (!isDone && !isUndone)
       return { problem: isRepaired && !isAcknowledged ? 'repaired-by-retry' : 'half-done', outcome: first, expected };
-    if (retry === undefined || isRepaired || is(retry.state, twice)) return undefined;
+    if (retry === undefined) return undefined;
+    if (isRepaired || is(retry.state, twice)) return this.#lostTtl(retry);
     return { problem: 'retry', outcome: retry, expected: [...this.#of(once), ...this.#of(twice)] };
   }
 
@@ -180,6 +185,22 @@ class Judge {
       without(state, (source) => kindOf(source) === 'read' || this.#comparer.rules.journals.includes(source));
     const isOnce = this.#any(once, (other) => this.#comparer.isEqual(stored(outcome), stored(other)));
     return isOnce ? undefined : { problem: 'repeated', outcome, expected: this.#of(once) };
+  }
+
+  /** A rate limit may count an interrupted request, but its counter must still expire. */
+  #lostTtl(outcome: Outcome): Objection | undefined {
+    const expected = this.#of(outcome.results);
+    const serial = expected.flatMap(({ outcomes }) => outcomes.flatMap(({ state }) => state));
+    const alwaysExpires = (source: string): boolean => {
+      const facts = serial.filter(([one]) => one === source);
+      return facts.length > 0 && !facts.some(neverExpires);
+    };
+    const sources = this.#comparer
+      .compared(outcome.state)
+      .filter(neverExpires)
+      .map(([source]) => source)
+      .filter((source) => this.#comparer.rules.journals.includes(source) && alwaysExpires(source));
+    return sources.length === 0 ? undefined : { problem: 'lost-ttl', outcome, expected, sources };
   }
 
   /** The tables, keys and files of a state that no serial run changes, not even for a moment. */

@@ -12,7 +12,7 @@ export const patternOf = (name: string): string =>
 export const routeOf = (method: string, path: string): string =>
   `${method.toUpperCase()} ${(path.split('?')[0] ?? '').replace(/[^/]+/g, (part) => (ROUTE_NAME.test(part) ? part : patternOf(part)))}`;
 
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 /** 13 h 17 min. No usual deadline ends there, so the duration of a run moves none into the next day. */
 const DAY_ENDS_MS = 797 * 60_000;
 

@@ -7,7 +7,7 @@ import type { Session } from '../sim/disk/session.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact, Habits } from './plan.js';
 import { type Call, isReadMethod } from './protocols.js';
-import { callSource, daysAhead, fileSource, keySource, partsOf, structured } from './sources.js';
+import { callSource, DAY_MS, daysAhead, fileSource, keySource, kindOf, partsOf, structured } from './sources.js';
 import { redisSnapshot, type Restoring } from './snapshot.js';
 
 /** Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. */
@@ -38,6 +38,15 @@ function expiryOf(ttlMs: number): boolean | string {
   const days = daysAhead(ttlMs);
   return days > 0 ? `in ${days} d` : ttlMs >= 0;
 }
+
+const expiryIn = ([, value]: Fact): unknown => (value as { readonly expires?: unknown } | null)?.expires;
+
+/** Whether the fact is a Redis key with a TTL of up to about a day. */
+export const expiresSoon = (fact: Fact): boolean =>
+  kindOf(fact[0]) === 'redis' && [expiryOf(0), expiryOf(DAY_MS)].some((one) => one === expiryIn(fact));
+
+/** Whether the fact is a Redis key without a TTL. */
+export const neverExpires = (fact: Fact): boolean => kindOf(fact[0]) === 'redis' && expiryIn(fact) === false;
 
 export function redisStore({ command }: RedisMethods): Store {
   type List = readonly RedisValue[];

@@ -95,8 +95,23 @@ export function interruptions(profile: Profile): readonly Experiment[] {
   ];
 }
 
-/** Three of the same request first. Then random triples in which the first meets both others. Two are held, and the third runs. */
-export function triples(profiles: readonly Profile[], count: number, random: Random): readonly Experiment[] {
+/** The same, with the last request sent again. A rejected request may release the lock that the held one has taken. */
+const withRepetition = ({ trial, profiles, ...rest }: Experiment): Experiment => ({
+  ...rest,
+  trial: { ...trial, sent: [...trial.sent, ...trial.sent.slice(-1)] },
+  profiles: [...profiles, ...profiles.slice(-1)],
+});
+
+/**
+ * First the trials in which a request was rejected during a hold, with that request repeated. Then three of the same request, and
+ * random triples in which the first meets both others. In those, two are held and the third runs.
+ */
+export function triples(
+  profiles: readonly Profile[],
+  rejections: readonly Experiment[],
+  count: number,
+  random: Random,
+): readonly Experiment[] {
   const atFirstWrite = (held: Profile, other: Profile): Omit<Sent, 'name'> => {
     const [message] = holdPoints(held, other).filter(({ isWrite }) => isWrite);
     return message === undefined ? {} : { holdAt: nameOf(message) };
@@ -113,5 +128,9 @@ export function triples(profiles: readonly Profile[], count: number, random: Ran
     });
     all.set(JSON.stringify([three.map(({ name }) => name), sent]), concurrent(three, sent));
   }
-  return [...all.values()].slice(0, count);
+  const namesOf = ({ trial }: Experiment): string => JSON.stringify(trial.sent.map(({ name }) => name));
+  const placeInPair = (one: Experiment): number => rejections.filter((other) => namesOf(other) === namesOf(one)).indexOf(one);
+  const inTurns = rejections.toSorted((a, b) => placeInPair(a) - placeInPair(b));
+  // Many pairs may share one lock, and must leave room for other triples.
+  return [...inTurns.slice(0, Math.ceil(count / 2)).map(withRepetition), ...all.values()].slice(0, count);
 }

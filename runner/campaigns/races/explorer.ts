@@ -36,6 +36,12 @@ export interface ExplorerOptions {
 
 export type Explored = Pick<RacesReport, 'tried' | 'notTried' | 'notCompared' | 'notes' | 'caveats'> & { readonly isComplete: boolean };
 
+function isRejectedDuringHold({ trial: { sent } }: Experiment, { observation }: Observed): boolean {
+  if (observation === undefined || observation.isBlockedInApp === true || sent[0]?.holdAt === undefined) return false;
+  const [held, other] = observation.results.map(isConflict);
+  return held === false && other === true;
+}
+
 export class Explorer {
   readonly findings = new Findings();
   readonly #runs: Runs;
@@ -46,6 +52,8 @@ export class Explorer {
   readonly #tried = { pairs: 0, interleavings: 0, onTwoInstances: 0, limits: 0, crashPoints: 0, lostResponses: 0, triples: 0 };
   /** Of serial trials that have more than one. */
   readonly #samples = new Map<string, number>();
+  /** For a planned trial, its first variant in which the second request got a conflict while the first was held. */
+  readonly #rejections = new Map<Experiment, Experiment>();
   #comparer: Comparer;
   #hasSecondInstance: boolean;
   #done = 0;
@@ -75,14 +83,18 @@ export class Explorer {
       writers.flatMap((one) => pair(one, one)),
       writers.flatMap(interruptions),
       meeting.flatMap(([a, b]) => pair(a, b)),
-      triples(profiles, this.#options.triples, randomOf(this.#options.seed).fork('triples')),
     ] as const;
-    this.#total = twice.length + later.flat().length;
+    const triplesAfter = (rejections: readonly Experiment[]): readonly Experiment[] =>
+      triples(profiles, rejections, this.#options.triples, randomOf(this.#options.seed).fork('triples'));
+    this.#total = twice.length + later.flat().length + triplesAfter([]).length;
     await this.#checkSecondInstance();
     await this.#round(twice);
     const edges = await this.#edges(writers);
     this.#total += edges.length;
     for (const round of [edges, ...later]) await this.#round(round);
+    const threes = triplesAfter([twice, ...later].flat().flatMap((one) => this.#rejections.get(one) ?? []));
+    this.#total += threes.length - triplesAfter([]).length;
+    await this.#round(threes);
     for (const profile of profiles.filter((one) => one.hasIdempotencyKey && one.isRepeated)) {
       const experiment = { trial: serialOf([profile.name, profile.name]), profiles: [profile] };
       await this.#confirm({ experiment, observed: await this.#observe(experiment) });
@@ -123,7 +135,7 @@ export class Explorer {
 
   /** A limit breaks only at its edge. So a request is repeated until its status changes, and the last one that succeeds is raced. */
   async #edges(writers: readonly Profile[]): Promise<readonly Experiment[]> {
-    const repeatable = writers.filter(({ isRepeated, repeatsInMemory }) => isRepeated || repeatsInMemory);
+    const repeatable = writers.filter(({ isRepeated, isCounted }) => isRepeated || isCounted);
     const found = await this.#each(repeatable, async (profile) => {
       const trial: Serial = {
         ...serialOf(Array<string>(REPEATS_MAX).fill(profile.name)),
@@ -171,7 +183,7 @@ export class Explorer {
     }
   }
 
-  async #attempt(experiment: Experiment): Promise<readonly Suspicion[]> {
+  async #attempt(experiment: Experiment, planned = experiment): Promise<readonly Suspicion[]> {
     const { trial } = experiment;
     const observed = await this.#observe(experiment);
     this.#caveats.add(observed.run.caveats);
@@ -181,7 +193,8 @@ export class Explorer {
     if (trial.instances === 2) this.#tried.onTwoInstances++;
     const suspicion = await this.#suspect(experiment, observed);
     if (suspicion !== undefined && levelOf(suspicion) === 'error') return this.#afterLease(suspicion);
-    const onTwo = this.#needsSecondInstance(experiment, observed) ? await this.#attempt(onTwoInstances(experiment)) : [];
+    if (isRejectedDuringHold(experiment, observed) && !this.#rejections.has(planned)) this.#rejections.set(planned, experiment);
+    const onTwo = this.#needsSecondInstance(experiment, observed) ? await this.#attempt(onTwoInstances(experiment), planned) : [];
     return suspicion === undefined ? onTwo : [suspicion, ...onTwo.filter((one) => levelOf(one) === 'error')];
   }
 

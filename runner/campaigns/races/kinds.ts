@@ -1,6 +1,6 @@
 /** Names the kind of bug behind an objection, from what the held request reads before the hold and writes after it. */
 import type { Comparer } from '../../../src/races/comparer.js';
-import type { Objection } from '../../../src/races/judge.js';
+import { isConflict, type Objection } from '../../../src/races/judge.js';
 import type { Fact } from '../../../src/races/plan.js';
 import { kindOf } from '../../../src/races/sources.js';
 import type { Experiment } from './experiments.js';
@@ -39,6 +39,8 @@ const KINDS = {
     'Retry the transaction, or respond with 409, when the database reports a deadlock, a serialization failure or a duplicate key.',
   'write after a rejection': "This is harmless if the data only records the rejection, as a metric does. Then add it to 'ignore'.",
   'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
+  'key that never expires':
+    'Write the key and set its TTL in one MULTI or one Lua script. A rate limit that never resets locks its client out.',
 } as const;
 
 export type Kind = keyof typeof KINDS;
@@ -63,7 +65,11 @@ const WITH_CALL =
 const AFTER_REJECTION =
   "A rejected request must leave nothing behind, so take the lock before the first write. If what differs only counts attempts, as a rate limit does, add it to 'ignore'.";
 
-export function remedyOf({ kind, culprit, hasRejection }: Omit<Diagnosis, 'sources'>): string {
+const UNLOCKED =
+  'A request was rejected, and the next one was not. Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.';
+
+export function remedyOf({ kind, culprit, hasRejection, isUnlocked }: Omit<Diagnosis, 'sources'>): string {
+  if (isUnlocked === true) return UNLOCKED;
   if (hasRejection === true) return AFTER_REJECTION;
   const protocolsOf = (isPicked: (touch: Touch) => boolean): readonly string[] =>
     culprit.touches.filter(isPicked).map(({ message }) => message.protocol);
@@ -86,6 +92,8 @@ export interface Diagnosis {
   readonly sources: readonly string[];
   /** Whether all requests but one got a conflict, so that the difference comes from a rejected one. */
   readonly hasRejection?: boolean;
+  /** Whether a request was rejected while the first was held, and its repetition then succeeded. */
+  readonly isUnlocked?: boolean;
 }
 
 const countIn = (facts: readonly Fact[], source: string): number => facts.filter(([one]) => one === source).length;
@@ -130,6 +138,12 @@ function ofRace({ trial, profiles }: Experiment, objection: Objection, sources: 
   return reverse === 'race' ? { kind, culprit: held } : { kind: reverse, culprit: other };
 }
 
+function isUnlockedIn({ trial: { sent } }: Experiment, { outcome: { results } }: Objection): boolean {
+  const [first, second, third] = results;
+  if (first === undefined || second === undefined || second.name !== third?.name || sent[0]?.holdAt === undefined) return false;
+  return first.status < 400 && isConflict(second) && third.status < 400;
+}
+
 export function diagnose(experiment: Experiment, objection: Objection, comparer: Comparer): Diagnosis {
   const { problem, outcome, expected } = objection;
   const { journals } = comparer.rules;
@@ -137,10 +151,11 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
   const differences = expected.flatMap(({ outcomes }) =>
     outcomes.map(({ state }) => comparer.differing(outcome.state, state).filter((one) => isRace || !journals.includes(one))),
   );
-  const [sources = []] = differences.toSorted((a, b) => a.length - b.length);
+  const sources = objection.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
   const [held, ...others] = experiment.profiles as readonly [Profile, ...Profile[]];
   const hasRejection = objection.withoutRejected?.some(({ serial }) => serial.sent.length < 2) === true;
-  if (problem === 'state' || problem === 'status') return { ...ofRace(experiment, objection, sources), sources, hasRejection };
+  if (problem === 'state' || problem === 'status')
+    return { ...ofRace(experiment, objection, sources), sources, hasRejection, isUnlocked: isUnlockedIn(experiment, objection) };
   const calls = sources.filter((source) => kindOf(source) === 'call');
   const [once] = expected[0]?.outcomes ?? [];
   const hasMoreCalls = calls.some((source) => countIn(outcome.state, source) > countIn(once?.state ?? [], source));
@@ -160,6 +175,7 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
     recorded: () => 'write after a rejection',
     rejected: () => 'unhandled conflict',
     'repaired-by-retry': () => 'half done until retried',
+    'lost-ttl': () => 'key that never expires',
   };
   return { kind: kinds[problem](), culprit: held, sources };
 }

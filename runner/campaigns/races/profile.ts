@@ -11,6 +11,7 @@ const DATA_FILES = '(data files)';
 const WRITTEN_TABLE =
   /\b(?:insert\s+into|delete\s+from|merge\s+into|truncate(?:\s+table)?|(?<!\b(?:for|key|do)\s)update)\s+(?:only\s+)?(?:"?\w+"?\.)?"?(\w+)/gi;
 const SETS = /^(?:set|setex|psetex|hset|hmset) /;
+const COUNTS = /^(?:incr|incrby|zadd|eval) /;
 const READS_A_RELATION = /\bfrom\b|^\s*(?:call|execute|select\s+[\w."]+\s*\()/i;
 
 export interface Access {
@@ -28,8 +29,8 @@ export interface Profile extends Access, RequestFacts {
   readonly steps: readonly AppStep[];
   /** Whether a second one has an effect again. */
   readonly isRepeated: boolean;
-  /** Whether a second one changes nothing stored, but what a GET shows. */
-  readonly repeatsInMemory: boolean;
+  /** Whether a second one counts toward a rate limit, or changes nothing stored but what a GET shows. */
+  readonly isCounted: boolean;
 }
 
 export interface Seen {
@@ -39,7 +40,7 @@ export interface Seen {
   /** The sources of the state that it changes. */
   readonly changed: readonly string[];
   readonly isRepeated: boolean;
-  readonly repeatsInMemory?: boolean;
+  readonly isCounted?: boolean;
 }
 
 export const joined = (all: readonly Access[]): Access => ({
@@ -66,7 +67,7 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
 }
 
 export function profileOf(
-  { request, result, steps, changed, isRepeated, repeatsInMemory = false }: Seen,
+  { request, result, steps, changed, isRepeated, isCounted = false }: Seen,
   tables: readonly string[],
   views: readonly string[] = [],
 ): Profile {
@@ -98,7 +99,7 @@ export function profileOf(
     touches,
     steps,
     isRepeated,
-    repeatsInMemory,
+    isCounted,
     // A request without a store may also read temporary files.
     reads: new Set([...reads, ...inMemory, ...(hasOwnState ? [FILES] : []), DATA_FILES]),
     writes: new Set([...writes, ...hidden, ...(mayWrite ? inMemory : []), ...(hasFiles ? [FILES] : []), ...dataFiles]),
@@ -133,6 +134,25 @@ export function slotsIn(messages: readonly Message[]): readonly string[] {
   return keysOf('incr')
     .filter((key) => keysOf('decr').includes(key))
     .map(keySource);
+}
+
+/**
+ * The Redis keys in which a request counts itself before it writes anything else, as a rate limit does.
+ * @param expiresSoon whether a key expires within about a day
+ * @param transient keys such as locks, which may come first
+ */
+export function rateLimitsIn(
+  messages: readonly Message[],
+  expiresSoon: (source: string) => boolean,
+  transient: readonly string[],
+): readonly string[] {
+  const writes = messages.filter(({ isWrite }) => isWrite);
+  const counters = writes.flatMap(({ text, keys }) => (COUNTS.test(text) ? keys.map(keySource).filter(expiresSoon) : []));
+  const isWork = ({ protocol, keys }: Message): boolean =>
+    protocol !== 'redis' || keys.map(keySource).some((source) => !counters.includes(source) && !transient.includes(source));
+  const work = writes.findIndex(isWork);
+  const first = writes.slice(0, work === -1 ? undefined : work).flatMap(({ keys }) => keys.map(keySource));
+  return [...new Set(counters)].filter((source) => first.includes(source));
 }
 
 /** The keys that a request sets after it has read them and then the database. */

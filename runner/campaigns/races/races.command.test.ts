@@ -200,6 +200,63 @@ test('tells correct rejections of overlapping requests from those that leave wor
   expect(project.shell(of('lease')[0].reproduce).output).toContain('reproduced');
 });
 
+test('a rate limit may count a killed or rejected request, but must keep its TTL and its limit', () => {
+  project.write({
+    'limited.js': `import http from 'node:http';
+      import { Redis } from 'ioredis';
+      const redis = new Redis({ host: 'redis' });
+      const count = (key) => redis.multi().incr(key).expire(key, 900).exec();
+      const routes = {
+        '/locked': async () => {
+          await count('a:limit');
+          return (await redis.set('a', 1, 'EX', 9, 'NX')) ? redis.multi().incr('a:work').del('a').exec().then(() => 200) : 409;
+        },
+        '/ttl': async () => {
+          if ((await redis.incr('b:limit')) === 1) await redis.expire('b:limit', 900);
+          return redis.incr('b:work').then(() => 200);
+        },
+        '/late': () => redis.incr('c:work').then(() => count('c:quota')).then(() => 200),
+        '/checks': async () => (Number(await redis.get('d:limit')) >= 2 ? 429 : count('d:limit').then(() => redis.incr('d:work')).then(() => 200)),
+      };
+      http.createServer(async (request, response) => response.writeHead(await routes[request.url]()).end()).listen(80);`,
+    'limited.races.js': `import { redis } from 'kelpie-dst';
+      const requests = Object.fromEntries(['locked', 'ttl', 'late', 'checks'].map((name) => [name, ['POST', '/' + name]]));
+      export default { app: './limited.js', hosts: { redis: redis() }, requests };`,
+  });
+  const { findings, notCompared } = races('limited.races.js --triples 0');
+  expect(findings.map(({ level, id }: Record<string, string>) => `${level} ${id}`)).toEqual([
+    'error check-then-update/checks',
+    'error partial-write/late',
+    'warning key-that-never-expires/ttl',
+  ]);
+  expect(notCompared).toContain('redis a:limit (after a rejection or interruption)');
+});
+
+test.each([
+  ['Redis', 'await redis.set("n", Number(await redis.get("n")) + 1)'],
+  ['memory', 'const seen = n; await redis.get("other"); n = seen + 1'],
+])('finds a rejected request that releases the lock of another, with a count in %s', (_store, work) => {
+  project.write({
+    'unlocks.js': `import http from 'node:http';
+      import { Redis } from 'ioredis';
+      const [redis, locks] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+      let n = 0;
+      http.createServer(async (request, response) => {
+        if (request.method === 'GET') return response.end(String(n));
+        const isTaken = await locks.set('lock', 1, 'EX', 9, 'NX');
+        if (isTaken) { ${work}; }
+        await locks.del('lock');
+        response.writeHead(isTaken ? 200 : 409).end();
+      }).listen(80);`,
+    'unlocks.races.js': `import { redis } from 'kelpie-dst';
+      export default { app: './unlocks.js', hosts: { redis: redis() }, ${COUNTS} };`,
+  });
+  const { findings, tried } = races('unlocks.races.js --triples 4');
+  expect(findings).toMatchObject([{ level: 'error', remedy: expect.stringContaining('Release a lock only in the request') }]);
+  expect(tried.triples).toBe(4);
+  expect(project.shell(findings[0].reproduce).output).toContain('reproduced');
+});
+
 test('finds bugs at commands that polling sends too, and in values of Date.now()', () => {
   const { findings } = races('polls.races.js');
   expect(findings.map(({ id }: { id: string }) => id).sort()).toEqual(['lost-update/renew', 'partial-write/transfer']);

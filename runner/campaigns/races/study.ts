@@ -6,9 +6,10 @@ import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Rules, S
 import { isReadMethod } from '../../../src/races/protocols.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
+import { expiresSoon } from '../../../src/races/stores.js';
 import { differingPaths, withLearned } from '../../../src/races/volatile.js';
 import { backgroundOf } from './polling.js';
-import { cachesIn, type Profile, profileOf, slotsIn } from './profile.js';
+import { cachesIn, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
 
 /** Seeds of each request twice in turn, from which generated values are learned at first. */
@@ -207,6 +208,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     return {
       request,
       result,
+      state,
       first: comparer.differing(base, state),
       second: comparer.differing(state, afterTwo),
       again: results[1] as Result,
@@ -229,11 +231,19 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   };
   const everyOne = [...changes, ...(await Promise.all(survey.requests.filter((one) => !wanted.includes(one)).map(changedBy))).flat()];
   const routes = new Set(everyOne.map(({ request }) => request.route));
+  const rateLimitsOf = ({ result, state, first: changed, second }: (typeof changes)[number]): readonly string[] => {
+    const isShort = (source: string): boolean => second.includes(source) && state.some((fact) => fact[0] === source && expiresSoon(fact));
+    const counters = rateLimitsIn(result.messages, isShort, studying.habits.transient);
+    // Otherwise counting is the work of the request.
+    return changed.some((source) => !counters.includes(source)) ? counters : [];
+  };
+  const rateLimits = changes.flatMap(rateLimitsOf);
   const journals = [
+    ...rateLimits,
     ...changes.flatMap(({ again, second }) => (again.status >= 400 ? stored(second) : [])),
     ...ofReads.flatMap(({ second }) => stored(second)),
     ...survey.tables.filter((table) => NAMES_JOURNAL.test(table)),
-    // Such as the counter of a rate limit.
+    // Such as a count of all requests.
     ...(routes.size < 3
       ? []
       : stored(changes[0]?.first ?? []).filter(
@@ -252,8 +262,9 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const { first: changed = [], second = [], again = result } = changes.find((one) => one.request === request) ?? {};
       const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
       const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
-      const repeatsInMemory = isSuccess(again) && second.length > 0 && stored(second).length === 0;
-      return profileOf({ request, result, steps: own, changed, isRepeated, repeatsInMemory }, survey.tables, survey.views);
+      const isInMemory = second.length > 0 && stored(second).length === 0;
+      const isCounted = isSuccess(again) && (isInMemory || second.some((source) => rateLimits.includes(source)));
+      return profileOf({ request, result, steps: own, changed, isRepeated, isCounted }, survey.tables, survey.views);
     });
   return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried };
 }
