@@ -32,7 +32,7 @@ const restarted = (node: NodeId): Caveat => ({
 });
 
 export class Failures {
-  /** The message of a server that cannot start with what it was given. */
+  /** The message of a server that cannot start with what it was given, or of a refused `import()`. */
   badInput: string | undefined;
   readonly #options: FailuresOptions;
   readonly #failedStarts = new FailedStarts();

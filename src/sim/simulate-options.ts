@@ -78,6 +78,6 @@ export interface Simulated {
   readonly trace: readonly TraceEvent[];
   /** With `onStep`: the timeouts that programs have set, as in `StepContext`. */
   readonly timeouts?: readonly Micros[];
-  /** The message of the UsageError with which a server such as `postgres()` has ended the run. */
+  /** The message of the UsageError with which a server such as `postgres()` has ended the run, or of a refused `import()`. */
   readonly badInput?: string;
 }

@@ -8,6 +8,7 @@ import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { Failures } from './failures.js';
+import { REFUSED_IMPORT } from './guard/gate.js';
 import { checkBudget, checkInput } from './check-input.js';
 import { FaultPlan } from './fault-plan.js';
 import { startOf } from './fault-start.js';
@@ -450,7 +451,10 @@ export class Simulation<Parts> {
   }
 
   #refused(use: AmbientUse): void {
-    this.#crash(`${use.node} used ${use.api}, which no simulation can repeat; ${use.remedy}\n${use.stack}`);
+    const message = `${use.node} used ${use.api}, which no simulation can repeat; ${use.remedy}`;
+    // Node remembers a failed import. Later runs would get its error without a refusal, and could catch it and pass.
+    if (use.api === REFUSED_IMPORT.api) this.#failures.badInput = message;
+    this.#crash(`${message}\n${use.stack}`);
   }
 
   #crash(reason: string): void {

@@ -146,6 +146,12 @@ describe('import() in a host function finishes in simulated time, or fails the r
     expect([verdict, reason?.split(',')[0]]).toEqual(value === undefined ? ['crash', 'one used import()'] : ['pass', undefined]);
   });
 
+  test('before the first seed, since Node would give later runs an error that they can catch', async () => {
+    const fresh: string = './swap.js?caught';
+    const scenario = simulation('catches', async (sim) => void (await sim.host('one', () => import(fresh).catch(() => 0)).finished));
+    await expect(scenario.prepare?.(undefined)).rejects.toThrow(/^simulation 'catches': one used import\(\).*top of the file/);
+  });
+
   test("with the test runner's loader", async () => {
     const fresh: string = './swap.js?fresh';
     const scenario = simulation('imports', async (sim) => {
