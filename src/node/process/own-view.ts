@@ -5,7 +5,9 @@ import vm from 'node:vm';
 import type { Call, Callable } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import type { RunningProcess } from '../../core/environment.js';
+import { FORMATTING } from '../../sim/guard/console.js';
 import { NOT_PROVIDED, through, unguarded } from '../../sim/guard/gate.js';
+import { outputsOf } from './outputs.js';
 import { type OwnProcess, ownProcessOf } from './own-process.js';
 
 type View = (running: RunningProcess, call: Call) => unknown;
@@ -100,8 +102,14 @@ export const OWN_VIEW: Readonly<Record<string, View>> = {
     if (warning instanceof Error && REPEATED_WARNING.test(warning.name)) object.emitWarning(warning);
   }),
   // Streams compare their destination with these, and do not end them.
-  'process.stdout': ofProgram(({ object }) => object.stdout),
-  'process.stderr': ofProgram(({ object }) => object.stderr),
+  'process.stdout': (running) => outputsOf(running).stdout,
+  'process.stderr': (running) => outputsOf(running).stderr,
+  ...Object.fromEntries(
+    FORMATTING.map((key): [string, View] => [
+      `console.${key}`,
+      (running, { args }) => (outputsOf(running).console[key] as Callable)(...args),
+    ]),
+  ),
   'os.tmpdir'(running) {
     const env = ownProcessOf(running)?.object.env ?? {};
     return ([env['TMPDIR'], env['TMP'], env['TEMP']].find((path) => path !== undefined && path !== '') ?? '/tmp').replace(/(?<=.)\/$/, '');

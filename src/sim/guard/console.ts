@@ -2,7 +2,7 @@
  * `console` stays allowed, because it helps to understand a failing run. While it prints, it may use the real world (timestamps of
  * `console.time`, a test runner that forwards the output). Nothing of that returns to the program.
  */
-import { builtin, functionKeys, globalObject, memberOf, type Rule, ruled, through, unguarded } from './gate.js';
+import { builtin, functionKeys, globalObject, memberOf, NOT_PROVIDED, type Rule, ruled, through, unguarded } from './gate.js';
 import type { Section } from './swap.js';
 import type { Callable } from '../../core/ambient.js';
 
@@ -32,8 +32,35 @@ const printing: Rule = {
   },
 };
 
+/** These format or keep state, for which the environment gives each process a console of its own. */
+export const FORMATTING = [
+  'assert',
+  'count',
+  'countReset',
+  'dir',
+  'dirxml',
+  'group',
+  'groupCollapsed',
+  'groupEnd',
+  'table',
+  'time',
+  'timeEnd',
+  'timeLog',
+] as const;
+
+const formatting = (key: string): Rule => ({
+  ...using,
+  serve(call) {
+    const { provide } = call.ambient;
+    const provided = provide === undefined ? NOT_PROVIDED : provide(`console.${key}`, call);
+    return provided === NOT_PROVIDED ? using.serve(call) : provided;
+  },
+});
+
+const ruleOf = (key: string): Rule => (PRINTING.has(key) ? printing : FORMATTING.some((one) => one === key) ? formatting(key) : using);
+
 export const consoleSection: Section = {
   name: 'console',
   locate: () => globalObject('console'),
-  entries: (target) => functionKeys(target).map((key) => ruled(target, key, PRINTING.has(key) ? printing : using)),
+  entries: (target) => functionKeys(target).map((key) => ruled(target, key, ruleOf(key))),
 };
