@@ -5,6 +5,7 @@ import { UsageError } from '../core/usage-error.js';
 import { crashOf, FailedStarts } from './crashes.js';
 import type { UncaughtHandler } from '../core/environment.js';
 import type { FaultPlan } from './fault-plan.js';
+import { type AmbientUse, REFUSED_IMPORT } from './guard/gate.js';
 import type { HostControl } from './hosts.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
@@ -57,6 +58,14 @@ export class Failures {
     if (machine !== undefined && hosts.failed(process, machine)) return this.#restarts(process, whole);
     if (process.failsRun && error instanceof UsageError) this.badInput = error.message;
     failRun(`${process.node} crashed: ${whole}`);
+  }
+
+  /** A program has used something real. */
+  refused({ node, api, remedy, stack }: AmbientUse): void {
+    const message = `${node} used ${api}, which no simulation can repeat; ${remedy}`;
+    // Node remembers a failed import. Later runs would get its error without a refusal, and could catch it and pass.
+    if (api === REFUSED_IMPORT.api) this.badInput = message;
+    this.#options.failRun(`${message}\n${stack}`);
   }
 
   /** A program has ended itself. Returns false if it starts again. */

@@ -8,11 +8,10 @@ import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { Failures } from './failures.js';
-import { REFUSED_IMPORT } from './guard/gate.js';
 import { checkBudget, checkInput } from './check-input.js';
 import { FaultPlan } from './fault-plan.js';
 import { startOf } from './fault-start.js';
-import { type AmbientUse, Guard } from './guard.js';
+import { Guard } from './guard.js';
 import { HostNames } from './host-names.js';
 import { HostControl } from './hosts.js';
 import { InvariantChecker, messageMicrosOf, Subscribers } from './invariant-checker.js';
@@ -189,7 +188,7 @@ export class Simulation<Parts> {
         const process = this.#kernel.current;
         return process === undefined ? undefined : this.#machines.get(process.node)?.ambient(process);
       },
-      refused: (use) => this.#refused(use),
+      refused: (use) => this.#failures.refused(use),
       wasTerminated: options.wasTerminated,
     });
     this.#rejections = new RejectionCatcher((reason) => {
@@ -448,13 +447,6 @@ export class Simulation<Parts> {
   #keepUnfinishedLine(node: NodeId, text: string): void {
     const last = this.#trace.at(-1);
     if (last !== undefined && text !== '') (last.unfinishedLines ??= []).push({ node, text });
-  }
-
-  #refused(use: AmbientUse): void {
-    const message = `${use.node} used ${use.api}, which no simulation can repeat; ${use.remedy}`;
-    // Node remembers a failed import. Later runs would get its error without a refusal, and could catch it and pass.
-    if (use.api === REFUSED_IMPORT.api) this.#failures.badInput = message;
-    this.#crash(`${message}\n${use.stack}`);
   }
 
   #crash(reason: string): void {
