@@ -52,8 +52,8 @@ export class Explorer {
   readonly #tried = { pairs: 0, interleavings: 0, onTwoInstances: 0, limits: 0, crashPoints: 0, lostResponses: 0, triples: 0 };
   /** Of serial trials that have more than one. */
   readonly #samples = new Map<string, number>();
-  /** For a planned trial, its first variant in which the second request got a conflict while the first was held. */
-  readonly #rejections = new Map<Experiment, Experiment>();
+  /** For a planned trial, its variants in which the second request got a conflict while the first was held. */
+  readonly #rejections = new Map<Experiment, readonly Experiment[]>();
   #comparer: Comparer;
   #hasSecondInstance: boolean;
   #done = 0;
@@ -193,7 +193,7 @@ export class Explorer {
     if (trial.instances === 2) this.#tried.onTwoInstances++;
     const suspicion = await this.#suspect(experiment, observed);
     if (suspicion !== undefined && levelOf(suspicion) === 'error') return this.#afterLease(suspicion);
-    if (isRejectedDuringHold(experiment, observed) && !this.#rejections.has(planned)) this.#rejections.set(planned, experiment);
+    if (isRejectedDuringHold(experiment, observed)) this.#rejections.set(planned, [...(this.#rejections.get(planned) ?? []), experiment]);
     const onTwo = this.#needsSecondInstance(experiment, observed) ? await this.#attempt(onTwoInstances(experiment), planned) : [];
     return suspicion === undefined ? onTwo : [suspicion, ...onTwo.filter((one) => levelOf(one) === 'error')];
   }

@@ -21,6 +21,8 @@ const KINDS = {
   'stale cache':
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
   'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
+  'lock released by another':
+    'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
   race: 'Make the steps of the first request atomic with a transaction or a lock.',
   'partial write': 'Put all writes of the request into one transaction. Take an idempotency key in that same transaction.',
   'work lost after the response': 'Store the work, or a job for it, before the response is sent.',
@@ -65,11 +67,7 @@ const WITH_CALL =
 const AFTER_REJECTION =
   "A rejected request must leave nothing behind, so take the lock before the first write. If what differs only counts attempts, as a rate limit does, add it to 'ignore'.";
 
-const UNLOCKED =
-  'A request was rejected, and the next one was not. Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.';
-
-export function remedyOf({ kind, culprit, hasRejection, isUnlocked }: Omit<Diagnosis, 'sources'>): string {
-  if (isUnlocked === true) return UNLOCKED;
+export function remedyOf({ kind, culprit, hasRejection }: Omit<Diagnosis, 'sources'>): string {
   if (hasRejection === true) return AFTER_REJECTION;
   const protocolsOf = (isPicked: (touch: Touch) => boolean): readonly string[] =>
     culprit.touches.filter(isPicked).map(({ message }) => message.protocol);
@@ -92,8 +90,6 @@ export interface Diagnosis {
   readonly sources: readonly string[];
   /** Whether all requests but one got a conflict, so that the difference comes from a rejected one. */
   readonly hasRejection?: boolean;
-  /** Whether a request was rejected while the first was held, and its repetition then succeeded. */
-  readonly isUnlocked?: boolean;
 }
 
 const countIn = (facts: readonly Fact[], source: string): number => facts.filter(([one]) => one === source).length;
@@ -138,9 +134,17 @@ function ofRace({ trial, profiles }: Experiment, objection: Objection, sources: 
   return reverse === 'race' ? { kind, culprit: held } : { kind: reverse, culprit: other };
 }
 
+/** Whether a request was rejected while the first was held, and its repetition then succeeded. */
 function isUnlockedIn({ trial: { sent } }: Experiment, { outcome: { results } }: Objection): boolean {
   const [first, second, third] = results;
-  if (first === undefined || second === undefined || second.name !== third?.name || sent[0]?.holdAt === undefined) return false;
+  if (
+    first === undefined ||
+    second === undefined ||
+    second.name !== third?.name ||
+    sent[0]?.holdAt === undefined ||
+    sent[1]?.holdAt !== undefined
+  )
+    return false;
   return first.status < 400 && isConflict(second) && third.status < 400;
 }
 
@@ -154,8 +158,9 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
   const sources = objection.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
   const [held, ...others] = experiment.profiles as readonly [Profile, ...Profile[]];
   const hasRejection = objection.withoutRejected?.some(({ serial }) => serial.sent.length < 2) === true;
-  if (problem === 'state' || problem === 'status')
-    return { ...ofRace(experiment, objection, sources), sources, hasRejection, isUnlocked: isUnlockedIn(experiment, objection) };
+  if (problem === 'state' && isUnlockedIn(experiment, objection))
+    return { kind: 'lock released by another', culprit: others[0] ?? held, sources };
+  if (problem === 'state' || problem === 'status') return { ...ofRace(experiment, objection, sources), sources, hasRejection };
   const calls = sources.filter((source) => kindOf(source) === 'call');
   const [once] = expected[0]?.outcomes ?? [];
   const hasMoreCalls = calls.some((source) => countIn(outcome.state, source) > countIn(once?.state ?? [], source));

@@ -252,7 +252,7 @@ test.each([
       export default { app: './unlocks.js', hosts: { redis: redis() }, ${COUNTS} };`,
   });
   const { findings, tried } = races('unlocks.races.js --triples 4');
-  expect(findings).toMatchObject([{ level: 'error', remedy: expect.stringContaining('Release a lock only in the request') }]);
+  expect(findings).toMatchObject([{ level: 'error', id: 'lock-released-by-another/add' }]);
   expect(tried.triples).toBe(4);
   expect(project.shell(findings[0].reproduce).output).toContain('reproduced');
 });
