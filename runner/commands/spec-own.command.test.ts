@@ -18,6 +18,8 @@ Next == Up \\/ Reset
 Spec == Init /\\ [][Next]_x /\\ WF_x(Next)
 Small == x < 2
 Done == <>(x = 5)
+Rising == [][x' > x]_x
+Begun == x = 1 /\\ [][TRUE]_x
 ====
 `;
 /** Its state space is infinite without the constraint, and it uses another module. */
@@ -37,6 +39,11 @@ Free == held # Names
 const DOUBLES = '---- MODULE Doubles ----\nEXTENDS Naturals\nDouble(n) == 2 * n\n====\n';
 /** A class file of a Java release that does not exist. */
 const FUTURE_CLASS = Buffer.from('cafebabe0000ffff0000', 'hex');
+/** `public class Same { public static Value Same(Value v) { return v; } }`, compiled for Java 8. */
+const SAME_CLASS = Buffer.from(
+  'yv66vgAAADQACwoAAgADBwAEDAAFAAYBABBqYXZhL2xhbmcvT2JqZWN0AQAGPGluaXQ+AQADKClWBwAIAQAEU2FtZQEABENvZGUBADAoTHRsYzIvdmFsdWUvaW1wbC9WYWx1ZTspTHRsYzIvdmFsdWUvaW1wbC9WYWx1ZTsAIQAHAAIAAAAAAAIAAQAFAAYAAQAJAAAAEQABAAEAAAAFKrcAAbEAAAAAAAkACAAKAAEACQAAAA4AAQABAAAAAiqwAAAAAAAA',
+  'base64',
+);
 
 let folder: string;
 beforeAll(() => {
@@ -47,6 +54,14 @@ beforeAll(() => {
     'doubles.jar': jarOf({ 'Doubles.tla': DOUBLES }),
     'newer.jar': jarOf({ 'tlc2/overrides/TLCOverrides.class': FUTURE_CLASS, 'Doubles.tla': DOUBLES }),
     'Uses.tla': "---- MODULE Uses ----\nEXTENDS Doubles\nVARIABLE x\nInit == x = 1\nNext == x' = Double(x) % 7\n====\n",
+    'same.jar': jarOf({ 'Same.class': SAME_CLASS, 'Same.tla': '---- MODULE Same ----\nSame(n) == 0\n====\n' }),
+    'Both.tla': "---- MODULE Both ----\nEXTENDS Doubles, Same\nVARIABLE x\nInit == x = 1\nNext == x' = Same(Double(x) % 7)\n====\n",
+    'Asserts.tla':
+      '---- MODULE Asserts ----\nEXTENDS TLC\nVARIABLE x\nInit == x = 1\nNext == Assert(x = 2, "wrong") /\\ UNCHANGED x\n====\n',
+    'Deep.tla': "---- MODULE Deep ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 1\nNext == x' = x + 1\n====\n",
+    'Rising.cfg': 'SPECIFICATION Spec\nPROPERTY Rising\n',
+    'Begun.cfg': 'SPECIFICATION Spec\nPROPERTY Begun\n',
+    'Plain.cfg': 'INIT Init\nNEXT Next\n',
     'Uses.cfg': 'INIT Init\nNEXT Next\nALIAS Init\n',
     'Counter.tla': COUNTER,
     'Counter.cfg': 'SPECIFICATION Spec\nINVARIANT Small\n',
@@ -120,6 +135,17 @@ test.each([
   expect(check('Counter.tla', ...args)).toMatchObject({ code, stdout: expect.stringMatching(message) });
 });
 
+test('a failed Assert is not blamed on the engine', () => {
+  const { code, stdout } = check('Asserts.tla', '--config', 'Plain.cfg', '--engine', 'embedded');
+  expect(code).toBe(2);
+  expect(stdout).toContain('Assertion failed: "wrong"');
+  expect(stdout).not.toContain('--engine tlc');
+});
+
+test('the bound on the depth leaves the verdict open', () => {
+  expect(check('Deep.tla', '--config', 'Plain.cfg', '--engine', 'embedded').code).toBe(3);
+}, 60_000);
+
 describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test('TLC gets what the embedded engine refuses', () => {
     const { code, stdout } = check('Counter.tla', '--config', 'Replaced.cfg');
@@ -142,6 +168,22 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test.each(['library', 'doubles.jar', 'newer.jar'])('modules are found in the library %s', (path) => {
     expect(check('--library', path, 'Uses.tla')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^ ✓ Uses +tlc +holds +3 /m) });
   });
+
+  test('a jar keeps its Java classes when those of another one do not fit', () => {
+    const { stdout } = check('Both.tla', '--config', 'Plain.cfg', '--library', 'same.jar', '--library', 'newer.jar');
+    expect(stdout).toMatch(/^ ✓ Plain +tlc +holds +3 /m);
+  }, 60_000);
+
+  test.each([
+    ['Rising', /violated Rising [^]*5 Reset\n +x = 1\n/],
+    ['Begun', /violated [^]*1 initial state\n +x = 0\n/],
+  ])(
+    'the safety property %s is violated, with its states',
+    (name, states) => {
+      expect(check('Counter.tla', '--config', `${name}.cfg`)).toMatchObject({ code: 1, stdout: expect.stringMatching(states) });
+    },
+    60_000,
+  );
 
   test('a missing module is named, with a remedy', () => {
     expect(check('Uses.tla')).toMatchObject({ code: 2, stdout: expect.stringMatching(/uses the module Doubles.*--library/) });

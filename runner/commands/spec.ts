@@ -6,7 +6,7 @@ import { parseDuration } from './duration.js';
 import { JSON_FLAG, once, oneOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { type CheckAllOptions, type CheckRow, checkSpecs, type EngineChoice, ENGINES } from '../spec-checking/model-checkers/check-all.js';
-import { needsTlc } from '../spec-checking/model-checkers/embedded.js';
+import { isFalseAssertion, needsTlc } from '../spec-checking/model-checkers/embedded.js';
 import { errorTraceText } from '../spec-checking/model-checkers/error-trace.js';
 import { InstallError, installTlc, TLC_RELEASE } from '../spec-checking/model-checkers/install-tlc.js';
 import { ModelCheckError } from '../spec-checking/model-checkers/model-check-error.js';
@@ -122,7 +122,7 @@ async function check(args: CheckArguments, signal: AbortSignal): Promise<number>
     isFirst = false;
     printText(line(cells(row)));
     const { counterexample, ok } = row;
-    if (isOwn && isRefused(row) && row.engine === 'embedded')
+    if (isOwn && isRefused(row) && row.engine === 'embedded' && !isFalseAssertion(row.note))
       printText('   The embedded engine does not know all of TLA+; --engine tlc checks the module with TLC.\n');
     if (isOwn && row.error === 'states-bound') printText('   --engine tlc has no bound on states.\n');
     if (counterexample !== null && (!ok || args.counterexamples === true)) printText(printableLines(errorTraceText(counterexample)));

@@ -208,6 +208,9 @@ function failure(report: EngineReport, model: Model): { readonly verdict: 'viola
   return { verdict: 'violated', invariant };
 }
 
+/** Whether an error says that an `Assert` or `ASSUME` of the model is false, which is so with any engine. */
+export const isFalseAssertion = (message: string): boolean => /: (?:Assertion failed:|Assume \d+ violated)/.test(message);
+
 function engineError(model: Model, type: string, message: string): ModelCheckError {
   switch (type) {
     case 'ParseError': {
@@ -221,6 +224,7 @@ function engineError(model: Model, type: string, message: string): ModelCheckErr
     case 'MissingConstants':
     case 'OptionsError':
       return new ModelCheckError('config', `${model.configName}: ${message}`);
+    case 'MaxDepthExceeded':
     case 'MaxStatesExceeded':
       return new ModelCheckError(
         'states-bound',

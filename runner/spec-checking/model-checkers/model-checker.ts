@@ -33,7 +33,7 @@ export interface TraceStep {
 export interface CheckResult {
   /** `liveness`: a temporal property does not hold. */
   readonly verdict: 'holds' | 'violated' | 'deadlock' | 'liveness';
-  /** Set when the verdict is `violated`. */
+  /** Set when the verdict is `violated`: an invariant, or a property that a first state or a step violates. */
   readonly invariant?: string;
   /** All reachable states if the verdict is `holds`, otherwise those found before the violation. */
   readonly distinctStates: number;

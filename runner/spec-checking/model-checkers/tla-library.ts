@@ -27,8 +27,26 @@ export async function libraryOf(paths: readonly string[], environment: NodeJS.Pr
   return entries;
 }
 
+/** Each attempt starts TLC. These are enough for every choice among eight jars. */
+const ATTEMPTS_MAX = 254;
+
+/**
+ * The libraries to try when Java classes do not fit TLC, whose error need not name their jar. All have every module. The first ones lack the
+ * classes of one jar, the next ones those of two, and the last has none.
+ */
+export async function fallbacksOf(library: readonly LibraryEntry[], folder: string): Promise<readonly (readonly LibraryEntry[])[]> {
+  const jars = library.filter(({ isJar }) => isJar);
+  if (jars.length === 0) return [];
+  const choices = [{ kept: jars, from: 0 }];
+  for (const { kept, from } of choices)
+    for (let at = from; kept.length > 1 && at < kept.length && choices.length <= ATTEMPTS_MAX; at++)
+      choices.push({ kept: kept.toSpliced(at, 1), from: at });
+  const modules = await unpacked(library, folder);
+  return [...choices.slice(1).map(({ kept }) => [...modules, ...kept]), modules];
+}
+
 /** The same library without Java: the modules of each jar are written to a directory in `folder`. */
-export async function unpacked(library: readonly LibraryEntry[], folder: string): Promise<readonly LibraryEntry[]> {
+async function unpacked(library: readonly LibraryEntry[], folder: string): Promise<readonly LibraryEntry[]> {
   return Promise.all(
     library.map(async (entry, at) => {
       if (!entry.isJar) return entry;

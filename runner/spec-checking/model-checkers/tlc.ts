@@ -14,7 +14,7 @@ import { type LabelledModel, withModelValues } from './labelled-model.js';
 import { ModelCheckError } from './model-check-error.js';
 import { type CheckOptions, type CheckResult, DEFAULT_BOUNDS, type ModelChecker, type TraceStep } from './model-checker.js';
 import { StateGraph } from './state-graph.js';
-import { type LibraryEntry, unpacked } from './tla-library.js';
+import { fallbacksOf, type LibraryEntry } from './tla-library.js';
 import { admit } from './tla/admit.js';
 import { TlaSyntaxError } from './tla/tokens.js';
 import { TlaValueError } from './tla-value.js';
@@ -145,13 +145,14 @@ async function check(
   const seconds = (performance.now() - begun) / 1_000;
   const { distinctStates, depth } = figures(output);
   if (messageOf(output, TLC_CODE.success) !== undefined) return { verdict: 'holds', distinctStates, depth, seconds, trace: [] };
-  const initially = messageOf(output, TLC_CODE.invariantViolatedInitially);
+  const initially = messageOf(output, TLC_CODE.invariantViolatedInitially) ?? messageOf(output, TLC_CODE.propertyViolatedInitially);
   const trace: TraceStep[] =
     initially === undefined
       ? traceOf(output).map(({ label, state }) => ({ action: label === undefined ? null : actionOf(label, labelled), state }))
       : [{ action: null, state: parseState(initially.text.slice(initially.text.indexOf('\n') + 1)) }];
-  const violated = initially ?? messageOf(output, TLC_CODE.invariantViolated);
-  const invariant = /Invariant (\S+) is violated/.exec(violated?.text ?? '')?.[1];
+  const violated = initially ?? messageOf(output, TLC_CODE.invariantViolated) ?? messageOf(output, TLC_CODE.actionPropertyViolated);
+  // TLC names a part of a property by its position.
+  const invariant = /(?:Invariant|[Pp]roperty) (.+?) is violated/.exec(violated?.text ?? '')?.[1];
   const found = { distinctStates, depth: trace.length, seconds, trace: options.traceless === true ? [] : trace };
   if (invariant !== undefined) return { verdict: 'violated', invariant, ...found };
   if (messageOf(output, TLC_CODE.deadlock) !== undefined) return { verdict: 'deadlock', ...found };
@@ -240,8 +241,28 @@ const DEADLOCK = /^[ \t]*CHECK_DEADLOCK\s+(?:TRUE|FALSE)\b/m;
 const UNLINKED =
   /unable\s+to\s+read\s+it\s+as\s+a\s+Java\s+class|NoClassDefFoundError|NoSuch(?:Method|Field)Error|UnsupportedClassVersionError|IncompatibleClassChangeError/;
 
-/** Runs TLC until it ends or reaches a bound. */
+/** Runs TLC with the Java classes of as many jars of the library as fit it. */
 async function run(place: TlcPlace, folder: string, model: Model, options: CheckOptions, flags: readonly string[]): Promise<TlcOutput> {
+  let printed = await runOnce(place, folder, model, options, flags);
+  const isUnlinked = (): boolean => UNLINKED.test(printed.errors + printed.output);
+  for (const library of isUnlinked() ? await fallbacksOf(place.library ?? [], folder) : []) {
+    await rm(join(folder, 'states'), { recursive: true, force: true });
+    printed = await runOnce({ ...place, library }, folder, model, options, flags);
+    if (!isUnlinked()) break;
+  }
+  const { output, errors } = printed;
+  if (!output.includes('@!@!@STARTMSG')) throw noTlc(place, errors + output);
+  return parseOutput(output);
+}
+
+/** Runs TLC until it ends or reaches a bound. */
+async function runOnce(
+  place: TlcPlace,
+  folder: string,
+  model: Model,
+  options: CheckOptions,
+  flags: readonly string[],
+): Promise<{ readonly output: string; readonly errors: string }> {
   const { bounds = DEFAULT_BOUNDS, signal } = options;
   signal?.throwIfAborted();
   for (const { module, source } of [...(model.others ?? []), model]) await writeFile(join(folder, `${module}.tla`), source);
@@ -302,12 +323,7 @@ async function run(place: TlcPlace, folder: string, model: Model, options: Check
     );
   if (tooMuch)
     throw new ModelCheckError('engine-failed', `TLC printed more than ${OUTPUT_BYTES_MAX} bytes for ${model.configName} and was ended`);
-  if (paths(true).length > 0 && UNLINKED.test(errors + output)) {
-    await rm(join(folder, 'states'), { recursive: true, force: true });
-    return run({ ...place, library: await unpacked(library, folder) }, folder, model, options, flags);
-  }
-  if (!output.includes('@!@!@STARTMSG')) throw noTlc(place, errors + output);
-  return parseOutput(output);
+  return { output, errors };
 }
 
 function startError({ java }: TlcPlace, error: NodeJS.ErrnoException): ModelCheckError {
