@@ -65,6 +65,12 @@ describe('check-history', () => {
     expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stdout: expect.stringContaining('its compressed data') });
   });
 
+  test.each(['é', '€', '😀'])('checks a file that ends within the character %s', (character) => {
+    const path = join(folder, 'killed.edn');
+    writeFileSync(path, Buffer.from(`[0 :invoke :read nil]\n[0 :ok :read "${character}`).subarray(0, -1));
+    expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stdout: expect.stringContaining('operation on line 2') });
+  });
+
   test('accepts a file as Notepad saves it', () => {
     const path = join(folder, 'utf16.edn');
     writeFileSync(path, `\ufeff${readFileSync(join(examples, 'cas.edn'), 'utf8').replaceAll('\n', '\r\n')}`, 'utf16le');

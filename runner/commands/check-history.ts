@@ -1,7 +1,7 @@
 /** `check-history`: checks whether a history that another tool recorded is linearizable. */
 import type { InferredOptionTypes } from 'yargs';
 import type { Invocation } from '../../src/checkers/histories/history.js';
-import { areTransactions, HISTORY_MODELS } from '../../src/checkers/histories/history-models.js';
+import { areTransactions, HISTORY_MODELS, type HistoryModelName } from '../../src/checkers/histories/history-models.js';
 import { checkTransactionHistory } from '../../src/checkers/histories/transaction-history.js';
 import type { Json } from '../../src/checkers/linearizability/value-text.js';
 import type { TransactionsBounds } from '../../src/checkers/transactions/check-transactions.js';
@@ -81,7 +81,7 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
     throw new UsageError(`--consistency is for transactions, and ${title} has none for the model ${name}; leave the flag out`);
   }
   const report = areTransactions(name, invocations)
-    ? transactionReport(title, invocations, notes, { stepsMax, consistency, initial: null, ...first })
+    ? transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first })
     : orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, ...first }), notes, stepsMax);
   if (html !== undefined) await writeResult(html, 'page', historyPage(report.page, await pageAssets()));
   if (json) printJson(jsonDocument(report.document));
@@ -92,11 +92,12 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
 const EXITS = { yes: EXIT.clean, no: EXIT.bug, unknown: EXIT.undecided } as const;
 
 const transactionReport = (
+  model: HistoryModelName,
   title: string,
   invocations: readonly Invocation[],
   notes: readonly string[],
   bounds: TransactionsBounds,
-): HistoryReport => anomalyReport(title, checkTransactionHistory(title, invocations, bounds), notes, bounds.consistency);
+): HistoryReport => anomalyReport(title, checkTransactionHistory(title, invocations, bounds, model), notes, bounds.consistency);
 
 function valueOf(text: string): Json {
   // In EDN, the colon of {"a":1} would begin a keyword.

@@ -259,11 +259,15 @@ const LOG_LINE = /^\s*\d{4}-\d\d-\d\d[ T].*\b(?:TRACE|DEBUG|INFO|WARN|ERROR)\b/;
 /** A line of `history.txt`, which Jepsen writes beside `history.edn`. */
 const TEXT_LINE = /^([^\s[({]+)[ \t]+:(invoke|ok|fail|info)[ \t]+:(\S+)[ \t]*([^\t]*)/;
 /** In JSON, an object begins with a string and a colon. In EDN, a colon begins a keyword, so a space comes before it. */
-const JSON_START = /^(?:[\s,[]|\/\/[^\n]*)*\{\s*(?:"(?:[^"\\]|\\.)*"(?::|\s+:[\s"[{\d-])|"(?:[^"\\]|\\.)*$|$)/;
+const JSON_START = /^(?:[\s,[]|\/\/[^\n]*\n)*\{(?:\s|\/\/[^\n]*\n)*(?:"(?:[^"\\]|\\.)*"(?::|\s+:[\s"[{\d-])|"(?:[^"\\]|\\.)*$|$)/;
 /** A tuple with commas and strings is EDN too, but there `null` would be a symbol. */
-const JSON_TUPLE = /^[\s[]*\[\s*(?:-?\d+|"[^"]*")\s*,\s*":?(?:invoke|ok|fail|info)"/;
+const JSON_TUPLE = /^(?:[\s[]|\/\/[^\n]*\n)*\[\s*(?:-?\d+|"[^"]*")\s*,\s*":?(?:invoke|ok|fail|info)"/;
+/** The last string may lack its end. */
+const STRINGS_AND_COMMENTS = /"(?:[^"\\]|\\.)*"?|\/\/[^\n]*/g;
+const ONLY_EDN = /\bnil\b|[\s[{]:(?!\d|true\b|false\b|null\b)\w/;
 
-const isJson = (text: string): boolean => JSON_START.test(text) || (JSON_TUPLE.test(text) && !/\bnil\b|[\s[{]:\w/.test(text));
+const isJson = (text: string): boolean =>
+  JSON_START.test(text) || (JSON_TUPLE.test(text) && !ONLY_EDN.test(text.replace(STRINGS_AND_COMMENTS, '""')));
 
 function entriesOf(file: string, text: string): Entries {
   if (LOG_LINE.test(text.slice(0, 1_000))) {
@@ -328,9 +332,10 @@ function unwrapped({ values, lines }: EdnDocument): readonly Entry[] {
   const [first] = values;
   let entries = values;
   if (values.every(isList)) entries = values.flat();
-  else if (values.length === 1 && typeof first === 'object' && first !== null && !('type' in first || ':type' in first)) {
+  else if (values.length === 1 && typeof first === 'object' && first !== null) {
     const fields = first as { readonly [field: string]: EdnValue };
-    const inside = fields['history'] ?? Object.values(fields).find(isList);
+    const isOperation = 'type' in fields || ':type' in fields;
+    const inside = fields['history'] ?? (isOperation ? undefined : Object.values(fields).find(isList));
     if (isList(inside)) entries = inside;
   }
   return entries.map((value) => ({ value, line: lines.get(value) ?? 1 }));

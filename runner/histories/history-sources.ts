@@ -21,7 +21,7 @@ async function read(file: string): Promise<Content> {
   try {
     const bytes = file === STANDARD_INPUT ? await standardInput() : await fileBytes(file);
     const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;
-    return isCompressed ? decompressed(bytes) : { text: decodeText(bytes) };
+    return isCompressed ? decompressed(bytes) : { text: textOf(bytes) };
   } catch (error) {
     if (error instanceof UsageError) throw error;
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(file, `more than ${HISTORY_BYTES_MAX}`);
@@ -29,13 +29,23 @@ async function read(file: string): Promise<Content> {
   }
 }
 
+/** The bytes of a character in UTF-8 but the last ones, read as Latin-1. */
+const CUT_CHARACTER = /(?:[\xc2-\xdf]|[\xe0-\xef][\x80-\xbf]?|[\xf0-\xf4][\x80-\xbf]{0,2})$/;
+
+/** The file of a killed test may end within a character. */
+function textOf(bytes: Uint8Array): string {
+  const isUtf16 = (bytes[0] ?? 0) >= 0xfe;
+  const cut = isUtf16 ? bytes.length % 2 : (CUT_CHARACTER.exec(String.fromCharCode(...bytes.subarray(-3)))?.[0].length ?? 0);
+  return decodeText(bytes.subarray(0, bytes.length - cut));
+}
+
 function decompressed(bytes: Uint8Array): Content {
   const options = { maxOutputLength: HISTORY_BYTES_MAX };
   try {
-    return { text: decodeText(gunzipSync(bytes, options)) };
+    return { text: textOf(gunzipSync(bytes, options)) };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'Z_BUF_ERROR') throw error;
-    return { text: decodeText(gunzipSync(bytes, { ...options, finishFlush: constants.Z_SYNC_FLUSH })), isCut: true };
+    return { text: textOf(gunzipSync(bytes, { ...options, finishFlush: constants.Z_SYNC_FLUSH })), isCut: true };
   }
 }
 

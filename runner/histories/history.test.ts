@@ -425,7 +425,22 @@ describe('transactions as Elle writes them', () => {
 it.each([
   '[[0,"invoke","read",null],[0,"ok","read",null]]',
   '[0, "invoke", "read", null]\n[0, "ok", "read", null]',
+  '// nil\n[[0,"invoke","read",null],[0,"ok","read",null]]',
+  '[[0,"invoke","read",null],[0,"ok","read",null,"got nil from :n1"]]',
+  '[{ // call\n"process":0,"type":"invoke","f":"read"},{"process":0,"type":"ok","f":"read","value":null}]',
+  '{:type :register, :history [[0 :invoke :read nil] [0 :ok :read nil]]}',
   '[0, "invoke", "read", nil]\n[0, "ok", "read", nil]',
-])('a tuple in %j reads nothing', (text) => {
+])('the operation in %j reads nothing', (text) => {
   expect(check('register', text)).toEqual(check('register', '[0 :invoke :read nil]\n[0 :ok :read nil]'));
+});
+
+it.each(['kv', 'list-append'] as const)('a read of %s must not return another key', (model) => {
+  expect(() => check(model, '[0 :invoke :read [x nil]]\n[0 :ok :read [y nil]]')).toThrow(/line 2: .*the key of its call, x/);
+});
+
+it('transactions that only read empty lists are valid for lists, and not for registers', () => {
+  const { invocations } = readHistory([{ file: 'h', text: '{:type :ok, :value [[:r :a []] [:r :b nil]]}' }]);
+  const bounds = { consistency: 'serializable', stepsMax: 100, initial: null } as const;
+  expect(checkTransactionHistory('h', invocations, bounds, 'list-append').result.verdict).toBe('yes');
+  expect(checkTransactionHistory('h', invocations, bounds, 'register').result.verdict).toBe('no');
 });

@@ -69,11 +69,16 @@ export class RecordedHistory implements OperationHistory {
   }
 
   #anomaly(name: string): HistoryViolation | 'unknown' | undefined {
-    const { result, invocationOf, evidence } = checkTransactionHistory(name, this.#invocations, {
-      consistency: this.#consistency,
-      stepsMax: STEPS_MAX,
-      initial: null,
-    });
+    const { result, invocationOf, evidence } = checkTransactionHistory(
+      name,
+      this.#invocations,
+      {
+        consistency: this.#consistency,
+        stepsMax: STEPS_MAX,
+        initial: null,
+      },
+      this.#model,
+    );
     const [worst] = result.anomalies;
     if (worst === undefined) return result.verdict === 'unknown' ? 'unknown' : undefined;
     const transactions = worst.transactions.map((index, at) => `T${at + 1} is ${inWords(invocationOf(index))}`);

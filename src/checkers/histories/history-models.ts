@@ -161,7 +161,7 @@ function stateSeen<State, Input>(
 
 /** Invocations as operations of the model: nearly always one each, and none for a failed one. */
 function operationsOf<State, Input>(
-  { model, functions, isKeyed = false }: HistoryModel<State, Input>,
+  { model, functions, isKeyed = false, reads = [] }: HistoryModel<State, Input>,
   file: string,
   invocations: readonly Invocation[],
   isIndependent: boolean,
@@ -188,6 +188,7 @@ function operationsOf<State, Input>(
     if (answer?.type === 'fail') return;
     const { key, event: asked } = isIndependent ? withoutKey(call) : { key: '', event: call };
     const success = answer?.type === 'ok' ? (isIndependent ? responseFor(key, answer, file) : answer) : undefined;
+    if (success !== undefined && isKeyed && reads.includes(call.f)) responseFor(withoutKey(call).key, success, file);
     if (success !== undefined && known.inputs !== undefined) {
       for (const input of known.inputs(success, complaint(file, success))) add(invocation, input, true);
     } else {
@@ -200,7 +201,7 @@ function operationsOf<State, Input>(
 /** The response without its key. Throws UsageError if it has another key than its call. */
 function responseFor(key: string, response: HistoryEvent, file: string): HistoryEvent {
   const { key: own, event } = withoutKey(response);
-  if (own === '' || own === key || response.fields['key'] !== undefined) return event;
+  if (own === '' || key === '' || own === key || response.fields['key'] !== undefined) return event;
   throw complaint(file, response)('value', `a pair that begins with the key of its call, ${key}`);
 }
 

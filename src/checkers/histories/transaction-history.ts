@@ -33,9 +33,16 @@ export const hasTransactions = (invocations: readonly Invocation[]): boolean =>
   invocations.some(({ call }) => call.f === 'txn') ||
   (invocations.length > 0 && invocations.every(({ call: { value } }) => isTransaction(value)));
 
-/** Throws UsageError when a value has the wrong form, or is written twice. */
-export function checkTransactionHistory(file: string, invocations: readonly Invocation[], bounds: TransactionsBounds): CheckedTransactions {
-  const isList = invocations.some(({ call }) => microsOf(file, call).some(({ kind }) => kind === 'append'));
+/** `model` says whether a history that only reads has lists. Throws UsageError when a value has the wrong form, or is written twice. */
+export function checkTransactionHistory(
+  file: string,
+  invocations: readonly Invocation[],
+  bounds: TransactionsBounds,
+  model = 'register',
+): CheckedTransactions {
+  const has = (wanted: MicroOperation['kind']): boolean =>
+    invocations.some(({ call }) => microsOf(file, call).some(({ kind }) => kind === wanted));
+  const isList = has('append') || (model === 'list-append' && !has('write'));
   if (isList && bounds.initial !== null && !Array.isArray(bounds.initial)) {
     throw new UsageError(`--initial '${valueText(bounds.initial)}' is not valid; transactions that append need a list`);
   }
