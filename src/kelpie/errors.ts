@@ -1,6 +1,7 @@
 /**
  * Errors of Kelpie. Each has a code for callers to switch on, says whether a retry may succeed, and whether the call may have taken effect.
  */
+import { wrongOption } from '../core/options.js';
 import type { NodeId } from '../core/ports.js';
 import { messageOf } from '../core/values.js';
 
@@ -120,6 +121,12 @@ export class KelpieError extends Error {
     const code: string = error.code;
     return isKelpieErrorCode(code) ? error : new KelpieError('actor-error', `${code}: ${error.message}`, { cause: error });
   }
+}
+
+/** A misspelled option would otherwise be ignored. Errors: `invalid-argument`. */
+export function refuseUnknownOptions(...options: Parameters<typeof wrongOption>): void {
+  const wrong = wrongOption(...options);
+  if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
 }
 
 /** Whether a retry with the same request id may succeed. */

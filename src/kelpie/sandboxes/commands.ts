@@ -1,8 +1,10 @@
 /** Commands for the sandboxes of actors, as callers write them, and their outcomes. */
-import type { SandboxErrorCode, SandboxResult } from '../../core/ports.js';
-import { KelpieError } from '../errors.js';
+import type { OptionNames } from '../../core/options.js';
+import { SandboxError, type SandboxErrorCode, type SandboxResult } from '../../core/ports.js';
+import { KelpieError, refuseUnknownOptions } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';
-import type { Json } from '../json.js';
+import { type Json, utf8 } from '../json.js';
+import { MESSAGE_BYTES_MAX } from '../limits.js';
 
 export const SANDBOXES = 'sandboxes';
 
@@ -27,6 +29,15 @@ export type CommandOutcome =
   | { readonly kind: 'exit'; readonly exitCode: number; readonly output: string; readonly errors: string }
   | { readonly kind: 'failed'; readonly code: SandboxErrorCode; readonly message: string };
 
+const FIELDS: OptionNames<RunCommand> = {
+  program: true,
+  args: true,
+  input: true,
+  timeoutMicros: true,
+  outputBytesMax: true,
+  portable: true,
+};
+
 const TIMEOUT_MICROS_MAX = 60_000_000;
 const OUTPUT_BYTES_MAX = 200_000;
 const ARGS_MAX = 1_000;
@@ -34,16 +45,17 @@ const ARGS_MAX = 1_000;
 /** Programs print any bytes. */
 const lenient = new TextDecoder();
 
-export const outcomeOf = ({ exitCode, output, errors }: SandboxResult): CommandOutcome => ({
-  kind: 'exit',
-  exitCode,
-  output: lenient.decode(output),
-  errors: lenient.decode(errors),
-});
+/** Errors: SandboxError `too-large` when no response can hold it, since JSON takes six bytes for a control character. */
+export function outcomeOf({ exitCode, output, errors }: SandboxResult): CommandOutcome {
+  const outcome = { kind: 'exit', exitCode, output: lenient.decode(output), errors: lenient.decode(errors) } as const;
+  if (utf8(JSON.stringify(outcome)).length <= MESSAGE_BYTES_MAX) return outcome;
+  throw new SandboxError('too-large', `the output takes more than ${MESSAGE_BYTES_MAX} bytes as JSON; print binary data as base64`);
+}
 
 /** Errors: `invalid-argument`, with the field. */
 export function commandOf(payload: Json): Required<RunCommand> {
   const fields = typeof payload === 'object' && payload !== null && !Array.isArray(payload) ? (payload as Partial<RunCommand>) : {};
+  refuseUnknownOptions('run of a sandbox', fields, FIELDS);
   const { program, args = [], input = '', timeoutMicros = 30_000_000, outputBytesMax = 100_000, portable = false } = fields;
   const wrong = (field: string, expected: string): KelpieError =>
     new KelpieError(

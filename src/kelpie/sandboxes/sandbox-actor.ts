@@ -84,7 +84,7 @@ export class SandboxActor implements Actor<State> {
     };
     try {
       return await pool.use({ actor, kept, load, signal: ctx.signal }, async (slot) => {
-        const result = await slot.run({ ...command, input: utf8(command.input) }, kept);
+        const outcome = outcomeOf(await slot.run({ ...command, input: utf8(command.input) }, kept));
         const { bytes, sha256, host } = await slot.pack(SNAPSHOT_BYTES_MAX);
         if (!pool.parts.isIntact(bytes, sha256)) throw new SandboxError('unavailable', 'its files were damaged on their way');
         const header = headerOf(host, command.portable ? 'checkpoint' : 'teleport', bytes.length, sha256);
@@ -92,7 +92,7 @@ export class SandboxActor implements Actor<State> {
         slot.snapshot = { header, bytes };
         if (sha256 !== kept) await writeSnapshot(ctx.kv, bytes, before);
         if (sha256 !== kept || command.portable) ctx.state = header;
-        return outcomeOf(result);
+        return outcome;
       });
     } catch (error) {
       if (!(error instanceof SandboxError)) throw error;
