@@ -5,8 +5,8 @@ import { type AgentCaller, AgentService } from './agents/agent-service.js';
 import type { ClientCallOptions } from './client.js';
 import type { ActorRef } from './ids.js';
 import type { Json } from './json.js';
-import { type OptionNames, wrongOption } from '../core/options.js';
-import { KelpieError } from './errors.js';
+import type { OptionNames } from '../core/options.js';
+import { refuseUnknownOptions } from './errors.js';
 
 /** Failed actor calls reject with a `KelpieError`, whose `unsure` tells whether the call may have taken effect. */
 export interface Calls {
@@ -21,8 +21,7 @@ const CALL_OPTIONS: OptionNames<ClientCallOptions> = { requestId: true, deadline
 
 export function callsThrough(caller: AgentCaller, clock: Clock): Calls {
   const call: Calls['call'] = async (target, operation, payload, options) => {
-    const wrong = wrongOption(`the call of ${operation}`, options, CALL_OPTIONS);
-    if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
+    refuseUnknownOptions(`the call of ${operation}`, options, CALL_OPTIONS);
     const result = await caller.invoke(target, operation, payload, options);
     if (result.kind === 'ok') return result.result;
     throw result.error;

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { callsThrough } from './calls.js';
 import { KelpieClient } from './client.js';
-import { defineActor, operation } from './define-actor.js';
+import { type Context, defineActor, operation } from './define-actor.js';
 import { KelpieError, type KelpieErrorData } from './errors.js';
 import { simulateCluster, type Stage } from './fixtures/simulated-cluster.js';
 import { actorRef } from './ids.js';
@@ -64,7 +64,39 @@ const failureOf = (call: Promise<unknown>): Promise<KelpieErrorData> =>
     (error: unknown) => KelpieError.from(error).toData(),
   );
 
+/** Calls an actor whose only operation runs this code. */
+async function outcomeOfCode(code: (ctx: Context<{ at?: Date | undefined }>) => unknown): Promise<unknown> {
+  const Probe = defineActor({
+    name: 'probe',
+    state: (): { at?: Date | undefined } => ({}),
+    stateSchema: z.object({ at: z.date().optional() }),
+    operations: { run: code },
+    onReminder: () => undefined,
+  });
+  const { result } = await simulateCluster({
+    nodes: 1,
+    serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors: [Probe, Cart] }).run(),
+    script: ({ platform }) => new KelpieClient(platform, { nodes: ['n1'] }).invoke(actorRef('probe', 'p'), 'run', null),
+  });
+  return result.kind === 'ok' ? result.result : `${result.error.code}: ${result.error.message}`;
+}
+
 describe('a defined actor', () => {
+  test('commits no state that its schema would refuse after a reload', async () => {
+    expect(await outcomeOfCode((ctx) => void (ctx.state.at = new Date(0)))).toMatch(
+      /^actor-error: .* at: .*expected date, received string/,
+    );
+  });
+
+  test.each<readonly [string, Parameters<typeof outcomeOfCode>[0]]>([
+    ['requestId', (ctx) => ctx.actor(Cart, 'a').activations(undefined, { requestId: 'r1' } as never)],
+    ['deadlineMicros', (ctx) => ctx.call(actorRef('cart', 'a'), 'list', null, { deadlineMicros: 1 } as never)],
+    ['everyMs', (ctx) => ctx.reminders.set('tick', { afterMicros: 0, everyMs: 1_000 } as never)],
+    ['max', (ctx) => ctx.kv.list('', { max: 1 } as never)],
+  ])('is refused the unknown option %s by its context', async (name, code) => {
+    expect(await outcomeOfCode(code)).toMatch(new RegExp(`^invalid-argument: .* has no option '${name}'`));
+  });
+
   test('takes null where its schema does', async () => {
     expect(await withCarts((cart) => cart('a').echo(null))).toEqual([null]);
   });
@@ -118,7 +150,7 @@ describe('a defined actor', () => {
       return { failure: third, items: await cart('a').list() };
     });
     expect(failure.code).toBe('actor-error');
-    expect(failure.message).toMatch(/^the state of cart:a does not fit its schema: items: /);
+    expect(failure.message).toMatch(/^the state of cart:a, as JSON, does not fit its schema: items: /);
     expect(items).toHaveLength(2);
   });
 

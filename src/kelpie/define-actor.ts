@@ -1,9 +1,10 @@
 /** `defineActor`: a type of actors as one object, with its operations as functions. The types of its state, arguments and answers are inferred. */
 import type { Actor, ActorContext, ActorType } from './actor.js';
 import { type ActorCalls, actorCalls, type ProxyCallOptions, RESERVED_OPERATIONS } from './actor-proxy.js';
-import { KelpieError } from './errors.js';
+import { checkTimeout } from './deadlines.js';
+import { KelpieError, refuseUnknownOptions } from './errors.js';
 import { type ActorRef, actorRef } from './ids.js';
-import type { Json } from './json.js';
+import { type Json, toJsonText } from './json.js';
 import { checkedBy, type Schema } from './schema.js';
 import { type OptionNames, wrongField } from '../core/options.js';
 
@@ -35,7 +36,7 @@ export interface ActorOptions<Name extends string, State, Operations> extends Ho
   readonly name: Name;
   /** The state of an actor that has none stored. Plain JSON. */
   readonly state: () => State;
-  /** Checks the state when the actor becomes active, where it fills in defaults, and before each commit. */
+  /** Checks the state as JSON, in which a `Date` is a string: when the actor becomes active, where it fills in defaults, and before each commit. */
   readonly stateSchema?: Schema<unknown, NoInfer<State>>;
   readonly operations: Operations;
 }
@@ -60,6 +61,8 @@ const FIELDS: OptionNames<ActorOptions<string, unknown, unknown>> = {
   onEnd: true,
   onReminder: true,
 };
+
+const CALL_OPTIONS: OptionNames<ProxyCallOptions> = { deadlineMicros: true };
 
 const ARGUMENT = Symbol('schema of the argument');
 
@@ -146,8 +149,12 @@ export function defineActor<const Name extends string, State, Operations extends
   return { ...others, namespace: namespace as string as Name, operations, create: () => actor };
 }
 
-const fittingState = <State>(schema: Schema<unknown, State>, { actor, state }: ActorContext<State>): Promise<State> =>
-  checkedBy(schema, state, `the state of ${actor.key}`, 'actor-error');
+/** Checks what the next activation will load. A `Date` that passed `z.date()` would come back as a string, and fail every activation. */
+function fittingState<State>(schema: Schema<unknown, State>, { actor, state }: ActorContext<State>): Promise<State> {
+  const what = `the state of ${actor.key}`;
+  const stored: unknown = state === undefined ? undefined : JSON.parse(toJsonText(state, what));
+  return checkedBy(schema, stored, `${what}, as JSON,`, 'actor-error');
+}
 
 /** One run of an actor's code. */
 class ActorCode<State> {
@@ -155,9 +162,11 @@ class ActorCode<State> {
   usedState = false;
 
   constructor(ctx: ActorContext<State>) {
-    const actor = actorCalls<ProxyCallOptions>((target, name, argument, { deadlineMicros } = {}) =>
-      ctx.call(target, name, argument, deadlineMicros === undefined ? {} : { timeoutMicros: deadlineMicros }),
-    );
+    const actor = actorCalls<ProxyCallOptions>((target, name, argument, options) => {
+      refuseUnknownOptions(`the call of ${name} through ctx.actor`, options, CALL_OPTIONS);
+      const micros = options?.deadlineMicros;
+      return ctx.call(target, name, argument, micros === undefined ? {} : { timeoutMicros: checkTimeout(micros, 'deadlineMicros') });
+    });
     const own: Readonly<Record<PropertyKey, unknown>> = { actor, self: ctx.actor };
     // Everything else is the runtime's own context, whatever it has.
     this.context = new Proxy(ctx, {

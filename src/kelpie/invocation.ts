@@ -1,10 +1,11 @@
 /** One run of an actor's code: its context, its transaction, and the means to stop it. */
+import type { OptionNames } from '../core/options.js';
 import type { Micros, Random } from '../core/ports.js';
 import type { ActorMemory } from './actor-memory.js';
 import type { ActorContext, ActorKv, CallOptions } from './actor.js';
 import type { HeldClaim } from './claims.js';
 import { checkTimeout } from './deadlines.js';
-import { KelpieError } from './errors.js';
+import { KelpieError, refuseUnknownOptions } from './errors.js';
 import { type ActorKey, type ActorRef, operationName, type RequestId, requestId } from './ids.js';
 import { checkTextBytes, type Json, toJsonText } from './json.js';
 import { type InvocationKv, type MakeKv, StoreView } from './kv.js';
@@ -60,6 +61,8 @@ export interface InvocationParts extends ReadParts, InvocationReminderParts {
   readonly kv: MakeKv;
   readonly reminders: MakeReminders;
 }
+
+const CALL_OPTIONS: OptionNames<CallOptions> = { timeoutMicros: true };
 
 export class Invocation implements ActorContext<unknown> {
   readonly actor: ActorRef;
@@ -202,6 +205,7 @@ export class Invocation implements ActorContext<unknown> {
     const { chain, callPrefix, deadlineMicros, mayRepeat, again, callsOpen, makeCall } = this.#options;
     const { config, emitter, platform } = this.#runtime;
     operationName(operation);
+    refuseUnknownOptions('ctx.call', options, CALL_OPTIONS);
     const timeoutMicros = checkTimeout(options.timeoutMicros ?? config.invocationMicros);
     checkTextBytes(toJsonText(payload, 'the payload of a call'), MESSAGE_BYTES_MAX, 'the payload of a call');
     if (chain.includes(target.key)) {

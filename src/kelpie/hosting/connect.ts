@@ -1,7 +1,7 @@
 /** A client of a Kelpie cluster on a real machine. It loads nothing that only nodes need. */
 import { type Calls, callsThrough } from '../calls.js';
 import { type CallResult, type ClientOptions, KelpieClient } from '../client.js';
-import { KelpieError, type KelpieErrorCode } from '../errors.js';
+import { KelpieError, type KelpieErrorCode, refuseUnknownOptions } from '../errors.js';
 import type { ActorRef } from '../ids.js';
 import { type Micros, neverBuggify, type NodeId, type Tracer } from '../../core/ports.js';
 import { RealClock } from '../../real/clock.js';
@@ -9,7 +9,7 @@ import { CLIENT_NAME, readIdentity, type TlsFiles } from '../../real/node-identi
 import { RealRandom } from '../../real/random.js';
 import { isSecret, SECRET_FORM } from '../../real/shared-secret.js';
 import { openTcpTransport, type PeerAddress } from '../../real/tcp-transport.js';
-import { type OptionNames, wrongOption } from '../../core/options.js';
+import type { OptionNames } from '../../core/options.js';
 
 export interface ConnectOptions extends Omit<ClientOptions, 'nodes'> {
   /** Nodes of the cluster by name, some of them or all. The client tries the next when one does not respond. */
@@ -46,8 +46,7 @@ function checkAddress(node: NodeId, address: Partial<PeerAddress> | undefined): 
 
 /** Errors: `invalid-argument`. */
 export async function connectFromHere(settings: ConnectOptions): Promise<Client> {
-  const wrong = wrongOption('connect', settings, OPTIONS);
-  if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
+  refuseUnknownOptions('connect', settings, OPTIONS);
   const { nodes, tls, secret: untrimmed, ...options } = settings;
   const secret = typeof untrimmed === 'string' ? untrimmed.trim() : untrimmed;
   if (secret !== undefined && !isSecret(secret))
@@ -82,6 +81,7 @@ export async function connectFromHere(settings: ConnectOptions): Promise<Client>
   return {
     ...callsThrough({ invoke: async (...call) => explained(await client.invoke(...call)) }, clock),
     async migrate(actor, to, given) {
+      refuseUnknownOptions('migrate', given, { deadlineMicros: true });
       const result = explained(await client.migrate(actor, to, given));
       if (result.kind !== 'ok') throw result.error;
     },

@@ -2,11 +2,12 @@
  * The reminders of an actor during one invocation: its buffered changes over the stored reminders. An actor has few, so the first use reads
  * all of them.
  */
+import type { OptionNames } from '../../core/options.js';
 import type { Micros } from '../../core/ports.js';
 import type { ActorReminders, Reminder, ReminderOptions } from '../actor.js';
 import type { DueReminder } from '../call.js';
 import type { HeldClaim } from '../claims.js';
-import { KelpieError } from '../errors.js';
+import { KelpieError, refuseUnknownOptions } from '../errors.js';
 import { reminderName } from '../ids.js';
 import { checkTextBytes, type Json, toJsonText } from '../json.js';
 import type { StoreView } from '../kv.js';
@@ -69,6 +70,10 @@ export interface InvocationReminderParts {
 /** Between the attempts to serve a reminder that fails. */
 const PAUSE = { min: REMINDER_PAUSE_MICROS_MIN, max: REMINDER_PAUSE_MICROS_MAX } as const;
 
+const OPTIONS: OptionNames<ReminderOptions> = { afterMicros: true, everyMicros: true, payload: true };
+/** Code may set a reminder again with `{ ...reminder, afterMicros }`. */
+const OF_A_REMINDER: OptionNames<Omit<Reminder, keyof ReminderOptions>> = { name: true, dueMicros: true, failures: true, error: true };
+
 /** The longest error text that is kept. */
 const ERROR_LENGTH_MAX = 200;
 
@@ -88,11 +93,13 @@ class BufferedReminders implements InvocationReminders {
     this.#options = options;
   }
 
-  async set(name: string, { payload = null, afterMicros, everyMicros }: ReminderOptions): Promise<void> {
+  async set(name: string, options: ReminderOptions): Promise<void> {
     const { held, serves, check } = this.#options;
     const { emitter, reminderClock } = this.#runtime;
     check();
     reminderName(name);
+    refuseUnknownOptions(`reminder ${name}`, options, OPTIONS, OF_A_REMINDER);
+    const { payload = null, afterMicros, everyMicros } = options;
     if (!serves) {
       throw new KelpieError('invalid-argument', `${held.actor.key} cannot have reminder ${name}: its type has no onReminder to serve it`);
     }
