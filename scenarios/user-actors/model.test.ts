@@ -19,14 +19,17 @@ const { invariant } = actorModel(Counter, {
   },
 });
 
+type Verdict = ReturnType<NonNullable<Checker['finish']>>;
+
 /** Judges events in the order in which they are given. */
-function judged(...events: readonly object[]): ReturnType<NonNullable<Checker['finish']>> {
-  const checker = invariant.start();
+function judgedBy(checker: Checker, events: readonly object[]): Verdict {
   for (const [index, body] of events.entries()) {
     checker.observe({ index, at: index, node: 'c1', incarnation: 1, cause: -1, body: body as ProgramEvent } as TraceEvent);
   }
   return checker.finish?.();
 }
+
+const judged = (...events: readonly object[]): Verdict => judgedBy(invariant.start(), events);
 
 const call = (operation: string, argument: number | null = null, actor = 'counter:a'): object => ({ actor, operation, argument });
 const asks = (op: string, ...args: Parameters<typeof call>): object => ({ type: 'op.invoke', op, client: 'c1', args: call(...args) });
@@ -38,7 +41,28 @@ const codeAsks = (name: string | null, ...args: Parameters<typeof call>): object
   ...call(...args),
 });
 
+/** Judges one call of `value` by a model that returns this step. */
+function judgedWithStep(step: unknown, result: number | null): Verdict {
+  const model = actorModel(Counter, { initial: () => 0, operations: { value: () => step as never } });
+  return judgedBy(model.invariant.start(), [asks('1', 'value'), { type: 'op.ok', op: '1', result }]);
+}
+
 describe('a model of an actor', () => {
+  test('expects no result for an undefined answer, and any without the field', () => {
+    expect(judgedWithStep({ state: 0, answer: undefined }, 1)).toBeDefined();
+    expect(judgedWithStep({ state: 0, answer: undefined }, null)).toBeUndefined();
+    expect(judgedWithStep({ state: 0 }, 1)).toBeUndefined();
+  });
+
+  test.each([5, undefined, { state: 0, result: 5 }, { answer: 5 }])('is refused when it returns %j', (step) => {
+    expect(() => judgedWithStep(step, 1)).toThrow('value in the model of counter must return { state, answer }');
+  });
+
+  test('is refused with an operation that the actor does not have', () => {
+    const operations = { ad: () => ({ state: 0 }) } as never;
+    expect(() => actorModel(Counter, { initial: () => 0, operations })).toThrow('operation ad, but the actor has only add, reset, value');
+  });
+
   test('accepts answers that some order gives', () => {
     expect(judged(asks('1', 'add', 1), asks('2', 'add', 2), gets('2', 2), gets('1', 3), asks('3', 'value'), gets('3', 3))).toBeUndefined();
   });

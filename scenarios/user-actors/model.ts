@@ -13,8 +13,9 @@ import type { TraceValue } from '../../src/core/ports.js';
 import { canonical, type TraceEvent, type WorldEvent } from '../../src/core/trace.js';
 import { answerText, asJson, type CallArguments, callText, type CodeEvent, shortJson } from './call-events.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { UsageError } from '../../src/core/usage-error.js';
 
-/** The state after an operation, and its result. Without `answer`, any result passes. */
+/** The state after an operation, and its result. Without the field `answer` any result passes; `answer: undefined` expects none. */
 export interface ModelStep<State> {
   readonly state: State;
   readonly answer?: unknown;
@@ -52,17 +53,29 @@ const SHOWN_MAX = 3;
  * @example
  * const model = actorModel(Counter, { initial: () => 0, operations: { add: (count) => ({ state: count + 1, answer: count + 1 }) } });
  */
-export const actorModel = <Type extends CallableActor, State>({ namespace }: Type, options: ActorModelOptions<Type, State>): ActorModel => {
+export const actorModel = <Type extends CallableActor, State>(type: Type, options: ActorModelOptions<Type, State>): ActorModel => {
   checkOptions('actorModel', options, OPTIONS);
+  const { namespace } = type;
   const { initial, operations } = options;
+  // A plain `ActorType` does not list its operations.
+  const { operations: known = operations } = type as Partial<CallableActor>;
+  const unknown = Object.keys(operations).find((name) => !Object.hasOwn(known, name));
+  if (unknown !== undefined) {
+    throw new UsageError(`the model of ${namespace} has the operation ${unknown}, but the actor has only ${Object.keys(known).join(', ')}`);
+  }
   const steps = new Map<string, Step>(Object.entries(operations));
   const model: SequentialModel<Json, CallArguments, TraceValue | undefined> = {
     name: namespace,
     initial: (actor) => frozen(initial(actor.slice(namespace.length + 1)) as Json),
     apply(state, { operation, argument }) {
       // Only calls of known operations are in the history.
-      const { state: next, answer } = (steps.get(operation) as Step)(state, argument ?? undefined);
-      return { state: frozen(next), output: answer === undefined ? undefined : asJson(answer) };
+      const step = (steps.get(operation) as Step)(state, argument ?? undefined);
+      if (!isStep(step)) {
+        throw new UsageError(
+          `${operation} in the model of ${namespace} must return { state, answer } or { state }, not ${shortJson(asJson(step))}`,
+        );
+      }
+      return { state: frozen(step.state), output: 'answer' in step ? asJson(step.answer) : undefined };
     },
     agrees: (specified, seen) => specified === undefined || canonical(specified) === canonical(seen),
     fingerprint: canonical,
@@ -80,6 +93,13 @@ export const actorModel = <Type extends CallableActor, State>({ namespace }: Typ
     },
   };
 };
+
+/** With `answer` under another name, every result would pass. */
+const isStep = (step: unknown): boolean =>
+  typeof step === 'object' &&
+  step !== null &&
+  Reflect.get(step, 'state') !== undefined &&
+  ('answer' in step || Object.keys(step).length === 1);
 
 /** A model that changed the state it was given would give wrong verdicts. */
 function frozen(value: Json): Json {

@@ -45,7 +45,7 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly notes?: () => Notes;
   /** Runs before the operations, without faults. */
   readonly setUp?: ClientOperation<Notes>;
-  /** Runs at the end, when all faults are over. Its calls are retried for up to a simulated hour. */
+  /** Runs at the end, when all faults are over. Its calls are retried, and it must end within 120 simulated seconds. */
   readonly check?: ClientOperation<Notes>;
   /** The results that an actor's calls must return, as if made one after the other. */
   readonly models?: readonly ActorModel[];

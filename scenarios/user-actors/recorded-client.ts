@@ -9,11 +9,18 @@ import { asJson, type CallArguments } from './call-events.js';
 /** What the code of an actor may throw. `corrupted` would be a failure of the runtime. */
 const REFUSALS: readonly KelpieErrorCode[] = KELPIE_ERROR_CODES.filter((code) => !isRetriable(code) && code !== 'corrupted');
 
+/** The calls of an actor that have the same `requestId`. */
+export interface SharedRequest {
+  open: number;
+  /** One of them has taken effect, or may still. */
+  mayHaveEffect: boolean;
+}
+
 export interface RecordingOptions {
   /** Gives each call a name that is unique in the run. */
   readonly names: () => string;
   /** Requests of the run whose first call is recorded: a repetition takes no effect, so it is no operation of its own. */
-  readonly requests: Set<string>;
+  readonly requests: Map<string, SharedRequest>;
   /** For calls without a deadline of their own. */
   readonly deadlineMicros: Micros;
 }
@@ -27,18 +34,25 @@ export function recordedClient(
   return {
     async invoke(actor, operation, payload, options = {}) {
       const request = options.requestId === undefined ? undefined : `${actor.key} ${options.requestId}`;
-      const isRepeated = request !== undefined && requests.has(request);
-      if (request !== undefined) requests.add(request);
+      const known = request === undefined ? undefined : requests.get(request);
+      const isRepeated = known !== undefined;
+      const shared = known ?? { open: 0, mayHaveEffect: false };
+      if (request !== undefined) requests.set(request, shared);
+      shared.open += 1;
       const op = names();
       const args: CallArguments = { actor: actor.key, operation, argument: asJson(payload) };
       const call = { kind: `${actor.namespace}.${operation}`, args: { ...args }, writes: [], refusals: REFUSALS, actor: actor.key };
       if (!isRepeated) emit({ type: 'op.invoke', op, client: node, ...call });
       const result = await client.invoke(actor, operation, payload, { deadlineMicros, ...options });
-      if (isRepeated) return result;
+      shared.open -= 1;
+      shared.mayHaveEffect ||= result.kind !== 'error';
+      // A repetition may take effect in place of a first call that failed.
+      const hasFailed = shared.open === 0 && !shared.mayHaveEffect;
       // A failed call runs again under its id.
-      if (result.kind === 'error' && request !== undefined) requests.delete(request);
+      if (hasFailed && request !== undefined) requests.delete(request);
+      if (isRepeated) return result;
       if (result.kind === 'ok') emit({ type: 'op.ok', op, actor: actor.key, result: result.result });
-      else emit({ type: result.kind === 'error' ? 'op.fail' : 'op.info', op, code: result.error.code });
+      else emit({ type: hasFailed ? 'op.fail' : 'op.info', op, code: result.error.code });
       return result;
     },
   };

@@ -143,6 +143,13 @@ describe('a simulation of actors', () => {
     expect(failure?.run.reason).toMatch(/a client calls counter:\w, but the simulation has no such actors/);
   });
 
+  test('fails where an actor calls a type that is not among its actors', async () => {
+    const counter = counterWith(() => Promise.resolve(0));
+    const caller = defineActor({ name: 'caller', state: () => 0, operations: { add: (ctx) => ctx.actor(counter, 'a').add(1) } });
+    const simulation = kelpieSimulation('forgotten', { actors: [caller], operations: { add: ({ actor }) => actor(caller, 'c').add() } });
+    expect(seenIn(await firstFailure(simulation, 1))).toContain('caller:c calls counter:a, but the simulation has no such actors');
+  });
+
   test('refuses options with which a run would do nothing', () => {
     const right = addTo(counterWith(() => Promise.resolve(0)));
     expect(() => kelpieSimulation('!', right)).toThrow('needs a name with letters or digits');

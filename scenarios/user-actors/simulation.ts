@@ -31,9 +31,9 @@ import { micros } from '../../src/simulation/sim.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { type CallArguments, callText, CODE_SENTENCES } from './call-events.js';
 import type { ActorSimulationOptions, ClientOperation } from './options.js';
-import { recordedClient } from './recorded-client.js';
+import { recordedClient, type SharedRequest } from './recorded-client.js';
 import { unseenErrors, watchedDelivery } from './unseen-errors.js';
-import { watchedActors } from './watched-actors.js';
+import { checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
 import { checkFaults } from '../../src/simulation/settings.js';
@@ -72,7 +72,7 @@ const OPTIONS: OptionNames<Program> = {
 interface SharedRun {
   readonly program: Program;
   readonly notes: unknown;
-  readonly requests: Set<string>;
+  readonly requests: Map<string, SharedRequest>;
   /** Actors that clients have called, for migrations. */
   readonly called: Map<string, ActorRef>;
 }
@@ -157,7 +157,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
 
 async function beginRun({ parts }: Stage<ActorSimulationParts>): Promise<SharedRun> {
   const program = await parts.program();
-  return { program, notes: program.notes?.(), requests: new Set(), called: new Map() };
+  return { program, notes: program.notes?.(), requests: new Map(), called: new Map() };
 }
 
 /** One machine of a client. */
@@ -218,9 +218,7 @@ class Client {
     const { actor, call } = callsThrough(
       {
         invoke(target, ...others) {
-          // The cluster would call it retriable, as during a rolling update, and the run would pass without a single result.
-          if (!program.actors.some(({ namespace }) => namespace === target.namespace))
-            throw new UsageError(`a client calls ${target.key}, but the simulation has no such actors; add their type to 'actors'`);
+          checkServed(program.actors, 'a client', target);
           called.set(target.key, target);
           return recorded.invoke(target, ...others);
         },

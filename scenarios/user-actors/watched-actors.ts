@@ -1,22 +1,30 @@
 /**
- * Actors whose code emits what it does, so that a report can show the lines of a user that led to a failure. Nothing else about them changes.
+ * Actors whose code emits what it does, so that a report can show the lines of a user that led to a failure.
  */
 import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
 import { KelpieError } from '../../src/kelpie/errors.js';
+import type { ActorRef } from '../../src/kelpie/ids.js';
 import type { Json } from '../../src/kelpie/json.js';
 import type { Tracer } from '../../src/core/ports.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { keepBeside } from '../../src/simulation/simulation-events.js';
 import { asJson, type CodeEvent } from './call-events.js';
 import type { ReportUnseen } from './unseen-errors.js';
 
 export const watchedActors = (types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): readonly ActorType[] =>
-  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), tracer, report) }));
+  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), types, tracer, report) }));
 
-function watched(actor: Actor<unknown>, tracer: Tracer, report: ReportUnseen): Actor<unknown> {
+/** The cluster would call it retriable, as during a rolling update, and the run would pass without a single result. Throws UsageError. */
+export function checkServed(types: readonly ActorType[], caller: string, target: ActorRef): void {
+  if (types.some(({ namespace }) => namespace === target.namespace)) return;
+  throw new UsageError(`${caller} calls ${target.key}, but the simulation has no such actors; add their type to 'actors'`);
+}
+
+function watched(actor: Actor<unknown>, types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): Actor<unknown> {
   const emit = (event: CodeEvent): void => tracer.emit(event);
   const within = async <T>(ctx: ActorContext<unknown>, operation: string, code: (ctx: ActorContext<unknown>) => T): Promise<Awaited<T>> => {
     try {
-      return await code(watchedContext(ctx, emit));
+      return await code(watchedContext(ctx, types, emit));
     } catch (error) {
       const event: CodeEvent = { type: 'code.error', actor: ctx.actor.key, operation, error: textOf(error) };
       if (error instanceof Error) keepBeside(event, { stack: error.stack ?? '' });
@@ -47,7 +55,7 @@ function watched(actor: Actor<unknown>, tracer: Tracer, report: ReportUnseen): A
 
 const textOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
-function watchedContext(ctx: ActorContext<unknown>, emit: (event: CodeEvent) => void): ActorContext<unknown> {
+function watchedContext(ctx: ActorContext<unknown>, types: readonly ActorType[], emit: (event: CodeEvent) => void): ActorContext<unknown> {
   const { request } = ctx;
   const actor = ctx.actor.key;
   let usesState = false;
@@ -58,6 +66,7 @@ function watchedContext(ctx: ActorContext<unknown>, emit: (event: CodeEvent) => 
     emit({ type: 'code.state', actor, request });
   };
   const call: ActorContext<unknown>['call'] = async (target, operation, payload, options) => {
+    checkServed(types, actor, target);
     // The runtime numbers the calls of a request in the same way. Two actors may have requests with the same id.
     const name = request === null ? null : `${actor} ${request}/${calls++}`;
     emit({ type: 'code.call', by: actor, call: name, actor: target.key, operation, argument: asJson(payload) });

@@ -22,8 +22,26 @@ test('a request is recorded again after it has failed, and not after it has succ
   const client = recordedClient(
     { node: 'client', tracer: { emit: ({ type }: { type: string }) => void types.push(type) } } as never,
     { invoke: async () => results.shift() } as never,
-    { names: () => 'op', requests: new Set(), deadlineMicros: 1 },
+    { names: () => 'op', requests: new Map(), deadlineMicros: 1 },
   );
   while (results.length > 0) await client.invoke(cart, 'add', null, { requestId: 'r1' });
   expect(types).toEqual(['op.invoke', 'op.fail', 'op.invoke', 'op.ok']);
+});
+
+test('a failed call may have taken effect while another one with its id is open', async () => {
+  const types: string[] = [];
+  const results = [
+    { kind: 'error', error: { code: 'node-unavailable' } },
+    { kind: 'ok', result: 1 },
+    { kind: 'ok', result: 1 },
+  ];
+  const client = recordedClient(
+    { node: 'client', tracer: { emit: ({ type }: { type: string }) => void types.push(type) } } as never,
+    { invoke: async () => results.shift() } as never,
+    { names: () => 'op', requests: new Map(), deadlineMicros: 1 },
+  );
+  const add = (): Promise<unknown> => client.invoke(cart, 'add', null, { requestId: 'r1' });
+  await Promise.all([add(), add()]);
+  await add();
+  expect(types).toEqual(['op.invoke', 'op.info']);
 });
