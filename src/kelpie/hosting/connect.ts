@@ -23,7 +23,7 @@ export interface ConnectOptions extends Omit<ClientOptions, 'nodes'> {
 export interface Client extends Calls {
   /**
    * Moves an active actor to another node. Errors: `not-found` for an actor that is not active, `invalid-argument` for one that is there already,
-   * and those of calls.
+   * `node-unavailable` for an unknown node, and those of calls.
    */
   migrate(actor: ActorRef, to: NodeId, options?: { readonly deadlineMicros?: Micros }): Promise<void>;
   /** Ends open calls with what is known of them, and closes the connections. */

@@ -16,8 +16,9 @@ import type { LeaseParts } from '../lease-judge.js';
 import { RPC_MICROS_MAX } from '../limits.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
 import { dropOldest } from '../oldest.js';
-import { findPlacement } from '../registry-reads.js';
+import { findPlacement, readNode } from '../registry-reads.js';
 import type { Rpc } from '../rpc.js';
+import { inTransaction } from '../store.js';
 import {
   ADMIN,
   count,
@@ -172,6 +173,7 @@ export class Migrations implements NodeService<Parts> {
     };
     return {
       prepare: async () => {
+        if (!access.nodes.answers(to, actor)) await checkTarget(access, actor, to);
         const fields = await ask(MIGRATE_PREPARE, {});
         target = { node: to, life: count(fields, 'life'), claim: text(fields, 'claim'), leaseMicros: count(fields, 'leaseMicros') };
         emitter.emit({ type: 'migrate.prepare', ...about, from: runtime.node, to, token: activation.token });
@@ -324,6 +326,13 @@ export class Migrations implements NodeService<Parts> {
       return failed(error);
     }
   }
+}
+
+/** A request to a node that does not exist would only time out. Errors: `node-unavailable`, `store-unavailable`, `corrupted`. */
+async function checkTarget({ runtime }: Access, actor: ActorRef, to: NodeId): Promise<void> {
+  const { value: record } = await inTransaction(runtime, `look-up of node ${to}`, ({ snapshot }) => readNode(snapshot, to));
+  if (record !== undefined) return;
+  throw new KelpieError('node-unavailable', `${actor.key} cannot move to ${to}: the cluster has no such node; check its name, or start it`);
 }
 
 /** Always throws. Without an answer of the database, the move may have been applied. */

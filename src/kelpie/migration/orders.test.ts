@@ -47,6 +47,8 @@ test.each([
   ['n2', { to: 'n1' }, 'invalid-argument', 'n1'],
   ['n2', { to: 'n1', again: true }, 'ok', 'n1'],
   ['n1', { to: 'n1', again: true }, 'ok', 'n1'],
+  ['n1', { to: 'nowhere' }, 'node-unavailable', 'n1'],
+  ['n2', { to: 'nowhere' }, 'node-unavailable', 'n1'],
   ['n2', { actor: labActor('b') }, 'not-found', 'n1'],
 ])('%s answers the order %j with %s', (asked, more, answer, holder) =>
   cluster(async ({ order, placed }) => expect([await order(asked, more), await placed()]).toEqual([answer, holder])),
