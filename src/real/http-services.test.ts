@@ -97,8 +97,8 @@ describe('HTTP services', () => {
     await expect(asked('../admin')).rejects.toMatchObject({ code: 'invalid-argument' });
   });
 
-  test('configured headers are sent with every call, and headers of the call replace them', async () => {
-    const { headers } = await asked('work', { 'x-both': 'call' });
+  test.each(['x-both', 'X-Both'])('configured headers are sent with every call, and its own %s replaces one', async (name) => {
+    const { headers } = await asked('work', { [name]: 'call' });
     expect([headers['authorization'], headers['x-both']]).toEqual(['Bearer configured', 'call']);
   });
 

@@ -81,7 +81,7 @@ export class HttpServices implements Services {
     try {
       response = await fetch(url, {
         method: 'POST',
-        headers: { 'content-type': 'application/octet-stream', ...service.headers, ...request.headers },
+        headers: mergedHeaders({ 'content-type': 'application/octet-stream' }, service.headers, request.headers),
         body: request.body,
         redirect: 'manual',
         signal: stop.signal,
@@ -94,6 +94,10 @@ export class HttpServices implements Services {
     return { status: response.status, headers: Object.fromEntries(response.headers), body };
   }
 }
+
+/** Later headers replace earlier ones. `fetch` would join the values of names that differ only in case. */
+const mergedHeaders = (...lists: readonly HttpService['headers'][]): Record<string, string> =>
+  Object.fromEntries(lists.flatMap((list = {}) => Object.entries(list)).map(([name, value]) => [name.toLowerCase(), value]));
 
 async function readBody(request: ServiceRequest, response: Response, stop: AbortController): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
