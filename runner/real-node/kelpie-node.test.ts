@@ -171,6 +171,14 @@ describe('kelpie-node', () => {
     expect(child.errors()).toMatch(/actors\.0: expected .*no-actors\.mjs to export `actors`/);
   });
 
+  test('a CommonJS module can export the actors', async () => {
+    await writeFile(join(folder, 'actors.cjs'), "module.exports = { actors: [{ namespace: 'echo', create: () => ({}) }] };");
+    const child = run('--config', await configFile({ actors: ['actors.cjs'] }));
+    expect(await child.line('the node serves', (one) => one.includes('"msg":"serving"'), 20_000)).toContain('"echo"');
+    child.kill('SIGTERM');
+    expect(await child.ended).toBe(0);
+  });
+
   test('at the default level, a node tells of a peer that died and came back', { timeout: 60_000 }, async () => {
     const both = await cluster('peers', ['n1', 'n2']);
     const [first, second] = await Promise.all([both.start('n1'), both.start('n2')]);

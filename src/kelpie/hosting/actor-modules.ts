@@ -41,8 +41,9 @@ export async function actorTypes(
 async function exportedBy(path: string, refuse: (problem: string) => never): Promise<readonly ActorType[]> {
   const module = (await import(pathToFileURL(path).href).catch((error: unknown) =>
     refuse(`${path} cannot be loaded: ${messageOf(error)}`),
-  )) as { readonly actors?: unknown };
-  const list: unknown = module.actors;
+  )) as { readonly actors?: unknown; readonly default?: { readonly actors?: unknown } | null };
+  // Node does not detect every export of a CommonJS module, but `default` has them all.
+  const list = module.actors ?? module.default?.actors;
   if (Array.isArray(list) && list.every(isActorType)) return list;
   return refuse(`expected ${path} to export \`actors\`, a list of { namespace, create }`);
 }
