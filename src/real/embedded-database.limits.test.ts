@@ -130,6 +130,10 @@ describe('the embedded store', () => {
     await expect(watch.changed).rejects.toBeInstanceOf(DatabaseError);
   });
 
+  test('a limit beyond the address space works', async () => {
+    await put(openAt(await folder(), { bytesMax: Number.MAX_SAFE_INTEGER }), 'key', 'value');
+  });
+
   test('a full store refuses a whole commit and can still be read', async () => {
     const directory = await folder();
     const database = openAt(directory, { bytesMax: 2 * 1024 * 1024 });

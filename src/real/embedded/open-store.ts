@@ -8,6 +8,8 @@ import { READERS_MAX } from './snapshots.js';
 
 /** Address space per byte of `bytesMax`: for half-full pages, old versions and the log. LMDB maps the file again when it needs more. */
 const MAP_FACTOR = 4;
+/** LMDB crashes the process when its first map does not fit into the address space. */
+const MAP_BYTES_MAX = 2 ** 40;
 /** The largest page size at which LMDB allows the longest keys of its binding. */
 export const PAGE_BYTES = 8_192;
 const DATA_FILE = 'data.mdb';
@@ -27,7 +29,7 @@ export function openStore(directory: string, bytesMax: number): OpenStore {
       path: directory,
       noSubdir: false,
       pageSize: PAGE_BYTES,
-      mapSize: MAP_FACTOR * bytesMax,
+      mapSize: Math.min(MAP_FACTOR * bytesMax, MAP_BYTES_MAX),
       maxReaders: READERS_MAX,
       maxDbs: 3,
       // Otherwise a commit is visible before it is durable, and a power failure could undo what was answered.
