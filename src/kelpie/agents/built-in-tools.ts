@@ -1,4 +1,5 @@
 /** The tools that every agent has, as the model sees them. `memory-tools.ts` and `loop.ts` carry them out. */
+import { KelpieError } from '../errors.js';
 import { AGENT_PAUSE_MICROS_MAX } from './agent-state.js';
 import { integer, type JsonSchema, type ModelTool, objectSchema, text } from './tool-schemas.js';
 import { SECOND } from '../../core/time.js';
@@ -60,6 +61,13 @@ export const BUILT_IN_TOOLS: readonly Required<ModelTool>[] = [
 ];
 
 const BY_NAME = new Map(BUILT_IN_TOOLS.map((tool) => [tool.name, tool]));
+
+/** A call of such a name would reach the built-in tool. Errors: `invalid-argument`. */
+export function checkOwnTools(tools: readonly ModelTool[]): void {
+  const taken = tools.find(({ name }) => BY_NAME.has(name));
+  if (taken === undefined) return;
+  throw new KelpieError('invalid-argument', `tools: every agent has a built-in tool ${taken.name}; leave this one out, or rename it`);
+}
 
 /** The tool with its description and schema. */
 export const described = (tool: ModelTool): ModelTool => (tool.parameters === undefined ? (BY_NAME.get(tool.name) ?? tool) : tool);

@@ -22,6 +22,7 @@ import {
   numberField,
   textField,
 } from './agent-state.js';
+import { checkOwnTools } from './built-in-tools.js';
 import { digestOf, type IdempotencyLog } from './idempotency.js';
 
 /** What an operation may use. */
@@ -118,6 +119,13 @@ async function withKey(
   return found.answer;
 }
 
+/** Stored tools are not checked again, so that an agent of an earlier version can still be changed. */
+function checkedProfile(before: AgentProfile | undefined, fields: Fields): AgentProfile {
+  const profile = changedProfile(before, fields);
+  if (fields['tools'] !== undefined) checkOwnTools(profile.tools);
+  return profile;
+}
+
 async function changeBlocks(access: AgentAccess, blocks: readonly BlockChange[]): Promise<void> {
   const { core } = access.memory;
   // Core memory runs its operations one at a time, in order.
@@ -134,7 +142,7 @@ export const agentOperations: AgentOperations = {
       if (ctx.state !== null && ctx.state !== undefined) {
         throw new KelpieError('already-exists', `there is an agent ${ctx.actor.id} already`);
       }
-      const profile = changedProfile(undefined, fields);
+      const profile = checkedProfile(undefined, fields);
       const blocks = blocksOf(fields['blocks']);
       const incarnation = ctx.random.int(2 ** 52).toString(36);
       ctx.state = { incarnation, version: 1, turns: 0, messages: 0, queue: [], work: null };
@@ -160,7 +168,7 @@ export const agentOperations: AgentOperations = {
       const { ctx } = access;
       const state = stateOf(access);
       const version = state.version + 1;
-      await ctx.kv.set(agentKeys.profile, changedProfile(await readProfile(access), fields));
+      await ctx.kv.set(agentKeys.profile, checkedProfile(await readProfile(access), fields));
       await changeBlocks(access, blocksOf(fields['blocks']));
       ctx.state = { ...state, version };
       access.emit({ type: 'agent.update', ...about(access), incarnation: state.incarnation, version });
