@@ -1,5 +1,5 @@
 /** Errors of the HTTP front. All of them have one shape in JSON, and a status that fits their code. */
-import { STATUS_CODES } from 'node:http';
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { KelpieError, type KelpieErrorCode } from '../../errors.js';
 
@@ -119,6 +119,13 @@ export function rejectUnreadable(error: Error, socket: Socket): void {
     socket.write(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}\r\n\r\n${body}`);
   }
   socket.destroy();
+}
+
+/** Responds to a request with an `Expect` header other than `100-continue`. */
+export function rejectExpectation(_: IncomingMessage, response: ServerResponse): void {
+  const message = 'the header Expect can only be 100-continue; leave it out';
+  const body: ErrorBody = { code: 'invalid-argument', message, retriable: false, unsure: false };
+  response.writeHead(417, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 }
 
 function unreadable(error: Error): readonly [status: number, code: KelpieErrorCode, message: string] {

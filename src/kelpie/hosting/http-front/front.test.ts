@@ -247,7 +247,7 @@ describe('actors over HTTP', () => {
   });
 
   test('stop waiting when the caller does', async () => {
-    const late = await ask('POST', '/v1/actors/lab/c/hold', null, { prefer: 'wait=1' });
+    const late = await ask('POST', '/v1/actors/lab/c/hold', null, { prefer: 'wait=1; unknown=parameter' });
     expect(refused(late)).toEqual([504, 'timeout']);
     // A node that stops waits for code that still runs.
     releases.get('c')?.();
@@ -447,6 +447,12 @@ describe('input that cannot be stored as it was sent', () => {
     expect(refused(await send('POST', `/v1/actors/lab/${'x'.repeat(2_000)}/echo`, '1'))).toEqual([413, 'too-large']);
     expect(refused(await send('POST', ECHO, '1', { cookie: 'x'.repeat(20_000) }))).toEqual([431, 'too-large']);
     expect(refused(await send('POST', ECHO, '1', { 'content-length': 'one' }))).toEqual([400, 'invalid-argument']);
+    expect(refused(await send('POST', ECHO, '1', { expect: 'more' }))).toEqual([417, 'invalid-argument']);
+    const withoutHost = await new Promise((resolve, reject) => {
+      const request = httpRequest(`${openUrl}/metrics`, { agent: false, setHost: false }, (response) => resolve(json(response)));
+      request.on('error', reject).end();
+    });
+    expect(withoutHost).toMatchObject({ code: 'invalid-argument', message: expect.stringContaining('no Host header') });
   });
 
   test('does not include unusual strings', async () => {

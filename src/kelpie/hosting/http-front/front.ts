@@ -13,7 +13,7 @@ import type { LogTracer } from '../../../real/tracer.js';
 import { accessControl } from './access-control.js';
 import { actorRoutes } from './actor-routes.js';
 import { agentRoutes } from './agent-routes.js';
-import { answerTo, internalError, malformedUrl, rejectUnreadable } from './errors.js';
+import { answerTo, internalError, malformedUrl, rejectExpectation, rejectUnreadable } from './errors.js';
 import type { FrontAccess, ServingNode } from './front-access.js';
 import { jsonBody } from './json-body.js';
 import { messageRoutes } from './message-routes.js';
@@ -82,9 +82,14 @@ export class HttpFront implements NodeService, FrontAccess {
       clientErrorHandler: rejectUnreadable,
     });
     this.#app = app;
+    // Node would reject these two kinds of requests itself, without a body.
+    Object.assign(app.server, { requireHostHeader: false });
+    app.server.on('checkExpectation', rejectExpectation);
     const checkAccess = accessControl(token, settings.host);
     app.addHook('onRequest', async (request, reply) => {
       this.#count(request, reply);
+      if (request.headers.host === undefined && request.raw.httpVersion === '1.1')
+        throw new KelpieError('invalid-argument', 'the request has no Host header, which HTTP/1.1 requires; add one');
       const { isOpen, forBrowsers } = request.routeOptions.config;
       if (isOpen) return;
       checkAccess(request, forBrowsers === true);

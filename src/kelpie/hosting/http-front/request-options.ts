@@ -14,11 +14,11 @@ export function keyOf({ headers }: FastifyRequest): { readonly key?: string } {
   return { key: key.replace(/^"(.*)"$/, '$1') };
 }
 
-/** `Prefer: wait=SECONDS` and `Prefer: respond-async`, as in RFC 7240. Other preferences are ignored, as it demands. */
+/** `Prefer: wait=SECONDS` and `Prefer: respond-async`, as in RFC 7240. Parameters and other preferences are ignored, as it demands. */
 export function preferencesOf({ headers }: FastifyRequest, microsMax: Micros): { readonly waitMicros: Micros; readonly isAsync: boolean } {
   const preferences = String(headers.prefer ?? '')
     .split(',')
-    .map((one) => one.trim().toLowerCase());
+    .map((one) => one.replace(/;.*/, '').trim().toLowerCase());
   const seconds = preferences.flatMap((one) => /^wait *= *"?(\d{1,9})"?$/.exec(one)?.[1] ?? [])[0];
   const waitMicros = seconds === undefined ? microsMax : Math.min(microsMax, Number(seconds) * 1_000_000);
   return { waitMicros: Math.max(1, waitMicros), isAsync: preferences.includes('respond-async') };
