@@ -13,7 +13,7 @@ export interface AgentOptions {
   readonly sweepMicros: Micros;
   /** Agents that one sweep looks at. */
   readonly sweepPage: number;
-  /** Another node takes over a step that has made no progress for this long. It must be longer than any step takes. */
+  /** Another node takes over a step that has made no progress for this long. It must be longer than any step takes, and at least `peerMicros` times `peerTries`. */
   readonly takeOverMicros: Micros;
   /** Longest time of one request to the model, a tool or an HTTP resource. */
   readonly peerMicros: Micros;
