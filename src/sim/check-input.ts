@@ -26,6 +26,9 @@ export function checkInput(run: Case, scenario: RunnableScenario, faults: readon
     }
     if (!isWhole(atMicros, 0)) refuse(`${field}.atMicros`, `must be a whole number of microseconds from 0, not ${String(atMicros)}`);
   }
+  for (const { id, eventTypes } of scenario.invariants) {
+    if (typeof eventTypes === 'string') refuse(`eventTypes of invariant '${id}'`, `must be an array, such as ['${String(eventTypes)}']`);
+  }
   const known = new Map(faults.map((fault) => [fault.id, fault]));
   for (const { id, label, params } of run.faults) {
     const wrong = known.get(id)?.check?.(params);

@@ -40,6 +40,17 @@ describe('checkers', () => {
     expect(checker.judgements()).toEqual({ all: 'violated', some: 'violated' });
   });
 
+  it.each([
+    [null, 'null'],
+    [false, 'a boolean'],
+    [Promise.resolve(), 'a promise'],
+  ])('that return %s are named in an error', (result, words) => {
+    const wrong = { ...invariant('wrong'), start: () => ({ observe: () => result as never, finish: () => result as never }) };
+    const checker = new InvariantChecker([wrong], {});
+    expect(() => checker.observe(event('good'))).toThrow(`invariant 'wrong': observe returned ${words}`);
+    expect(() => checker.finish(true)).toThrow(`invariant 'wrong': finish returned ${words}`);
+  });
+
   it('in batches, see the same events in the same order, and the last ones at the end', () => {
     seenBy.length = 0;
     const checker = new InvariantChecker([invariant('all'), invariant('some', ['bad'])], {}, 2);

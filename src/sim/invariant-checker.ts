@@ -47,6 +47,13 @@ interface Entry {
   judgement: Judgement;
 }
 
+/** Describes what a checker returned, if that is no violation. */
+function wrongResult(result: unknown): string | undefined {
+  if (result === null) return 'null';
+  if (typeof result !== 'object') return `a ${typeof result}`;
+  return 'then' in result ? 'a promise, but it must not be async' : undefined;
+}
+
 export class InvariantChecker {
   readonly violations: Violation[] = [];
   readonly #checkers: readonly Entry[];
@@ -93,7 +100,7 @@ export class InvariantChecker {
       if (entry.invariant.kind === 'eventually' && !withinBudget) continue;
       const result = entry.checker.finish?.();
       if (result === undefined) entry.judgement = 'holds';
-      else if (result !== 'unknown') this.#broken(entry, result);
+      else if (result !== 'unknown') this.#broken(entry, 'finish', result);
     }
   }
 
@@ -110,13 +117,14 @@ export class InvariantChecker {
   #check(entry: Entry, event: TraceEvent): void {
     if (entry.judgement === 'violated') return;
     const violation = entry.checker.observe(event);
-    if (violation !== undefined) this.#broken(entry, violation);
+    if (violation !== undefined) this.#broken(entry, 'observe', violation);
   }
 
-  #broken(entry: Entry, violation: ViolationDetails): void {
-    if (typeof violation !== 'object') {
+  #broken(entry: Entry, method: keyof Checker, violation: ViolationDetails): void {
+    const wrong = wrongResult(violation);
+    if (wrong !== undefined) {
       throw new UsageError(
-        `invariant '${entry.invariant.id}': observe returned a ${typeof violation}; return { expected, seen, atMicros, nodes, event }, or undefined`,
+        `invariant '${entry.invariant.id}': ${method} returned ${wrong}; return { expected, seen, atMicros, nodes, event }, or undefined`,
       );
     }
     entry.judgement = 'violated';

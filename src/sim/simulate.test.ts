@@ -382,13 +382,29 @@ describe('an error of the program is a verdict, not an error of the tool', () =>
     expect(seen[1]).toEqual(seen[0]);
   });
 
-  it('a promise that never settles', async () => {
+  it.each(['swarm', 'beyond-budget'] as const)('a setup that never settles, with the profile %s', async (profile) => {
     const run = (
-      await runOf(caseOf(1, { faults: [], chaosMicros: 10, workload: { nodes: 1, clients: 1, operations: [] } }), {
+      await runOf(caseOf(1, { profile, faults: [], chaosMicros: 10, workload: { nodes: 1, clients: 1, operations: [] } }), {
         scenario: { ...scenario, setUp: () => new Promise<void>(() => {}), convergenceMicros: 1_000 },
       })
     ).run;
     expect(run).toMatchObject({ verdict: 'liveness', pending: ['set-up has not completed'] });
+  });
+
+  it('an error of an invariant, even if the program catches it', async () => {
+    const observe = (): never => {
+      throw new TypeError('broken checker');
+    };
+    const invariants = [{ ...noValueTwice, eventTypes: ['counted'], start: () => ({ observe }) }];
+    const hiding = async ({ tracer }: Platform): Promise<void> => {
+      try {
+        tracer.emit({ type: 'counted' });
+      } catch {
+        // The program hides the error.
+      }
+    };
+    const { run } = await runOf(caseOf(1, { faults: [] }), { scenario: { ...scenario, invariants, client: hiding } });
+    expect(run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining("'counted' threw: TypeError: broken checker") });
   });
 
   it('a reached limit', async () => {
@@ -403,6 +419,11 @@ describe('an error of the program is a verdict, not an error of the tool', () =>
 });
 
 describe('an invalid case', () => {
+  it('is refused if an invariant has a string as its event types', async () => {
+    const invariants = [{ ...noValueTwice, eventTypes: 'acknowledged' as never }];
+    await expect(runOf(caseOf(1), { scenario: { ...scenario, invariants } })).rejects.toThrow("must be an array, such as ['acknowledged']");
+  });
+
   it('is refused', async () => {
     await expect(runOf(caseOf(1, { scenario: 'other' }))).rejects.toThrow("'other'");
     await expect(

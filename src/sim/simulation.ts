@@ -7,6 +7,7 @@ import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
+import { crashOf } from './crashes.js';
 import { Failures } from './failures.js';
 import { checkBudget, checkInput } from './check-input.js';
 import { FaultPlan } from './fault-plan.js';
@@ -357,7 +358,8 @@ export class Simulation<Parts> {
   /** Ends the run because it has not converged in time. */
   #endPending(pending: readonly string[]): void {
     this.#pending = pending;
-    if (this.#withinBudget) {
+    // No fault acts during setup, so no profile excuses it.
+    if (this.#withinBudget || this.#phase === 'setup') {
       const seconds = this.#scenario.convergenceMicros / 1_000_000;
       this.#decide('liveness', `not converged within ${seconds} s of simulated time: ${pending[0] ?? ''}`);
     } else this.#stage.caveat(UNFINISHED);
@@ -370,6 +372,16 @@ export class Simulation<Parts> {
   }
 
   #observe(event: TraceEvent): void {
+    try {
+      this.#check(event);
+    } catch (error) {
+      // The error reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked.
+      this.#crash(`a check of the event '${event.body.type}' threw: ${crashOf(error).whole}`);
+      throw error;
+    }
+  }
+
+  #check(event: TraceEvent): void {
     this.#isCut ||= this.#endsAt?.(event) === true;
     if (this.#isCut) return this.#kernel.stop();
     this.#convergence?.observe(event);
