@@ -1,6 +1,7 @@
 /** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
 import type { NodeId } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
+import type { TraceListener } from '../core/trace.js';
 import { UsageError } from '../core/usage-error.js';
 import { crashOf, FailedStarts } from './crashes.js';
 import type { UncaughtHandler } from '../core/environment.js';
@@ -31,6 +32,18 @@ const restarted = (node: NodeId): Caveat => ({
   id: `restarted/${node}`,
   text: `The program of '${node}' failed before any fault had acted, and was restarted. To see the error, leave out its option 'restart'.`,
 });
+
+/** An error of a check reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked. */
+export function failingOnError(check: TraceListener, failRun: FailuresOptions['failRun']): TraceListener {
+  return (event) => {
+    try {
+      check(event);
+    } catch (error) {
+      failRun(`a check of the event '${event.body.type}' threw: ${crashOf(error).whole}`);
+      throw error;
+    }
+  };
+}
 
 export class Failures {
   /** The message of a server that cannot start with what it was given, or of a refused `import()`. */

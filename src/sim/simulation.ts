@@ -7,8 +7,7 @@ import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
-import { crashOf } from './crashes.js';
-import { Failures } from './failures.js';
+import { failingOnError, Failures } from './failures.js';
 import { checkBudget, checkInput } from './check-input.js';
 import { FaultPlan } from './fault-plan.js';
 import { startOf } from './fault-start.js';
@@ -125,7 +124,7 @@ export class Simulation<Parts> {
       ...(options.macrotask === undefined ? {} : { macrotask: options.macrotask }),
       beforeTurn: () => this.#checkGuards(),
       ...(recorders.length === 0 ? {} : { recorder: toEach(recorders) }),
-      listeners: [(event) => this.#observe(event), ...(options.listeners ?? [])],
+      listeners: [failingOnError(this.#observe.bind(this), this.#crash.bind(this)), ...(options.listeners ?? [])],
       onCrash: (process, error) => this.#failures.crashed(process, error),
       onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
       ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
@@ -372,16 +371,6 @@ export class Simulation<Parts> {
   }
 
   #observe(event: TraceEvent): void {
-    try {
-      this.#check(event);
-    } catch (error) {
-      // The error reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked.
-      this.#crash(`a check of the event '${event.body.type}' threw: ${crashOf(error).whole}`);
-      throw error;
-    }
-  }
-
-  #check(event: TraceEvent): void {
     this.#isCut ||= this.#endsAt?.(event) === true;
     if (this.#isCut) return this.#kernel.stop();
     this.#convergence?.observe(event);
