@@ -32,7 +32,9 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
   const server = (node: NodeId): Machine | undefined => servers.find((machine) => machine.node === node);
   const mayFell = (machine: Machine | undefined): machine is Machine => {
     if (machine?.isUp !== true) return false;
-    const down = servers.filter((other) => !other.isUp && !options.isExcused(other)).length;
+    // A server that shuts down will be down without a further decision.
+    const isDown = (other: Machine): boolean => !other.isUp || (other !== machine && other.process?.stopping === true);
+    const down = servers.filter((other) => isDown(other) && !options.isExcused(other)).length;
     return !withinBudget || down < budget.downMax;
   };
   const targetOf = (machine: NodeId): NodeId =>
