@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Comparer } from './comparer.js';
 import type { Fact } from './plan.js';
+import { LOG_FILES } from './sources.js';
 
 const NONE = { volatile: [], names: [], journals: [], ignored: [] };
 const plain = new Comparer(NONE);
@@ -110,4 +111,10 @@ test('an id is recognised after a prefix with an underscore, and not inside a lo
   const differs = (name: (id: number) => string) =>
     plain.differing([['orders', name(701_000_001)]], [['orders', name(701_000_002)]]).length > 0;
   expect([differs((id) => `order_${id}`), differs((id) => `ab${id}`)]).toEqual([false, true]);
+});
+
+test('a log file is skipped, but not a field named log in a data file', () => {
+  const comparer = new Comparer({ ...NONE, ignored: LOG_FILES });
+  const differs = (source: string) => !comparer.isEqual([[source, { content: { log: 1 } }]], [[source, { content: { log: 2 } }]]);
+  expect(['file /app/server.log', 'file /app/logs/today', 'file /app/db.json'].filter(differs)).toEqual(['file /app/db.json']);
 });

@@ -9,7 +9,7 @@ import { RollingHash } from '../core/trace.js';
 import { WALL_EPOCH_MICROS } from '../sim/clock.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact, Rules } from './plan.js';
-import { daysAhead } from './sources.js';
+import { daysAhead, LOG_FILES } from './sources.js';
 import { SPREAD_ID } from './stores.js';
 
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT/g;
@@ -140,6 +140,7 @@ export class Comparer {
   readonly #volatile: ReadonlySet<string>;
   readonly #names: ReadonlySet<string>;
   readonly #isIgnored: (path: string) => boolean;
+  readonly #isIgnoredField: (path: string) => boolean;
   readonly #known = new WeakMap<Fact, { readonly masked: Masked; readonly shape: string }>();
 
   constructor(rules: Rules) {
@@ -147,6 +148,8 @@ export class Comparer {
     this.#volatile = new Set(rules.volatile);
     this.#names = new Set(rules.names);
     this.#isIgnored = matcherOf(rules.ignored);
+    // The path of a field named `log` looks like that of a log file.
+    this.#isIgnoredField = matcherOf(rules.ignored.filter((pattern) => !LOG_FILES.includes(pattern)));
   }
 
   /** Without the facts of ignored sources. */
@@ -203,7 +206,7 @@ export class Comparer {
   }
 
   #mask(value: JsonValue, path: string): Masked {
-    if (this.#isIgnored(path)) return MASKED;
+    if (this.#isIgnoredField(path)) return MASKED;
     if (Array.isArray(value)) return { items: (value as readonly JsonValue[]).map((item) => this.#mask(item, `${path}[]`)) };
     if (value !== null && typeof value === 'object') {
       const keyOf = (key: string): string => (isData(key) && key.search(ID) === -1 ? `${MARK}${key}${MARK}` : leafOf(key));
