@@ -8,7 +8,7 @@ import type { JsonValue } from '../simulation/sim.js';
 import type { Fact, Habits } from './plan.js';
 import { type Call, isReadMethod } from './protocols.js';
 import { callSource, DAY_MS, daysAhead, fileSource, keySource, kindOf, partsOf, structured } from './sources.js';
-import { redisSnapshot, type Restoring } from './snapshot.js';
+import { redisSnapshot, type RedisWords, type Restoring } from './snapshot.js';
 
 /** Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. */
 export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
@@ -16,6 +16,14 @@ export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d00\d{4}(?![\da-zA-Z])/;
 /** A service that fetches an access token twice has done no harm. */
 const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
+
+/** Runs a command, and writes each byte of its reply that is not ASCII as `\xNN`. */
+const ESCAPED_REPLY = String.raw`local function escaped(reply)
+  if type(reply) == 'string' then return (reply:gsub('[\128-\255]', function(byte) return string.format('\\x%02x', byte:byte()) end)) end
+  for at, item in ipairs(reply) do reply[at] = escaped(item) end
+  return reply
+end
+return escaped(redis.call(unpack(ARGV)))`;
 
 export interface Store {
   /** Called after the setup. */
@@ -52,19 +60,23 @@ export function redisStore({ command }: RedisMethods): Store {
   type List = readonly RedisValue[];
   const counters = new Set<string>();
   let transient: readonly string[] = [];
-  const items = (...words: [string, ...(string | number)[]]): readonly unknown[] =>
-    command<List>(...words).map((item) => structured(String(item)));
+  /** `command` decodes UTF-8, so different binary values may read the same. */
+  function exactly<Value extends RedisValue>(...words: RedisWords): Value {
+    const reply = command<Value>(...words);
+    return String(reply).includes('\uFFFD') ? command<Value>('EVAL', ESCAPED_REPLY, 0, ...words) : reply;
+  }
+  const items = (...words: RedisWords): readonly unknown[] => exactly<List>(...words).map((item) => structured(String(item)));
   const readers: Readonly<Record<string, (key: string) => unknown>> = {
-    string: (key) => structured(String(command('GET', key))),
-    hash: (key) => pairsOf(command<List>('HGETALL', key)),
+    string: (key) => structured(String(exactly('GET', key))),
+    hash: (key) => pairsOf(exactly<List>('HGETALL', key)),
     list: (key) => items('LRANGE', key, 0, -1),
     set: (key) => items('SMEMBERS', key),
     zset: (key) =>
-      Object.entries(pairsOf(command<List>('ZRANGE', key, 0, -1, 'WITHSCORES'))).map(([member, score]) => ({
+      Object.entries(pairsOf(exactly<List>('ZRANGE', key, 0, -1, 'WITHSCORES'))).map(([member, score]) => ({
         member: structured(member),
         score,
       })),
-    stream: (key) => command<readonly (readonly [string, List])[]>('XRANGE', key, '-', '+').map(([, fields]) => pairsOf(fields)),
+    stream: (key) => exactly<readonly (readonly [string, List])[]>('XRANGE', key, '-', '+').map(([, fields]) => pairsOf(fields)),
   };
   /** Calls the function with each key, while its database is selected. */
   function eachKey<T>(read: (key: string, database: number) => T): readonly T[] {

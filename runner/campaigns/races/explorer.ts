@@ -15,10 +15,8 @@ import { type Experiment, interruptions, onTwoInstances, pair, triples } from '.
 import { type Found, Findings, type Suspicion, levelOf, singleInstanceFirst } from './findings.js';
 import { conflict, type Profile } from './profile.js';
 import type { Runs } from './runs.js';
-import type { Study } from './study.js';
+import { REPEATS_MAX, repetitionsOf, type Study } from './study.js';
 
-/** A request is repeated so often to find a limit. */
-const REPEATS_MAX = 25;
 /** Serial runs that an objection must survive, over all orders: if another seed repeats it, and if none does. */
 const SAMPLES = { repeated: 12, rare: 48 };
 
@@ -135,13 +133,9 @@ export class Explorer {
 
   /** A limit breaks only at its edge. So a request is repeated until its status changes, and the last one that succeeds is raced. */
   async #edges(writers: readonly Profile[]): Promise<readonly Experiment[]> {
-    const repeatable = writers.filter(({ isRepeated, isCounted }) => isRepeated || isCounted);
+    const repeatable = writers.filter(({ isCounted }) => isCounted);
     const found = await this.#each(repeatable, async (profile) => {
-      const trial: Serial = {
-        ...serialOf(Array<string>(REPEATS_MAX).fill(profile.name)),
-        endsAtChange: true,
-        ...(this.#study.habits.allowsPrompt && { isPrompt: true }),
-      };
+      const trial = repetitionsOf(profile.name, this.#study.habits);
       const { results = [] } = (await this.#observe({ trial })).observation ?? {};
       return results.at(-1)?.status === results[0]?.status ? 0 : results.length - 1;
     });

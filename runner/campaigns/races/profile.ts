@@ -29,7 +29,7 @@ export interface Profile extends Access, RequestFacts {
   readonly steps: readonly AppStep[];
   /** Whether a second one has an effect again. */
   readonly isRepeated: boolean;
-  /** Whether a second one counts toward a rate limit, or changes nothing stored but what a GET shows. */
+  /** Whether a second one changes any state, even a journal or only what a GET shows. */
   readonly isCounted: boolean;
 }
 

@@ -402,6 +402,40 @@ describe('a small description', () => {
   });
 });
 
+describe('finds a race', () => {
+  const SERVICE = `import http from 'node:http';
+    import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    let seats = 1000;
+    const next = (bytes) => Buffer.from([(bytes?.[0] ?? 200) + 1]);
+    const routes = {
+      '/seats': () => void (seats = 2),
+      '/book': async () => (Number(await redis.get('used')) >= seats ? 409 : void (await redis.incr('used'))),
+      '/spend': async () => (Number(await redis.get('used')) >= 3 ? 402 : void (await redis.incr('used'))),
+      '/use': async () => void (await redis.incr('used')),
+      '/string': async () => void (await redis.set('string', next(await redis.getBuffer('string')))),
+      '/hash': async () => void (await redis.hset('hash', 'n', next(await redis.hgetBuffer('hash', 'n')))),
+    };
+    http.createServer(async (request, response) => response.writeHead((await routes[request.url]()) ?? 200).end()).listen(80);`;
+  function idsOf(names: readonly string[], flags: string, setUp: readonly unknown[] = []): readonly string[] {
+    const requests = Object.fromEntries(names.map((name) => [name, ['POST', `/${name}`]]));
+    project.write({
+      'edges.js': SERVICE,
+      'edges.races.js': `import { redis } from 'kelpie-dst';
+        export default { app: './edges.js', instances: 1, hosts: { redis: redis() }, ...${JSON.stringify({ setUp, requests })} };`,
+    });
+    return races(`edges.races.js --triples 0 ${flags}`).findings.map(({ id }: { id: string }) => id);
+  }
+
+  test('at a limit that the setup puts into memory', () =>
+    expect(idsOf(['book'], '', [['POST', '/seats']])).toEqual(['check-then-update/book']));
+
+  test('at a limit that is counted in a journal', () =>
+    expect(idsOf(['spend', 'book', 'use'], '--only spend')).toEqual(['check-then-update/spend']));
+
+  test('in binary values of Redis', () => expect(idsOf(['string', 'hash'], '')).toEqual(['lost-update/string', 'lost-update/hash']));
+});
+
 test('a setup runs once, unless the app keeps its result in memory', () => {
   project.write({
     'rooms.js': `import express from 'express';

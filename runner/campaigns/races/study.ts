@@ -2,7 +2,7 @@
 import { UsageError } from '../../../src/core/usage-error.js';
 import { Comparer } from '../../../src/races/comparer.js';
 import { serialOf } from '../../../src/races/judge.js';
-import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Rules, Survey, Trial } from '../../../src/races/plan.js';
+import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Rules, Serial, Survey, Trial } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
@@ -18,6 +18,8 @@ const FIRST_SAMPLES = 3;
 const PERIOD_SHARE_MAX = 0.5;
 const POLLING_SAMPLES = 6;
 const READS_MAX = 30;
+/** A request is repeated so often to find a limit. */
+export const REPEATS_MAX = 25;
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
 const NAMES_JOURNAL = /audit(?!or)|(?:^|[_/])(?:logs?|attempts?)$/i;
 const REASON_LINES_MAX = 10;
@@ -77,6 +79,13 @@ function failureText({ request, result: { status, body } }: Alone): string {
   return `${request.name} (${request.route}) ${status === 0 ? 'gets no response:' : `gets ${status}`} ${text.replace(/\s+/g, ' ').slice(0, BODY_LENGTH_MAX)}`;
 }
 
+/** One request again and again, until its status changes. */
+export const repetitionsOf = (name: string, { allowsPrompt }: Habits): Serial => ({
+  ...serialOf(Array<string>(REPEATS_MAX).fill(name)),
+  endsAtChange: true,
+  ...(allowsPrompt && { isPrompt: true }),
+});
+
 class Studying {
   readonly #runs: Runs;
   readonly #seed: number;
@@ -116,13 +125,23 @@ class Studying {
     this.habits = { ...this.habits, shared: [...new Set(shared)].sort() };
   }
 
-  /** Starts runs from a snapshot if every request then does what it does after the whole setup. */
+  /**
+   * Starts runs from a snapshot if every request then does what it does after the whole setup. The setup may have put a limit into the memory of
+   * the app, which only repetitions show.
+   */
   async trySnapshot(all: readonly Alone[]): Promise<void> {
     const courseOf = (result: Result | undefined): string =>
       JSON.stringify([result?.status, result?.messages.flatMap(({ isStep, signature }) => (isStep ? [signature] : []))]);
+    const writing = all.filter(({ request }) => !isReadMethod(request.method));
+    const limits = async (): Promise<string> => {
+      const runs = await Promise.all(writing.map(({ request }) => this.run(repetitionsOf(request.name, this.habits))));
+      return JSON.stringify(runs.map(({ observation }) => observation?.results.map(({ status }) => status)));
+    };
+    const afterSetup = await limits();
     this.habits = { ...this.habits, usesSnapshot: true };
     const again = await Promise.all(all.map(({ request }) => this.run(serialOf([request.name]))));
-    const usesSnapshot = all.every(({ result }, at) => courseOf(again[at]?.observation?.results[0]) === courseOf(result));
+    const isAlike = all.every(({ result }, at) => courseOf(again[at]?.observation?.results[0]) === courseOf(result));
+    const usesSnapshot = isAlike && (await limits()) === afterSetup;
     this.habits = { ...this.habits, usesSnapshot };
   }
 
@@ -237,9 +256,8 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     // Otherwise counting is the work of the request.
     return changed.some((source) => !counters.includes(source)) ? counters : [];
   };
-  const rateLimits = changes.flatMap(rateLimitsOf);
   const journals = [
-    ...rateLimits,
+    ...changes.flatMap(rateLimitsOf),
     ...changes.flatMap(({ again, second }) => (again.status >= 400 ? stored(second) : [])),
     ...ofReads.flatMap(({ second }) => stored(second)),
     ...survey.tables.filter((table) => NAMES_JOURNAL.test(table)),
@@ -262,8 +280,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const { first: changed = [], second = [], again = result } = changes.find((one) => one.request === request) ?? {};
       const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
       const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
-      const isInMemory = second.length > 0 && stored(second).length === 0;
-      const isCounted = isSuccess(again) && (isInMemory || second.some((source) => rateLimits.includes(source)));
+      const isCounted = isSuccess(again) && second.length > 0;
       return profileOf({ request, result, steps: own, changed, isRepeated, isCounted }, survey.tables, survey.views);
     });
   return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried };
