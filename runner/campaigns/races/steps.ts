@@ -8,9 +8,13 @@ import type { RacesEvent } from '../../../src/races/play.js';
 function textOf(event: TraceEvent): string | undefined {
   const { body, observed: { request, result = '', headers } = {} } = event;
   if (body.type === 'request.failed') return plainWords(event);
+  if (body.type === 'request' && 'to' in body && 'body' in body) {
+    // What is observed has more detail, but may be missing or belong to another call if a held one is overtaken.
+    const own = String(body.body);
+    return shownText(`calls ${String(body.to)}: ${request?.startsWith(own) === true ? request : own}`);
+  }
   if (request === undefined || request === '') return undefined;
   if (body.type === 'postgres.wait') return shownText(`waits for a lock: ${request}`);
-  if (body.type === 'request' && 'to' in body) return shownText(`calls ${String(body.to)}: ${request}`);
   const isEcho = result === '' || result.toLowerCase() === request.toLowerCase().split(' ')[0];
   return body.type === 'handle' && headers === undefined ? shownText(isEcho ? request : `${request} -> ${result}`) : undefined;
 }

@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import type { TraceEvent } from '../../../src/core/trace.js';
+import { stepsOf } from './steps.js';
+
+test('shows each call with its own text, even if it overtakes a held one', () => {
+  const arrival = (name: string) => [{ body: { type: 'races.send', name } }, { body: { type: 'handle', from: 'test' } }];
+  const call = (body: string, within: number, request?: string) => ({ body: { type: 'request', to: 'bank', body }, within, observed: { request } });
+  const trace = [
+    ...arrival('pay'),
+    call('POST /pay', 1, 'POST /refund'),
+    ...arrival('refund'),
+    call('POST /refund', 4),
+    call('POST /mail', 4, 'POST /mail to=ann'),
+  ].map((event, index) => ({ ...event, index }));
+  expect(stepsOf(trace as unknown as TraceEvent[]).map(({ request, text }) => `${request} ${text}`)).toEqual([
+    'pay calls bank: POST /pay',
+    'refund calls bank: POST /refund',
+    'refund calls bank: POST /mail to=ann',
+  ]);
+});
