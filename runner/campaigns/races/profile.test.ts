@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Message } from '../../../src/races/plan.js';
-import { cachesIn, conflict, holdPoints, profileOf } from './profile.js';
+import { cachesIn, conflict, holdPoints, namesJournal, profileOf } from './profile.js';
 
 /** A word in capitals begins a command of Redis. */
 const messagesOf = (texts: readonly string[]): Message[] =>
@@ -56,4 +56,9 @@ test('a key that the next request sets again is no cache, unless it was deleted'
   expect(cachesIn([fill, ['GET total']].map(messagesOf))).toEqual(['redis total']);
   expect(cachesIn([fill, fill].map(messagesOf))).toEqual([]);
   expect(cachesIn([fill, ['DEL total', ...fill]].map(messagesOf))).toContain('redis total');
+});
+
+test('the names of journals may be in camel case, as Prisma writes them', () => {
+  const journals = ['login_attempts', 'LoginAttempt', 'ActivityLog', 'logs'];
+  expect([...journals, 'Catalog', 'blogs', 'Auditorium'].filter(namesJournal)).toEqual(journals);
 });

@@ -128,6 +128,10 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   return points.sort((a, b) => rank(a) - rank(b));
 }
 
+/** Whether the name of a table, in snake or camel case, says that it records attempts. */
+export const namesJournal = (table: string): boolean =>
+  /audit(?!or)|(?:^|[_/])(?:logs?|attempts?)$/i.test(table.replace(/([a-z])([A-Z])/g, '$1_$2'));
+
 /** The Redis keys that a request counts up and down again, as a limit on concurrency does. */
 export function slotsIn(messages: readonly Message[]): readonly string[] {
   const keysOf = (command: string): readonly string[] => messages.flatMap(({ text, keys }) => (text.startsWith(`${command} `) ? keys : []));

@@ -4,7 +4,11 @@ import { stepsOf } from './steps.js';
 
 test('shows each call with its own text, even if it overtakes a held one', () => {
   const arrival = (name: string) => [{ body: { type: 'races.send', name } }, { body: { type: 'handle', from: 'test' } }];
-  const call = (body: string, within: number, request?: string) => ({ body: { type: 'request', to: 'bank', body }, within, observed: { request } });
+  const call = (body: string, within: number, request?: string) => ({
+    body: { type: 'request', to: 'bank', body },
+    within,
+    observed: { request },
+  });
   const trace = [
     ...arrival('pay'),
     call('POST /pay', 1, 'POST /refund'),

@@ -9,7 +9,7 @@ import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../s
 import { expiresSoon } from '../../../src/races/stores.js';
 import { differingPaths, withLearned } from '../../../src/races/volatile.js';
 import { backgroundOf } from './polling.js';
-import { cachesIn, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
+import { cachesIn, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
 
 /** Seeds of each request twice in turn, from which generated values are learned at first. */
@@ -21,7 +21,6 @@ const READS_MAX = 30;
 /** A request is repeated so often to find a limit. */
 export const REPEATS_MAX = 25;
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
-const NAMES_JOURNAL = /audit(?!or)|(?:^|[_/])(?:logs?|attempts?)$/i;
 const REASON_LINES_MAX = 10;
 const BODY_LENGTH_MAX = 300;
 
@@ -177,7 +176,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     journals: [],
     ignored: [...restless.ignored, ...LOG_FILES, ...survey.options.ignore],
   });
-  const isJournal = (source: string): boolean => kindOf(source) !== 'table' || NAMES_JOURNAL.test(source);
+  const isJournal = (source: string): boolean => kindOf(source) !== 'table' || namesJournal(source);
   const reads = working.filter(
     (one) => mayBeRead(one) && plain.differing(plainBase, one.state).every((source) => isJournal(source) && kindOf(source) !== 'call'),
   );
@@ -260,7 +259,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     ...changes.flatMap(rateLimitsOf),
     ...changes.flatMap(({ again, second }) => (again.status >= 400 ? stored(second) : [])),
     ...ofReads.flatMap(({ second }) => stored(second)),
-    ...survey.tables.filter((table) => NAMES_JOURNAL.test(table)),
+    ...survey.tables.filter(namesJournal),
     // Such as a count of all requests.
     ...(routes.size < 3
       ? []
