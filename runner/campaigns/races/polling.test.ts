@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Message } from '../../../src/races/plan.js';
-import { backgroundOf } from './polling.js';
+import { backgroundOf, restlessIn } from './polling.js';
 
 const DURATION_MS = 64_000;
 const every = (periodMs: number): readonly number[] =>
@@ -50,4 +50,9 @@ test('trials wait for a worker that polls on another host', () => {
 
 test('a worker that never falls silent keeps each wait at its limit', () => {
   expect(habitsOf({ ofOtherHosts: sent('worker: lpop jobs', every(700)) })).toEqual({ background: [], settleMs: 1_500 });
+});
+
+test('a key that slow polling creates and keeps changing is skipped, unlike one that then stays', () => {
+  const state = (ticks: number) => [['redis ticks', { value: ticks }] as const, ['redis ready', { value: 1 }] as const];
+  expect(restlessIn({ states: [[], state(1), state(2)] }).ignored).toEqual(['redis ticks']);
 });

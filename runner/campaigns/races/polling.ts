@@ -1,8 +1,9 @@
 /** What a service repeats without requests, and so how long a trial waits for the work that follows a response. */
 import { matcherOf } from '../../../src/races/comparer.js';
-import type { AppStep, Habits, Message, Survey } from '../../../src/races/plan.js';
+import type { AppStep, Fact, Habits, Message, Rules, Survey } from '../../../src/races/plan.js';
 import { SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
-import { fileSource, LOG_FILES } from '../../../src/races/sources.js';
+import { fileSource, kindOf, LOG_FILES } from '../../../src/races/sources.js';
+import { differingPaths } from '../../../src/races/volatile.js';
 
 const SETTLE_MS = 1_500;
 /** Polling that is rarer than this is not waited for. */
@@ -51,4 +52,20 @@ export function backgroundOf(
   const ofApp = waitingFor(own);
   // A worker that never falls silent makes every wait as long as it can be, which also covers its slow jobs.
   return [...others.values()].some((ms) => ms < ofApp.settleMs) ? ofApp : waitingFor(new Map([...own, ...others]));
+}
+
+/** What changes again and again without any request cannot be compared. */
+export function restlessIn({ states: [first = [], second = [], third = []] }: Pick<Survey, 'states'>): Pick<Rules, 'volatile' | 'ignored'> {
+  const of = (facts: readonly Fact[], source: string): readonly Fact[] => facts.filter(([one]) => one === source);
+  const later = new Set(differingPaths(second, third));
+  const isRestless = (source: string): boolean => {
+    const [a, b, c] = [of(first, source), of(second, source), of(third, source)];
+    // Whether it exists yet depends on how long a trial takes. A table would hide too much else.
+    const beginsLate = a.length === 0 && kindOf(source) !== 'table' && differingPaths(b, c).length > 0;
+    return beginsLate || (a.length < b.length && b.length < c.length);
+  };
+  return {
+    volatile: differingPaths(first, second).filter((path) => later.has(path)),
+    ignored: [...new Set(third.map(([source]) => source))].filter(isRestless),
+  };
 }

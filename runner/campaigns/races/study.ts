@@ -7,8 +7,8 @@ import { isReadMethod } from '../../../src/races/protocols.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
 import { expiresSoon } from '../../../src/races/stores.js';
-import { differingPaths, withLearned } from '../../../src/races/volatile.js';
-import { backgroundOf } from './polling.js';
+import { withLearned } from '../../../src/races/volatile.js';
+import { backgroundOf, restlessIn } from './polling.js';
 import { cachesIn, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
 
@@ -58,17 +58,6 @@ function observationOf({ observation, mistake, run, output }: Observed, during: 
     .slice(0, REASON_LINES_MAX)
     .join('\n');
   throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, output);
-}
-
-/** What changes again and again without any request cannot be compared. */
-function restlessIn({ states: [first = [], second = [], third = []] }: Survey): Pick<Rules, 'volatile' | 'ignored'> {
-  const count = (facts: readonly Fact[], source: string): number => facts.filter(([one]) => one === source).length;
-  const later = new Set(differingPaths(second, third));
-  const grows = (source: string): boolean => count(first, source) < count(second, source) && count(second, source) < count(third, source);
-  return {
-    volatile: differingPaths(first, second).filter((path) => later.has(path)),
-    ignored: [...new Set(third.map(([source]) => source))].filter(grows),
-  };
 }
 
 const isSuccess = ({ status }: Pick<Result, 'status'>): boolean => status > 0 && status < 400;
