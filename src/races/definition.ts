@@ -55,7 +55,10 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly headers?: FromSetup<Setup, RaceHeaders>;
   /** Values of OpenAPI parameters by name, in place of their examples. */
   readonly parameters?: FromSetup<Setup, Readonly<Record<string, string | number>>>;
-  /** State that is not compared: a table, `table.column`, or another name as reports print it. `*` matches anything. */
+  /**
+   * State that is not compared: a table, `table.column`, or another name as reports print it. `*` matches anything. In a table with over 200
+   * rows, it still counts which rows were written, even if only an ignored column changed.
+   */
   readonly ignore?: readonly string[];
   /** 1 for a service that never runs twice at the same time; 2 by default. */
   readonly instances?: 1 | 2;
