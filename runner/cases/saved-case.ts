@@ -1,10 +1,11 @@
 /** Reads a case file for `replay`, `shrink` and `spec trace`, and checks that the case can run. */
 import { UsageError } from '../../src/core/usage-error.js';
+import { isModulePath } from './bundle.js';
 import { checkCase } from './case-check.js';
 import type { CaseFile } from './case.js';
 import { readCaseFile } from './case-file.js';
 import { moduleCandidates } from './case-module.js';
-import { openProject, type Project } from './project.js';
+import { findProject, loadProject, openProject, type Project } from './project.js';
 import { DEFAULT_SCENARIO } from './built-in.js';
 
 export interface SavedCase {
@@ -18,7 +19,7 @@ export interface SavedCase {
  */
 export async function readSavedCase(path: string, named?: string): Promise<SavedCase> {
   const file = await readCaseFile(path);
-  const project = named === undefined ? await projectOfCase(path, file) : await openProject([named]);
+  const project = named === undefined ? await projectOfCase(path, file) : await openFor(file, named);
   try {
     checkCase(file.case, project.catalogue);
   } catch (error) {
@@ -30,6 +31,13 @@ export async function readSavedCase(path: string, named?: string): Promise<Saved
   return { file, project };
 }
 
+/** Of a module with several simulations, only that of the case is prepared: preparing is a run, and another one may hang or be refused. */
+async function openFor(file: CaseFile, named: string): Promise<Project> {
+  const place = await findProject([named]);
+  if (!isModulePath(named)) return loadProject(place);
+  return loadProject({ ...place, modules: place.modules.map((module) => ({ only: [file.case.scenario], ...module })) });
+}
+
 const hasScenario = ({ catalogue }: Project, file: CaseFile): boolean => catalogue.scenarios.some(({ id }) => id === file.case.scenario);
 
 /** Throws UsageError unless exactly one module of the project fits. */
@@ -39,7 +47,7 @@ async function projectOfCase(path: string, file: CaseFile): Promise<Project> {
   let withoutScenario: Project | undefined;
   for (const candidates of moduleCandidates(path, file.module, file)) {
     const projects: Project[] = [];
-    for (const candidate of candidates) projects.push(await openProject([candidate]));
+    for (const candidate of candidates) projects.push(await openFor(file, candidate));
     const [first, ...others] = projects.filter((project) => hasScenario(project, file));
     if (first !== undefined && others.length > 0) {
       const modules = [first, ...others].map((project) => project.moduleOf(file.case.scenario));

@@ -115,6 +115,16 @@ test('a moved case file finds its own module, even if an earlier version saved i
   expect(kelpie('replay', 'b.json').stderr).toContain('may be ./a.sim.ts or ./my tests/a.sim.ts');
 });
 
+test('a case file opens although another simulation of its module cannot run', () => {
+  write('late.mjs', '');
+  const late = JSON.stringify(join(folder, 'late.mjs'));
+  const refused = `simulation('other', async (sim) => sim.host('a', () => import(String(${late}))).finished)`;
+  write('two.sim.js', `${failing('one')}\nexport const other = ${refused};`);
+  storm('--scenario', './two.sim.js#one', '--out', 'found');
+  for (const flags of [[], ['--scenario', './two.sim.js']])
+    expect(kelpie('replay', savedIn('found'), ...flags)).toMatchObject({ code: 1, stderr: '' });
+});
+
 test('printed commands keep the faults of the config', () => {
   const program =
     "sim.host('server', (host) => host.handle(() => 1)); await sim.host('ann', (host) => host.request('server', 1)).finished;";
