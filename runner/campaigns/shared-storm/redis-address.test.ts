@@ -17,6 +17,7 @@ test.each([
   ['redis://me:s3cret@host/first', "has the database 'first'"],
   ['redis://me@host/0?password=s3cret', "has a part after '?'"],
   ['redis://me:s3cret@host:port', 'has no valid address'],
+  ['redis://me:12/s3cret@host', "write '/' as %2F"],
 ])('rejects %s', (text, reason) => {
   expect(() => redisAddress(text)).toThrow(reason);
   expect(() => redisAddress(text)).not.toThrow('s3cret');

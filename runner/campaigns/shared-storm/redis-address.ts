@@ -14,6 +14,9 @@ export function redisAddress(text: string): RedisAddress {
   // The message does not repeat an invalid address, because its password cannot be found and masked.
   if (!URL.canParse(text)) throw new UsageError(`--queue has no valid address; write ${FORM}`);
   const url = new URL(text);
+  // A password with one of these characters ends the host early, and would be shown as a port and a database.
+  if (`${url.pathname}${url.search}${url.hash}`.includes('@'))
+    throw new UsageError("--queue has no valid address; in a password, write '/' as %2F, '?' as %3F and '#' as %23");
   const shown = masked(url);
   const wrong = whyWrong(url);
   if (wrong !== undefined) throw new UsageError(`--queue '${shown}' ${wrong}; write ${FORM}`);
