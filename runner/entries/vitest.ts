@@ -49,9 +49,9 @@ export function simTest(first: Scenario | string, second: SimTestOptions | Simul
   const { timeout = TIMEOUT_MS, ...others }: SimTestOptions = options;
   // Here, so that a wrong option or seed is an error even if a filter skips the test.
   const run = checkOf('simTest', given, others, typeof first !== 'string');
-  test(name, { timeout }, ({ task }) => {
+  test(name, { timeout }, ({ task, signal }) => {
     const file = task.file.filepath;
-    return withProgramsKnown(file, () => run({ file, again: (seed) => vitestCommand(file, namesOf(task), seed) }));
+    return withProgramsKnown(file, () => run({ file, signal, again: (seed) => vitestCommand(file, namesOf(task), seed) }));
   });
 }
 

@@ -82,6 +82,8 @@ export function seedsOf({ seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions, envir
 export interface TestContext {
   /** Where the paths of kept cases start; the working directory when left out. */
   readonly directory?: string;
+  /** No seed begins after it aborts, so that a test that has timed out does not slow down the next ones. */
+  readonly signal?: AbortSignal | undefined;
   /** Called with the first run of each seed and kept case. */
   readonly onRun?: (run: Run) => void;
   /** Called with a failing run that is slow enough for shrinking and explaining to take seconds, before they begin. */
@@ -96,7 +98,7 @@ export async function checkSeeds(
   scenario: Scenario,
   options: SeedOptions,
   environment: Environment = process.env,
-  { directory = process.cwd(), onRun, onSlowFailure }: TestContext = {},
+  { directory = process.cwd(), signal, onRun, onSlowFailure }: TestContext = {},
 ): Promise<SeedFailure | undefined> {
   const seeds = seedsOf(options, environment);
   await prepareHere(scenario);
@@ -104,6 +106,7 @@ export async function checkSeeds(
   const named = options.faults ?? scenario.faults;
   const asleep = new Set(scenario.isOpenEnded === true && typeof named === 'object' ? named : []);
   for (const [index, entry] of seeds.entries()) {
+    signal?.throwIfAborted();
     const file = isCaseFile(entry) ? entry : undefined;
     const run = file === undefined ? draw(entry, scenario, drawing) : await (await keptCases()).readKeptCase(file, directory, scenario);
     const begunMs = cpuMs();

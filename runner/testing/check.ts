@@ -18,6 +18,8 @@ export const CHECK_OPTIONS: OptionNames<CheckOptions> = { seeds: true, keep: tru
 /** The test that runs a check. */
 export interface CheckingTest {
   readonly file: string;
+  /** Aborts when the test runner has given up on the test. */
+  readonly signal?: AbortSignal;
   /** The command that runs it again: with one seed, or with all seeds and kept cases. */
   again(seed: Seed | undefined): string;
 }
@@ -56,10 +58,11 @@ export function checkOf(
   };
 
   return async (test) => {
-    const { file } = test;
+    const { file, signal } = test;
     const caveats = new CaveatCounts();
     const context = {
       directory: dirname(file),
+      signal,
       onRun: (run: Run) => caveats.add(run.caveats),
       onSlowFailure: (run: Run) => console.warn(earlyMessage(name, run)),
     };
