@@ -90,3 +90,16 @@ describe('a determinism check', () => {
     }
   });
 });
+
+test('leaves no process behind when it is ended while checks wait for their turn', async () => {
+  const children = () => process.getActiveResourcesInfo().filter((name) => name === 'ProcessWrap').length;
+  check.end();
+  await expect.poll(children, { timeout: 60_000 }).toBe(0);
+  const controller = new AbortController();
+  const own = new DeterminismCheck({ catalogueUrl, signal: controller.signal });
+  const waiting = own.warmUp([caseOf(catalogue.scenarios[0]?.id ?? '')]);
+  controller.abort(new Error('interrupted'));
+  own.end();
+  await expect(waiting).rejects.toThrow('interrupted');
+  await expect.poll(children, { timeout: 60_000 }).toBe(0);
+});

@@ -61,7 +61,7 @@ export class DeterminismCheck {
         there = await this.#other().ask(run, 'hash', isJudged(seen));
       } catch (error) {
         if (!(error instanceof Lost)) throw error;
-        this.end();
+        this.#endProcess();
         const report = `the run finished here (verdict ${seen.verdict}, trace hash ${seen.traceHash}), and not in a second process (${otherEnvironment()}): ${error.message}`;
         return { kind: 'differs', signature: 'nondeterminism: no end in the second process', report };
       }
@@ -72,6 +72,12 @@ export class DeterminismCheck {
 
   /** Ends the other process; the next check forks a new one. */
   end(): void {
+    this.#endProcess();
+    // A check that still waits for its turn forks one too, which would keep the command alive.
+    this.#turn = this.#turn.then(() => this.#endProcess());
+  }
+
+  #endProcess(): void {
     this.#process?.end();
     this.#process = undefined;
   }
