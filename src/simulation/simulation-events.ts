@@ -37,10 +37,10 @@ export const shownBody = (value: unknown): string => {
 };
 
 export const SIMULATION_SENTENCES: Sentences<SimulationEvent> = {
-  request: ({ to, body }) => `asks ${to}: ${shownBody(body)}`,
+  request: ({ to, body }) => `sends a request to ${to}: ${shownBody(body)}`,
   handle: ({ from, body }) => `handles a request of ${from}: ${shownBody(body)}`,
-  answer: ({ from, body }) => `gets the answer of ${from}: ${shownBody(body)}`,
-  'request.failed': ({ to, code }) => `gets no answer from ${to}: ${code}`,
+  answer: ({ from, body }) => `gets the response of ${from}: ${shownBody(body)}`,
+  'request.failed': ({ to, code }) => `gets no response from ${to}: ${code}`,
   'check.failed': ({ seen }) => `fails: ${seen}`,
   'history.undecided': () => 'cannot judge a history: the search reached its bound',
   goal: ({ goal, reached }) => `${reached ? 'reaches' : 'has not reached'} the goal '${goal}'`,

@@ -82,7 +82,7 @@ describe('a determinism check', () => {
       const { run } = await runCase(caseOf('dies-there'), { catalogueUrl });
       const outcome = await impatient.check(caseOf('dies-there'), run);
       expect(outcome).toMatchObject({ kind: 'differs', signature: 'nondeterminism: no end in the second process' });
-      expect(outcome).toMatchObject({ report: expect.stringContaining('no answer within 3 s of wall time') as string });
+      expect(outcome).toMatchObject({ report: expect.stringContaining('no response within 3 s of wall time') as string });
       const tight = await runCase(caseOf('tight'), { catalogueUrl });
       expect(await impatient.check(caseOf('tight'), tight.run)).toMatchObject({ kind: 'equal' });
     } finally {

@@ -197,7 +197,7 @@ class Forked {
         if (answer.kind === 'refused') settle(() => reject(new Error(answer.reason)));
         else settle(() => resolve(answer));
       };
-      const timer = setTimeout(() => lost(`no answer within ${timeoutMs / 1_000} s of wall time`), timeoutMs);
+      const timer = setTimeout(() => lost(`no response within ${timeoutMs / 1_000} s of wall time`), timeoutMs);
       signal?.addEventListener('abort', aborted);
       this.#child.on('message', onAnswer);
       this.#onEnded = lost;

@@ -36,7 +36,7 @@ export async function connected({ url, shown }: RedisAddress, name: string): Pro
       // Resolves after the first answer of the server.
       redis.connect(),
       delay(CONNECT_MS_MAX, undefined, { signal: tooLate.signal }).then(() => {
-        throw new Error(`no answer within ${CONNECT_MS_MAX / 1_000} s`);
+        throw new Error(`no response within ${CONNECT_MS_MAX / 1_000} s`);
       }),
     ]);
     // With a wrong password, the connection succeeds and the first command fails.

@@ -286,7 +286,7 @@ describe('without an answer', () => {
 
   test('a server that does not answer is reported', async () => {
     const { code, stderr } = await kelpie(...PLAIN, '--queue', `redis://${address}`);
-    expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('no answer within 5 s') as string });
+    expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('no response within 5 s') as string });
     expect(connections).toBeGreaterThan(0);
   });
 });
