@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { draw } from '../../runner/cases/draw.js';
-import { prepareHere, runHere } from '../../runner/testing/run-here.js';
-import { simulation } from '../../src/simulation/simulation.js';
-import { rollingRestart } from './rolling-restart.js';
+import { draw } from '../runner/cases/draw.js';
+import { prepareHere, runHere } from '../runner/testing/run-here.js';
+import { simulation } from '../src/simulation/simulation.js';
+import { rollingRestart } from './crash/rolling-restart.js';
 
 test('the next server is stopped only when the one before is back, even if that shuts down slowly', async () => {
   const nodes = ['a', 'b', 'c'];
