@@ -31,6 +31,23 @@ describe('graph', () => {
     expect(graph.enabled(5).map((action) => graph.actions[action]?.label)).toEqual(['Reset']);
   });
 
+  test.each([
+    ['n \\in {k \\in 1..3 : k % 2 = 1}', ['Set(1)', 'Set(3)']],
+    ['n \\in {k + 1 : k \\in 1..2}', ['Set(2)', 'Set(3)']],
+    ['n \\in {k \\in 1..3 : k = 1 \\/ k = 2 => k = 2}', ['Set(2)', 'Set(3)']],
+    ['r \\in [to : {1}], n \\in {2}', ['Set(2)']],
+    ['f \\in [{1} -> {1}], n \\in {2}', ['Set(2)']],
+    ['<<m, n>> \\in {1} \\X {2, 3}', ['Set(2)', 'Set(3)']],
+  ])('has the steps of \\E %s', async (bounds, labels) => {
+    const graph = await embeddedChecker.graph(smallModel(`Init == x = 0\nSet(to) == x' = to\nNext == \\E ${bounds} : Set(n)`, ''));
+    expect(graph.actions.map(({ label }) => label)).toEqual(labels);
+  });
+
+  test('is rejected for a set that only later states change, because it would allow steps that the spec forbids', async () => {
+    const model = smallModel("Init == x = 0\nSet(to) == x' = to\nNext == \\E n \\in {1, 2} \\ {x} : Set(n)", '');
+    await expect(embeddedChecker.graph(model)).rejects.toThrow('not a list of actions whose arguments come from constant sets');
+  });
+
   test('is rejected when an invariant fails, because it would be incomplete', async () => {
     await expect(embeddedChecker.graph(smallModel(COUNTER, 'INVARIANT Small\n'))).rejects.toMatchObject({
       code: 'violated',

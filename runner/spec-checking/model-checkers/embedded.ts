@@ -111,16 +111,14 @@ export const labelSteps = (model: Model, options: CheckOptions): Promise<Labelle
 const labelled = (session: EmbeddedSession, model: Model): Promise<LabelledModel | undefined> =>
   labelledModel(model, async (expression) => {
     const [state] = await initialStates(session, model);
-    const valueIn = async (variables: unknown): Promise<{ readonly value?: string; readonly error?: string }> => {
-      const json = JSON.stringify(variables);
-      return JSON.parse(await session.call('explore_eval', model.source, engineConfig(model), NO_CONSTANTS, json, expression)) as object;
-    };
-    const { value, error } = await valueIn(state?.json);
+    // As a definition of the module, the expression gets the corrections that make the engine agree with TLC.
+    const end = model.source.lastIndexOf('\n====');
+    const source = `${model.source.slice(0, end)}\nDstSet == ${expression}${model.source.slice(end)}`;
+    const reply = await session.call('explore_eval', source, engineConfig(model), NO_CONSTANTS, JSON.stringify(state?.json), 'DstSet');
+    const { value, error } = JSON.parse(reply) as { readonly value?: string; readonly error?: string };
     if (value === undefined)
       throw new ModelCheckError('evaluation', `${expression} in ${model.module}: ${inSourceWords(error ?? 'no value')}`);
-    // A constant has the same value whatever the variables are. The engine takes missing ones for FALSE.
-    const allTrue = Object.fromEntries(Object.keys(state?.display ?? {}).map((name) => [name, true]));
-    return (await valueIn({})).value === value && (await valueIn(allTrue)).value === value ? value : undefined;
+    return value;
   });
 
 async function initialStates(session: EmbeddedSession, model: Model): Promise<readonly EngineState[]> {

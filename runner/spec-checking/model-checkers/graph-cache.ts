@@ -16,7 +16,7 @@ import type { StateGraph } from './state-graph.js';
 import type { Model } from '../../../src/core/tla.js';
 
 /** Must change with the format of the file, and with what a graph has for the same model. */
-const FORMAT = 5;
+const FORMAT = 6;
 
 export interface CacheOptions extends CheckOptions {
   /** Folder for the graphs that are explored here; in the cache of the user when absent. */

@@ -9,9 +9,9 @@ const model = (next: string, config = 'SPECIFICATION Spec\nCONSTANT Nodes = {"a"
   source: `---- MODULE M ----\nVARIABLE x\nInit == x = 0\n${next}\n\nSpec == Init /\\ [][Next]_x\n====\n`,
 });
 
-const evaluate = (expression: string): Promise<string | undefined> => {
+const evaluate = (expression: string): Promise<string> => {
   const values: Readonly<Record<string, string>> = { Nodes: '{"a", "b"}', '{1, 2}': '{1, 2}', Empty: '{}', Seven: '7' };
-  return Promise.resolve(expression === 'x' ? undefined : (values[expression] ?? expression));
+  return Promise.resolve(values[expression] ?? expression);
 };
 
 const labels = async (next: string): Promise<readonly string[] | undefined> => {
@@ -73,6 +73,8 @@ describe('a Next that is not a list of actions is not changed', () => {
     ['an effect', "Next == x' = 1"],
     ['a conjunction', "Next ==\n    \\/ C /\\ x' = 1"],
     ['a set that depends on the state', 'Next ==\n    \\/ C\n    \\/ \\E n \\in x : A(n)'],
+    ['a set that is the same in most states', 'Next == \\E n \\in Nodes \\ {x} : A(n)'],
+    ['a variable behind definitions', 'Held == {x}\nFree(S) == S \\ Held\nNext == \\E n \\in Free(Nodes) : A(n)'],
     ['a set that is not constant', 'Next ==\n    \\/ \\E n \\in Nodes : \\E m \\in Nodes \\ {n} : A(n, m)'],
   ])('%s', async (_, next) => expect(await labels(next)).toBeUndefined());
 });

@@ -4,7 +4,7 @@
  * at the end of the module, so that line numbers stay the same.
  */
 import { ModelCheckError } from './model-check-error.js';
-import { parenthesize } from './tla/parenthesize.js';
+import { actionsOf, type Disjunct, type Parameter } from './tla/action-list.js';
 import { parseConfig, type TlaConfig } from './tla-config.js';
 import { formatValue, isSet, parseValue } from './tla-value.js';
 import type { TlaValue, ActionCall, Model } from '../../../src/core/tla.js';
@@ -39,14 +39,8 @@ const STEPS_MAX = 1_000;
 
 const NEXT = 'DstNext';
 
-interface Disjunct {
-  readonly action: string;
-  readonly parameters: readonly { readonly name: string; readonly domain: string }[];
-  readonly args: readonly string[];
-}
-
-/** Evaluates a constant expression of the model to text. Undefined when its value depends on the state. */
-export type Evaluate = (expression: string) => Promise<string | undefined>;
+/** Evaluates a constant expression of the model to text. */
+export type Evaluate = (expression: string) => Promise<string>;
 
 /**
  * The labelled model has no temporal properties, because they need the fairness of the original `Next`.
@@ -59,7 +53,7 @@ export type Evaluate = (expression: string) => Promise<string | undefined>;
 export async function labelledModel(model: Model, evaluate: Evaluate): Promise<LabelledModel | undefined> {
   const config = parseConfig(model.config, model.configName);
   const names = initAndNext(model, config);
-  const disjuncts = names === undefined ? undefined : disjunctsOf(model.source, names.next);
+  const disjuncts = names === undefined ? undefined : actionsOf(model.source, names.next);
   const end = model.source.lastIndexOf('\n====');
   if (names === undefined || disjuncts === undefined || end < 0) return undefined;
   const actions = new Map<string, ActionCall>();
@@ -67,11 +61,7 @@ export async function labelledModel(model: Model, evaluate: Evaluate): Promise<L
   const domains = new Map<string, readonly TlaValue[]>();
   for (const disjunct of disjuncts) {
     for (const { domain } of disjunct.parameters) {
-      if (domains.has(domain)) continue;
-      const value = await evaluate(domain);
-      // Members that only other states have would be left out.
-      if (value === undefined) return undefined;
-      domains.set(domain, membersOf(domain, parseValue(value)));
+      if (!domains.has(domain)) domains.set(domain, membersOf(domain, parseValue(await evaluate(domain))));
     }
     for (const choice of choices(disjunct, domains)) {
       const args = disjunct.args.map((arg) => choice.get(arg) ?? unbound(disjunct, arg));
@@ -106,115 +96,6 @@ export function initAndNext(
   return found?.[1] === undefined || found[2] === undefined ? undefined : { init: found[1], next: found[2] };
 }
 
-const PARAMETER = /^(\w+)\s+\\in\s+(.+)$/s;
-const PART = /\\[A-Za-z]+|\\\/|\w+|\S/y;
-
-/** The actions of `Next` with the quantifiers around them, or undefined when it has anything else. */
-function disjunctsOf(source: string, next: string): readonly Disjunct[] | undefined {
-  // With all parentheses written out, the layout has no meaning.
-  const { text } = parenthesize(source);
-  const begin = new RegExp(`^${next}\\s*==`, 'm').exec(text);
-  if (begin === null) return undefined;
-  const body = text.slice(begin.index + begin[0].length);
-  const disjuncts = new NextReader(body.slice(0, /\n(?=\S)/.exec(body)?.index)).read();
-  return disjuncts?.length === 0 ? undefined : disjuncts;
-}
-
-type Parameters = Disjunct['parameters'];
-
-class NextReader {
-  readonly #text: string;
-  #at = 0;
-
-  constructor(text: string) {
-    this.#text = text;
-  }
-
-  read(): readonly Disjunct[] | undefined {
-    const disjuncts = this.#disjunction([]);
-    return this.#peek() === '' ? disjuncts : undefined;
-  }
-
-  #peek(): string {
-    while (/\s/.test(this.#text.charAt(this.#at))) this.#at++;
-    PART.lastIndex = this.#at;
-    return PART.exec(this.#text)?.[0] ?? '';
-  }
-
-  #skip(part: string): boolean {
-    if (this.#peek() !== part) return false;
-    this.#at += part.length;
-    return true;
-  }
-
-  #disjunction(parameters: Parameters): readonly Disjunct[] | undefined {
-    const disjuncts: Disjunct[] = [];
-    do {
-      const some = this.#disjunct(parameters);
-      if (some === undefined) return undefined;
-      disjuncts.push(...some);
-    } while (this.#skip('\\/'));
-    return disjuncts;
-  }
-
-  #disjunct(parameters: Parameters): readonly Disjunct[] | undefined {
-    if (this.#skip('(')) {
-      const inner = this.#disjunction(parameters);
-      return this.#skip(')') ? inner : undefined;
-    }
-    if (this.#skip('\\E')) {
-      const colon = this.#text.indexOf(':', this.#at);
-      const bounds = boundsOf(this.#text.slice(this.#at, colon));
-      // A set that depends on an outer variable has no constant value.
-      const isConstant = bounds?.every(({ domain }) => !parameters.some(({ name }) => new RegExp(`\\b${name}\\b`).test(domain)));
-      if (bounds === undefined || isConstant !== true || colon < 0) return undefined;
-      this.#at = colon + 1;
-      return this.#disjunction([...parameters, ...bounds]);
-    }
-    const action = this.#peek();
-    if (!/^[A-Za-z_]\w*$/.test(action)) return undefined;
-    this.#at += action.length;
-    if (!this.#skip('(')) return [{ action, parameters, args: [] }];
-    const end = this.#text.indexOf(')', this.#at);
-    const args = this.#text.slice(this.#at, end).split(',');
-    this.#at = end + 1;
-    return end >= 0 && args.every((arg) => /^\s*\w+\s*$/.test(arg))
-      ? [{ action, parameters, args: args.map((arg) => arg.trim()) }]
-      : undefined;
-  }
-}
-
-/** `a, b \in S, c \in T` as one parameter for each name. */
-function boundsOf(text: string): Parameters | undefined {
-  const parameters: { readonly name: string; readonly domain: string }[] = [];
-  const names: string[] = [];
-  for (const bound of splitOutside(text)) {
-    const [, name, domain] = PARAMETER.exec(bound) ?? [];
-    names.push(name ?? bound);
-    if (domain === undefined) continue;
-    for (const one of names.splice(0)) parameters.push({ name: one, domain: domain.trim() });
-  }
-  return names.length === 0 && parameters.every(({ name }) => /^\w+$/.test(name)) ? parameters : undefined;
-}
-
-/** Splits at commas outside of brackets. */
-function splitOutside(text: string): string[] {
-  const parts: string[] = [];
-  let depth = 0;
-  let from = 0;
-  for (let at = 0; at <= text.length; at++) {
-    const char = text[at];
-    if (char === '{' || char === '(' || char === '[' || char === '<') depth++;
-    else if (char === '}' || char === ')' || char === ']' || char === '>') depth--;
-    else if ((char === ',' && depth === 0) || char === undefined) {
-      const part = text.slice(from, at).trim();
-      if (part !== '') parts.push(part);
-      from = at + 1;
-    }
-  }
-  return parts;
-}
-
 function membersOf(domain: string, value: TlaValue): readonly TlaValue[] {
   if (isSet(value)) return value.$set;
   throw new ModelCheckError('config', `a quantifier needs a set, and ${domain} is ${formatValue(value)}`);
@@ -234,8 +115,15 @@ function* choices(disjunct: Disjunct, domains: ReadonlyMap<string, readonly TlaV
     return;
   }
   for (const value of domains.get(parameter.domain) ?? []) {
-    for (const rest of choices(disjunct, domains, at + 1)) yield new Map([[parameter.name, value], ...rest]);
+    for (const rest of choices(disjunct, domains, at + 1)) yield new Map([...valuesOf(parameter, value), ...rest]);
   }
+}
+
+/** What a member of its set gives to each name of the parameter. */
+function valuesOf({ names, isTuple, domain }: Parameter, member: TlaValue): readonly (readonly [string, TlaValue])[] {
+  const values: unknown = isTuple ? member : [member];
+  if (Array.isArray(values) && values.length === names.length) return names.map((name, at) => [name, values[at] as TlaValue]);
+  throw new ModelCheckError('config', `<<${names.join(', ')}>> needs tuples of that length, and ${domain} has ${formatValue(member)}`);
 }
 
 /** The configuration with the labelled `Next`. */
