@@ -24,6 +24,8 @@ const [asked = ''] = given;
 /** Those that are among the arguments. A flag may stand before the name of the command. */
 const loaded = new Map<string, Command>();
 
+// The modules of a user are loaded on this thread too. One that ends the process must not turn the result into a pass.
+process.once('exit', endedEarly);
 try {
   for (const name of given) {
     const entry = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
@@ -32,6 +34,17 @@ try {
   await parseAndCall();
 } catch (error) {
   process.exitCode = report(error);
+}
+const result = process.exitCode;
+process.off('exit', endedEarly).prependOnceListener('exit', (code) => {
+  if (code === 0) process.exitCode = result;
+});
+
+function endedEarly(): void {
+  printError(
+    'the process ended before the command had a result. A module that a simulation or the config imports may have called process.exit(), thrown in a callback, or awaited something that never settles; start such a script as a host, or import only its data',
+  );
+  process.exitCode = EXIT.usage;
 }
 
 async function parseAndCall(): Promise<void> {

@@ -34,6 +34,21 @@ const failing = (...names: readonly string[]): string =>
 const savedIn = (out: string): string =>
   join(out, 'failures', readdirSync(join(folder, out, 'failures')).find((name) => name.endsWith('.json')) ?? '');
 
+test.each([
+  ['calls process.exit(0)', 'process.exit(0);'],
+  ['calls it after its work', 'Promise.resolve().then(() => process.exit(0));'],
+  ['never finishes loading', 'await new Promise(() => {});'],
+])('an imported script that %s is no pass', (_, script) => {
+  write('seed.mjs', script);
+  write('one.sim.mjs', `import './seed.mjs';\n${failing('one')}`);
+  expect(storm('--json')).toMatchObject({ code: 2, stderr: expect.stringContaining('before the command had a result') });
+});
+
+test('a script that ends the process after the command does not hide its failure', () => {
+  write('one.sim.mjs', `process.on('beforeExit', () => process.exit(0));\n${failing('one')}`);
+  expect(storm().code).toBe(1);
+});
+
 test('a bare storm runs every simulation of the project, and none of packages or build output', () => {
   write('src/build/two.sim.ts', failing('one', 'two'));
   write('three.sim.mjs', failing('three'));
