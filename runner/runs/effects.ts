@@ -3,22 +3,27 @@ import type { TraceEvent, TraceListener } from '../../src/core/trace.js';
 import { RollingHash } from '../../src/core/trace.js';
 
 /** Events that a fault itself causes when it strikes. They do not show what else it caused. */
-const FAULT_EVENTS: ReadonlySet<string> = new Set(['fault', 'clock', 'kill', 'stop', 'pause', 'resume', 'boot', 'exit']);
-
-/** Whether the program, its disks, its database or its services emitted the event. */
-export const isEffect = ({ body }: TraceEvent): boolean => !FAULT_EVENTS.has(body.type);
+const FAULT_EVENTS: ReadonlySet<string> = new Set(['fault', 'clock', 'kill', 'stop', 'pause', 'resume', 'boot']);
 
 /** Hashes the events of programs, disks, database and services, with their times. */
 export class EffectsHash {
   readonly #hash = new RollingHash();
 
-  readonly listener: TraceListener = (event: TraceEvent): void => {
-    if (!isEffect(event)) return;
-    const { at, node, body } = event;
+  /** Hosts that were told to stop. Any other exit is the program's own choice. */
+  readonly #stopping = new Set<TraceEvent['node']>();
+
+  readonly listener: TraceListener = (event: TraceEvent): void => void this.add(event);
+
+  /** Returns whether the event is an effect: whether the program, its disks, its database or its services caused it. */
+  add({ at, node, body }: TraceEvent): boolean {
+    if (body.type === 'stop') this.#stopping.add(node);
+    else if (body.type === 'boot') this.#stopping.delete(node);
+    if (FAULT_EVENTS.has(body.type) || (body.type === 'exit' && this.#stopping.has(node))) return false;
     this.#hash.int(at);
     this.#hash.value(node);
     this.#hash.value(body);
-  };
+    return true;
+  }
 
   /** 32 bits of the digest so far. */
   lane(): number {

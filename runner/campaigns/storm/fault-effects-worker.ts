@@ -1,7 +1,7 @@
 /** Thread of `fault-effects-pool.ts`: repeats a run, and returns its effects or compares them with those of the complete run. */
 import type { Case } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
-import { EffectsHash, isEffect } from '../../runs/effects.js';
+import { EffectsHash } from '../../runs/effects.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from '../../runs/simulate-case.js';
 import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
@@ -48,8 +48,7 @@ export default async function repeatRun({
     keepAlive,
     onProgress: progressReporter(batchProgress.progress),
     endsAt(event: TraceEvent) {
-      if (!isEffect(event)) return false;
-      effects.listener(event);
+      if (!effects.add(event)) return false;
       if (whole === undefined) steps.push(effects.lane());
       // The run ends at the first difference.
       else differs = whole[step++] !== effects.lane();
