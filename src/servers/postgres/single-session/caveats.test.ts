@@ -15,7 +15,12 @@ test.each<readonly [string, string, readonly string[]]>([
   ['/* jobs */ LISTEN jobs', 'notify jobs', ['postgres/listen']],
   ['select PG_TRY_ADVISORY_LOCK (1)', 'select pg_advisory_xact_lock($1)', ['postgres/advisory-locks']],
   [LOCKING, 'select take()', ['postgres/advisory-locks']],
+  ["do $$ begin execute format('LISTEN %I', 'jobs'); end $$", 'notify jobs', ['postgres/listen']],
+  ["create function sub(c text) returns void language plpgsql as $$ begin execute 'listen ' || c; end $$", 'select 1', ['postgres/listen']],
+  ['create view claim as select * from jobs where pg_try_advisory_lock(id)', 'select * from claim', ['postgres/advisory-locks']],
+  ["do $$ begin execute 'select pg_advisory_lock(1)'; end $$", 'select pg_advisory_lock(1)', ['postgres/advisory-locks']],
   ['select pg_advisory_lock(1)', 'select 1', []],
+  ['create table t (n int); select pg_advisory_lock(1)', 'select 1', []],
   ["select '; listen to pg_advisory_lock(1)'", 'select listen from t -- pg_advisory_lock(1)', []],
 ])('%s, and %s from another connection', (first, second, ids) => {
   const features = new SessionFeatures();

@@ -20,14 +20,19 @@ const ADVISORY_LOCKS: Caveat = {
 const COMMENTS_AND_STRINGS = /--.*|\/\*[^]*?\*\/|'[^']*'/g;
 const LISTENS = /(?:^|;|\bbegin\b)\s*listen\b/i;
 const LOCKS = /\bpg_(?:try_)?advisory_(?:xact_)?lock(?:_shared)?"?\s*\(/i;
+/** In the body of a routine, also after `then` or in a string that is executed. */
+const MAY_LISTEN = /(?:;|'|\$|\b(?:begin|then|else|loop)\b)\s*listen\s/i;
+/** A view, a policy or a default keeps SQL that later statements run. A migration that only takes a lock does not. */
+const KEEPS_LOCK = new RegExp(String.raw`(?:^|;)\s*(?:create|alter)\b[^;]*${LOCKS.source}`, 'i');
+const RUNS_BLOCK = /(?:^|;)\s*do\b/i;
 const DEFINES_ROUTINE = /\bcreate\s+(?:or\s+replace\s+)?(?:function|procedure)\b/i;
 
 export class SessionFeatures {
   readonly #connections = new Set<number>();
   readonly #lockers = new Set<number>();
   #listens = false;
-  /** Any statement may then take a lock, through a call or a trigger. */
-  #hasLockingRoutine = false;
+  /** Any statement may then take a lock, through a call, a view or a trigger. */
+  #keepsLocks = false;
 
   /**
    * The caveats that apply after this SQL.
@@ -36,14 +41,17 @@ export class SessionFeatures {
   after(sql: string, connection?: number): readonly Caveat[] {
     const code = sql.replace(COMMENTS_AND_STRINGS, ' ');
     if (connection !== undefined) this.#connections.add(connection);
-    this.#listens ||= LISTENS.test(code);
-    // The body of a routine may be a string.
-    if (DEFINES_ROUTINE.test(code)) this.#hasLockingRoutine ||= LOCKS.test(sql);
-    else if (connection !== undefined && LOCKS.test(code)) this.#lockers.add(connection);
+    // The body of a routine or block may be a string, and may execute strings.
+    const hasBody = DEFINES_ROUTINE.test(code) || RUNS_BLOCK.test(code);
+    this.#listens ||= LISTENS.test(code) || (hasBody && MAY_LISTEN.test(sql));
+    if (LOCKS.test(hasBody ? sql : code)) {
+      if (DEFINES_ROUTINE.test(code) || KEEPS_LOCK.test(code)) this.#keepsLocks = true;
+      else if (connection !== undefined) this.#lockers.add(connection);
+    }
     const isShared = this.#connections.size > 1;
     return [
       ...(this.#listens && isShared ? [LISTEN] : []),
-      ...(this.#lockers.size > 1 || (this.#hasLockingRoutine && isShared) ? [ADVISORY_LOCKS] : []),
+      ...(this.#lockers.size > 1 || (this.#keepsLocks && isShared) ? [ADVISORY_LOCKS] : []),
     ];
   }
 }
