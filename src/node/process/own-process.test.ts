@@ -17,7 +17,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     "(async () => { for await (const line of require('readline').createInterface(process.stdin)) log(line); })();",
   'standard input is a descriptor': "log(fs.readFileSync(0, 'utf8'));",
   'modules of Node read its arguments and variables': `process.argv.push('--port', '80'); Object.assign(process.env, { TMPDIR: '/scratch/', HOME: '/home/own' });
-    log(util.parseArgs({ options: { port: { type: 'string' } } }).values, os.tmpdir(), os.homedir(), util.debuglog('none').enabled);`,
+    log(util.parseArgs({ options: { port: { type: 'string' } } }).values, os.tmpdir(), os.homedir(), util.debuglog('none').enabled, util.debug('none').enabled);`,
   'warnings reach its listeners': `process.removeAllListeners('warning').on('warning', ({ name, code, detail }) => log(name, code, detail));
     const old = util.deprecate(() => {}, 'old', 'OLD'); old(); old(); process.emitWarning('x', { code: 'C', detail: 'd' }); setTimeout(() => {}, 2 ** 31);
     new (require('events'))().setMaxListeners(1).on('a', log).on('a', log);`,

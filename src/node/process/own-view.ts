@@ -123,6 +123,7 @@ export const OWN_VIEW: Readonly<Record<string, View>> = {
   }),
   'util.deprecate': ofProgram(deprecate),
   'util.debuglog': ofProgram(debuglog),
+  'util.debug': ofProgram(debuglog),
   'vm.createContext': (_running, call) => prepared(nodes(call)),
   'vm.Script.runInContext'(_running, call) {
     prepared(call.args[0]);

@@ -269,7 +269,7 @@ export const outsideSections: readonly Section[] = [
     () => prototypeOf(globalObject('navigator')),
     eachRule(['hardwareConcurrency', 'language'], (name) => provided(`navigator.${name}`, true)),
   ),
-  providedAll('util', () => builtin('util'), ['parseArgs', 'deprecate', 'debuglog']),
+  providedAll('util', () => builtin('util'), ['parseArgs', 'deprecate', 'debuglog', 'debug']),
   providedAll('vm', () => builtin('vm'), ['createContext']),
   providedAll('vm.Script', () => classPrototype('vm', 'Script'), ['runInContext']),
   providedAll('URL', () => globalObject('URL'), ['createObjectURL', 'revokeObjectURL']),
