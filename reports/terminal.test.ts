@@ -126,6 +126,11 @@ describe('the opening', () => {
     );
   });
 
+  test('marks a fault that acts only if it wakes', () => {
+    const faults = drawn.faults.map((fault, at) => (at === 0 ? fault : { ...fault, dormant: { uses: [] } }));
+    expect(plainReporter.opening?.({ ...drawn, faults })).toMatch(/rate=5\/1000\n.*9\.5 ms {2}\(dormant\)\n/);
+  });
+
   test('is only the seed where nobody asked for more', () => {
     expect(briefReporter.opening?.(drawn)).toBe('seed 42  scenario two-clients  profile swarm  bug racy-claim\n');
   });

@@ -44,7 +44,7 @@ const joined = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
 function openingLines(run: Case, paint: ChalkInstance): string[] {
   const { network, workload } = run;
   const label = labels(paint);
-  const drawn = described(run.faults);
+  const drawn = described(run.faults).map((line, at) => (run.faults[at]?.dormant === undefined ? line : `${line}  (dormant)`));
   // A simulation that lists its faults has this profile too, so the name would mislead.
   const isListed = 'hosts' in workload && run.profile === 'swarm';
   const knobs = Object.entries(run.knobs).map(([name, value]) => `${name}=${value}`);
