@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, normalize } from 'node:path';
 import { type SandboxCommand, SandboxError } from '../../core/ports.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import { BECOME_OTHER_USER, handOver, isRealRoot, mapUsers, NOBODY, OTHER_USER_OPTIONS } from './other-user.js';
@@ -109,18 +109,22 @@ export class ProcessCommands implements CommandRunner {
     if (this.#settings.isolation === 'limits-only') return [];
     const { readable, network, memoryBytesMax } = this.#settings;
     const inMemory = (path: string, bytes: number): readonly string[] => ['--perms', '1777', '--size', String(bytes), '--tmpfs', path];
+    // Bubblewrap would create the directories above a mount for its own user alone.
+    const readOnly = (path: string): readonly string[] => ['--dir', dirname(path), '--ro-bind-try', path, path];
+    // The sandbox's own `/tmp` and `/dev` would hide what is mounted below them earlier.
+    const isCovered = (path: string): boolean => /^\/(tmp|dev)\/./.test(normalize(path));
     return [
       this.#bubblewrap,
       '--unshare-all',
       ...(network ? ['--share-net'] : []),
       ...['--hostname', 'sandbox', '--die-with-parent', '--new-session', '--cap-drop', 'ALL'],
       ...(this.#changesUser ? OTHER_USER_OPTIONS : ['--uid', String(NOBODY), '--gid', String(NOBODY)]),
-      // Bubblewrap would create the directories above a mount for its own user alone.
-      ...[...readable, HOME].flatMap((path) => ['--dir', dirname(path)]),
-      ...readable.flatMap((path) => ['--ro-bind-try', path, path]),
+      ...['--dir', dirname(HOME)],
+      ...readable.filter((path) => !isCovered(path)).flatMap(readOnly),
       ...['--proc', '/proc', '--dev', '/dev'],
       ...inMemory('/tmp', memoryBytesMax),
       ...inMemory('/dev/shm', Math.min(memoryBytesMax, SHARED_BYTES_MAX)),
+      ...readable.filter(isCovered).flatMap(readOnly),
       ...['--bind', home, HOME, '--chdir', '/'],
       // Both are file systems in memory, without a size.
       ...['--remount-ro', '/dev', '--remount-ro', '/', '--'],

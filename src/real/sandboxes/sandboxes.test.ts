@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { failsInSandbox, sandboxesContract, type SandboxesUnderTest } from '../../fixtures/sandboxes-contract.js';
 import type { SandboxCommand } from '../../core/ports.js';
 import { writeWasmPrograms } from '../fixtures/wasm-programs.js';
@@ -142,6 +142,21 @@ describe.skipIf(bubblewrap === undefined)('with bubblewrap', () => {
     const sandbox = await sandboxes.create(gzipSync('[["a",448,null],["a/b",384,"eA=="]]'));
     const script = 'echo y >> a/b; cat a/b; head -c 4 /etc/passwd; grep -cE "^Cap(Inh|Prm|Eff|Amb):.0+$" /proc/self/status';
     expect(Buffer.from((await sandbox.run(command('shell', script))).output).toString()).toBe('xy\nroot4\n');
+    await sandboxes.close();
+  });
+
+  test('a directory of `readable` below /tmp is visible and read-only, and the rest of /tmp is private', async () => {
+    const outer = await mkdtemp('/tmp/kelpie-readable-');
+    onTestFinished(() => rm(outer, { recursive: true }));
+    await chmod(outer, 0o755);
+    await mkdir(join(outer, 'shown'), { mode: 0o777 });
+    await writeFile(join(outer, 'shown', 'file'), 'seen\n');
+    await writeFile(join(outer, 'hidden'), '');
+    const readable = ['/usr', '/bin', '/lib', '/lib64', join(outer, 'shown')];
+    const sandboxes = await openSandboxes(join(folder, 'homes'), { ...settingsOfBubblewrap(), readable });
+    const script = `cd ${outer}; cat shown/file; ls; touch shown/new 2>&1 | grep -c Read-only; touch /tmp/own && echo own`;
+    const { output } = await (await sandboxes.create()).run(command('shell', script));
+    expect(Buffer.from(output).toString()).toBe('seen\nshown\n1\nown\n');
     await sandboxes.close();
   });
 });
