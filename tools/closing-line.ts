@@ -4,17 +4,26 @@ import type { Reporter, SerializedError, TestModule } from 'vitest/node';
 export default class ClosingLine implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
     // After the output of all other reporters.
-    process.once('exit', () => console.log(closingLine(modules, unhandled.length)));
+    process.once('exit', () => console.log([...unfinished(modules), closingLine(modules, unhandled.length)].join('\n')));
   }
 }
 
 /** The part of a test module that is needed for counting. */
 export interface CountedModule {
+  readonly relativeModuleId: string;
   errors(): readonly unknown[];
   readonly children: {
-    allTests(): Iterable<{ result(): { readonly state: string } }>;
+    allTests(): Iterable<{ readonly fullName: string; result(): { readonly state: string } }>;
     allSuites(): Iterable<{ errors(): readonly unknown[] }>;
   };
+}
+
+/** Vitest does not say in which file a worker died. Results arrive in batches, so the test that ran may be a later one. */
+export function unfinished(modules: readonly CountedModule[]): string[] {
+  return modules.flatMap((module) => {
+    const first = [...module.children.allTests()].find((test) => test.result().state === 'pending');
+    return first === undefined ? [] : [`${module.relativeModuleId} did not finish: no result from "${first.fullName}" on`];
+  });
 }
 
 /** A file that does not load, a hook that throws and an error outside of tests each count as one failure. */
