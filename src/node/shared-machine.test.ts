@@ -88,6 +88,22 @@ test('a partition cuts off the whole machine, and cannot divide it', async () =>
   expect(seen).toBe('timeout');
 });
 
+test('a host that joins a machine during a partition is cut off until it heals', async () => {
+  const seen = await resultOf(async (sim) => {
+    const serve = (host) => host.handle(() => 'reached');
+    const request = (to: string) => (host) => host.request(to, null).catch(({ code }) => code as string);
+    sim.host('first', forever);
+    sim.host('db', serve);
+    sim.partition('first', 'db');
+    sim.host('late-server', serve, { machine: 'first' });
+    const outward = await sim.host('late', request('db'), { machine: 'first' }).finished;
+    const inward = await sim.host('beside-db', request('late-server'), { machine: 'db' }).finished;
+    sim.heal();
+    return [outward, inward, await sim.host('healed', request('db'), { machine: 'first' }).finished];
+  });
+  expect(seen).toEqual(['timeout', 'timeout', 'reached']);
+});
+
 test('they share its address and ports, and reach each other on localhost', async () => {
   const seen = await resultOf(async (sim) => {
     sim.host('first', forever);

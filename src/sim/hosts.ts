@@ -74,7 +74,10 @@ export class HostControl implements Hosts {
     if (options.outside === true) this.#outside.add(name);
     else servers.push(machine);
     this.#started.set(name, machine);
-    if (options.machine !== undefined) this.shared.set(machine.hardware.name, machine.hardware);
+    if (options.machine !== undefined) {
+      this.shared.set(machine.hardware.name, machine.hardware);
+      this.#options.network.links.copy(options.machine, name);
+    }
     // In the order of their starts: a client finds the servers that were started before it.
     const now = kernel.now();
     this.#begins = now + machine.boot('start', this.#begins + BOOT_GAP_MICROS - now);

@@ -31,6 +31,16 @@ class Link {
     if (releases) this.#releaseNext();
   }
 
+  settings(): LinkChange {
+    const { isCut, latencyMicros } = this;
+    return {
+      isCut,
+      isHolding: this.#isHolding,
+      lossPerMille: this.#lossPerMille,
+      ...(latencyMicros === undefined ? {} : { latencyMicros }),
+    };
+  }
+
   /** Whether the message that is being sent gets lost. */
   loses(): boolean {
     return this.#lossPerMille > 0 && this.#random.chance(this.#lossPerMille, MILLE);
@@ -72,6 +82,15 @@ export class Links {
     const link = this.find(from, to) ?? new Link(this.#host, from, to);
     this.#links.set(`${from} ${to}`, link);
     link.change(change);
+  }
+
+  /** Gives a new host the links of a host on the same machine. */
+  copy(model: NodeId, joined: NodeId): void {
+    for (const [ends, link] of Array.from(this.#links)) {
+      const [from = '', to = ''] = ends.split(' ');
+      if (from === model) this.change(joined, to, link.settings());
+      else if (to === model) this.change(from, joined, link.settings());
+    }
   }
 
   /** Call it at the start of the run. */
