@@ -31,6 +31,9 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     const signing = await subtle.generateKey({ ...pss, ...shape }, false, ['sign', 'verify']), hiding = await subtle.generateKey({ ...oaep, ...shape }, false, ['encrypt', 'decrypt']);
     console.log(await subtle.verify(pss, signing.publicKey, made(await subtle.sign(pss, signing.privateKey, data)), data));
     console.log(String(Buffer.from(await subtle.decrypt(oaep, hiding.privateKey, made(await subtle.encrypt(oaep, hiding.publicKey, data))))));
+    const reused = Buffer.from(data), pending = [subtle.sign(pss, signing.privateKey, reused), subtle.encrypt({ ...oaep, label: reused }, hiding.publicKey, reused)];
+    reused.fill(0);
+    console.log(await subtle.verify(pss, signing.publicKey, await pending[0], data), String(Buffer.from(await subtle.decrypt(oaep, hiding.privateKey, await pending[1]))));
     await subtle.sign(pss, signing.publicKey, data).catch((error) => console.log(error.name));`,
   'key exchange': `for (const create of [() => crypto.createECDH('secp521r1'), () => crypto.createDiffieHellman(crypto.getDiffieHellman('modp14').getPrime())]) {
       const [a, b] = [create(), create()], [ofA, ofB] = [made(a.generateKeys()), b.generateKeys()];

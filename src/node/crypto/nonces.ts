@@ -3,6 +3,7 @@
  * arguments. Its result is then replaced by one from the seed, or the call is refused.
  */
 import crypto, { constants, KeyObject, type webcrypto } from 'node:crypto';
+import { types } from 'node:util';
 import { createRequire } from 'node:module';
 import type { Call } from '../../core/ambient.js';
 import type { Random } from '../../core/ports.js';
@@ -111,10 +112,13 @@ function web(call: Call, make: (key: webcrypto.CryptoKey, options: KeyOptions, d
   const [given, key, data] = args as [unknown, webcrypto.CryptoKey, unknown];
   const { name, saltLength, label } = algorithmOf(given);
   if (ambient.inRealTime === undefined || !/^(?:ECDSA|RSA-)/i.test(name)) return NOT_PROVIDED;
-  const options = { key, saltLength, oaepLabel: label, dsaEncoding: 'ieee-p1363' };
+  // The caller may reuse its buffers at once. Node rejects anything else.
+  const copyOf = (value: unknown): unknown => (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value) ? bytesOf(value) : value);
+  const input = copyOf(data);
+  const options = { key, saltLength, oaepLabel: copyOf(label), dsaEncoding: 'ieee-p1363' };
   const made = ambient
     .inRealTime(() => nodes(call) as Promise<ArrayBuffer>)
-    .then((real) => Uint8Array.from(make(key, options, bytesOf(data), Buffer.from(real)) as Buffer).buffer);
+    .then((real) => Uint8Array.from(make(key, options, bytesOf(input), Buffer.from(real)) as Buffer).buffer);
   return throughPool(ambient, SIGNATURE_MICROS, made);
 }
 
