@@ -142,6 +142,19 @@ test.each(['commonjs', 'esnext'])('experimental decorators have metadata, with m
   expect(lines).toEqual(['String', 'Number', 'Object', 'Service', 'Note service']);
 });
 
+test.each([{ files: ['main.ts'] }, { include: ['lib'] }])(
+  'paths apply to files that a tsconfig.json with %j does not list',
+  async (listed) => {
+    const lines = await printed({
+      'main.ts': "import { name } from './shared/name'; console.log(name);",
+      'shared/name.ts': "export { name } from '@lib/name';",
+      'lib/name.ts': "export const name = 'found';",
+      'tsconfig.json': JSON.stringify({ ...listed, compilerOptions: { paths: { '@lib/*': ['./lib/*'] } } }),
+    });
+    expect(lines).toEqual(['found']);
+  },
+);
+
 test('standard decorators run', async () => {
   const main =
     'const named = (_: unknown, { name }: DecoratorContext) => console.log(name); @named class Note { @named save() {} } export {};';

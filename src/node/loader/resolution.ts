@@ -22,6 +22,17 @@ function pipeAt(specifier: string, from: string): string | undefined {
   return specifier.startsWith('.') && existsSync(path) && statSync(path).isFIFO() ? path : undefined;
 }
 
+/** The paths that the nearest tsconfig.json gives to a specifier. None if it cannot be read. */
+function aliasesOf(specifier: string, from: string): readonly string[] {
+  const { getTsconfig, createPathsMatcher } = library('get-tsconfig');
+  try {
+    const tsconfig = getTsconfig(dirname(from));
+    return (tsconfig === null ? undefined : createPathsMatcher(tsconfig)?.(specifier)) ?? [];
+  } catch {
+    return [];
+  }
+}
+
 export class Resolution {
   #base: ResolverFactory | undefined;
   readonly #resolvers = new Map<string, ResolverFactory>();
@@ -34,7 +45,12 @@ export class Resolution {
     // A tsconfig.json that cannot be read must not hide the packages.
     const found = (isOwn && isTyped(from) ? by(manner, true) : undefined) ?? by(manner, false) ?? pipeAt(specifier, from);
     // TypeScript that is compiled to CommonJS may import a package that only has ES modules.
-    return found ?? (isTyped(from) && manner === 'require' ? by('import', false) : undefined);
+    const usual = found ?? (isTyped(from) && manner === 'require' ? by('import', false) : undefined);
+    if (usual !== undefined || !isOwn || !isTyped(from)) return usual;
+    // The resolver skips a tsconfig.json that does not list the file, but TypeScript also applies it to what listed files import.
+    return aliasesOf(specifier, from)
+      .map((path) => this.#resolver(manner, isOwn, false).resolveFileSync(from, path).path)
+      .find((path) => path !== undefined);
   }
 
   #resolver(manner: Manner, isOwn: boolean, hasPaths: boolean): ResolverFactory {
