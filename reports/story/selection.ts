@@ -157,7 +157,7 @@ export class Selection {
 
   #data(observation: Happening | undefined, message: string): readonly string[] {
     const touched = new Set(this.#all.flatMap(dataOf));
-    const words = new Set(message.split(/[\s"'`,;()]+/));
+    const words = wordsOf(message);
     const named = [...touched].filter((name) => !name.startsWith('URL') && words.has(name.replace(/^(?:file [^:]*:(?:app\/)?|\S+ )/, '')));
     const interrupted = this.hits.flatMap(({ inFlight: { requests, transactions, unsynced } }) => [
       ...requests.flatMap((request) => partsOf(request, this.#all)),
@@ -311,4 +311,10 @@ export class Selection {
     this.#weigh([working.at(-1), working.findLast((one) => one.kind === 'output' && !isTrouble(one))], WEIGHT.progress);
     for (const { statements } of this.bars.filter(({ to }) => to === -1)) this.#weigh(statements.slice(-LATEST_MAX), WEIGHT.progress);
   }
+}
+
+/** The names that a message may contain. A name can have punctuation of its own, as `user:1` and `data.json` do. */
+export function wordsOf(message: string): ReadonlySet<string> {
+  const words = message.split(/[\s"'`,;()]+/).flatMap((word) => [word, ...word.split(/[=[\]{}<>]/)]);
+  return new Set(words.flatMap((word) => [word, word.replace(/[.:!?]{1,3}$/, '')]));
 }
