@@ -2,6 +2,7 @@
  * The public interface of agents. A successful change is durable, and later calls of `get` and `list` see it on every node. A request with
  * an idempotency key takes effect once, even if another process repeats it.
  */
+import { type OptionNames, wrongOption } from '../../core/options.js';
 import type { Clock, Micros } from '../../core/ports.js';
 import type { CallResult, ClientCallOptions } from '../client.js';
 import { KelpieError } from '../errors.js';
@@ -79,6 +80,7 @@ export interface MessageView extends Omit<MessageOutcome, 'status'> {
   readonly turns?: readonly MessageTurn[];
 }
 
+const CALL_OPTIONS: OptionNames<AgentCallOptions> = { key: true, deadlineMicros: true };
 /** Number of directory actors. Calls of `list` are spread over them, so that none is overloaded. */
 const DIRECTORIES = 16;
 const POLL_MICROS_MIN: Micros = 50_000;
@@ -125,6 +127,9 @@ export class AgentService {
     page: { readonly after?: string | null; readonly limit?: number } = {},
     options: Omit<AgentCallOptions, 'key'> = {},
   ): Promise<AgentResult<AgentPage>> {
+    const wrong =
+      wrongOption('the page of agents.list', page, { after: true, limit: true }) ?? wrongOption('agents.list', options, CALL_OPTIONS);
+    if (wrong !== undefined) return refused(wrong);
     this.#lists += 1;
     const directory = actorRef(AGENT_DIRECTORY, `d${this.#lists % DIRECTORIES}`);
     const { after = null, limit = 100 } = page;
@@ -180,11 +185,15 @@ export class AgentService {
     payload: { readonly [field: string]: unknown },
     options: AgentCallOptions,
   ): Promise<AgentResult<T>> {
+    const wrong = wrongOption(`agents.${operation}`, options, CALL_OPTIONS);
+    if (wrong !== undefined) return refused(wrong);
     const { key } = options;
     const body = (key === undefined ? payload : { ...payload, key }) as Json;
     return typed(await this.#caller.invoke(agentRef(agent), operation, body, callOptions(options)));
   }
 }
+
+const refused = (why: string): AgentResult<never> => ({ kind: 'error', error: new KelpieError('invalid-argument', why) });
 
 const callOptions = ({ deadlineMicros }: AgentCallOptions): ClientCallOptions => (deadlineMicros === undefined ? {} : { deadlineMicros });
 
