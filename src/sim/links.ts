@@ -68,6 +68,8 @@ class Link {
 export class Links {
   readonly #host: Host;
   readonly #links = new Map<string, Link>();
+  /** The links of `holdFor`. Nothing would release a copy of such a hold. */
+  readonly #timed = new Set<string>();
 
   constructor(host: Host) {
     this.#host = host;
@@ -88,13 +90,15 @@ export class Links {
   copy(model: NodeId, joined: NodeId): void {
     for (const [ends, link] of Array.from(this.#links)) {
       const [from = '', to = ''] = ends.split(' ');
-      if (from === model) this.change(joined, to, link.settings());
-      else if (to === model) this.change(from, joined, link.settings());
+      const settings = { ...link.settings(), ...(this.#timed.has(ends) ? { isHolding: false } : {}) };
+      if (from === model) this.change(joined, to, settings);
+      else if (to === model) this.change(from, joined, settings);
     }
   }
 
   /** Call it at the start of the run. */
   holdFor({ from, to, fromMicros, untilMicros }: HeldLink): void {
+    this.#timed.add(`${from} ${to}`);
     this.#host.after(fromMicros, undefined, 'hold', () => this.change(from, to, { isHolding: true }));
     this.#host.after(untilMicros, undefined, 'release', () => this.change(from, to, { isHolding: false }));
   }
