@@ -71,7 +71,7 @@ export function compare(
   } of withoutRejected ?? expected) {
     if (first !== undefined && !serial.has(labelOf(one, trial))) serial.set(labelOf(one, trial), first);
   }
-  const isRetry = problem === 'retry' || problem === 'repeated' || problem === 'lost-ttl';
+  const isRetry = problem.startsWith('retry') || problem === 'repeated' || problem === 'lost-ttl';
   const wrong = trial.kind === 'concurrent' ? 'at the same time' : isRetry ? 'retried' : 'interrupted';
   const all = [...serial, [wrong, outcome] as const];
   const showsBodies = trial.kind === 'concurrent' && problem !== 'state' && problem !== 'recorded';

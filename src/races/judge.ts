@@ -17,12 +17,14 @@ export const PROBLEMS = {
   'half-done': { level: 'error', says: 'left a state that is neither done nor not done' },
   'lost-after-response': { level: 'error', says: 'was acknowledged, and its work was lost' },
   retry: { level: 'error', says: 'was retried, and is then done neither once nor twice' },
+  'retry-blocked': { level: 'error', says: 'then blocked its own retry' },
   repeated: { level: 'error', says: 'had its effect twice' },
   body: { level: 'warning', says: 'got a body that fits no serial order' },
   bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one' },
   rejected: { level: 'warning', says: 'failed without an effect, with a status that does not ask for a retry' },
   recorded: { level: 'warning', says: 'got a rejection, and left data that no serial order writes' },
   'repaired-by-retry': { level: 'warning', says: 'stays half done until it is retried' },
+  'retry-fails': { level: 'warning', says: 'is done, but its retry got an error status that no serial order gets' },
   'lost-ttl': { level: 'warning', says: 'left a Redis key without its TTL, even after a retry' },
 } as const;
 
@@ -171,11 +173,25 @@ class Judge {
     const expected = [...this.#of([]), ...this.#of(once)];
     const isAcknowledged = results.some(({ status }) => status >= 200 && status < 400);
     if (!isDone && isUndone && isAcknowledged) return { problem: 'lost-after-response', outcome: first, expected };
+    const ofRetry = (problem: Problem, outcome: Outcome): Objection => ({
+      problem,
+      outcome,
+      expected: [...this.#of(once), ...this.#of(twice)],
+    });
+    const isSerial = ({ status }: Result): boolean =>
+      [once, twice].some((done) => this.#any(done, (other) => other.results.at(-1)?.status === status));
+    const failure = retry?.results.find(({ status }) => status === 0 || status >= 400);
+    if (retry !== undefined && failure !== undefined && (failure.status === 0 || isConflict(failure))) {
+      const isLock = (source: string): boolean =>
+        kindOf(source) === 'redis' && ![[], once].some((done) => this.#any(done, ({ state }) => state.some(([one]) => one === source)));
+      // A conflict is also the usual response to work that is done already.
+      if (is(retry.state, once, isLock) ? !isSerial(failure) : is(retry.state, [], isLock)) return ofRetry('retry-blocked', retry);
+    }
     if (!isDone && !isUndone)
       return { problem: isRepaired && !isAcknowledged ? 'repaired-by-retry' : 'half-done', outcome: first, expected };
     if (retry === undefined) return undefined;
-    if (isRepaired || is(retry.state, twice)) return this.#lostTtl(retry);
-    return { problem: 'retry', outcome: retry, expected: [...this.#of(once), ...this.#of(twice)] };
+    if (!isRepaired && !is(retry.state, twice)) return ofRetry('retry', retry);
+    return failure === undefined || isSerial(failure) ? this.#lostTtl(retry) : ofRetry('retry-fails', retry);
   }
 
   /** One request twice in turn, with one idempotency key. */

@@ -6,6 +6,9 @@ import { z } from 'zod';
 import type { StepAddress } from '../core/steps.js';
 import type { JsonValue } from '../simulation/sim.js';
 
+/** Before each further retry of a patient client. They outlast leases of one and of ten minutes. */
+export const RETRY_WAITS_MS: readonly number[] = [65_000, 605_000];
+
 const NAMES = z.array(z.string()).readonly();
 /** The nth message with this signature that the app sends after the request. */
 const MESSAGE_NAME = z.strictObject({ signature: z.string(), occurrence: z.int().min(1) });
@@ -33,6 +36,8 @@ const SERIAL = z.strictObject({
   isPrompt: z.literal(true).optional(),
   /** Ends at the first response whose status differs from those before. */
   endsAtChange: z.literal(true).optional(),
+  /** The state is read again at these times after the last response. */
+  readsAtMs: z.array(z.number().min(0)).readonly().optional(),
 });
 /** Held messages are released together, when the last request has ended or has had `holdMs`. */
 const CONCURRENT = z.strictObject({ kind: z.literal('concurrent'), ...COMMON, holdMs: z.number().min(0) });
@@ -54,6 +59,8 @@ const HABITS = z.strictObject({
   /** Those of them that requests send too. They are no background while a request waits for its response. */
   shared: NAMES.optional(),
   settleMs: z.number().min(0),
+  /** A wait for work that follows the start or the setup once, after a delay. */
+  warmUpMs: z.number().min(0).optional(),
   /** Whether all work of a request precedes its response. Only then do two requests without a pause run one after the other. */
   allowsPrompt: z.boolean(),
   /** Whether runs start from a snapshot of the setup, where one can be taken. */
@@ -161,6 +168,8 @@ export interface Survey {
 
 export interface Observation extends Outcome {
   readonly retry?: Outcome;
+  /** The states at `readsAtMs`. */
+  readonly later?: readonly (readonly Fact[])[];
   readonly survey?: Survey;
   /** Whether the last request of a concurrent trial had to wait for something inside the app, and not for a server. */
   readonly isBlockedInApp?: boolean;

@@ -3,7 +3,17 @@ import type { ProgramEvent, Random, Tracer } from '../core/ports.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { RacesDefinition } from './definition.js';
 import { isConflict } from './judge.js';
-import type { Fact, Message, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
+import {
+  type Fact,
+  type Message,
+  type Observation,
+  type Outcome,
+  type Result,
+  RETRY_WAITS_MS,
+  type Sent,
+  type Serial,
+  type Trial,
+} from './plan.js';
 import { type Service, sleep } from './service.js';
 import { LOOK_MS, type Tap } from './tap.js';
 
@@ -13,8 +23,6 @@ const IDLE_MS = 64_000;
 const SHIFT_MS_MAX = 2_000;
 /** After a response, while another request is held. */
 const AFTERMATH_MS = 20;
-/** Before each further retry of a patient client. They outlast leases of one and of ten minutes. */
-const RETRY_WAITS_MS: readonly number[] = [65_000, 605_000];
 
 export type RacesEvent =
   | { readonly type: 'races.send'; readonly name: string; readonly isRetry: boolean }
@@ -72,7 +80,7 @@ async function outcomeOf(stage: Stage, results: readonly Result[]): Promise<Outc
   return { results, state: await stage.service.state() };
 }
 
-async function serial(stage: Stage, { sent, restartAfter, isPrompt, endsAtChange }: Serial): Promise<Observation> {
+async function serial(stage: Stage, { sent, restartAfter, isPrompt, endsAtChange, readsAtMs = [] }: Serial): Promise<Observation> {
   const results: Result[] = [];
   for (const one of sent) {
     if (results.length > 0 && isPrompt !== true) await stage.service.settle();
@@ -84,7 +92,14 @@ async function serial(stage: Stage, { sent, restartAfter, isPrompt, endsAtChange
     await stage.service.settle();
     await stage.service.restart();
   }
-  return outcomeOf(stage, results);
+  const respondedMs = performance.now();
+  const outcome = await outcomeOf(stage, results);
+  const later: (readonly Fact[])[] = [];
+  for (const atMs of readsAtMs) {
+    await sleep(Math.max(0, Math.ceil(respondedMs + atMs - performance.now())));
+    later.push(await stage.service.state());
+  }
+  return { ...outcome, later };
 }
 
 async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): Promise<Observation> {

@@ -185,7 +185,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       });
     if (!hasLayouts) await setUp(false);
     hasLayouts = true;
-    const key = canonical([habits.background, habits.settleMs]);
+    const key = canonical([habits.background, habits.settleMs, habits.warmUpMs ?? 0]);
     if (!habits.usesSnapshot || snapshot?.key === key) return;
     let taken: Snapshot | undefined;
     snapshot = { key, value: (one) => void (taken = one) };

@@ -79,11 +79,11 @@ export class Service {
     // In turn, because an app may migrate its database when it starts.
     for (let instance = 1; instance <= instances; instance++) await this.#startApp(instance);
     await this.settle();
-    if (typeof snapshot === 'object') for (const [name, restoring] of snapshot.servers) restore(this.#handles[name] as object, restoring);
-    const setup =
-      typeof snapshot === 'object'
-        ? structuredClone(snapshot.setup)
-        : await (snapshot === undefined ? this.#setUp() : this.#setUpFor(snapshot));
+    const setup = await (typeof snapshot === 'object'
+      ? this.#restore(snapshot)
+      : snapshot === undefined
+        ? this.#setUp()
+        : this.#setUpFor(snapshot));
     this.#named = requestsOf(this.#definition, setup, directory, this.#urls[0] as URL);
     await this.settle();
     for (const store of this.#stores.values()) store.prepare(habits);
@@ -194,6 +194,17 @@ export class Service {
     await Promise.race([app.listening(port === undefined ? undefined : Number(port) || 80), late]).finally(() => clearTimeout(timer));
   }
 
+  async #warmUp(): Promise<void> {
+    const { warmUpMs } = this.#in.habits;
+    if (warmUpMs !== undefined) await sleep(warmUpMs);
+  }
+
+  async #restore({ servers, setup }: Snapshot): Promise<unknown> {
+    await this.#warmUp();
+    for (const [name, restoring] of servers) restore(this.#handles[name] as object, restoring);
+    return structuredClone(setup);
+  }
+
   /** Takes a snapshot, unless the setup leaves something that none can hold. */
   async #setUpFor(take: (snapshot: Snapshot) => void): Promise<unknown> {
     const { tap } = this.#in;
@@ -223,9 +234,11 @@ export class Service {
       return response;
     };
     try {
-      if (typeof setUp === 'function') return await setUp(sendOne, this.#handles);
-      for (const request of setUp) await sendOne(request);
-      return undefined;
+      let setup: unknown;
+      if (typeof setUp === 'function') setup = await setUp(sendOne, this.#handles);
+      else for (const request of setUp) await sendOne(request);
+      await this.#warmUp();
+      return setup;
     } catch (error) {
       throw new UsageError(
         `setUp has failed: ${messageOf(error)}${last === '' ? '' : `\nIts last request: ${last.slice(0, RESPONSE_LENGTH_MAX)}`}`,

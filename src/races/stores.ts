@@ -5,7 +5,7 @@ import type { RunningProcess } from '../core/environment.js';
 import type { RedisMethods, RedisValue } from '../servers/redis/handle.js';
 import type { Session } from '../sim/disk/session.js';
 import type { JsonValue } from '../simulation/sim.js';
-import type { Fact, Habits } from './plan.js';
+import { type Fact, type Habits, RETRY_WAITS_MS } from './plan.js';
 import { type Call, isReadMethod } from './protocols.js';
 import { callSource, DAY_MS, daysAhead, fileSource, keySource, kindOf, partsOf, structured } from './sources.js';
 import { redisSnapshot, type RedisWords, type Restoring } from './snapshot.js';
@@ -15,6 +15,7 @@ export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
 export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d00\d{4}(?![\da-zA-Z])/;
 /** A service that fetches an access token twice has done no harm. */
 const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
+const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 
 /** Runs a command, and writes each byte of its reply that is not ASCII as `\xNN`. */
@@ -31,7 +32,7 @@ export interface Store {
   facts(): readonly Fact[];
   /** Called before the setup. Returns the function that takes a snapshot after it, if it can. */
   beginSnapshot(): () => Restoring | undefined;
-  /** Skips the time until the locks of a killed process have expired. */
+  /** Skips the time that a patient client would wait for the locks of a killed process. */
   expire?(): void;
   readonly tables?: readonly string[];
   /** Without their schemas. */
@@ -59,6 +60,8 @@ export const neverExpires = (fact: Fact): boolean => kindOf(fact[0]) === 'redis'
 export function redisStore({ command }: RedisMethods): Store {
   type List = readonly RedisValue[];
   const counters = new Set<string>();
+  /** Temporary keys of a killed process that expire too late. Only the retry can show whether they are locks. */
+  const lingering = new Set<string>();
   let transient: readonly string[] = [];
   /** `command` decodes UTF-8, so different binary values may read the same. */
   function exactly<Value extends RedisValue>(...words: RedisWords): Value {
@@ -101,13 +104,20 @@ export function redisStore({ command }: RedisMethods): Store {
     },
     facts: () =>
       eachKey((key): readonly Fact[] => {
-        if (counters.has(key)) return [];
+        if (counters.has(key) || lingering.has(key)) return [];
         const value = readers[command<string>('TYPE', key)]?.(key) ?? null;
         // A count of requests in progress at zero is a released lock.
         if (value === '0' && transient.includes(keySource(key))) return [];
         return [[keySource(key), { key: partsOf(key), value, expires: expiryOf(command<number>('PTTL', key)) } as JsonValue]];
       }).flat(),
-    expire: () => void eachKey((key) => transient.includes(keySource(key)) && command<number>('PTTL', key) >= 0 && command('DEL', key)),
+    expire() {
+      eachKey((key) => {
+        if (!transient.includes(keySource(key))) return;
+        const ttlMs = command<number>('PTTL', key);
+        if (ttlMs > PATIENCE_MS) lingering.add(key);
+        else if (ttlMs >= 0) command('DEL', key);
+      });
+    },
   };
 }
 

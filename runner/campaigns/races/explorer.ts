@@ -15,7 +15,8 @@ import { type Experiment, interruptions, onTwoInstances, pair, triples } from '.
 import { type Found, Findings, type Suspicion, levelOf, singleInstanceFirst } from './findings.js';
 import { conflict, type Profile } from './profile.js';
 import type { Runs } from './runs.js';
-import { REPEATS_MAX, repetitionsOf, type Study } from './study.js';
+import type { Study } from './study.js';
+import { REPEATS_MAX, repetitionsOf } from './studying.js';
 
 /** Serial runs that an objection must survive, over all orders: if another seed repeats it, and if none does. */
 const SAMPLES = { repeated: 12, rare: 48 };
@@ -63,6 +64,7 @@ export class Explorer {
     this.#study = study;
     this.#options = options;
     this.#comparer = new Comparer(study.rules);
+    this.#caveats.add(study.caveats);
     this.#notTried = [...study.notTried];
     this.#hasSecondInstance = study.instances === 2;
   }
@@ -201,7 +203,8 @@ export class Explorer {
     const patient = { ...experiment, trial: { ...trial, isPatient: true } } as const;
     const later = await this.#suspect(patient, await this.#observe(patient));
     if (later === undefined) return [];
-    return [levelOf(later) === 'error' ? suspicion : later];
+    // Only the patient client shows whether a lock stays.
+    return [levelOf(later) === 'error' && suspicion.objection?.problem !== 'retry-blocked' ? suspicion : later];
   }
 
   /**

@@ -33,6 +33,8 @@ interface Cause extends Diagnosis {
 }
 
 const MESSAGE_LENGTH_MAX = 70;
+/** Kinds whose remedy fixes no other kind. */
+const SEPARATE: readonly Kind[] = ['repeated despite its idempotency key', 'lock left behind'];
 /** Warnings that no other warning explains. */
 const OF_REJECTIONS: readonly Kind[] = ['unhandled conflict', 'write after a rejection'];
 
@@ -57,7 +59,7 @@ function causeOf({ experiment, observed, objection }: Suspicion, comparer: Compa
 function explains(known: Cause, cause: Cause): boolean {
   const isAlike = known.kind === cause.kind;
   if (!known.routes.some((route) => cause.routes.includes(route))) return false;
-  if ([known.kind, cause.kind].includes('repeated despite its idempotency key')) return isAlike;
+  if ([known, cause].some(({ kind }) => SEPARATE.includes(kind))) return isAlike;
   // Writes without a transaction also show as races.
   if (known.kind === 'partial write' && ['race', 'visible intermediate state', 'read after the write'].includes(cause.kind)) return true;
   if (known.isRace !== cause.isRace) return isAlike;

@@ -25,6 +25,8 @@ const KINDS = {
     'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
   race: 'Make the steps of the first request atomic with a transaction or a lock.',
   'partial write': 'Put all writes of the request into one transaction. Take an idempotency key in that same transaction.',
+  'lock left behind':
+    'Release the lock on every path, including an error and a client that disconnects. A lock outside the process needs a TTL of seconds or minutes, set by the command that takes it.',
   'work lost after the response': 'Store the work, or a job for it, before the response is sent.',
   'no response': 'Look for a lock that is never released, or a request that takes a second connection from the pool while it holds one.',
   crash: 'Handle the error. One request should not end the process.',
@@ -41,6 +43,7 @@ const KINDS = {
     'Retry the transaction, or respond with 409, when the database reports a deadlock, a serialization failure or a duplicate key.',
   'write after a rejection': "This is harmless if the data only records the rejection, as a metric does. Then add it to 'ignore'.",
   'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
+  'failing retry': 'Recognize work that is done already, and respond as to any repeated request. This client takes it for failed.',
   'key that never expires':
     'Write the key and set its TTL in one MULTI or one Lua script. A rate limit that never resets locks its client out.',
 } as const;
@@ -170,6 +173,8 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
     'half-done': () => 'partial write',
     'lost-after-response': () => 'work lost after the response',
     retry: () => (calls.length > 0 ? ofCalls : 'partial write'),
+    'retry-blocked': () => 'lock left behind',
+    'retry-fails': () => 'failing retry',
     repeated: () => 'repeated despite its idempotency key',
     body() {
       if (held.writes.size === 0) return 'inconsistent read';

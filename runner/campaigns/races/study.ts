@@ -1,27 +1,23 @@
 /** Learns a service from serial runs: what it does in the background, what it generates, and what each request reads and writes. */
+import type { Caveat } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { Comparer } from '../../../src/races/comparer.js';
 import { serialOf } from '../../../src/races/judge.js';
-import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Rules, Serial, Survey, Trial } from '../../../src/races/plan.js';
+import type { Fact, Habits, Observation, RequestFacts, Result, Rules, Survey } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
-import type { Observed } from '../../../src/races/scenario.js';
-import { fileSource, keySource, kindOf, LOG_FILES, readSource } from '../../../src/races/sources.js';
+import { fileSource, keySource, kindOf, readSource } from '../../../src/races/sources.js';
 import { expiresSoon } from '../../../src/races/stores.js';
 import { withLearned } from '../../../src/races/volatile.js';
-import { backgroundOf, restlessIn } from './polling.js';
+import { awaitLateWork, warmedUp } from './late-work.js';
+import { backgroundOf } from './polling.js';
 import { cachesIn, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
+import { type Alone, isDoneAtResponse, isSuccess, Studying, withOutput } from './studying.js';
 
 /** Seeds of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;
-/** Polling seldom meets a request in each of these runs, if the request takes less than this part of its period. */
-const PERIOD_SHARE_MAX = 0.5;
-const POLLING_SAMPLES = 6;
 const READS_MAX = 30;
-/** A request is repeated so often to find a limit. */
-export const REPEATS_MAX = 25;
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
-const REASON_LINES_MAX = 10;
 const BODY_LENGTH_MAX = 300;
 
 export interface Study {
@@ -31,120 +27,19 @@ export interface Study {
   readonly profiles: readonly Profile[];
   readonly instances: 1 | 2;
   readonly notTried: readonly string[];
+  readonly caveats: readonly Caveat[];
 }
-
-interface Alone {
-  readonly request: RequestFacts;
-  readonly result: Result;
-  readonly state: readonly Fact[];
-  readonly steps: readonly AppStep[];
-  readonly output: readonly string[];
-}
-
-const withOutput = (message: string, output: readonly string[]): UsageError =>
-  new UsageError(
-    [message, output.length === 0 ? 'The app has printed nothing.' : 'The app has printed:', ...output.map((line) => `  ${line}`)].join(
-      '\n',
-    ),
-  );
-
-/** Throws UsageError for a run that did not come to its end. */
-function observationOf({ observation, mistake, run, output }: Observed, during: string): Observation {
-  if (observation !== undefined && run.verdict === 'pass') return observation;
-  // A reason has its message twice, the second time with a stack.
-  const lines = [...new Set((run.reason ?? run.violations[0]?.seen ?? run.pending.join('; ')).split('\n'))];
-  const reason = lines
-    .filter((line, at) => at === 0 || !lines[0]?.endsWith(line))
-    .slice(0, REASON_LINES_MAX)
-    .join('\n');
-  throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, output);
-}
-
-const isSuccess = ({ status }: Pick<Result, 'status'>): boolean => status > 0 && status < 400;
 
 function failureText({ request, result: { status, body } }: Alone): string {
   const text = typeof body === 'string' ? body : JSON.stringify(body);
   return `${request.name} (${request.route}) ${status === 0 ? 'gets no response:' : `gets ${status}`} ${text.replace(/\s+/g, ' ').slice(0, BODY_LENGTH_MAX)}`;
 }
 
-/** One request again and again, until its status changes. */
-export const repetitionsOf = (name: string, { allowsPrompt }: Habits): Serial => ({
-  ...serialOf(Array<string>(REPEATS_MAX).fill(name)),
-  endsAtChange: true,
-  ...(allowsPrompt && { isPrompt: true }),
-});
-
-class Studying {
-  readonly #runs: Runs;
-  readonly #seed: number;
-  habits: Habits = { background: [], settleMs: 100, allowsPrompt: true, usesSnapshot: false, reads: [], counters: [], transient: [] };
-
-  constructor(runs: Runs, seed: number) {
-    this.#runs = runs;
-    this.#seed = seed;
-  }
-
-  run(trial: Trial, nth = 0): Promise<Observed> {
-    return this.#runs.observe({ trial, habits: this.habits }, this.#seed + nth);
-  }
-
-  async serial(names: readonly string[], nth = 0): Promise<Observation> {
-    return observationOf(
-      await this.run(serialOf(names), nth),
-      names.length === 0 ? 'after its setup' : `when it gets ${names.join(' and then ')}`,
-    );
-  }
-
-  /** Finds the signatures of background messages that requests send too: those that come with one request in every run. */
-  async learnShared(requests: readonly RequestFacts[], survey: Survey): Promise<void> {
-    const { background } = this.habits;
-    const periodOf = (signature: string): number => survey.durationMs / survey.messages.filter((one) => one.signature === signature).length;
-    const sentBy = async ({ name }: RequestFacts): Promise<readonly string[]> => {
-      let always = background;
-      for (let nth = 0; nth < POLLING_SAMPLES && always.length > 0; nth++) {
-        const { messages = [], durationMs = 0 } = (await this.serial([name], nth)).results[0] ?? {};
-        const isSent = (signature: string): boolean => messages.some((one) => one.isStep && one.signature === signature);
-        always = always.filter((signature) => isSent(signature) && durationMs < PERIOD_SHARE_MAX * periodOf(signature));
-      }
-      return always;
-    };
-    this.habits = { ...this.habits, shared: background };
-    const shared = (await Promise.all(requests.map(sentBy))).flat();
-    this.habits = { ...this.habits, shared: [...new Set(shared)].sort() };
-  }
-
-  /**
-   * Starts runs from a snapshot if every request then does what it does after the whole setup. The setup may have put a limit into the memory of
-   * the app, which only repetitions show.
-   */
-  async trySnapshot(all: readonly Alone[]): Promise<void> {
-    const courseOf = (result: Result | undefined): string =>
-      JSON.stringify([result?.status, result?.messages.flatMap(({ isStep, signature }) => (isStep ? [signature] : []))]);
-    const writing = all.filter(({ request }) => !isReadMethod(request.method));
-    const limits = async (): Promise<string> => {
-      const runs = await Promise.all(writing.map(({ request }) => this.run(repetitionsOf(request.name, this.habits))));
-      return JSON.stringify(runs.map(({ observation }) => observation?.results.map(({ status }) => status)));
-    };
-    const afterSetup = await limits();
-    this.habits = { ...this.habits, usesSnapshot: true };
-    const again = await Promise.all(all.map(({ request }) => this.run(serialOf([request.name]))));
-    const isAlike = all.every(({ result }, at) => courseOf(again[at]?.observation?.results[0]) === courseOf(result));
-    const usesSnapshot = isAlike && (await limits()) === afterSetup;
-    this.habits = { ...this.habits, usesSnapshot };
-  }
-
-  async alone(request: RequestFacts): Promise<Alone> {
-    const { results, state } = await this.serial([request.name]);
-    const { steps, output } = await this.run(serialOf([request.name]));
-    return { request, result: results[0] as Result, state, steps, output };
-  }
-}
-
 /** Throws UsageError if the service does not start, or one of the user's own requests fails alone. @param only names of requests; all if empty */
 export async function study(runs: Runs, seed: number, only: readonly string[]): Promise<Study> {
   const studying = new Studying(runs, seed);
-  const idle = await studying.run({ kind: 'idle', before: [], sent: [], instances: 1 });
-  const survey = observationOf(idle, 'without any request').survey as Survey;
+  const idle = await warmedUp(studying);
+  const { survey, comparer: plain } = idle;
   const notTried = [...survey.unusable];
   const unknown = only.find((name) => !survey.requests.some((one) => one.name === name));
   if (unknown !== undefined)
@@ -152,19 +47,13 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   const wanted = survey.requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
   studying.habits = { ...studying.habits, ...backgroundOf(survey, idle.steps) };
   await studying.learnShared(wanted, survey);
+  const caveats = await awaitLateWork(studying, wanted, plain, survey.options.settleMs !== undefined);
 
   const [{ state: plainBase }, ...first] = await Promise.all([studying.serial([]), ...wanted.map((one) => studying.alone(one))]);
   const mayBeRead = ({ request, result }: Alone): boolean => request.method === 'GET' && (isSuccess(result) || result.status === 404);
   const failing = first.filter((one) => !isSuccess(one.result) && !mayBeRead(one));
   refuse(failing, survey, notTried);
   const working = first.filter((one) => !failing.includes(one));
-  const restless = restlessIn(survey);
-  const plain = new Comparer({
-    ...restless,
-    names: [],
-    journals: [],
-    ignored: [...restless.ignored, ...LOG_FILES, ...survey.options.ignore],
-  });
   const isJournal = (source: string): boolean => kindOf(source) !== 'table' || namesJournal(source);
   const reads = working.filter(
     (one) => mayBeRead(one) && plain.differing(plainBase, one.state).every((source) => isJournal(source) && kindOf(source) !== 'call'),
@@ -181,7 +70,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   ];
   studying.habits = {
     ...studying.habits,
-    allowsPrompt: working.every(({ result, steps }) => isDoneAtResponse(result, steps)),
+    allowsPrompt: studying.habits.allowsPrompt && working.every(({ result, steps }) => isDoneAtResponse(result, steps)),
     reads: reads.slice(0, READS_MAX).map(({ request }) => request.name),
     counters: [
       ...new Set(messages.flatMap(({ text, keys }) => (text.startsWith('incr ') ? keys.filter((key) => GIVES_IDS.test(key)) : []))),
@@ -271,14 +160,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const isCounted = isSuccess(again) && second.length > 0;
       return profileOf({ request, result, steps: own, changed, isRepeated, isCounted }, survey.tables, survey.views);
     });
-  return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried };
-}
-
-function isDoneAtResponse({ messages, durationMs }: Result, steps: readonly AppStep[]): boolean {
-  const response = steps.findLastIndex(({ kind }) => kind === 'response');
-  return (
-    messages.every(({ atMs, isStep }) => !isStep || atMs <= durationMs) && !steps.slice(response + 1).some(({ kind }) => kind === 'disk')
-  );
+  return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried, caveats };
 }
 
 /** A request of a file is left out. One that the user has written is a mistake. */

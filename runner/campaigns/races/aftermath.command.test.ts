@@ -1,0 +1,107 @@
+/** What `races` finds after a request has ended: locks that stay, retries that fail, and work that a timer does. */
+import { afterAll, describe, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const project = new UserProject({});
+afterAll(() => project.remove());
+
+/** @param handler the body of a route, which may return a status */
+function races(handler: string, { top = '', fields = '' } = {}) {
+  project.write({
+    'app.js': `import http from 'node:http';
+      import { Redis } from 'ioredis';
+      const redis = new Redis({ host: 'redis' });
+      ${top}
+      const handle = async (request, response) => { ${handler} };
+      http.createServer(async (request, response) => response.writeHead((await handle(request, response)) ?? 200).end()).listen(80);`,
+    'app.races.js': `import { redis } from 'kelpie-dst';
+      export default { app: './app.js', hosts: { redis: redis() }, requests: { add: ['POST', '/'] }, ${fields} };`,
+  });
+  const { findings, caveats } = JSON.parse(project.shell('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json').output);
+  return {
+    found: findings.map(({ level, kind }: Record<string, string>) => `${level}: ${kind}`),
+    caveats: caveats.map(({ text }: { text: string }) => text),
+    reproduce: findings[0]?.reproduce,
+  };
+}
+const LEFT = ['error: lock left behind'];
+
+describe('after an interruption', () => {
+  const locked = (ttl: string) =>
+    `if (!(await redis.set('lock', 1, ${ttl} 'NX'))) return 409; await redis.incr('n'); await redis.del('lock');`;
+
+  test('a lock must expire while a client still waits', () => {
+    expect(races(locked('')).found).toEqual(LEFT);
+    const { found, reproduce } = races(locked("'EX', 30000,"));
+    expect(found).toEqual(LEFT);
+    expect(project.shell(reproduce).output).toContain('reproduced');
+    expect(races(locked("'PX', 30000,")).found).toEqual([]);
+    expect(project.shell(reproduce).output).toContain('gone');
+  });
+
+  test('a temporary key that blocks nothing may stay', () =>
+    expect(
+      races("const key = 'upload:' + crypto.randomUUID(); await redis.setex(key, 7200, 1); await redis.incr('n'); await redis.del(key);")
+        .found,
+    ).toEqual([]));
+
+  test.each([
+    ['finish', 'return 423', LEFT],
+    ['finish', 'await new Promise((resolve) => waiting.push(resolve))', LEFT],
+    ['finish', 'return 500', ['warning: unhandled conflict', 'warning: failing retry']],
+    ['close', 'return 423', []],
+  ])('a lock in memory is released on %s, and others %s', (event, others, found) => {
+    const handler = `while (isBusy) ${others};
+      isBusy = true;
+      response.on('${event}', () => { isBusy = false; waiting.shift()?.(); });
+      for (let nth = 0; nth < 5; nth++) await redis.get('settings');
+      await redis.incr('n');`;
+    expect(races(handler, { top: 'let isBusy = false; const waiting = [];' }).found).toEqual(found);
+  });
+});
+
+describe('work that a timer does', () => {
+  const LOST = { found: ['error: work lost after the response'], caveats: [] };
+  const delayed = (ms: number) => `setTimeout(() => redis.incr('n'), ${ms});`;
+
+  test('is awaited for 10 s', () => expect(races(delayed(10_000))).toMatchObject(LOST));
+
+  test.each([2_000, 5_000])('is awaited if a buffer is flushed every %i ms', (ms) => {
+    const top = `const buffer = []; setInterval(() => buffer.length > 0 && redis.incrby('n', buffer.splice(0).length), ${ms});`;
+    expect(races('buffer.push(1);', { top })).toMatchObject(LOST);
+  });
+
+  test('is a caveat if it comes later, with a remedy that works', () => {
+    expect(races(delayed(60_000))).toMatchObject({
+      found: [],
+      caveats: [expect.stringMatching(/^add changes redis n .*'settleMs: 65000'/)],
+    });
+    expect(races(delayed(60_000), { fields: 'settleMs: 65000' })).toMatchObject(LOST);
+  });
+
+  test('is not awaited if that would hide a race', () => {
+    const reserves = "if (await redis.get('seat')) return 422; await redis.set('seat', 1); setTimeout(() => redis.del('seat'), 9000);";
+    expect(races(reserves)).toMatchObject({
+      found: [expect.stringMatching(/^error: check then/)],
+      caveats: [expect.stringContaining('redis seat')],
+    });
+  });
+
+  test('does not include a key that expires', () =>
+    expect(races("await redis.setex('seen', 8, 1);")).toMatchObject({ found: [], caveats: [] }));
+
+  test('after the setup precedes the trials', () => {
+    const handler = `if (request.url === '/join') setTimeout(() => redis.set('member', 1), 20_000); else if (!(await redis.getset('member', 2))) return 403;`;
+    expect(races(handler, { fields: "setUp: [['POST', '/join']]" }).found).toEqual([]);
+  });
+
+  test('after the setup is not awaited if a request has to come first', () => {
+    const handler = `if (request.url !== '/offer') return (await redis.getdel('offer')) ? 200 : 410;
+      await redis.set('offer', 1);
+      setTimeout(() => redis.del('offer'), 30_000);`;
+    expect(races(handler, { fields: "setUp: [['POST', '/offer']]" }).found).toEqual([]);
+  });
+
+  test('after the start is no finding', () =>
+    expect(races("await redis.incr('n');", { top: "setTimeout(() => redis.set('warm', 1), 9000);" }).found).toEqual([]));
+});

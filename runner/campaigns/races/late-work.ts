@@ -1,0 +1,125 @@
+/** Work that is left to a timer or a slow worker, such as a write-behind buffer. Trials must wait for it, or they see it only by accident. */
+import type { Caveat } from '../../../src/core/run.js';
+import type { Comparer } from '../../../src/races/comparer.js';
+import { serialOf } from '../../../src/races/judge.js';
+import type { Fact, Habits, Observation, RequestFacts, Serial } from '../../../src/races/plan.js';
+import { isReadMethod } from '../../../src/races/protocols.js';
+import { expiresSoon } from '../../../src/races/stores.js';
+import { type Idle, isDoneAtResponse, isSuccess, repetitionsOf, type Studying } from './studying.js';
+
+/** Covers a delay of 10 s, like the wait for the slowest polling. */
+const LONG_SETTLE_MS = 12_500;
+/** Work within a minute is still named. */
+const WATCH_MS = 65_000;
+/** The longer one is half of a survey. */
+const WARM_UPS_MS: readonly number[] = [LONG_SETTLE_MS, 32_000];
+/** A periodic flush may follow a request at once. Other seeds send the request at other moments of the period. */
+const PHASE_SAMPLES = 8;
+
+interface LateWork {
+  readonly name: string;
+  readonly sources: readonly string[];
+  /** A wait that covers it. */
+  readonly settleMs: number;
+}
+
+const watching = (names: readonly string[]): Serial => ({ ...serialOf(names), readsAtMs: [LONG_SETTLE_MS, WATCH_MS] });
+
+/** For each later reading, the sources that changed since the one before. A key that expires is no work. */
+function changesOf(observation: Pick<Observation, 'state' | 'later'> | undefined, comparer: Comparer): readonly (readonly string[])[] {
+  const { state = [], later = [] } = observation ?? {};
+  return later.map((after, at) => {
+    const before = later[at - 1] ?? state;
+    const removed = comparer.minus(before, after).filter((fact) => !expiresSoon(fact));
+    return [...new Set([...comparer.minus(after, before), ...removed].map(([source]: Fact) => source))];
+  });
+}
+
+function isWarm({
+  survey: {
+    states: [state = [], ...later],
+  },
+  comparer,
+}: Idle): boolean {
+  const [first = [], second = []] = changesOf({ state, later }, comparer);
+  return first.every((source) => second.includes(source));
+}
+
+/** Surveys the service once the delayed work of its start and setup has ended, unless a request has to come before that. */
+export async function warmedUp(studying: Studying): Promise<Idle> {
+  const [usual, cold] = [studying.habits, await studying.idle()];
+  if (isWarm(cold)) return cold;
+  const successes = (): Promise<boolean[]> =>
+    Promise.all(
+      cold.survey.requests.map(async ({ name }) => (await studying.run(serialOf([name]))).observation?.results.every(isSuccess) === true),
+    );
+  const before = await successes();
+  for (const warmUpMs of WARM_UPS_MS) {
+    studying.habits = { ...usual, warmUpMs };
+    const idle = await studying.idle();
+    if (isWarm(idle) && (await successes()).every((succeeds, at) => succeeds || before[at] === false)) return idle;
+  }
+  studying.habits = usual;
+  return cold;
+}
+
+async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<readonly LateWork[]> {
+  const unprompted = changesOf((await studying.run(watching([]))).observation, comparer).flat();
+  const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
+    for (let nth = 0; nth < PHASE_SAMPLES; nth++) {
+      const { observation, steps } = await studying.run(watching([name]), nth);
+      const found = changesOf(observation, comparer).flatMap((changed, at) => {
+        const sources = changed.filter((source) => !unprompted.includes(source));
+        return sources.length === 0 ? [] : [{ name, sources, settleMs: at === 0 ? LONG_SETTLE_MS : WATCH_MS }];
+      });
+      if (found.length > 0 || observation?.results.every((result) => isDoneAtResponse(result, steps)) !== false) return found;
+    }
+    return [];
+  };
+  return (await Promise.all(requests.map(ofRequest))).flat();
+}
+
+/** What a long wait can hide: the changes of a request that expire, and a limit that resets. */
+async function visibleOf(
+  studying: Studying,
+  { name, method }: RequestFacts,
+  comparer: Comparer,
+): Promise<{ changed: readonly string[]; limit: number }> {
+  if (isReadMethod(method)) return { changed: [], limit: 0 };
+  const trials = [serialOf([]), serialOf([name]), repetitionsOf(name, studying.habits)];
+  const [base, once, repeated] = await Promise.all(trials.map(async (trial) => (await studying.run(trial)).observation));
+  return { changed: comparer.differing(base?.state ?? [], once?.state ?? []), limit: repeated?.results.length ?? Number.POSITIVE_INFINITY };
+}
+
+/** Keeps the long wait in the habits, unless it hides something. */
+async function tryLongWait(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<void> {
+  const visible = (): Promise<Awaited<ReturnType<typeof visibleOf>>[]> =>
+    Promise.all(requests.map((one) => visibleOf(studying, one, comparer)));
+  const usual: Habits = studying.habits;
+  const before = await visible();
+  studying.habits = { ...usual, settleMs: LONG_SETTLE_MS, allowsPrompt: false };
+  const hides = (await visible()).some(
+    ({ changed, limit }, at) =>
+      limit > (before[at]?.limit ?? 0) || before[at]?.changed.some((source) => !changed.includes(source)) === true,
+  );
+  if (hides) studying.habits = usual;
+}
+
+/**
+ * Lets trials wait for late work where that is safe, and returns a caveat for the rest.
+ * @param isFixed whether the user has set `settleMs`
+ */
+export async function awaitLateWork(
+  studying: Studying,
+  requests: readonly RequestFacts[],
+  comparer: Comparer,
+  isFixed: boolean,
+): Promise<readonly Caveat[]> {
+  const all = await lateWorkOf(studying, requests, comparer);
+  const missed = (): readonly LateWork[] => all.filter(({ settleMs }) => settleMs > studying.habits.settleMs);
+  if (!isFixed && missed().some(({ settleMs }) => settleMs === LONG_SETTLE_MS)) await tryLongWait(studying, requests, comparer);
+  return missed().map(({ name, sources, settleMs }) => ({
+    id: `races/late-work/${name}`,
+    text: `${name} changes ${sources.join(', ')} later than trials wait, so that work is not checked. To check it, run again with 'settleMs: ${settleMs}' in the description.`,
+  }));
+}
