@@ -10,12 +10,22 @@ export type Groups = readonly (readonly NodeId[])[];
 
 const GROUPS_MAX = 3;
 
+/** One server cannot be split, so it loses its database, or some of its clients and outside services. */
+function aroundOneServer(random: Random, budget: Budget): Groups {
+  const { nodes, clients = [], outside = [], usesDatabase = true } = budget;
+  const database = usesDatabase ? databaseOf(budget) : [];
+  if (outside.length === 0) return [nodes, database.length > 0 ? database : clients];
+  const others = random.shuffle([...database, ...clients]);
+  const lost = others.slice(0, random.between(1, Math.max(1, others.length - 1)));
+  return [[...nodes, ...others.slice(lost.length)], lost].map((group) => inOrder(allAddresses(budget), group));
+}
+
 /** Splits the servers, or, in one of four draws, cuts all clients off from the servers and the database. */
 function drawGroups(random: Random, budget: Budget): Groups {
   const clients = budget.clients ?? [];
   const database = databaseOf(budget);
   if (clients.length > 0 && random.chance(1, 4)) return [[...budget.nodes, ...database], clients];
-  if (budget.nodes.length === 1) return [budget.nodes, database.length > 0 ? database : clients];
+  if (budget.nodes.length === 1) return aroundOneServer(random, budget);
   const groups: NodeId[][] = Array.from({ length: random.between(2, Math.min(GROUPS_MAX, budget.nodes.length)) }, () => []);
   const shuffled = random.shuffle(budget.nodes);
   // Every group has at least one server. Everything else is assigned at random.

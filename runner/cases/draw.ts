@@ -180,11 +180,18 @@ function drawFaults(random: Random, scenario: DrawableScenario, budget: Budget, 
   return isNamed ? all.map(onUnmarkedHosts) : all;
 }
 
+/** Without servers, the faults of the network aim at the outside services. */
+function budgetFor({ needs }: Fault, budget: Budget): Budget {
+  const { nodes, clients = [], outside = [] } = budget;
+  if (nodes.length > 0 || needs.join() !== 'network') return budget;
+  return { ...budget, nodes: outside, clients: clients.filter((client) => !outside.includes(client)), outside: [] };
+}
+
 /** @param before episodes are numbered from the next number on. */
 function drawEpisodes(
   random: Random,
   scenario: DrawableScenario,
-  budget: Budget,
+  whole: Budget,
   profile: Profile,
   { faults, only }: DrawOptions,
   before: number,
@@ -193,7 +200,8 @@ function drawEpisodes(
   const draws: FaultDraw[] = [];
   // By id, so that the order of the catalogue does not matter.
   for (const fault of [...faults].sort((a, b) => (a.id < b.id ? -1 : 1))) {
-    // Without servers, only the connections to outside services can be affected.
+    const budget = budgetFor(fault, whole);
+    // Faults of connections need no server.
     if (budget.nodes.length === 0 && !(fault.needs.includes('connections') && scenario.offers.includes('connections'))) continue;
     if (whyNotDrawable(fault, scenario, profile, budget) !== undefined) continue;
     if (only === undefined && fault.onlyByName === true && scenario.isOpenEnded === true) continue;

@@ -168,3 +168,18 @@ test.each(['network/partition', 'network/partition-oneway', 'network/flap', 'net
     for (const run of runs) checkCase(run.case, { scenarios, faults, bugs: [] });
   },
 );
+
+test.each([
+  ['server', ['server']],
+  ['bank', ['bank']],
+  ['bank', ['server', 'bank']],
+])('many partitions separate a client from %s among %j', async (to, names) => {
+  const runs = await runsOf({ faults: ['network/partition'] }, async (sim) => {
+    const calls = async (host: HostContext) => {
+      for (let item = 0; item < 40; item++) await host.request(to, item, { timeoutMs: 50 }).catch(() => undefined);
+    };
+    for (const name of names) sim.host(name, (host) => host.handle(() => 'ok'), { outside: name === 'bank' });
+    await sim.host('client', calls).finished;
+  });
+  expect(firedIn(runs, 'network/partition')).toBeGreaterThan(runs.length / 3);
+});

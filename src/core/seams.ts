@@ -327,6 +327,10 @@ export interface Budget {
   readonly clients?: readonly NodeId[];
   /** Further hosts of the first client, such as those that a simulation starts to send requests. A partition puts them on its side. */
   readonly clientHosts?: readonly NodeId[];
+  /** The outside services among the clients. */
+  readonly outside?: readonly NodeId[];
+  /** False if no host is known to use the simulated FoundationDB, so that cutting it off would change nothing. */
+  readonly usesDatabase?: boolean;
   /** Most servers that may be killed, stopped or paused at once. Isolated ones do not count. */
   readonly downMax: number;
   /** Most servers whose disk may lie or lose data that it reported as durable. 0 where a disk has the only copy. */

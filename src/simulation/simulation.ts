@@ -131,6 +131,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
       // Like the test, outside services may be cut off but are never killed.
       clients: [TEST_HOST, ...discovery.outside],
       clientHosts: discovery.clients,
+      outside: discovery.outside,
+      usesDatabase: discovery.offers.includes('database'),
       downMax: 1,
       lyingDisksMax: 0,
       clockSkewMicrosMax: SKEW_MICROS_MAX,
