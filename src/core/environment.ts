@@ -9,7 +9,7 @@ import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
 import type { ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
 
-export type UncaughtHandler = (error: unknown, origin: 'uncaughtException' | 'unhandledRejection') => boolean;
+export type UncaughtHandler = (error: unknown, rejected?: Promise<unknown>) => boolean;
 
 /** The workers of a cluster are processes that may listen on the same port. They get its connections in turn. */
 export type ChildKind = 'process' | 'cluster worker' | 'thread';

@@ -109,7 +109,7 @@ async function run(program: Program, own: OwnProcess, { main, preloads }: Script
     if ('source' in main) await loader.evaluate(main.source, posix.join(directory, main.name));
     else await loader.main(main.path === program.entry.path ? main.path : loader.find(main.path, directory));
   } catch (error) {
-    if (!own.takes(error, 'uncaughtException')) throw error;
+    if (!own.takes(error)) throw error;
   }
   isSettled = true;
   return loader;

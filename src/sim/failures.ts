@@ -4,7 +4,6 @@ import type { Caveat } from '../core/run.js';
 import type { TraceListener } from '../core/trace.js';
 import { UsageError } from '../core/usage-error.js';
 import { crashOf, FailedStarts } from './crashes.js';
-import type { UncaughtHandler } from '../core/environment.js';
 import type { FaultPlan } from './fault-plan.js';
 import { type AmbientUse, REFUSED_IMPORT } from './guard/gate.js';
 import type { HostControl } from './hosts.js';
@@ -56,11 +55,11 @@ export class Failures {
   }
 
   /** Nothing has caught an error. That of a dead process is ignored, unless it comes from the step in which its function returned. */
-  crashed(process: Process, thrown: unknown, origin: Parameters<UncaughtHandler>[1] = 'uncaughtException'): void {
+  crashed(process: Process, thrown: unknown, rejected?: Promise<unknown>): void {
     const { kernel, hosts, machines, failRun } = this.#options;
     let error = thrown;
     try {
-      if (process.alive && process.uncaught?.(thrown, origin) === true) return;
+      if (process.alive && process.uncaught?.(thrown, rejected) === true) return;
     } catch (fromHandler) {
       error = fromHandler;
     }

@@ -7,7 +7,7 @@ import { RejectionCatcher } from './rejections.js';
 /** Node's own function that drains ticks and microtasks, as the kernel uses it. */
 const drain = (process as unknown as { _tickCallback(): void })._tickCallback;
 
-let caught: { readonly reason: unknown; readonly promise: Promise<unknown>; readonly inside: boolean }[] = [];
+let caught: { readonly reason: unknown; readonly promise: Promise<unknown> | undefined; readonly inside: boolean }[] = [];
 /** Whether the step under test is running. In a kernel, this decides to whom an error belongs. */
 let inside = false;
 const answer = { mine: true };
@@ -160,7 +160,7 @@ describe('an error from a callback that the platform calls', () => {
     // If an error has left a tick, Node aborts the process here, with this test.
     await turn();
     expect(caught.map(({ reason, inside: within }) => [String(reason), within])).toEqual([['Error: thrown', true]]);
-    await expect(caught[0]?.promise).rejects.toThrow('thrown');
+    expect(caught[0]?.promise).toBeUndefined();
     expect(others).toBe(2);
     expect(received).toEqual([]);
   });

@@ -19,9 +19,9 @@ import type { Callable } from '../core/ambient.js';
 
 /**
  * Called with each uncaught error. Must not throw. Returning `false` means that the error does not belong to the simulation, and it then
- * takes its normal way. `promise` is the rejected promise, or a new one for an error that was thrown.
+ * takes its normal way. `promise` is the rejected promise, or undefined for an error that was thrown.
  */
-export type Caught = (reason: unknown, promise: Promise<unknown>) => boolean | undefined | void;
+export type Caught = (reason: unknown, promise?: Promise<unknown>) => boolean | undefined | void;
 
 /** The browser's event for an unhandled rejection. */
 interface UnhandledRejectionEvent extends Event {
@@ -37,13 +37,6 @@ interface EventSource {
 
 /** Identifies the installed catcher. */
 let installed: object | undefined;
-
-/** A rejected promise that counts as handled. It passes a thrown error to `caught` in the form of a rejection. */
-function handledRejection(reason: unknown): Promise<unknown> {
-  const promise = Promise.reject<unknown>(reason);
-  promise.catch(() => undefined);
-  return promise;
-}
 
 /**
  * Gets errors before the host's listeners between `install` and `uninstall`. The listeners stay registered and get the errors that `caught`
@@ -94,7 +87,7 @@ export class RejectionCatcher {
   }
 
   /** Returns true if the error belongs to the simulation. */
-  #takes(reason: unknown, promise: Promise<unknown>): boolean {
+  #takes(reason: unknown, promise?: Promise<unknown>): boolean {
     return installed === this.#id && this.#caught(reason, promise) !== false;
   }
 
@@ -138,7 +131,7 @@ export class RejectionCatcher {
       replace: (own) => {
         const original = own.value as Callable;
         const contain = (callback: Callable): Callable => {
-          const takes = (error: unknown): boolean => this.#takes(error, handledRejection(error));
+          const takes = (error: unknown): boolean => this.#takes(error);
           // After a termination the process still counts as running, but what is queued then comes from the host, such as a test runner's messages.
           const isAbandoned = isSimulating() && !this.#isAbandoned() ? this.#isAbandoned : undefined;
           return function (this: unknown, ...args) {

@@ -191,10 +191,10 @@ export class Simulation<Parts> {
       refused: (use) => this.#failures.refused(use),
       wasTerminated: options.wasTerminated,
     });
-    this.#rejections = new RejectionCatcher((reason) => {
+    this.#rejections = new RejectionCatcher((reason, promise) => {
       const process = this.#kernel.current;
       if (process === undefined) return false;
-      this.#failures.crashed(process, reason, 'unhandledRejection');
+      this.#failures.crashed(process, reason, promise);
       return true;
     }, options.wasTerminated);
   }

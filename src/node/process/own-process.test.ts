@@ -9,6 +9,11 @@ const TOOLS = `const fs = require('fs'); const os = require('os'); const path = 
 const PROGRAMS: Readonly<Record<string, string>> = {
   'variables are strings': `process.env.A = 3; process.env.B = undefined; delete process.env.C;
     log(process.env.A, process.env.B, codeOf(() => (process.env.D = Symbol())), Object.prototype.toString.call(process));`,
+  'errors of ticks and microtasks are no rejections': `const rejected = Promise.reject(1);
+    process.on('unhandledRejection', (reason, promise) => log('rejection', promise === rejected)).on('uncaughtException', (error, origin) => log(error, origin));
+    setTimeout(() => process.nextTick(() => { throw 'tick' }), 10); setTimeout(() => queueMicrotask(() => { throw 'microtask' }), 20);`,
+  'a rejection without an error is raised as one':
+    "process.on('uncaughtException', ({ code }, origin) => log(code, origin)); Promise.reject();",
   'chdir moves files and paths': `const top = process.cwd(); fs.mkdirSync('a'); fs.writeFileSync('file', ''); process.chdir('a'); fs.writeFileSync('b', '');
     log(path.relative(top, path.resolve('b')), fs.existsSync(top + '/a/b'), codeOf(() => process.chdir('none')), codeOf(() => process.chdir('../file')));`,
   'umask masks new files': `process.umask(0o22); log(process.umask('077'), process.umask()); fs.writeFileSync('a', ''); fs.mkdirSync('b');

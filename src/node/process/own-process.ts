@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events';
 import type fs from 'node:fs';
 import type net from 'node:net';
 import { constants } from 'node:os';
+import { inspect } from 'node:util';
 import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { zoneNamed } from '../../sim/guard/zones.js';
@@ -57,6 +58,13 @@ export function signalNamed(given: unknown): NodeJS.Signals | 0 {
   const found = Object.entries(constants.signals).find(([name, number]) => given === name || given === number);
   if (found !== undefined || given === 0) return (found?.[0] ?? 0) as NodeJS.Signals | 0;
   throw typeError('ERR_UNKNOWN_SIGNAL', `Unknown signal: ${String(given)}`);
+}
+
+/** Listeners of `uncaughtException` get an error even if the reason of a rejection is none. */
+function raisedFor(reason: unknown): unknown {
+  if (typeof reason === 'object' && reason !== null && Object.hasOwn(reason, 'stack')) return reason;
+  const error = new Error(`Nothing handled a promise that was rejected with ${inspect(reason)}`);
+  return Object.assign(error, { name: 'UnhandledPromiseRejection', code: 'ERR_UNHANDLED_REJECTION' });
 }
 
 const owners = new Attached<RunningProcess, OwnProcess>();
@@ -117,7 +125,7 @@ export class OwnProcess {
       // The program ends by itself, or is killed when it takes too long.
       return new Promise<never>(() => undefined);
     });
-    running.onUncaught((error, origin) => this.takes(error, origin));
+    running.onUncaught((error, rejected) => this.takes(error, rejected));
   }
 
   /** Call it before the first code of the program. `isSettled` says whether the top-level code has run to its end. */
@@ -135,20 +143,21 @@ export class OwnProcess {
   }
 
   /** Whether an error that nothing caught is dealt with. Throws what a handler of the main process throws, which is fatal, as in Node. */
-  takes(error: unknown, origin: 'uncaughtException' | 'unhandledRejection'): boolean {
+  takes(error: unknown, rejected?: Promise<unknown>): boolean {
     // After `process.exit`, a `finally` of the program may throw another error, since its files are gone.
     if (error instanceof ProcessExited || this.ending !== undefined) return true;
     if (this.#hasFailed) return false;
     const events: EventEmitter = this.object;
-    const isRejection = origin === 'unhandledRejection' && events.listenerCount(origin) > 0;
+    const origin = rejected === undefined ? 'uncaughtException' : 'unhandledRejection';
+    const isRejection = rejected !== undefined && events.listenerCount(origin) > 0;
     try {
-      if (isRejection) return events.emit(origin, error, Promise.resolve());
-      events.emit('uncaughtExceptionMonitor', error, origin);
-      this.#capture?.(error);
-      if (this.#capture !== undefined || events.emit('uncaughtException', error, origin)) return true;
+      if (isRejection) return events.emit(origin, error, rejected);
+      const raised = rejected === undefined ? error : raisedFor(error);
+      events.emit('uncaughtExceptionMonitor', raised, origin);
+      this.#capture?.(raised);
+      if (this.#capture !== undefined || events.emit('uncaughtException', raised, origin)) return true;
     } catch (thrown) {
-      if (isRejection || thrown instanceof ProcessExited ? this.takes(thrown, 'uncaughtException') : this.#fail(thrown, HANDLER_FAILED))
-        return true;
+      if (isRejection || thrown instanceof ProcessExited ? this.takes(thrown) : this.#fail(thrown, HANDLER_FAILED)) return true;
       throw thrown;
     }
     return this.#fail(error, 1);
