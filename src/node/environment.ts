@@ -57,6 +57,8 @@ class NodeProcess {
   }
 
   get web(): WebFetch {
+    const global = ownProcessOf(this.process)?.global;
+    if (global !== undefined) this.#ownWeb.shareDispatcher(global);
     return this.#ownWeb.exports;
   }
 

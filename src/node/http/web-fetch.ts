@@ -5,6 +5,7 @@
 import { createRequire } from 'node:module';
 import { compileFunction } from 'node:vm';
 import type { Callable } from '../../core/ambient.js';
+import { DISPATCHER_KEYS } from '../../sim/guard/dispatchers.js';
 import { loading } from '../../sim/guard/gate.js';
 import { separateGlobal } from './separate-global.js';
 import { unchangedCheck } from '../process/built-ins.js';
@@ -137,13 +138,15 @@ export interface OwnWeb {
   readonly exports: WebFetch;
   /** Its dispatcher under one of `DISPATCHER_KEYS`. Undefined for a version of the interface that Node does not know. */
   dispatcher(key: symbol): object | undefined;
+  /** Uses the dispatcher in a program's global object, where `setGlobalDispatcher` of the package undici puts it, or puts its own there. */
+  shareDispatcher(global: object): void;
 }
 
 class Copy implements OwnWeb {
   readonly exports: WebFetch & Dispatching;
   readonly #global: object;
   readonly #resets: (() => void)[] = [];
-  readonly #canReset: boolean;
+  #canReset: boolean;
   readonly #isUnpatched: () => boolean;
   #runs = 0;
 
@@ -160,6 +163,18 @@ class Copy implements OwnWeb {
 
   dispatcher(key: symbol): object | undefined {
     return Object.getOwnPropertyDescriptor(this.#global, key)?.value as object | undefined;
+  }
+
+  shareDispatcher(global: object): void {
+    for (const key of DISPATCHER_KEYS) {
+      const [own, given] = [this.dispatcher(key), Reflect.get(global, key) as unknown];
+      if (own === undefined || given === own) continue;
+      if (given === undefined) Reflect.set(global, key, own);
+      else {
+        Reflect.set(this.#global, key, given);
+        this.#canReset = false;
+      }
+    }
   }
 
   /** Makes the copy as good as new. Returns false if that is not possible. */

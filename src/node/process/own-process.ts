@@ -85,6 +85,8 @@ export class OwnProcess {
   readonly files: typeof fs;
   /** Resolves to the exit code, unless a supervisor starts the program again. */
   readonly finished: Promise<number>;
+  /** What the program sees as `globalThis`, once it has begun. */
+  global: object | undefined;
   /** Set when it has ended. */
   ending: { readonly code: number; readonly signal: NodeJS.Signals | undefined } | undefined;
   /** Called for each server that begins to listen, unless it has the option `exclusive`. */

@@ -6,7 +6,7 @@ import { type Rule, standIn } from './gate.js';
 import type { Entry, Section } from './swap.js';
 
 /** The versions of the interface of dispatchers that undici keeps apart. */
-const DISPATCHER_KEYS: readonly symbol[] = ['undici.globalDispatcher.1', 'undici.globalDispatcher.2'].map((key) => Symbol.for(key));
+export const DISPATCHER_KEYS: readonly symbol[] = ['undici.globalDispatcher.1', 'undici.globalDispatcher.2'].map((key) => Symbol.for(key));
 
 /** The name under which an environment provides a dispatcher. The receiver of the call is the host's dispatcher, its argument the key. */
 export const DISPATCHER = 'undici.Dispatcher';
