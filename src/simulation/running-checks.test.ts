@@ -68,6 +68,8 @@ test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
   ],
   ['eventually fails for undefined', (sim) => sim.eventually('never', (() => undefined) as never, WITHIN), /the check returned undefined/],
   ['always refuses a promise', (sim) => sim.always('holds', (async () => false) as never), /cannot wait for a promise/],
+  ['assert refuses a function', (sim) => sim.assert(() => false, 'holds'), /call it first/],
+  ['sometimes refuses a function', (sim) => sim.sometimes('goal', (() => false) as never), /call it first/],
   ['assert refuses a promise', (sim) => sim.assert(Promise.resolve(false), 'holds'), /await it first/],
 ])('%s', async (_name, check, seen) => {
   const scenario = simulation('checked', async (sim) => {
@@ -98,4 +100,17 @@ test("a failed expectation in a request handler is a caveat, since it fails only
   const ids: string[] = [];
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
   expect(ids).toEqual(['handler/server']);
+});
+
+test.each<[string[], (sim: Sim) => unknown]>([
+  [['empty-array/assert'], (sim) => sim.assert([], 'has rows')],
+  [['empty-array/eventually'], (sim) => sim.eventually('has rows', (() => []) as never, WITHIN)],
+  [[], (sim) => sim.assert([1], 'has rows')],
+  [['host-not-awaited'], (sim) => sim.host('client', (host) => host.sleep(5))],
+  [[], (sim) => sim.host('client', () => undefined).finished],
+])('a check that tests nothing has the caveats %j: case %#', async (expected, check) => {
+  const scenario = simulation('vacuous', async (sim) => void (await check(sim)));
+  const ids: string[] = [];
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
+  expect(ids).toEqual(expected);
 });

@@ -61,6 +61,7 @@ export class Checks {
   readonly #waits = new Set<{ readonly name: string }>();
   readonly #reached = new Map<string, boolean>();
   readonly #histories: RecordedHistory[] = [];
+  #startedInStep: string | undefined;
   #failed = false;
   #hasEnded = false;
 
@@ -71,8 +72,7 @@ export class Checks {
 
   assert(condition: unknown, message: string): void {
     if (typeof message !== 'string' || message === '') throw new UsageError('sim.assert needs a message that says what went wrong');
-    if (isPromise(condition)) return this.#refuse(`sim.assert got a promise for '${message}'; await it first`);
-    if (condition) return;
+    if (this.#holds('assert', message, condition)) return;
     this.#fail('assert', 'the assertion holds', message);
     throw new AssertionFailed(message);
   }
@@ -93,7 +93,7 @@ export class Checks {
       const [begun, wasQuiet] = [clock.monotonicMicros(), this.#stage.quietSinceMicros() !== undefined];
       const result = whenReady(check);
       const seen = isPromise(result) ? await result : result;
-      if (seen && typeof seen !== 'string') return void this.#waits.delete(wait);
+      if (typeof seen !== 'string' && this.#holds('eventually', name, seen)) return void this.#waits.delete(wait);
       if (wasQuiet && isPromise(result)) quietMicros += clock.monotonicMicros() - begun;
       if (quietMicros >= withinMicros) {
         const message = `${name} within ${withinMicros / 1_000} ${WITHOUT_FAULTS}`;
@@ -126,15 +126,21 @@ export class Checks {
     return history;
   }
 
-  sometimes(name: string, condition: boolean): void {
+  sometimes(name: string, given: unknown): void {
+    const condition = this.#holds('sometimes', name, given);
     const known = this.#reached.get(name);
     if (known === true || known === condition) return;
     this.#reached.set(name, condition);
     this.#emit({ type: 'goal', goal: name, reached: condition });
   }
 
+  hostStarted(name: string): void {
+    this.#startedInStep = name;
+  }
+
   /** Called after every step of the run. */
   step(): void {
+    this.#startedInStep = undefined;
     if (this.#failed) return;
     for (const [name, check] of this.#always) {
       let seen: unknown;
@@ -160,6 +166,10 @@ export class Checks {
   /** The function has returned, so histories are complete. */
   ended(): void {
     this.#hasEnded = true;
+    if (this.#startedInStep !== undefined) {
+      const text = `The simulation ended right after it started the host '${this.#startedInStep}', whose work is therefore not checked. Await its 'finished'.`;
+      this.#stage.caveat({ id: 'host-not-awaited', text });
+    }
     // The run may stop within this step.
     this.step();
     for (const history of this.#histories) {
@@ -177,6 +187,17 @@ export class Checks {
       this.#stage.caveat({ id: `never-checked/${name}`, text });
     }
     this.#always.clear();
+  }
+
+  /** Promises, functions and empty results of queries are truthy, whatever they say. */
+  #holds(method: string, name: string, condition: unknown): boolean {
+    if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
+    if (typeof condition === 'function') this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
+    if (Array.isArray(condition) && condition.length === 0) {
+      const text = `sim.${method} got an empty array for '${name}', which counts as true. Compare its length.`;
+      this.#stage.caveat({ id: `empty-array/${method}`, text });
+    }
+    return Boolean(condition);
   }
 
   /** Programs may catch the error, so it also fails the run directly. */

@@ -81,6 +81,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     checks.set(stage, running);
     const callers = new Callers(platform, runTestFunction.name);
     const host = hostStarter(stage.hosts, scenario.environment, callers, (node, { restart }) => {
+      running.hostStarted(node);
       if (restart === 'always') repeating.add(node);
     });
     await stage.parts.program(simOf(platform, stage, running, callers, host));
@@ -175,6 +176,6 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     },
     history: (model, options) => checks.history(model, options),
     // `a?.b` may be undefined, which is no omitted condition.
-    sometimes: (name, ...condition) => checks.sometimes(name, condition.length === 0 || Boolean(condition[0])),
+    sometimes: (name, ...condition) => checks.sometimes(name, condition.length === 0 || condition[0]),
   };
 }
