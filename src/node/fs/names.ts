@@ -150,7 +150,9 @@ export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Cont
     for (const directory of pending) {
       for (const entry of yield* listed(directory)) {
         const inner = posix.join(directory, entry.name);
-        if (recursive && entry.kind === 'directory') pending.push(inner);
+        // Node follows links to directories when it lists only names.
+        const isLinked = recursive && entry.kind === 'link' && options.withFileTypes !== true && (yield* exists(`${inner}/`));
+        if (isLinked || (recursive && entry.kind === 'directory')) pending.push(inner);
         if (options.withFileTypes === true) found.push(direntOf(entry, encoded(entry.name, options.encoding), directory));
         else found.push(encoded(recursive ? posix.relative(root, inner) : entry.name, options.encoding));
       }

@@ -16,6 +16,9 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     "process.on('uncaughtException', ({ code }, origin) => log(code, origin)); Promise.reject();",
   'chdir moves files and paths': `const top = process.cwd(); fs.mkdirSync('a'); fs.writeFileSync('file', ''); process.chdir('a'); fs.writeFileSync('b', '');
     log(path.relative(top, path.resolve('b')), fs.existsSync(top + '/a/b'), codeOf(() => process.chdir('none')), codeOf(() => process.chdir('../file')));`,
+  'a recursive listing follows links': `fs.mkdirSync('a/b', { recursive: true }); fs.writeFileSync('a/b/c', '');
+    for (const [to, name] of [['b', 'directory'], ['b/c', 'file'], ['none', 'broken']]) fs.symlinkSync(to, 'a/' + name);
+    log(fs.readdirSync('a', { recursive: true }).sort());`,
   'umask masks new files': `process.umask(0o22); log(process.umask('077'), process.umask()); fs.writeFileSync('a', ''); fs.mkdirSync('b');
     log(...['a', 'b'].map((name) => (fs.statSync(name).mode & 0o777).toString(8)), fs.statSync('a').uid === process.getuid(), os.userInfo().gid === process.getegid());`,
   'standard input is a stream':
