@@ -180,11 +180,13 @@ function drawFaults(random: Random, scenario: DrawableScenario, budget: Budget, 
   return isNamed ? all.map(onUnmarkedHosts) : all;
 }
 
-/** Without servers, the faults of the network aim at the outside services. */
+/** Without servers, the faults of the network aim at the outside services, and those of services at their clients. */
 function budgetFor({ needs }: Fault, budget: Budget): Budget {
   const { nodes, clients = [], outside = [] } = budget;
-  if (nodes.length > 0 || needs.join() !== 'network') return budget;
-  return { ...budget, nodes: outside, clients: clients.filter((client) => !outside.includes(client)), outside: [] };
+  if (nodes.length > 0 || outside.length === 0) return budget;
+  const own = clients.filter((client) => !outside.includes(client));
+  if (needs.join() === 'service') return { ...budget, nodes: own };
+  return needs.join() === 'network' ? { ...budget, nodes: outside, clients: own, outside: [] } : budget;
 }
 
 /** @param before episodes are numbered from the next number on. */

@@ -1,4 +1,5 @@
 /** Faults and goals reach the code that a run without faults never executes. */
+import http from 'node:http';
 import net from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { faults } from '../../faults/index.js';
@@ -182,4 +183,13 @@ test.each([
     await sim.host('client', calls).finished;
   });
   expect(firedIn(runs, 'network/partition')).toBeGreaterThan(runs.length / 3);
+});
+
+test('an outside service fails even if only the test calls it', async () => {
+  const statuses = new Set<number>();
+  await runsOf({ faults: ['service/rate-limited'] }, async (sim) => {
+    await sim.host('bank', () => void http.createServer((_request, response) => response.end()).listen(80), { outside: true }).listening();
+    for (let item = 0; item < 5; item++) statuses.add((await fetch('http://bank')).status);
+  });
+  expect([...statuses]).toEqual([200, 429]);
 });
