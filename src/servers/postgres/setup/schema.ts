@@ -6,7 +6,11 @@ import { UsageError } from '../../../core/usage-error.js';
 import type { ServerError } from '../messages.js';
 
 export interface SchemaFiles {
-  /** SQL files, or directories whose `.sql` files run in the order of their paths. Relative to the file that calls `postgres()`. */
+  /**
+   * SQL files, or directories whose `.sql` files run in the order of their paths, with numbers compared by value. Relative to the file
+   * that calls `postgres()`. Down migrations are skipped: `down.sql`, `*.down.sql`, `x_down.sql` or `x-down.sql` beside its `up` file or
+   * `x.sql`, the undo files of Flyway and Postgrator, and the down sections of dbmate, node-pg-migrate, goose and sql-migrate.
+   */
   readonly files: string | readonly string[];
 }
 
@@ -36,6 +40,17 @@ export interface Script {
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
 /** What psql takes out of a file: a byte order mark, and the commands that pg_dump writes around its output. */
 const FOR_PSQL = /^\uFEFF|^\\(?:un)?restrict \w+$/gm;
+/** The way back within a file of dbmate, node-pg-migrate, goose or sql-migrate. It may stand first. */
+const UP_MARK = String.raw`^[ \t]*--[- \t]*(?:migrate:up\b|\+(?:goose|migrate) up\b|up migration[- \t\r]*$)`;
+const DOWN_SECTION = new RegExp(`${UP_MARK.replaceAll('up', 'down')}[^]*?(?=${UP_MARK}|(?![^]))`, 'gim');
+/** Those of Flyway and Postgrator. */
+const UNDO_FILE = /(?:^|[/\\])(?:U\d[\d._]*__|\d+\.undo\.)[^/\\]*$/;
+/** For what works in psql or a migration tool, by a pattern of the error. */
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/^role .* does not exist/, 'create the role first, or dump with --no-owner --no-privileges'],
+  [/cannot run inside a transaction block/, 'put that statement into a file of its own'],
+];
+const COPIES_DATA = /^copy .* from stdin\b.*;\r?$/im;
 
 export function checkSchema(schema: unknown): void {
   if (schema === undefined || typeof schema === 'string') return;
@@ -57,6 +72,7 @@ export function existingPath(given: string, directory: string): string {
 
 /** Migration tools keep the way back beside the way forward. `scale_down.sql` alone is a way forward. */
 const undoes = (name: string, all: readonly string[]): boolean =>
+  UNDO_FILE.test(name) ||
   /(?:^|[/\\.])down\.sql$/.test(name) ||
   (/[_-]down\.sql$/.test(name) &&
     [name.replace(/down\.sql$/, 'up.sql'), name.replace(/.down\.sql$/, '.sql')].some((one) => all.includes(one)));
@@ -67,10 +83,13 @@ function filesAt(given: string, directory: string): readonly string[] {
   const all = readdirSync(path, { recursive: true, encoding: 'utf8' });
   const names = all.filter((name) => name.endsWith('.sql') && !undoes(name, all));
   if (names.length === 0) throw new UsageError(`the schema '${given}' of postgres() is a directory without .sql files: ${path}`);
-  // So that V2 comes before V10.
-  const key = (name: string): string => name.replace(/\d+/g, (digits) => digits.padStart(20, '0'));
+  // So that V2 comes before V10, and V2__a before V2.1__b.
+  const key = (name: string): string => name.replace(/(\bV\d[\d._]*?)__/, '$1 ').replace(/\d+/g, (digits) => digits.padStart(20, '0'));
   return names.sort((a, b) => (key(a) < key(b) ? -1 : 1)).map((name) => join(path, name));
 }
+
+/** Keeps the line numbers. */
+const forwardSql = (text: string): string => text.replace(FOR_PSQL, '').replace(DOWN_SECTION, (section) => section.replace(/[^\n]/g, ''));
 
 /** Reads real files. @param directory that of the file that called `postgres()`. */
 export function scriptsOf(schema: string | SchemaFiles | undefined, directory: string): readonly Script[] {
@@ -79,10 +98,13 @@ export function scriptsOf(schema: string | SchemaFiles | undefined, directory: s
   return [schema.files]
     .flat()
     .flatMap((given) => filesAt(given, directory))
-    .map((path) => ({ name: `the schema file ${relative(directory, path)}`, sql: readFileSync(path, 'utf8').replace(FOR_PSQL, '') }));
+    .map((path) => ({ name: `the schema file ${relative(directory, path)}`, sql: forwardSql(readFileSync(path, 'utf8')) }));
 }
 
 export function scriptError({ name, sql }: Script, { code, message, position }: ServerError): UsageError {
   const line = position === undefined ? '' : ` in line ${sql.slice(0, position).split('\n').length}`;
-  return new UsageError(`${name} of postgres() fails${line}: ${message} (SQLSTATE ${code})`);
+  const remedy = COPIES_DATA.test(sql)
+    ? 'only psql reads data after COPY, so dump with --inserts'
+    : REMEDIES.find(([error]) => error.test(message))?.[1];
+  return new UsageError(`${name} of postgres() fails${line}: ${message} (SQLSTATE ${code})${remedy === undefined ? '' : `; ${remedy}`}`);
 }
