@@ -137,7 +137,7 @@ export async function runProgram(program: Program, running: RunningProcess): Pro
   const { env = {}, args = [], stdin, files } = program.options;
   mountProject(running, program.entry);
   const own = new OwnProcess(running, {
-    args: [path, ...args],
+    args: [path, ...args.map(String)],
     env: { HOSTNAME: running.node, ...env },
     surroundings: usualSurroundings(),
     stdin: Input.of(running, stdin),

@@ -184,6 +184,7 @@ export function commonJs(host: CommonJsHost, workingDirectory: string): CommonJs
     enableCompileCache: () => ({ status: 0 }),
     flushCompileCache: () => undefined,
     syncBuiltinESMExports: () => undefined,
+    ...('findPackageJSON' in NodeModule && { findPackageJSON: () => host.refuse('module.findPackageJSON') }),
     register: () => host.refuse('module.register'),
   });
   return { Module, main: () => main, load: (path, isMain) => Module._load(path, null, isMain), moduleAt, requireOf };

@@ -227,3 +227,12 @@ test('a decorator directly after a brace has metadata', async () => {
   });
   expect(lines).toEqual(['String']);
 });
+
+test('a module is found beside the file of a call site', async () => {
+  const main = `Error.prepareStackTrace = (_, [site]) => site.getFileName();
+    console.log(require(new Error().stack.replace(/main.cjs$/, 'other.cjs')) === require('./other.cjs'));`;
+  expect(await printed({ 'main.cjs': main, 'other.cjs': '' })).toEqual(['true']);
+});
+
+test('arguments become strings, as those of spawn do', async () =>
+  expect(await printed({ 'main.cjs': 'console.log(typeof process.argv[2])' }, { args: [3 as never] })).toEqual(['string']));

@@ -4,7 +4,7 @@ import { basename, dirname, join, posix } from 'node:path';
 import { loading } from '../../sim/guard/gate.js';
 import { library } from './libraries.js';
 import { type ModuleFile, moduleFile } from './module-file.js';
-import { Places } from './places.js';
+import { isWithin, Places } from './places.js';
 import { ProjectFiles, readProjectFile } from './project-files.js';
 import { type Manner, Resolution } from './resolution.js';
 import { TransformCache } from './transform-cache.js';
@@ -64,8 +64,9 @@ export class Project {
     const known = byFile.get(from) ?? new Map<string, string | undefined>();
     if (known.size === 0) byFile.set(from, known);
     return once(known, specifier, () => {
-      const wanted = posix.isAbsolute(specifier) ? this.places.real(specifier) : specifier;
       // Packages take the path of their caller from a stack trace, where it is real.
+      const isReal = isWithin(specifier, this.places.root);
+      const wanted = posix.isAbsolute(specifier) ? (this.places.real(specifier) ?? (isReal ? specifier : undefined)) : specifier;
       const found = wanted === undefined ? undefined : this.#resolution.find(wanted, this.#real(from), manner);
       return found === undefined ? undefined : this.places.seen(found);
     });
