@@ -1,12 +1,15 @@
 /** Judges the outcome of a concurrent or interrupted trial by the outcomes of serial ones. */
 import { canonical } from '../core/trace.js';
-import type { Comparer } from './comparer.js';
+import { Comparer } from './comparer.js';
 import type { Fact, Message, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
 import { keySource, kindOf, responseSource } from './sources.js';
 import { neverExpires } from './stores.js';
 
 /** By these a service says: somebody else was faster, try again. */
 const CONFLICT_STATUSES: readonly number[] = [409, 412, 423, 429, 503];
+
+/** An outbox or a job table may record in these that work was interrupted. */
+const ATTEMPT_FIELDS = ['attempts', 'attempt_count', 'attemptCount', 'retries', 'retry_count', 'retryCount', 'last_error', 'lastError'];
 
 export const isConflict = ({ status }: Result): boolean => CONFLICT_STATUSES.includes(status);
 
@@ -66,10 +69,8 @@ export const serialOf = (names: readonly string[], before: readonly string[] = [
 });
 
 /** The serial trials whose outcomes a trial may have. `all` begins with `usual`. Most outcomes equal one of these, which saves running the others. */
-export function baselinesOf(
-  { kind, before, sent, instances }: Trial,
-  allowsPrompt: boolean,
-): { usual: readonly Serial[]; all: readonly Serial[] } {
+export function baselinesOf(trial: Trial, allowsPrompt: boolean): { usual: readonly Serial[]; all: readonly Serial[] } {
+  const { kind, before, sent, instances } = trial;
   const plain = (some: readonly Sent[]): Serial =>
     serialOf(
       some.map(({ name }) => name),
@@ -77,12 +78,15 @@ export function baselinesOf(
     );
   if (kind === 'serial') return { usual: [plain(sent.slice(1))], all: [plain(sent.slice(1))] };
   if (kind !== 'concurrent') {
-    const usual = [[], sent, [...sent, ...sent]].map(plain);
+    const recoveryMs = 'recoveryMs' in trial ? trial.recoveryMs : undefined;
+    const usual = [[], sent, [...sent, ...sent]].map(
+      (some): Serial => ({ ...plain(some), ...(recoveryMs !== undefined && { recoveryMs }) }),
+    );
     // A restart may lose memory without any fault of the request.
     const restarted = usual.flatMap((one) =>
       [0, 1].filter((count) => count <= one.sent.length).map((restartAfter) => ({ ...one, restartAfter })),
     );
-    return { usual, all: [...usual, ...(kind === 'kill' ? restarted : [])] };
+    return { usual, all: distinct([...usual, plain(sent), ...(kind === 'kill' ? restarted : [])]) };
   }
   const placed = (some: readonly Sent[]): Serial => ({
     ...plain(some),
@@ -274,5 +278,7 @@ class Judge {
 export function judge(trial: Trial, observation: Observation, baselines: readonly Baseline[], comparer: Comparer): Objection | undefined {
   const own = new Judge(comparer, baselines);
   if (trial.kind === 'serial') return own.repeated(observation);
-  return trial.kind === 'concurrent' ? own.concurrent(observation) : own.interrupted(observation);
+  if (trial.kind === 'concurrent') return own.concurrent(observation);
+  const ignored = [...comparer.rules.ignored, ...ATTEMPT_FIELDS.map((field) => `*.${field}`)];
+  return new Judge(new Comparer({ ...comparer.rules, ignored }), baselines).interrupted(observation);
 }

@@ -27,9 +27,12 @@ const COMMON = {
   sent: z.array(SENT).readonly(),
   instances: z.literal([1, 2]),
 };
+/** After the first request, the service gets this time to resume interrupted work. Serial runs wait too, so that the same keys expire. */
+const RECOVERY = { recoveryMs: z.number().min(0).optional() };
 const SERIAL = z.strictObject({
   kind: z.literal('serial'),
   ...COMMON,
+  ...RECOVERY,
   /** The app is killed and restarted after so many requests. */
   restartAfter: z.int().min(0).optional(),
   /** Each request follows the response to the last one at once. */
@@ -45,6 +48,7 @@ const CONCURRENT = z.strictObject({ kind: z.literal('concurrent'), ...COMMON, ho
 const INTERRUPTED = z.strictObject({
   kind: z.literal(['kill', 'lose']),
   ...COMMON,
+  ...RECOVERY,
   lostAt: MESSAGE_NAME.optional(),
   /** The client waits and retries again while its retry gets a conflict status. */
   isPatient: z.literal(true).optional(),

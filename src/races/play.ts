@@ -80,14 +80,19 @@ async function outcomeOf(stage: Stage, results: readonly Result[]): Promise<Outc
   return { results, state: await stage.service.state() };
 }
 
-async function serial(stage: Stage, { sent, restartAfter, isPrompt, endsAtChange, readsAtMs = [] }: Serial): Promise<Observation> {
+async function serial(
+  stage: Stage,
+  { sent, restartAfter, isPrompt, endsAtChange, recoveryMs, readsAtMs = [] }: Serial,
+): Promise<Observation> {
   const results: Result[] = [];
   for (const one of sent) {
     if (results.length > 0 && isPrompt !== true) await stage.service.settle();
     if (results.length === restartAfter) await stage.service.restart();
     results.push(await start(stage, one).result);
+    if (recoveryMs !== undefined && results.length === 1) await sleep(recoveryMs);
     if (endsAtChange === true && results[0]?.status !== results.at(-1)?.status) break;
   }
+  if (recoveryMs !== undefined && sent.length === 0) await sleep(recoveryMs);
   if (results.length === restartAfter) {
     await stage.service.settle();
     await stage.service.restart();
@@ -127,7 +132,7 @@ async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): 
 
 async function interrupted(
   stage: Stage,
-  { kind, sent: [sent], lostAt, isPatient }: Extract<Trial, { kind: 'kill' | 'lose' }>,
+  { kind, sent: [sent], lostAt, isPatient, recoveryMs }: Extract<Trial, { kind: 'kill' | 'lose' }>,
 ): Promise<Observation> {
   const { service, tap } = stage;
   if (sent === undefined) throw new Error('the trial has no request');
@@ -142,6 +147,7 @@ async function interrupted(
   const result = await started.result;
   await service.settle();
   if (kind === 'kill') await service.recover();
+  if (recoveryMs !== undefined) await sleep(recoveryMs);
   if (kind === 'kill' ? incarnations() === before : lostAt !== undefined && !tap.isHit) stage.onMissed();
   const first = await outcomeOf(stage, [result]);
   let retried = await start(stage, sent, undefined, true).result;

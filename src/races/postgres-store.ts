@@ -3,6 +3,7 @@ import { identifier } from '../servers/postgres/direct-session.js';
 import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact } from './plan.js';
+import { withBossJob } from './queues.js';
 import { FIRST_RANGE, RANGE, RANGES, type Store } from './stores.js';
 import { patternOf } from './sources.js';
 import { type Layout, postgresSnapshot } from './snapshot.js';
@@ -102,7 +103,7 @@ export function postgresStore(
     facts: () => [
       ...dumps.flatMap(([{ database, tables }, sql]) => {
         const [dump] = server.query<{ rows: readonly (readonly JsonValue[] | null)[] }>(sql, [], { database });
-        return tables.flatMap(({ source }, at) => (dump?.rows[at] ?? []).map((row): Fact => [source, row]));
+        return tables.flatMap(({ source }, at) => (dump?.rows[at] ?? []).flatMap((row) => withBossJob([source, row])));
       }),
       ...(dumps.length === 0 ? [undefined] : dumps.map(([layout]) => layout)).flatMap((layout) => newRows(server, prefix, layout)),
     ],

@@ -7,6 +7,7 @@ import type { Session } from '../sim/disk/session.js';
 import type { JsonValue } from '../simulation/sim.js';
 import { type Fact, type Habits, RETRY_WAITS_MS } from './plan.js';
 import { type Call, isReadMethod } from './protocols.js';
+import { bullFacts, bullPrefixOf } from './queues.js';
 import { callSource, DAY_MS, daysAhead, fileSource, keySource, kindOf, partsOf, structured } from './sources.js';
 import { redisSnapshot, type RedisWords, type Restoring } from './snapshot.js';
 
@@ -93,26 +94,44 @@ export function redisStore({ command }: RedisMethods): Store {
     command('SELECT', 0);
     return found;
   }
+  function queuePrefixOf(key: string): string | undefined {
+    return bullPrefixOf(key, (field) => command('TYPE', key) === 'hash' && command('HEXISTS', key, field) === 1);
+  }
+  /** Returns the function that finds the prefix of a key's queue. */
+  function queues(): (key: string) => string | undefined {
+    const prefixes = eachKey(queuePrefixOf).filter((prefix) => prefix !== undefined);
+    return (key) => prefixes.find((prefix) => key.startsWith(prefix));
+  }
+  function spread(counter: string): void {
+    if (!counters.has(counter)) command('SET', counter, FIRST_RANGE + RANGE * (RANGES + (counters.size % 20)));
+    counters.add(counter);
+  }
   return {
     beginSnapshot: () => () => redisSnapshot({ command } as RedisMethods, eachKey),
     prepare(habits) {
       ({ transient } = habits);
-      for (const [nth, key] of habits.counters.entries()) {
-        counters.add(key);
-        command('SET', key, FIRST_RANGE + RANGE * (RANGES + (nth % 20)));
-      }
+      for (const key of habits.counters) spread(key);
+      eachKey((key) => {
+        const prefix = queuePrefixOf(key);
+        if (prefix !== undefined) spread(`${prefix}id`);
+      });
     },
-    facts: () =>
-      eachKey((key): readonly Fact[] => {
+    facts() {
+      const queueOf = queues();
+      return eachKey((key): readonly Fact[] => {
         if (counters.has(key) || lingering.has(key)) return [];
         const value = readers[command<string>('TYPE', key)]?.(key) ?? null;
+        const queue = queueOf(key);
+        if (queue !== undefined) return bullFacts(queue, key.slice(queue.length), value);
         // A count of requests in progress at zero is a released lock.
         if (value === '0' && transient.includes(keySource(key))) return [];
         return [[keySource(key), { key: partsOf(key), value, expires: expiryOf(command<number>('PTTL', key)) } as JsonValue]];
-      }).flat(),
+      }).flat();
+    },
     expire() {
+      const queueOf = queues();
       eachKey((key) => {
-        if (!transient.includes(keySource(key))) return;
+        if (!transient.includes(keySource(key)) || queueOf(key) !== undefined) return;
         const ttlMs = command<number>('PTTL', key);
         if (ttlMs > PATIENCE_MS) lingering.add(key);
         else if (ttlMs >= 0) command('DEL', key);

@@ -7,12 +7,15 @@ import { canonical } from '../../../src/core/trace.js';
 import { Comparer } from '../../../src/races/comparer.js';
 import { type Baseline, baselinesOf, isConflict, judge, type Objection, samplesOfCase, serialOf } from '../../../src/races/judge.js';
 import type { Outcome, Plan, Serial } from '../../../src/races/plan.js';
+import { jobStateOf } from '../../../src/races/queues.js';
 import { caseOf, type Observed } from '../../../src/races/scenario.js';
+import { kindOf } from '../../../src/races/sources.js';
 import { withLearned } from '../../../src/races/volatile.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { type Experiment, interruptions, onTwoInstances, pair, triples } from './experiments.js';
 import { type Found, Findings, type Suspicion, levelOf, singleInstanceFirst } from './findings.js';
+import { workBetween } from './late-work.js';
 import { conflict, type Profile } from './profile.js';
 import type { Runs } from './runs.js';
 import type { Study } from './study.js';
@@ -20,6 +23,8 @@ import { REPEATS_MAX, repetitionsOf } from './studying.js';
 
 /** Serial runs that an objection must survive, over all orders: if another seed repeats it, and if none does. */
 const SAMPLES = { repeated: 12, rare: 48 };
+/** By default, BullMQ runs the job of a dead worker again within 90 s, and pg-boss within 17 min. */
+const RECOVERIES_MS: readonly number[] = [125_000, 1_200_000];
 
 export interface ExplorerOptions {
   readonly seed: number;
@@ -187,11 +192,30 @@ export class Explorer {
       trial.kind === 'kill' ? 'crashPoints' : trial.kind === 'lose' ? 'lostResponses' : trial.sent.length > 2 ? 'triples' : 'interleavings';
     this.#tried[counter]++;
     if (trial.instances === 2) this.#tried.onTwoInstances++;
-    const suspicion = await this.#suspect(experiment, observed);
+    const atOnce = await this.#suspect(experiment, observed);
+    const suspicion = atOnce && (await this.#afterRecovery(atOnce));
     if (suspicion !== undefined && levelOf(suspicion) === 'error') return this.#afterLease(suspicion);
     if (isRejectedDuringHold(experiment, observed)) this.#rejections.set(planned, [...(this.#rejections.get(planned) ?? []), experiment]);
     const onTwo = this.#needsSecondInstance(experiment, observed) ? await this.#attempt(onTwoInstances(experiment), planned) : [];
     return suspicion === undefined ? onTwo : [suspicion, ...onTwo.filter((one) => levelOf(one) === 'error')];
+  }
+
+  /** A queue or an outbox resumes interrupted work when its lease ends. If the service does so, the trial is judged after that. */
+  async #afterRecovery(suspicion: Suspicion): Promise<Suspicion | undefined> {
+    const { experiment, observed, objection } = suspicion;
+    const { trial } = experiment;
+    if ((trial.kind !== 'kill' && trial.kind !== 'lose') || objection === undefined) return suspicion;
+    const { state = [] } = observed.observation ?? {};
+    const open = objection.expected.flatMap(({ outcomes }) => outcomes.flatMap((one) => this.#comparer.differing(state, one.state)));
+    for (const recoveryMs of RECOVERIES_MS) {
+      const waiting = { ...experiment, trial: { ...trial, recoveryMs } };
+      const later = await this.#observe(waiting);
+      const { state: recovered = [] } = later.observation ?? {};
+      if (recovered.some((fact) => jobStateOf(fact) === 'active')) continue;
+      const hasResumed = workBetween(state, recovered, this.#comparer).some((source) => kindOf(source) !== 'read' && open.includes(source));
+      return hasResumed ? this.#suspect(waiting, later) : suspicion;
+    }
+    return suspicion;
   }
 
   /** An interrupted request may have left a claim that expires. Its retry is then rejected as "in progress", and a later one succeeds. */

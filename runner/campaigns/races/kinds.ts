@@ -2,6 +2,7 @@
 import type { Comparer } from '../../../src/races/comparer.js';
 import { isConflict, type Objection } from '../../../src/races/judge.js';
 import type { Fact } from '../../../src/races/plan.js';
+import { jobStateOf } from '../../../src/races/queues.js';
 import { kindOf } from '../../../src/races/sources.js';
 import type { Experiment } from './experiments.js';
 import { joined, type Profile, type Touch } from './profile.js';
@@ -25,6 +26,9 @@ const KINDS = {
     'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
   race: 'Make the steps of the first request atomic with a transaction or a lock.',
   'partial write': 'Put all writes of the request into one transaction. Take an idempotency key in that same transaction.',
+  'unsafe recovery':
+    'A job that is interrupted runs again from its start. Record its id under a unique index, in the same transaction as its work.',
+  'failed job': 'Let the queue retry the job (attempts in BullMQ, retryLimit in pg-boss), and make it safe to repeat.',
   'lock left behind':
     'Release the lock on every path, including an error and a client that disconnects. A lock outside the process needs a TTL of seconds or minutes, set by the command that takes it.',
   'work lost after the response': 'Store the work, or a job for it, before the response is sent.',
@@ -170,7 +174,10 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
   const ofCalls: Kind = hasMoreCalls ? 'repeated call' : 'missing call';
   const kinds: Readonly<Record<typeof problem, () => Kind>> = {
     'no-response': () => 'no response',
-    'half-done': () => 'partial write',
+    'half-done'() {
+      if (outcome.state.some((fact) => jobStateOf(fact) === 'failed' && sources.includes(fact[0]))) return 'failed job';
+      return 'recoveryMs' in experiment.trial ? 'unsafe recovery' : 'partial write';
+    },
     'lost-after-response': () => 'work lost after the response',
     retry: () => (calls.length > 0 ? ofCalls : 'partial write'),
     'retry-blocked': () => 'lock left behind',

@@ -4,6 +4,7 @@ import type { Comparer } from '../../../src/races/comparer.js';
 import { serialOf } from '../../../src/races/judge.js';
 import type { Fact, Habits, Observation, RequestFacts, Serial } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
+import { jobStateOf } from '../../../src/races/queues.js';
 import { expiresSoon } from '../../../src/races/stores.js';
 import { type Idle, isDoneAtResponse, isSuccess, repetitionsOf, type Studying } from './studying.js';
 
@@ -25,14 +26,16 @@ interface LateWork {
 
 const watching = (names: readonly string[]): Serial => ({ ...serialOf(names), readsAtMs: [LONG_SETTLE_MS, WATCH_MS] });
 
-/** For each later reading, the sources that changed since the one before. A key that expires is no work. */
+/** The sources that the service has changed between two states. A key that expires is no work. */
+export function workBetween(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly string[] {
+  const removed = comparer.minus(before, after).filter((fact) => !expiresSoon(fact));
+  return [...new Set([...comparer.minus(after, before), ...removed].map(([source]) => source))];
+}
+
+/** For each later reading, the work since the one before. */
 function changesOf(observation: Pick<Observation, 'state' | 'later'> | undefined, comparer: Comparer): readonly (readonly string[])[] {
   const { state = [], later = [] } = observation ?? {};
-  return later.map((after, at) => {
-    const before = later[at - 1] ?? state;
-    const removed = comparer.minus(before, after).filter((fact) => !expiresSoon(fact));
-    return [...new Set([...comparer.minus(after, before), ...removed].map(([source]: Fact) => source))];
-  });
+  return later.map((after, at) => workBetween(later[at - 1] ?? state, after, comparer));
 }
 
 function isWarm({
@@ -88,7 +91,9 @@ async function visibleOf(
   if (isReadMethod(method)) return { changed: [], limit: 0 };
   const trials = [serialOf([]), serialOf([name]), repetitionsOf(name, studying.habits)];
   const [base, once, repeated] = await Promise.all(trials.map(async (trial) => (await studying.run(trial)).observation));
-  return { changed: comparer.differing(base?.state ?? [], once?.state ?? []), limit: repeated?.results.length ?? Number.POSITIVE_INFINITY };
+  // A job that is removed after its work hides nothing.
+  const [before = [], after = []] = [base, once].map((one) => one?.state.filter((fact) => jobStateOf(fact) === undefined));
+  return { changed: comparer.differing(before, after), limit: repeated?.results.length ?? Number.POSITIVE_INFINITY };
 }
 
 /** Keeps the long wait in the habits, unless it hides something. */
