@@ -230,7 +230,7 @@ test('a decorator directly after a brace has metadata', async () => {
 
 test('a module is found beside the file of a call site', async () => {
   const main = `Error.prepareStackTrace = (_, [site]) => site.getFileName();
-    console.log(require(new Error().stack.replace(/main.cjs$/, 'other.cjs')) === require('./other.cjs'));`;
+    console.log(require(require('path').join(new Error().stack, '../other.cjs')) === require('./other.cjs'));`;
   expect(await printed({ 'main.cjs': main, 'other.cjs': '' })).toEqual(['true']);
 });
 
