@@ -2,7 +2,7 @@
 import { canonical } from '../core/trace.js';
 import { Comparer } from './comparer.js';
 import type { Fact, Message, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
-import { keySource, kindOf, responseSource } from './sources.js';
+import { keySource, kindOf, namesTable, responseSource } from './sources.js';
 import { neverExpires } from './stores.js';
 
 /** By these a service says: somebody else was faster, try again. */
@@ -118,10 +118,7 @@ const without = (facts: readonly Fact[], isLeftOut: (source: string) => boolean)
 function mayWrite({ isWrite, protocol, keys, text }: Message, source: string): boolean {
   if (!isWrite) return false;
   if (protocol === 'redis') return keys.some((key) => keySource(key) === source);
-  return text
-    .toLowerCase()
-    .split(/\W+/)
-    .includes(source.slice(source.lastIndexOf('/') + 1).toLowerCase());
+  return namesTable(text, source);
 }
 
 class Judge {

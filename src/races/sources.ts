@@ -52,3 +52,10 @@ export const partsOf = (name: string): Readonly<Record<string, string>> =>
       .filter(Boolean)
       .entries(),
   );
+
+/** Whether the SQL has the name of this table as a word. */
+export const namesTable = (sql: string, source: string): boolean =>
+  sql
+    .toLowerCase()
+    .split(/\W+/)
+    .includes(source.slice(source.lastIndexOf('/') + 1).toLowerCase());

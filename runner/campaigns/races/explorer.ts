@@ -15,6 +15,7 @@ import { randomOf } from '../../../src/sim/random.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
 import { type Experiment, interruptions, onTwoInstances, pair, triples } from './experiments.js';
 import { type Found, Findings, type Suspicion, levelOf, singleInstanceFirst } from './findings.js';
+import { diagnose } from './kinds.js';
 import { workBetween } from './late-work.js';
 import { conflict, type Profile } from './profile.js';
 import type { Runs } from './runs.js';
@@ -299,7 +300,8 @@ export class Explorer {
     const plan: Plan = { trial, habits, rules: this.#comparer.rules };
     const run = caseOf(plan, this.#options.seed + nth, faults);
     const baselines = samplesOfCase(trial, habits.allowsPrompt).map(([serial, seeds]) => this.#baselines([serial], seeds, nth));
-    const recorded = await this.#runs.record(run, (await Promise.all(baselines)).flat());
+    const sources = suspicion.objection === undefined ? [] : diagnose(experiment, suspicion.objection, this.#comparer).sources;
+    const recorded = await this.#runs.record(run, (await Promise.all(baselines)).flat(), sources);
     await this.#options.onFinding(this.findings.add(suspicion, recorded, this.#comparer));
   }
 }

@@ -15,6 +15,8 @@ export interface RacesOrder {
   readonly run: Case;
   /** With these, the run is judged and recorded, as `replay` does it. */
   readonly baselines?: readonly Baseline[];
+  /** Where the state of a recorded run is wrong. */
+  readonly sources?: readonly string[];
   readonly batchProgress: BatchProgressBuffers;
   /** A module that exports `catalogue`. */
   readonly catalogueUrl: string;
@@ -29,6 +31,7 @@ export interface Recorded {
 export default async function runOrder({
   run,
   baselines,
+  sources,
   batchProgress: buffers,
   catalogueUrl,
 }: RacesOrder): Promise<Observed | Recorded | Refusal> {
@@ -47,5 +50,7 @@ export default async function runOrder({
   }
   scenario.assume(run, baselines);
   const recorded = await simulateCase(run, catalogue, { ...watching, record: true });
-  return typeof recorded === 'string' ? recorded : { run: recorded.run, log: logOf(recorded.trace), steps: stepsOf(recorded.trace) };
+  return typeof recorded === 'string'
+    ? recorded
+    : { run: recorded.run, log: logOf(recorded.trace), steps: stepsOf(recorded.trace, sources) };
 }

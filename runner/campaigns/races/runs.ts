@@ -43,8 +43,8 @@ export class Runs {
     return observed;
   }
 
-  record(run: Case, baselines: readonly Baseline[]): Promise<Recorded> {
-    return this.#run<Recorded>({ run, baselines }, { log: [], steps: [] });
+  record(run: Case, baselines: readonly Baseline[], sources: readonly string[]): Promise<Recorded> {
+    return this.#run<Recorded>({ run, baselines, sources }, { log: [], steps: [] });
   }
 
   end(): Promise<void> {
@@ -52,7 +52,10 @@ export class Runs {
   }
 
   /** @param rest of the result, if the run ends its worker */
-  async #run<Result extends Observed | Recorded>(order: Pick<RacesOrder, 'run' | 'baselines'>, rest: Omit<Result, 'run'>): Promise<Result> {
+  async #run<Result extends Observed | Recorded>(
+    order: Pick<RacesOrder, 'run' | 'baselines' | 'sources'>,
+    rest: Omit<Result, 'run'>,
+  ): Promise<Result> {
     const attempt = await this.#pool.run<RacesOrder, Result | Refusal>(WORKER, { ...order, catalogueUrl: this.#options.catalogueUrl.href });
     this.count++;
     // A new thread shows why the case has ended the previous one.

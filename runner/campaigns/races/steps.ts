@@ -3,6 +3,7 @@ import { plainWords, shownText } from '../../../reports/plain-events.js';
 import type { RaceStep } from '../../../reports/races-report.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { RacesEvent } from '../../../src/races/play.js';
+import { keySource, kindOf, namesTable } from '../../../src/races/sources.js';
 
 /** Statements and commands as a server got them, and the calls of the app. */
 function textOf(event: TraceEvent): string | undefined {
@@ -21,7 +22,19 @@ function textOf(event: TraceEvent): string | undefined {
 
 type Origin = { readonly within?: number | undefined; readonly source?: string | undefined };
 
-export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
+/** What polling gets while there is no work. */
+const FINDS_NOTHING = / -> (?:(?:SELECT|UPDATE|DELETE) 0|nil|\[\])$/;
+
+/** Whether the text of a step names this table, key or called host. */
+function concerns(text: string, source: string): boolean {
+  const kind = kindOf(source);
+  if (kind === 'table') return namesTable(text, source);
+  if (kind === 'call') return text.startsWith(`calls ${source.split(/[ /]/)[2]}:`);
+  return keySource(text.split(' ')[1] ?? '') === source;
+}
+
+/** @param sources where the state is wrong. What jobs and timers do there is shown too. */
+export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[] = []): readonly RaceStep[] {
   const steps: RaceStep[] = [];
   /** Requests that are on their way to the app. */
   const sent: string[] = [];
@@ -31,6 +44,7 @@ export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
   /** What servers got outside the race: in the setup, or in the background. */
   const routine = new Set<string | undefined>();
   let open = 0;
+  let isRacing = false;
   const add = (text: string | undefined, { within, source }: Origin, otherwise?: string): void => {
     const request = requests.get(within ?? -1) ?? otherwise;
     if (request !== undefined && text !== undefined) steps.push({ request, text, ...(source === undefined ? {} : { source }) });
@@ -38,6 +52,7 @@ export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
   for (const event of trace) {
     const { body, index, observed } = event;
     const own = body as RacesEvent;
+    if (own.type === 'races.send' || own.type === 'races.end') isRacing = own.type === 'races.send';
     if (own.type === 'races.send') {
       const nth = (counts.get(own.name) ?? 0) + 1;
       counts.set(own.name, nth);
@@ -57,7 +72,9 @@ export function stepsOf(trace: readonly TraceEvent[]): readonly RaceStep[] {
       if (open === 0) routine.add(observed?.request);
       // A pool may lose track of who has sent a statement.
       const isOfRace = open > 0 && event.within === undefined && 'pid' in body && !routine.has(observed?.request);
-      add(textOf(event), event, isOfRace ? '(app)' : undefined);
+      const text = textOf(event);
+      const isNews = isRacing && text !== undefined && !FINDS_NOTHING.test(text) && steps.slice(-2).some((one) => one.text !== text);
+      add(text, event, isOfRace ? '(app)' : isNews && sources.some((source) => concerns(text, source)) ? '(background)' : undefined);
     }
     for (const note of observed?.notes ?? []) add(shownText(note.words), note);
   }
