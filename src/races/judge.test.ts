@@ -79,3 +79,14 @@ test('what differs between equal serial runs is volatile, and a name if it is al
     names: ['response take', 'users.key'],
   });
 });
+
+test.each([
+  [undefined, { n: 1, 'read n': 0 }],
+  ['retry', { n: 1, 'read n': 7 }],
+  ['retry', { n: 0, 'read n': 0 }],
+])('a read may be cached from before the retry: %s, case %#', (problem, retried) => {
+  const none = { n: 0, 'read n': 0 };
+  const baselines = baselinesOf(outcome(none), outcome({ n: 1, 'read n': 1 }, [200]));
+  const seen = { ...outcome(none, [0]), retry: outcome(retried, [200]) };
+  expect(judge({ ...serialOf(['take']), kind: 'kill' }, seen, baselines, comparer)?.problem).toBe(problem);
+});

@@ -13,6 +13,8 @@ const ATTEMPT_FIELDS = ['attempts', 'attempt_count', 'attemptCount', 'retries', 
 
 export const isConflict = ({ status }: Result): boolean => CONFLICT_STATUSES.includes(status);
 
+const hasFailed = ({ status }: Result): boolean => status === 0 || status >= 400;
+
 export const PROBLEMS = {
   state: { level: 'error', says: 'left a state that no serial order leaves' },
   status: { level: 'error', says: 'got statuses that no serial order gets' },
@@ -162,37 +164,48 @@ class Judge {
   }
 
   interrupted({ retry, ...first }: Observation): Objection | undefined {
-    const { results } = first;
-    const [once, twice] = [results, [...results, ...results]];
-    const { journals } = this.#comparer.rules;
-    const is = (state: readonly Fact[], done: readonly Result[], isLeftOut: (source: string) => boolean = () => false): boolean =>
-      this.#any(done, (other) => this.#fits(without(state, isLeftOut), without(other.state, isLeftOut), journals, [], []));
+    const once = first.results;
     // No service can make a call and a commit atomic. The retry shows whether it copes.
     const isCall = (source: string): boolean => kindOf(source) === 'call';
-    const [isUndone, isDone] = [is(first.state, [], isCall), is(first.state, once, isCall)];
-    const isRepaired = retry !== undefined && is(retry.state, once);
-    const expected = [...this.#of([]), ...this.#of(once)];
-    const isAcknowledged = results.some(({ status }) => status >= 200 && status < 400);
-    if (!isDone && isUndone && isAcknowledged) return { problem: 'lost-after-response', outcome: first, expected };
-    const ofRetry = (problem: Problem, outcome: Outcome): Objection => ({
-      problem,
-      outcome,
-      expected: [...this.#of(once), ...this.#of(twice)],
-    });
-    const isSerial = ({ status }: Result): boolean =>
-      [once, twice].some((done) => this.#any(done, (other) => other.results.at(-1)?.status === status));
-    const failure = retry?.results.find(({ status }) => status === 0 || status >= 400);
-    if (retry !== undefined && failure !== undefined && (failure.status === 0 || isConflict(failure))) {
+    const [isUndone, isDone] = [this.#isAfter(first, [], isCall), this.#isAfter(first, once, isCall)];
+    const object = (problem: Problem): Objection => ({ problem, outcome: first, expected: [...this.#of([]), ...this.#of(once)] });
+    const isAcknowledged = !once.every(hasFailed);
+    if (!isDone && isUndone && isAcknowledged) return object('lost-after-response');
+    const ofRetry = retry && this.#retried(first, retry);
+    if (isDone || isUndone || ofRetry?.problem === 'retry-blocked') return ofRetry;
+    const isRepaired = retry !== undefined && this.#isAfter(retry, once, this.#cachedBetween(first, retry));
+    return object(isRepaired && !isAcknowledged ? 'repaired-by-retry' : 'half-done');
+  }
+
+  #retried(first: Outcome, retry: Outcome): Objection | undefined {
+    const [once, twice] = [retry.results, [...retry.results, ...retry.results]];
+    const object = (problem: Problem): Objection => ({ problem, outcome: retry, expected: [...this.#of(once), ...this.#of(twice)] });
+    const failure = once.find(hasFailed);
+    const isUsual =
+      failure === undefined || [once, twice].some((done) => this.#any(done, ({ results }) => results.at(-1)?.status === failure.status));
+    if (failure !== undefined && (failure.status === 0 || isConflict(failure))) {
       const isLock = (source: string): boolean =>
         kindOf(source) === 'redis' && ![[], once].some((done) => this.#any(done, ({ state }) => state.some(([one]) => one === source)));
-      // A conflict is also the usual response to work that is done already.
-      if (is(retry.state, once, isLock) ? !isSerial(failure) : is(retry.state, [], isLock)) return ofRetry('retry-blocked', retry);
+      // A conflict may also be the usual response to work that is done already.
+      if (this.#isAfter(retry, once, isLock) ? !isUsual : this.#isAfter(retry, [], isLock)) return object('retry-blocked');
     }
-    if (!isDone && !isUndone)
-      return { problem: isRepaired && !isAcknowledged ? 'repaired-by-retry' : 'half-done', outcome: first, expected };
-    if (retry === undefined) return undefined;
-    if (!isRepaired && !is(retry.state, twice)) return ofRetry('retry', retry);
-    return failure === undefined || isSerial(failure) ? this.#lostTtl(retry) : ofRetry('retry-fails', retry);
+    const isCached = this.#cachedBetween(first, retry);
+    if (![once, twice].some((done) => this.#isAfter(retry, done, isCached))) return object('retry');
+    return isUsual ? this.#lostTtl(retry) : object('retry-fails');
+  }
+
+  /** Reading the state before the retry fills caches, which serial runs do not. Such reads stay as they were although the stores change. */
+  #cachedBetween(first: Outcome, retry: Outcome): (source: string) => boolean {
+    const changed = this.#comparer.differing(first.state, retry.state);
+    const hasStored = changed.some((source) => !['read', 'call'].includes(kindOf(source)));
+    return (source) => hasStored && kindOf(source) === 'read' && !changed.includes(source);
+  }
+
+  /** Whether a serial run of these requests leaves this state. */
+  #isAfter({ state }: Outcome, done: readonly Result[], isLeftOut: (source: string) => boolean): boolean {
+    return this.#any(done, (other) =>
+      this.#fits(without(state, isLeftOut), without(other.state, isLeftOut), this.#comparer.rules.journals, [], []),
+    );
   }
 
   /** One request twice in turn, with one idempotency key. */

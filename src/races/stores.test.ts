@@ -14,3 +14,11 @@ test('calls with one idempotency key count once, unless it is empty', () => {
   };
   expect([twice('k1'), twice('')]).toEqual([1, 2]);
 });
+
+test('a GraphQL query does not count as a call, and a mutation does', () => {
+  const counts = (query: string) =>
+    callFacts([['api', { method: 'POST', path: '/', headers: new Map(), body: JSON.stringify({ query }) }]]).length;
+  expect(['{ rate }', 'query Rate($a: ID) { rate }', 'mutation { pay }', 'query { a } mutation { b }', 'query me'].map(counts)).toEqual([
+    0, 0, 1, 1, 1,
+  ]);
+});

@@ -154,11 +154,16 @@ export const fileFacts = ({ platform }: RunningProcess): readonly Fact[] =>
     { path: partsOf(path), content: contentOf(bytes) } as JsonValue,
   ]);
 
+function isGraphQlQuery(body: string): boolean {
+  const { query } = structured(body) as { readonly query?: unknown };
+  return typeof query === 'string' && /^\s*(?:query\b[^{]*)?\{/.test(query) && !/\bmutation\b/.test(query);
+}
+
 /** Calls that change something elsewhere. Those with the same idempotency key count once. */
 export function callFacts(calls: readonly (readonly [peer: string, call: Call])[]): readonly Fact[] {
   const keys = new Set<string>();
   return calls.flatMap(([peer, { method, path, headers, body }]): readonly Fact[] => {
-    if (isReadMethod(method) || FETCHES_TOKEN.test(path)) return [];
+    if (isReadMethod(method) || FETCHES_TOKEN.test(path) || isGraphQlQuery(body)) return [];
     const key = [...headers].find(([name, value]) => IDEMPOTENCY_KEY.test(name) && value !== '')?.[1];
     // To repeat a PUT or a DELETE changes nothing.
     const identity = key === undefined && /^(?:POST|PATCH)$/.test(method) ? undefined : `${method} ${peer}${path} ${key ?? body}`;

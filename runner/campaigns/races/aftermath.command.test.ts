@@ -17,10 +17,13 @@ function races(handler: string, { top = '', fields = '' } = {}) {
     'app.races.js': `import { redis } from 'kelpie-dst';
       export default { app: './app.js', hosts: { redis: redis() }, requests: { add: ['POST', '/'] }, ${fields} };`,
   });
-  const { findings, caveats } = JSON.parse(project.shell('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json').output);
+  const { findings, caveats, notCompared } = JSON.parse(
+    project.shell('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json').output,
+  );
   return {
     found: findings.map(({ level, kind }: Record<string, string>) => `${level}: ${kind}`),
     caveats: caveats.map(({ text }: { text: string }) => text),
+    notCompared,
     reproduce: findings[0]?.reproduce,
   };
 }
@@ -105,3 +108,6 @@ describe('work that a timer does', () => {
   test('after the start is no finding', () =>
     expect(races("await redis.incr('n');", { top: "setTimeout(() => redis.set('warm', 1), 9000);" }).found).toEqual([]));
 });
+
+test('a published message is listed as not compared', () =>
+  expect(races("await redis.publish('paid', 1);").notCompared).toEqual(['publish paid']));

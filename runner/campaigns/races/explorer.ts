@@ -6,7 +6,7 @@ import type { RacesReport, Tried } from '../../../reports/races-report.js';
 import { canonical } from '../../../src/core/trace.js';
 import { Comparer } from '../../../src/races/comparer.js';
 import { type Baseline, baselinesOf, isConflict, judge, type Objection, samplesOfCase, serialOf } from '../../../src/races/judge.js';
-import type { Outcome, Plan, Serial } from '../../../src/races/plan.js';
+import type { Message, Outcome, Plan, Serial } from '../../../src/races/plan.js';
 import { jobStateOf } from '../../../src/races/queues.js';
 import { caseOf, type Observed } from '../../../src/races/scenario.js';
 import { kindOf } from '../../../src/races/sources.js';
@@ -40,6 +40,10 @@ export interface ExplorerOptions {
 }
 
 export type Explored = Pick<RacesReport, 'tried' | 'notTried' | 'notCompared' | 'notes' | 'caveats'> & { readonly isComplete: boolean };
+
+/** Such as mail over SMTP, a gRPC call or a published message. */
+const leavesNoState = ({ protocol, text }: Message): boolean =>
+  protocol === 'other' || (protocol === 'redis' && text.startsWith('publish '));
 
 function isRejectedDuringHold({ trial: { sent } }: Experiment, { observation }: Observed): boolean {
   if (observation === undefined || observation.isBlockedInApp === true || sent[0]?.holdAt === undefined) return false;
@@ -118,6 +122,7 @@ export class Explorer {
       notTried: [...this.#notTried, ...(this.#skipped > 0 ? [`${this.#skipped} trials, because the run was stopped`] : [])],
       notCompared: [
         ...ignored.filter((path) => !path.startsWith('file *') && !this.#runs.ignored.unmatched.includes(path)),
+        ...new Set(profiles.flatMap(({ result }) => result.messages.filter(leavesNoState).map(({ text }) => text))),
         ...volatile.filter((path) => !names.includes(path) && !path.startsWith('response ')),
         ...journals.filter((source) => !ignored.includes(source)).map((source) => `${source} (after a rejection or interruption)`),
       ],

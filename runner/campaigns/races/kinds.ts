@@ -17,7 +17,8 @@ const KINDS = {
     'Put the condition into the update (update ... where stock > 0) and check the row count, or lock the row when it is read (select ... for update).',
   'write skew':
     'Add a unique or exclusion constraint, lock a row that both requests need, or use serializable isolation and retry on SQLSTATE 40001.',
-  'repeated call': 'Send an idempotency key that is the same for every attempt, or claim the work in the database before the call.',
+  'repeated call':
+    "Send an idempotency key that is the same for every attempt, or claim the work in the database before the call. If the call only reads, add it to 'ignore'.",
   'missing call': 'Record the call in the same transaction as the data, and send it from there until it succeeds (an outbox).',
   'stale cache':
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
