@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { AgentService } from './agent-service.js';
+import { type AgentPage, AgentService, type AgentView } from './agent-service.js';
 
 test('an unknown option is refused before the call', async () => {
   const invoke = vi.fn<() => Promise<{ kind: 'ok'; result: null }>>().mockResolvedValue({ kind: 'ok', result: null });
@@ -9,4 +9,41 @@ test('an unknown option is refused before the call', async () => {
   expect(await agents.list({ limt: 1 } as never)).toMatchObject(refusal('limt'));
   expect(invoke).not.toHaveBeenCalled();
   expect(await agents.send('a', 'hello', { key: 'r1', deadlineMicros: 1 })).toMatchObject({ kind: 'ok' });
+});
+
+function agentsWithoutCluster(): AgentService {
+  return new AgentService({ invoke: () => Promise.resolve({ kind: 'ok', result: null }) }, undefined as never);
+}
+
+test.each<[string, (agents: AgentService) => Promise<unknown>]>([
+  ["agents.list has no option 'key'", (agents) => agents.list({}, { key: 'k' } as never)],
+  ["agents.get has no option 'key'", (agents) => agents.get('a', { key: 'k' } as never)],
+  ["agents.message has no option 'key'", (agents) => agents.message('a', { incarnation: 'i', message: 1 }, { key: 'k' } as never)],
+  ["'sytem'; did you mean 'system'?", (agents) => agents.update('a', { sytem: 'Be kind.' } as never)],
+  ['not as a string', (agents) => agents.update('a', 'Be kind.' as never)],
+  ["has no option 'model'", (agents) => agents.create('a', { name: 'A', model: 'large' } as never)],
+  ["tools[0] has no option 'schema'", (agents) => agents.create('a', { name: 'A', tools: [{ name: 't', schema: {} } as never] })],
+  ["blocks[0] has no option 'limit'", (agents) => agents.update('a', { blocks: [{ label: 'l', text: '', limit: 1 } as never] })],
+])('input that would have no effect is refused: %s', async (message, call) => {
+  expect(await call(agentsWithoutCluster())).toMatchObject({
+    error: { code: 'invalid-argument', message: expect.stringContaining(message) },
+  });
+});
+
+test('results of get and list can be passed back', async () => {
+  const agents = agentsWithoutCluster();
+  const tools = [{ name: 't', repeatable: true, description: 'd', parameters: { type: 'object' }, program: 'p' }];
+  const view: AgentView = {
+    id: 'a',
+    incarnation: 'i',
+    version: 1,
+    name: 'A',
+    system: '',
+    tools,
+    blocks: [{ label: 'l', text: '' }],
+    pending: 0,
+  };
+  const page: AgentPage = { agents: ['a'], after: 'a' };
+  const results = [await agents.update('a', view), await agents.create('copy', view), await agents.list(page)];
+  expect(results.map(({ kind }) => kind)).toEqual(['ok', 'ok', 'ok']);
 });

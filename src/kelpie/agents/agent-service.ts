@@ -9,7 +9,7 @@ import { KelpieError } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';
 import type { Json } from '../json.js';
 import { INVOCATION_MICROS_MAX } from '../limits.js';
-import { type AgentChanges, agentRef, type AgentSpec, type AgentTool } from './agent-state.js';
+import { type AgentChanges, agentRef, type AgentSpec, type AgentTool, type BlockChange } from './agent-state.js';
 import { AGENT_DIRECTORY } from './directory.js';
 
 /** Makes calls, as `KelpieClient` does. */
@@ -81,6 +81,19 @@ export interface MessageView extends Omit<MessageOutcome, 'status'> {
 }
 
 const CALL_OPTIONS: OptionNames<AgentCallOptions> = { key: true, deadlineMicros: true };
+/** A read changes nothing, so it has no idempotency key. */
+const READ_OPTIONS: OptionNames<Omit<AgentCallOptions, 'key'>> = { deadlineMicros: true };
+const PROFILE_FIELDS: OptionNames<AgentChanges> = { name: true, system: true, tools: true, blocks: true };
+/** Callers may pass back what `get` returned. A `key` among the fields works as the option does. */
+const TOLERATED_FIELDS: OptionNames<Omit<AgentView, keyof AgentChanges> & Pick<AgentCallOptions, 'key'>> = {
+  id: true,
+  incarnation: true,
+  version: true,
+  pending: true,
+  key: true,
+};
+const TOOL_FIELDS: OptionNames<AgentTool> = { name: true, repeatable: true, description: true, parameters: true, program: true };
+const BLOCK_FIELDS: OptionNames<BlockChange> = { label: true, text: true };
 /** Number of directory actors. Calls of `list` are spread over them, so that none is overloaded. */
 const DIRECTORIES = 16;
 const POLL_MICROS_MIN: Micros = 50_000;
@@ -98,17 +111,17 @@ export class AgentService {
 
   /** Errors: `already-exists`, `idempotency-mismatch`, `invalid-argument`, `too-large`, and those of calls. */
   create(agent: string, spec: AgentSpec, options: AgentCallOptions = {}): Promise<AgentResult<AgentStamp>> {
-    return this.#call(agent, 'create', { ...spec }, options);
+    return this.#call(agent, 'create', { ...spec }, options, wrongProfile(spec));
   }
 
   /** Errors: `not-found`, and those of calls. */
   get(agent: string, options: Omit<AgentCallOptions, 'key'> = {}): Promise<AgentResult<AgentView>> {
-    return this.#call(agent, 'get', {}, options);
+    return this.#call(agent, 'get', {}, options, wrongOption('agents.get', options, READ_OPTIONS));
   }
 
   /** Errors: `not-found`, `idempotency-mismatch`, `invalid-argument`, `too-large`, and those of calls. */
   update(agent: string, changes: AgentChanges, options: AgentCallOptions = {}): Promise<AgentResult<AgentStamp>> {
-    return this.#call(agent, 'update', { ...changes }, options);
+    return this.#call(agent, 'update', { ...changes }, options, wrongProfile(changes));
   }
 
   /**
@@ -128,7 +141,8 @@ export class AgentService {
     options: Omit<AgentCallOptions, 'key'> = {},
   ): Promise<AgentResult<AgentPage>> {
     const wrong =
-      wrongOption('the page of agents.list', page, { after: true, limit: true }) ?? wrongOption('agents.list', options, CALL_OPTIONS);
+      wrongOption('the page of agents.list', page, { after: true, limit: true }, { agents: true }) ??
+      wrongOption('agents.list', options, READ_OPTIONS);
     if (wrong !== undefined) return refused(wrong);
     this.#lists += 1;
     const directory = actorRef(AGENT_DIRECTORY, `d${this.#lists % DIRECTORIES}`);
@@ -154,7 +168,8 @@ export class AgentService {
     options: Omit<AgentCallOptions, 'key'> & { readonly turnsAfter?: number } = {},
   ): Promise<AgentResult<MessageView>> {
     const { turnsAfter, ...rest } = options;
-    return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, rest);
+    const wrong = wrongOption('agents.message', options, { ...READ_OPTIONS, turnsAfter: true });
+    return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, rest, wrong);
   }
 
   /**
@@ -184,13 +199,25 @@ export class AgentService {
     operation: string,
     payload: { readonly [field: string]: unknown },
     options: AgentCallOptions,
+    wrongArgument?: string,
   ): Promise<AgentResult<T>> {
-    const wrong = wrongOption(`agents.${operation}`, options, CALL_OPTIONS);
+    const wrong = wrongArgument ?? wrongOption(`agents.${operation}`, options, CALL_OPTIONS);
     if (wrong !== undefined) return refused(wrong);
     const { key } = options;
     const body = (key === undefined ? payload : { ...payload, key }) as Json;
     return typed(await this.#caller.invoke(agentRef(agent), operation, body, callOptions(options)));
   }
+}
+
+/** The message for an unknown field, if there is one. The agent checks the values. */
+const wrongProfile = (profile: AgentChanges | undefined): string | undefined =>
+  wrongOption('an agent', profile, PROFILE_FIELDS, TOLERATED_FIELDS) ??
+  wrongItem('tools', profile?.tools, TOOL_FIELDS) ??
+  wrongItem('blocks', profile?.blocks, BLOCK_FIELDS);
+
+function wrongItem(name: string, items: unknown, known: Readonly<Record<string, true>>): string | undefined {
+  if (!Array.isArray(items)) return undefined;
+  return items.map((item, index) => wrongOption(`${name}[${index}]`, item, known)).find((wrong) => wrong !== undefined);
 }
 
 const refused = (why: string): AgentResult<never> => ({ kind: 'error', error: new KelpieError('invalid-argument', why) });
