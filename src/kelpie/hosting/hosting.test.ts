@@ -48,6 +48,8 @@ const optionsOf = (index: 0 | 1): NodeOptions => {
   };
 };
 
+const logged = (lines: string[]): Partial<NodeOptions> => ({ log: { level: 'warn' }, logs: { write: (line) => void lines.push(line) } });
+
 async function start(options: NodeOptions): Promise<RunningNode> {
   const node = await startNode(options);
   open.push(node);
@@ -81,6 +83,29 @@ describe('a node in a program', () => {
     const [first, second] = [await start(optionsOf(0)), await start(optionsOf(1))];
     expect(await first.actor(Counter, 'a').add(1)).toBe(1);
     expect(await second.actor(Counter, 'a').add(1)).toBe(2);
+  });
+
+  test('is ready only as a member of its cluster', async () => {
+    const port = await freePort();
+    const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
+    const lines: string[] = [];
+    const first = await start(optionsOf(0));
+    await first.actor(Counter, 'a').add(1);
+    // Without the address of n1, it can only join after n1 has left.
+    await start({ ...optionsOf(1), ...logged(lines), peers: {}, http: { port } });
+    expect([(await get('/health/ready')).status, (await get('/health/live')).status]).toEqual([503, 200]);
+    expect(await (await get('/metrics')).text()).toContain('\nkelpie_ready 0');
+    expect(lines.join('')).toContain('not a member of the cluster yet');
+    await first.stop();
+    await vi.waitFor(async () => expect((await get('/health/ready')).status).toBe(200), 60_000);
+  });
+
+  test('is ready when startNode resolves, if a member can be reached', async () => {
+    for (const index of [0, 1] as const) {
+      const port = await freePort();
+      await start({ ...optionsOf(index), http: { port } });
+      expect((await fetch(`http://127.0.0.1:${port}/health/ready`)).status).toBe(200);
+    }
   });
 
   test('refuses wrong settings, and names them', async () => {
@@ -125,7 +150,6 @@ describe('the node port', () => {
     open.push({ stop: () => client.close() });
     return client.actor(Counter, 'a').add(1, { deadlineMicros });
   };
-  const logged = (lines: string[]): Partial<NodeOptions> => ({ log: { level: 'warn' }, logs: { write: (line) => void lines.push(line) } });
 
   test('with a secret serves only nodes and clients that have it', async () => {
     const lines: string[] = [];

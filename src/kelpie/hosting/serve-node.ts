@@ -11,6 +11,7 @@ import type { NodeAccess } from '../node-service.js';
 import { correctParts } from '../parts.js';
 import { SandboxNode } from '../sandboxes/sandbox-node.js';
 import type { Micros } from '../../core/ports.js';
+import { deferred } from '../../real/deferred.js';
 import type { StopOutcome } from '../../real/lifecycle.js';
 import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
@@ -42,7 +43,7 @@ const notAdmitted: NodeEnd = {
   reason: 'no member admitted this node to the cluster; check the field peers of the configuration, and that one of them runs',
 };
 
-/** Starts a node. Resolves when it serves, or has been asked to stop before. */
+/** Starts a node. Resolves when it serves and its first attempt to join the cluster has ended, or when it has been asked to stop before. */
 export async function serveNode(platform: RealPlatform, { config, settings, actors: own, openFront }: NodeProgram): Promise<ServedNode> {
   const { log } = platform.tracer;
   const agents = new AgentNode(platform, correctParts, settings.agents);
@@ -50,8 +51,13 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
   let access: NodeAccess | undefined;
   const front = await openFront?.(platform);
+  const firstJoin = deferred<boolean>();
+  const onStanding = (isMember: boolean): void => {
+    if (front !== undefined) front.isMember = isMember;
+    firstJoin.resolve(isMember);
+  };
   const services = [
-    ...clusterServices(Object.keys(config.peers)),
+    ...clusterServices(Object.keys(config.peers), onStanding),
     agents,
     ...(sandboxes === undefined ? [] : [sandboxes]),
     { name: 'calls', start: (started: NodeAccess) => void (access = started) },
@@ -67,7 +73,11 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     await front?.close();
     throw error;
   }
+  // Further attempts can take minutes, in which the caller must be able to stop this node or start others.
+  const joined = await Promise.race([firstJoin.promise, node.ended, platform.stopped]);
   if (node.phase === 'serving') {
+    if (joined === false)
+      log.warn('this node is not a member of the cluster yet and keeps trying to join; check the field peers, and that one of them runs');
     log.info(
       { address: platform.transport.address, database: config.database.kind, actors: actors.map(({ namespace }) => namespace) },
       'serving',

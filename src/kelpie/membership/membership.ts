@@ -47,6 +47,8 @@ type MemberRuntime = Runtime<MembershipParts>;
 export interface MembershipOptions {
   /** Nodes to ask for admission, besides the members in the view. */
   readonly seeds?: readonly NodeId[];
+  /** Called after each attempt to join, and when this node learns that the others declared it failed. */
+  readonly onStanding?: ((isMember: boolean) => void) | undefined;
 }
 
 /** Rounds of heartbeats after which the view is read again, even if no member has reported a newer one. */
@@ -55,6 +57,7 @@ const REFRESH_ROUNDS = 5;
 export class Membership implements NodeService<MembershipParts> {
   readonly name = 'membership';
   readonly #seeds: readonly NodeId[];
+  readonly #onStanding: MembershipOptions['onStanding'];
   readonly #detector = new Detector();
   /** Members that other members reported as gone, with the round of the report. */
   readonly #reportedGone = new Map<NodeId, { readonly life: number; readonly round: number }>();
@@ -78,8 +81,9 @@ export class Membership implements NodeService<MembershipParts> {
   #failovers: Promise<void> | undefined;
   #running: Promise<void> | undefined;
 
-  constructor({ seeds = [] }: MembershipOptions = {}) {
+  constructor({ seeds = [], onStanding }: MembershipOptions = {}) {
     this.#seeds = seeds;
+    this.#onStanding = onStanding;
   }
 
   /** The view that this node read last. */
@@ -177,6 +181,7 @@ export class Membership implements NodeService<MembershipParts> {
             }
         }
       });
+      if (step !== 'again') this.#onStanding?.(step === 'member');
       switch (step) {
         case 'member':
           emitter.emit({ type: 'member.join', nodeLife: runtime.incarnation, how, seed, tries });
@@ -272,6 +277,7 @@ export class Membership implements NodeService<MembershipParts> {
     if (standingOf(this.#view, runtime.node, runtime.incarnation) === 'member') return;
     // Other members failed it, and may have forgotten it since.
     this.#ended = true;
+    this.#onStanding?.(false);
     this.#wake();
   }
 

@@ -53,6 +53,8 @@ export class HttpFront implements NodeService, FrontAccess {
   readonly node: string;
   readonly clock: Clock;
   readonly settings: HttpSettings;
+  /** A node outside the cluster is not ready: it may not reach the others, and stops unless one admits it. */
+  isMember = false;
   readonly #app: FastifyInstance;
   readonly #tracer: LogTracer;
   readonly #metrics: Metrics;
@@ -114,7 +116,7 @@ export class HttpFront implements NodeService, FrontAccess {
   }
 
   get phase(): 'starting' | 'ready' | 'stopping' {
-    return this.#closed !== undefined ? 'stopping' : this.#serving === undefined ? 'starting' : 'ready';
+    return this.#closed !== undefined ? 'stopping' : this.#serving === undefined || !this.isMember ? 'starting' : 'ready';
   }
 
   serving(): ServingNode {

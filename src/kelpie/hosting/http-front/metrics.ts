@@ -38,7 +38,7 @@ export class Metrics {
     });
     this.#open = new Gauge({ name: 'kelpie_http_requests_open', help: 'HTTP requests that are not answered', registers });
     this.#show('kelpie_actors_active', 'Actors that are active on this node, coming up or going down', activeActors);
-    this.#show('kelpie_ready', '1 when this node accepts calls, else 0', () => (isReady() ? 1 : 0));
+    this.#show('kelpie_ready', '1 when this node is a cluster member and accepts calls, else 0', () => (isReady() ? 1 : 0));
     const collect = function (this: Gauge): void {
       for (const { name, entries } of collections()) this.set({ collection: name }, entries);
     };
