@@ -29,6 +29,17 @@ describe('the real platform', () => {
       ...change,
     });
 
+  test('warns of readable paths that sandboxes ignore', async () => {
+    const ignored = ['/tmp', '/dev/', '/proc', '/proc/1', join(folder, 'absent')];
+    const readable = ['/usr', '/bin', '/lib', '/lib64', folder, ...ignored];
+    const sandboxes = { isolation: 'bubblewrap', image: { name: 'sh', version: '1.0.0' }, programs: {}, readable };
+    const lines: string[] = [];
+    // The warnings come first, so this test needs no bubblewrap.
+    const platform = await realPlatform(config({ sandboxes }), { logs: { write: (line) => void lines.push(line) } }).catch(() => undefined);
+    await platform?.close();
+    expect(lines.map((line) => /readable: (.+) is ignored/.exec(line)?.[1])).toEqual(ignored);
+  });
+
   test('every port works, and stored data are there after a restart', async () => {
     const first = await realPlatform(config(), silent);
     expect(first.node).toBe('n1');

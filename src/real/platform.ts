@@ -32,6 +32,7 @@ import { loggedDatabase, peerLog } from './operator-log.js';
 import { RealRandom } from './random.js';
 import { readSecret } from './read-secret.js';
 import { openSandboxes, type RealSandboxes } from './sandboxes/real-sandboxes.js';
+import { readableWarnings } from './sandboxes/sandbox-settings.js';
 import { openTcpTransport, type TcpTransport } from './tcp-transport.js';
 import { LogTracer } from './tracer.js';
 
@@ -73,6 +74,7 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
   try {
     const disk: Disk = await openFiles(config.dataDirectory);
     opened.push(await lockDirectory(await realpath(config.dataDirectory), `node ${config.node}, process ${process.pid}`));
+    for (const ignored of readableWarnings(config.sandboxes)) tracer.log.warn(ignored);
     const sandboxes = await sandboxesOf(config);
     if (sandboxes !== undefined) opened.push(sandboxes);
     const database = loggedDatabase(await openDatabase(config, clock, random), tracer.log, clock);

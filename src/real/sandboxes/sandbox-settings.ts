@@ -1,7 +1,11 @@
 /** The field `sandboxes` of a node's configuration. What keeps programs in has to be chosen: nothing falls back to less. */
+import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
 import { z } from 'zod';
 
 const MEGABYTE = 1_048_576;
+/** Not every machine has all of them. */
+const SYSTEM_PATHS: readonly string[] = ['/usr', '/bin', '/lib', '/lib64'];
 
 const common = {
   image: z.strictObject({
@@ -37,7 +41,7 @@ export const sandboxSettings = z.discriminatedUnion('isolation', [
     isolation: z.literal('bubblewrap'),
     programs: commands,
     /** Files and folders of the machine that programs can read. */
-    readable: z.array(z.string().startsWith('/')).default(['/usr', '/bin', '/lib', '/lib64']),
+    readable: z.array(z.string().startsWith('/')).default([...SYSTEM_PATHS]),
     /** Whether programs reach the network of the node. */
     network: z.boolean().default(false),
     /** Processes and threads of a command at once; null for no limit. */
@@ -57,3 +61,18 @@ export const sandboxSettings = z.discriminatedUnion('isolation', [
 export type SandboxSettings = z.infer<typeof sandboxSettings>;
 export type ProcessSettings = Exclude<SandboxSettings, { readonly isolation: 'wasm' }>;
 export type WasmSettings = Extract<SandboxSettings, { readonly isolation: 'wasm' }>;
+
+/** Warnings for entries of `readable` that have no effect. They expose nothing, so the node still starts. */
+export function readableWarnings(settings: SandboxSettings | undefined): readonly string[] {
+  if (settings?.isolation !== 'bubblewrap') return [];
+  return settings.readable.flatMap((path) => {
+    const why = whyIgnored(posix.resolve(path));
+    return why === undefined ? [] : [`sandboxes.readable: ${path} is ignored, because ${why}`];
+  });
+}
+
+function whyIgnored(path: string): string | undefined {
+  if (path === '/tmp' || path === '/dev') return `each sandbox has its own ${path}; list the paths below it that programs need`;
+  if (`${path}/`.startsWith('/proc/')) return 'each sandbox has its own /proc; remove it from the list';
+  return SYSTEM_PATHS.includes(path) || existsSync(path) ? undefined : 'it does not exist; create it, or correct the path';
+}
