@@ -18,6 +18,7 @@ import {
   type SandboxHost,
   type SandboxResult,
 } from '../core/ports.js';
+import { checkedCommand } from '../core/sandbox-command.js';
 import type { Host, Incarnation } from './host.js';
 import { findProgram, isWasm, PROGRAM_NAMES } from './sandbox-programs.js';
 import type { SandboxEvent, SandboxOperation, SandboxVerdict } from '../core/seams.js';
@@ -153,9 +154,8 @@ export class SimSandboxes {
     this.#host.emit(owner, { type: 'sandbox', sandbox: sandbox.id, operation, outcome: 'ok' });
   }
 
-  async #run(owner: Incarnation, asked: Simulated, command: SandboxCommand): Promise<SandboxResult> {
-    const wrong = wrongCommand(command);
-    if (wrong !== undefined) throw new SandboxError('invalid-argument', `${command.program}: ${wrong}`);
+  async #run(owner: Incarnation, asked: Simulated, given: SandboxCommand): Promise<SandboxResult> {
+    const command = checkedCommand(given);
     const program = findProgram(command.program);
     if (program === undefined) throw this.#failure(owner, asked.id, 'run', 'unknown-program', `the image has no ${command.program}`);
     this.#expect(owner, asked, 'run', 'ready');
@@ -241,12 +241,6 @@ const hostAfter = (verdict: SandboxVerdict | undefined): SandboxHost => {
 };
 
 const travelMicros = (bytes: Bytes): Micros => Math.floor((bytes.length * 1_000) / BYTES_PER_MILLISECOND);
-
-function wrongCommand({ timeoutMicros, outputBytesMax }: SandboxCommand): string | undefined {
-  if (!Number.isSafeInteger(timeoutMicros) || timeoutMicros < 1) return `timeoutMicros must be an integer from 1, not ${timeoutMicros}`;
-  if (!Number.isSafeInteger(outputBytesMax) || outputBytesMax < 0) return `outputBytesMax must be an integer from 0, not ${outputBytesMax}`;
-  return undefined;
-}
 
 const isFile = (entry: unknown): entry is [string, string] =>
   Array.isArray(entry) && entry.length === 2 && entry.every((part) => typeof part === 'string');

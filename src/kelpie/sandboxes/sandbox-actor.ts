@@ -70,7 +70,7 @@ export class SandboxActor implements Actor<State> {
     return pool;
   }
 
-  async #run(ctx: Context, command: Required<RunCommand>): Promise<Json> {
+  async #run(ctx: Context, { portable, ...command }: Required<RunCommand>): Promise<Json> {
     const actor = this.#actor.key;
     const pool = this.#pool;
     const before = ctx.state ?? null;
@@ -87,11 +87,11 @@ export class SandboxActor implements Actor<State> {
         const outcome = outcomeOf(await slot.run({ ...command, input: utf8(command.input) }, kept));
         const { bytes, sha256, host } = await slot.pack(SNAPSHOT_BYTES_MAX);
         if (!pool.parts.isIntact(bytes, sha256)) throw new SandboxError('unavailable', 'its files were damaged on their way');
-        const header = headerOf(host, command.portable ? 'checkpoint' : 'teleport', bytes.length, sha256);
+        const header = headerOf(host, portable ? 'checkpoint' : 'teleport', bytes.length, sha256);
         slot.files = sha256;
         slot.snapshot = { header, bytes };
         if (sha256 !== kept) await writeSnapshot(ctx.kv, bytes, before);
-        if (sha256 !== kept || command.portable) ctx.state = header;
+        if (sha256 !== kept || portable) ctx.state = header;
         return outcome;
       });
     } catch (error) {

@@ -13,6 +13,7 @@ import {
   type SandboxImage,
   type SandboxResult,
 } from '../../core/ports.js';
+import { checkedCommand } from '../../core/sandbox-command.js';
 import type { CommandRunner } from './command-runner.js';
 import { packHome } from './packed-home.js';
 import { ProcessCommands } from './process-commands.js';
@@ -118,12 +119,9 @@ class RealSandbox implements Sandbox {
     readonly destroy: () => Promise<void>,
   ) {}
 
-  async run(command: SandboxCommand): Promise<SandboxResult> {
-    const { program, timeoutMicros, outputBytesMax } = command;
-    for (const [name, value, min] of [['timeoutMicros', timeoutMicros, 1] as const, ['outputBytesMax', outputBytesMax, 0] as const]) {
-      if (Number.isSafeInteger(value) && value >= min) continue;
-      throw new SandboxError('invalid-argument', `${program}: ${name} must be an integer from ${min}, not ${value}`);
-    }
+  async run(given: SandboxCommand): Promise<SandboxResult> {
+    const command = checkedCommand(given);
+    const { program } = command;
     if (!this.runner.programs.includes(program)) {
       throw new SandboxError('unknown-program', `the image has no program ${program}; it has ${this.runner.programs.join(', ')}`);
     }
