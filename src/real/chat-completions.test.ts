@@ -102,6 +102,8 @@ const calls = (text: string): object =>
 test.each([
   ['the call of a tool', calls('{"city":"Bern"}'), { type: 'tool-call', name: 'weather', arguments: { city: 'Bern' } }],
   ['arguments that are no JSON', calls('{"city":'), { type: 'tool-call', name: 'weather', arguments: '{"city":' }],
+  ['empty arguments', calls(''), { type: 'tool-call', name: 'weather', arguments: {} }],
+  ['long reasoning', says({ content: 'Yes.', reasoning_content: 'x'.repeat(200_000) }), { type: 'text', text: 'Yes.' }],
   ['a refusal', says({ content: null, refusal: 'I may not.' }), { type: 'text', text: 'I may not.' }],
   ['no choice at all', { choices: [] }, { type: 'malformed' }],
 ])('an answer with %s', async (_, answer, expected) => {

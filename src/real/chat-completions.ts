@@ -41,6 +41,8 @@ const completion = z.object({
 
 const SERVICE = 'model';
 const PATH = 'chat/completions';
+/** A completion may carry reasoning or log probabilities. The agent limits only the part that it keeps. */
+const COMPLETION_BYTES_MAX = 4_000_000;
 
 export class ChatCompletions implements Services {
   readonly #services: Services;
@@ -61,7 +63,7 @@ export class ChatCompletions implements Services {
       // An agent uses one tool at a time, since each use is a step that is stored.
       ...(tools.length === 0 ? {} : { tools: tools.map((tool) => ({ type: 'function', function: tool })), parallel_tool_calls: false }),
     };
-    const response = await this.#services.call({ ...request, operation: PATH, body: encode(body) });
+    const response = await this.#services.call({ ...request, operation: PATH, body: encode(body), responseBytesMax: COMPLETION_BYTES_MAX });
     if (response.status < 200 || response.status >= 300) return response;
     return { ...response, body: encode(answerOf(response.body)) };
   }
@@ -98,8 +100,8 @@ function answerOf(body: Uint8Array): object {
   const read = completion.safeParse(parsed(new TextDecoder().decode(body)));
   const message = read.data?.choices[0]?.message;
   const call = message?.tool_calls?.[0]?.function;
-  // Arguments that are no JSON go back to the model as an error.
-  if (call !== undefined) return { type: 'tool-call', name: call.name, arguments: parsed(call.arguments) ?? call.arguments };
+  // Arguments that are no JSON go back to the model as an error. An empty string stands for no arguments.
+  if (call !== undefined) return { type: 'tool-call', name: call.name, arguments: parsed(call.arguments || '{}') ?? call.arguments };
   const text = message?.content ?? message?.refusal;
   return typeof text === 'string' ? { type: 'text', text } : { type: 'malformed' };
 }
