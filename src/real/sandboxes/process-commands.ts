@@ -8,7 +8,7 @@ import { dirname, normalize } from 'node:path';
 import { type SandboxCommand, SandboxError } from '../../core/ports.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import { BECOME_OTHER_USER, handOver, isRealRoot, mapUsers, NOBODY, OTHER_USER_OPTIONS } from './other-user.js';
-import type { ProcessSettings } from './sandbox-settings.js';
+import { type ProcessSettings, SYSTEM_PATHS } from './sandbox-settings.js';
 import { messageOf } from '../../core/values.js';
 
 /** Sets the limits and becomes the program. A limit that cannot be set ends it. */
@@ -58,7 +58,7 @@ export class ProcessCommands implements CommandRunner {
         : '';
       refuse(
         why,
-        `install bubblewrap 0.7 or later and allow user namespaces, or use WebAssembly programs with the isolation wasm${asRoot}`,
+        `${readableAdvice(this.#settings)}install bubblewrap 0.7 or later and allow user namespaces, or use WebAssembly programs with the isolation wasm${asRoot}`,
       );
     }
     // `timeout` starts a second process. A shell may retry that for seconds.
@@ -95,14 +95,19 @@ export class ProcessCommands implements CommandRunner {
     const { memoryBytesMax, fileBytesMax } = this.#settings;
     const limits = [Math.floor(memoryBytesMax / KILOBYTE), Math.ceil(fileBytesMax / BLOCK), processesMax].map(String);
     const [file = '', ...args] = [...this.#walls(home), '/bin/sh', '-c', LIMITED, 'sh', ...limits, ...program];
-    const child = spawn(file, args, {
-      cwd: home,
-      env: { HOME: this.#settings.isolation === 'bubblewrap' ? HOME : home, PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8' },
-      // A process group of its own, so that everything it has started can be ended with it.
-      detached: true,
-      stdio: this.#changesUser ? ['pipe', 'pipe', 'pipe', 'pipe', 'pipe'] : 'pipe',
-    });
-    return finished(child, command, signal, this.#changesUser ? mapUsers(child) : undefined);
+    try {
+      const child = spawn(file, args, {
+        cwd: home,
+        env: { HOME: this.#settings.isolation === 'bubblewrap' ? HOME : home, PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8' },
+        // A process group of its own, so that everything it has started can be ended with it.
+        detached: true,
+        stdio: this.#changesUser ? ['pipe', 'pipe', 'pipe', 'pipe', 'pipe'] : 'pipe',
+      });
+      return finished(child, command, signal, this.#changesUser ? mapUsers(child) : undefined);
+    } catch (error) {
+      // Node throws some errors instead of emitting them, such as E2BIG for a long argument.
+      throw notStarted(command.program, error);
+    }
   }
 
   #walls(home: string): readonly string[] {
@@ -131,6 +136,16 @@ export class ProcessCommands implements CommandRunner {
       ...(this.#changesUser ? BECOME_OTHER_USER : []),
     ];
   }
+}
+
+/** The start of the advice when `readable` may be why no program starts; otherwise empty. */
+function readableAdvice(settings: ProcessSettings): string {
+  if (settings.isolation !== 'bubblewrap') return '';
+  const aboveHome = settings.readable.find((path) => HOME.startsWith(normalize(`${path}/`)));
+  if (aboveHome !== undefined)
+    return `list subdirectories in readable instead of ${aboveHome}, which covers the sandbox's home ${HOME}. Otherwise `;
+  const missing = SYSTEM_PATHS.filter((path) => !settings.readable.includes(path));
+  return missing.length === 0 ? '' : `readable replaces the default list, so add ${missing.join(', ')} to it. Otherwise `;
 }
 
 const notStarted = (program: string, error: unknown): SandboxError =>

@@ -26,6 +26,8 @@ import { WasmCommands } from './wasm-commands.js';
 const SANDBOXES_MAX = 1_000;
 const ID = /^[0-9a-f]{24}$/;
 const ID_BYTES = 12;
+/** About 25 days. Node fires a longer timer at once. */
+const TIMER_MICROS_MAX = (2 ** 31 - 1) * 1_000;
 
 type State = 'ready' | 'busy' | 'paused' | 'ended';
 
@@ -120,7 +122,7 @@ class RealSandbox implements Sandbox {
   ) {}
 
   async run(given: SandboxCommand): Promise<SandboxResult> {
-    const command = checkedCommand(given);
+    const command = { ...checkedCommand(given), timeoutMicros: Math.min(given.timeoutMicros, TIMER_MICROS_MAX) };
     const { program } = command;
     if (!this.runner.programs.includes(program)) {
       throw new SandboxError('unknown-program', `the image has no program ${program}; it has ${this.runner.programs.join(', ')}`);

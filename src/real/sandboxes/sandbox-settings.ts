@@ -5,7 +5,7 @@ import { z } from 'zod';
 
 const MEGABYTE = 1_048_576;
 /** Not every machine has all of them. */
-const SYSTEM_PATHS: readonly string[] = ['/usr', '/bin', '/lib', '/lib64'];
+export const SYSTEM_PATHS: readonly string[] = ['/usr', '/bin', '/lib', '/lib64'];
 
 const common = {
   image: z.strictObject({

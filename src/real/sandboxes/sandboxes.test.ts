@@ -145,6 +145,13 @@ describe.skipIf(bubblewrap === undefined)('with bubblewrap', () => {
     await sandboxes.close();
   });
 
+  test.each([
+    [['/opt'], 'readable replaces the default list'],
+    [['/usr', '/bin', '/lib', '/lib64', '/home/'], 'instead of /home/'],
+  ])('a start that fails with readable %j names this setting', async (readable, advice) => {
+    await expect(openSandboxes(join(folder, 'homes'), { ...settingsOfBubblewrap(), readable })).rejects.toThrow(advice);
+  });
+
   test('a directory of `readable` below /tmp is visible and read-only, and the rest of /tmp is private', async () => {
     const outer = await mkdtemp('/tmp/kelpie-readable-');
     onTestFinished(() => rm(outer, { recursive: true }));
@@ -279,4 +286,11 @@ test('a relative directory gives sandboxes an absolute home', async () => {
     await sandboxes.close();
     await rm(directory, { recursive: true });
   }
+});
+
+test('arguments that the system rejects fail as a program that did not start', async () => {
+  const { sandboxes, close } = await sandboxesOf(limited);
+  const sandbox = await sandboxes.create();
+  for (const argument of ['x'.repeat(3_000_000), '\0']) await failsInSandbox('not-started', sandbox.run(command('arguments', argument)));
+  await close();
 });
