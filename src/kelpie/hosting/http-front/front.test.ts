@@ -470,3 +470,8 @@ test('a read may have an idempotency key, but a tool no unknown field', async ()
   }
   expect((await ask('PATCH', '/v1/agents/keyed-reads', { tools: [{ name: 't', repeatible: true }] })).status).toBe(400);
 });
+
+test.each(['wait=0', 'respond-async, wait=0'])('a message with Prefer: %s is stored', async (prefer) => {
+  await ask('POST', '/v1/agents', { id: 'impatient', name: 'I' });
+  expect((await ask('POST', '/v1/agents/impatient/messages', { text: 'hello' }, { prefer })).status).toBe(202);
+});
