@@ -123,7 +123,10 @@ export function currentText({ version = 0, migrate }: ActorType, actor: string, 
   if (stored > version) throw new KelpieError('node-unavailable', `${what}; a node with newer code can serve it`);
   if (migrate === undefined) throw new KelpieError('actor-error', `${what} and no \`migrate\``);
   try {
-    return toJsonText(migrate(JSON.parse(text), stored), `the migrated state of ${actor}`);
+    const migrated: unknown = migrate(JSON.parse(text), stored);
+    // It would become null, and the next write would replace the stored state.
+    if (migrated === undefined) throw new Error('it returned undefined; return the new state');
+    return toJsonText(migrated, `the migrated state of ${actor}`);
   } catch (error) {
     throw new KelpieError('actor-error', `${what}; migrate failed: ${KelpieError.from(error).message}`, { cause: error });
   }
