@@ -50,6 +50,9 @@ export class KelpieClient {
   readonly #attemptMicros: Micros;
   readonly #deadlineMicros: Micros;
   readonly #name: string;
+  /** Each ends the pause of a call between two attempts. */
+  readonly #wakers = new Set<() => void>();
+  #closed = false;
   #calls = 0;
   /** Index of the node for the next attempt, modulo their number. */
   #turn: number;
@@ -113,6 +116,7 @@ export class KelpieClient {
     let unsure = false;
     let last = new KelpieError('timeout', `no node answered in ${total} microseconds`);
     for (let attempt = 1; ; attempt++) {
+      if (this.#closed) return afterClose(unsure);
       const left = deadline - clock.monotonicMicros();
       const turn = this.#turn;
       const asked = this.#nodeOf(turn);
@@ -150,11 +154,22 @@ export class KelpieClient {
   async #pause(attempt: number, deadline: Micros): Promise<void> {
     const { clock, random } = this.#platform;
     const pause = Math.min(pauseMicros(attempt, random), deadline - clock.monotonicMicros());
-    if (pause > 0) await clock.sleep(pause);
+    if (pause <= 0 || this.#closed) return;
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        this.#wakers.delete(wake);
+        resolve();
+      };
+      const timer = clock.after(pause, wake);
+      this.#wakers.add(wake);
+    });
   }
 
   /** Ends open calls with what is known of them, and closes the transport. */
   async close(): Promise<void> {
+    this.#closed = true;
+    for (const wake of this.#wakers) wake();
     this.#rpc.close();
     this.#deadlines.close();
     await this.#platform.transport.close();
@@ -185,6 +200,7 @@ export class KelpieClient {
     const withoutType = new Set<NodeId>();
     let last: KelpieErrorData = { code: 'timeout', message: `no node answered in ${total} microseconds` };
     for (let attempt = 1; ; attempt++) {
+      if (this.#closed) return afterClose(unsure);
       const left = deadline - clock.monotonicMicros();
       const turn = this.#turn;
       const to = this.#nodeOf(turn);
@@ -240,6 +256,11 @@ export class KelpieClient {
     return { kind: unsure ? 'unknown' : 'error', error };
   }
 }
+
+const afterClose = (unsure: boolean): CallResult => ({
+  kind: unsure ? 'unknown' : 'error',
+  error: new KelpieError('shutting-down', 'this client was closed; connect again', { unsure }),
+});
 
 /** Errors: `invalid-argument`. */
 function checkDuration(field: string, value: Micros, max: Micros): Micros {
