@@ -36,6 +36,7 @@ export interface NodeProgram {
   readonly openFront: OpenHttpFront | undefined;
 }
 
+const AGENT_SERVICES: readonly string[] = ['model', 'tools', 'http'];
 const COUNTERS_EVERY_MICROS: Micros = 60_000_000;
 
 const notAdmitted: NodeEnd = {
@@ -46,6 +47,10 @@ const notAdmitted: NodeEnd = {
 /** Starts a node. Resolves when it serves and its first attempt to join the cluster has ended, or when it has been asked to stop before. */
 export async function serveNode(platform: RealPlatform, { config, settings, actors: own, openFront }: NodeProgram): Promise<ServedNode> {
   const { log } = platform.tracer;
+  for (const name of Object.keys(config.services)) {
+    if (!AGENT_SERVICES.includes(name))
+      log.warn(`services.${name} is ignored, because agents call only ${AGENT_SERVICES.join(', ')}; rename or remove it`);
+  }
   const agents = new AgentNode(platform, correctParts, settings.agents);
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];
