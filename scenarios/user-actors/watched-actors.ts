@@ -3,7 +3,7 @@
  */
 import type { Actor, ActorContext, ActorType } from '../../src/kelpie/actor.js';
 import { KelpieError } from '../../src/kelpie/errors.js';
-import type { ActorRef } from '../../src/kelpie/ids.js';
+import { type ActorRef, completeRef } from '../../src/kelpie/ids.js';
 import type { Json } from '../../src/kelpie/json.js';
 import type { Tracer } from '../../src/core/ports.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -65,7 +65,8 @@ function watchedContext(ctx: ActorContext<unknown>, types: readonly ActorType[],
     usesState = true;
     emit({ type: 'code.state', actor, request });
   };
-  const call: ActorContext<unknown>['call'] = async (target, operation, payload, options) => {
+  const call: ActorContext<unknown>['call'] = async (address, operation, payload, options) => {
+    const target = completeRef(address);
     checkServed(types, actor, target);
     // The runtime numbers the calls of a request in the same way. Two actors may have requests with the same id.
     const name = request === null ? null : `${actor} ${request}/${calls++}`;

@@ -3,7 +3,7 @@ import type { Clock } from '../core/ports.js';
 import { type ActorCalls, actorCalls } from './actor-proxy.js';
 import { type AgentCaller, AgentService } from './agents/agent-service.js';
 import type { ClientCallOptions } from './client.js';
-import type { ActorRef } from './ids.js';
+import { type ActorRef, completeRef } from './ids.js';
 import type { Json } from './json.js';
 import type { OptionNames } from '../core/options.js';
 import { refuseUnknownOptions } from './errors.js';
@@ -22,7 +22,7 @@ const CALL_OPTIONS: OptionNames<ClientCallOptions> = { requestId: true, deadline
 export function callsThrough(caller: AgentCaller, clock: Clock): Calls {
   const call: Calls['call'] = async (target, operation, payload, options) => {
     refuseUnknownOptions(`the call of ${operation}`, options, CALL_OPTIONS);
-    const result = await caller.invoke(target, operation, payload, options);
+    const result = await caller.invoke(completeRef(target), operation, payload, options);
     if (result.kind === 'ok') return result.result;
     throw result.error;
   };

@@ -53,6 +53,14 @@ export function actorRef(namespace: string, id: string): ActorRef {
   return { namespace: namespace as Namespace, id: id as ActorId, key: `${namespace}:${id}` as ActorKey };
 }
 
+/** An address from a program without types, which may lack the `key` by which a node tells actors apart. Errors: `invalid-argument`, `too-large`. */
+export function completeRef(given: ActorRef): ActorRef {
+  const { namespace, id, key } = (given ?? {}) as Partial<ActorRef>;
+  if (key !== undefined) return given;
+  if (namespace !== undefined && id !== undefined) return actorRef(namespace, id);
+  throw new KelpieError('invalid-argument', `${JSON.stringify(given)} is not the address of an actor; use actorRef(namespace, id)`);
+}
+
 /** Parses `namespace:id`. Errors: `invalid-argument`, `too-large`. */
 export function parseActorKey(text: unknown): ActorRef {
   const colon = typeof text === 'string' ? text.indexOf(':') : -1;

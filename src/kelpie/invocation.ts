@@ -6,7 +6,7 @@ import type { ActorContext, ActorKv, CallOptions } from './actor.js';
 import type { HeldClaim } from './claims.js';
 import { checkTimeout } from './deadlines.js';
 import { KelpieError, refuseUnknownOptions } from './errors.js';
-import { type ActorKey, type ActorRef, operationName, type RequestId, requestId } from './ids.js';
+import { type ActorKey, type ActorRef, completeRef, operationName, type RequestId, requestId } from './ids.js';
 import { checkTextBytes, type Json, toJsonText } from './json.js';
 import { type InvocationKv, type MakeKv, StoreView } from './kv.js';
 import { MESSAGE_BYTES_MAX } from './limits.js';
@@ -200,10 +200,11 @@ export class Invocation implements ActorContext<unknown> {
     return this.#runtime.platform.clock.wallMicros();
   }
 
-  async call(target: ActorRef, operation: string, payload: Json, options: CallOptions = {}): Promise<Json> {
+  async call(address: ActorRef, operation: string, payload: Json, options: CallOptions = {}): Promise<Json> {
     this.#check();
     const { chain, callPrefix, deadlineMicros, mayRepeat, again, callsOpen, makeCall } = this.#options;
     const { config, emitter, platform } = this.#runtime;
+    const target = completeRef(address);
     operationName(operation);
     refuseUnknownOptions('ctx.call', options, CALL_OPTIONS);
     const timeoutMicros = checkTimeout(options.timeoutMicros ?? config.invocationMicros);
@@ -257,6 +258,7 @@ export class Invocation implements ActorContext<unknown> {
   }
 
   #overError(): KelpieError {
-    return new KelpieError('actor-deactivated', `this invocation of ${this.actor.key} is over: its context is now invalid`);
+    const advice = this.#stopped === undefined ? '; await every call and every other use of ctx before the operation ends' : '';
+    return new KelpieError('actor-deactivated', `this invocation of ${this.actor.key} is over: its context is now invalid${advice}`);
   }
 }

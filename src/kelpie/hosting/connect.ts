@@ -2,7 +2,7 @@
 import { type Calls, callsThrough } from '../calls.js';
 import { type CallResult, type ClientOptions, KelpieClient } from '../client.js';
 import { KelpieError, type KelpieErrorCode, refuseUnknownOptions } from '../errors.js';
-import type { ActorRef } from '../ids.js';
+import { type ActorRef, completeRef } from '../ids.js';
 import { type Micros, neverBuggify, type NodeId, type Tracer } from '../../core/ports.js';
 import { RealClock } from '../../real/clock.js';
 import { CLIENT_NAME, readIdentity, type TlsFiles } from '../../real/node-identity.js';
@@ -82,7 +82,7 @@ export async function connectFromHere(settings: ConnectOptions): Promise<Client>
     ...callsThrough({ invoke: async (...call) => explained(await client.invoke(...call)) }, clock),
     async migrate(actor, to, given) {
       refuseUnknownOptions('migrate', given, { deadlineMicros: true });
-      const result = explained(await client.migrate(actor, to, given));
+      const result = explained(await client.migrate(completeRef(actor), to, given));
       if (result.kind !== 'ok') throw result.error;
     },
     close: () => client.close(),

@@ -7,7 +7,15 @@ import { RealClock } from '../../real/clock.js';
 import { newAuthority } from '../../real/fixtures/certificates.js';
 import type { TlsFiles } from '../../real/node-identity.js';
 import { freePort } from '../../fixtures/free-ports.js';
-import { connect, defineActor, type KelpieError, type NodeOptions, type RunningNode, startNode } from '../../../runner/entries/kelpie.js';
+import {
+  actorRef,
+  connect,
+  defineActor,
+  type KelpieError,
+  type NodeOptions,
+  type RunningNode,
+  startNode,
+} from '../../../runner/entries/kelpie.js';
 
 const Counter = defineActor({
   name: 'counter',
@@ -106,6 +114,43 @@ describe('a node in a program', () => {
       await start({ ...optionsOf(index), http: { port } });
       expect((await fetch(`http://127.0.0.1:${port}/health/ready`)).status).toBe(200);
     }
+  });
+
+  test('keeps the stored state when migrate returns nothing', async () => {
+    const addWith = async (change: object): Promise<number> => {
+      const node = await start({ ...optionsOf(0), actors: [{ ...Counter, ...change }] });
+      return node
+        .actor(Counter, 'a')
+        .add(1)
+        .finally(() => node.stop());
+    };
+    await addWith({});
+    await expect(addWith({ version: 1, migrate: () => undefined })).rejects.toThrow('migrate failed: it returned undefined');
+    expect(await addWith({ version: 1, migrate: (state: unknown) => state })).toBe(2);
+  });
+
+  test('does not mix up actors whose address was not made by actorRef', async () => {
+    const node = await start(optionsOf(0));
+    for (const id of ['a', 'b']) expect(await node.call({ namespace: 'counter', id } as never, 'add', 1)).toBe(1);
+    await expect(node.call('counter:a' as never, 'add', 1)).rejects.toThrow('use actorRef(namespace, id)');
+  });
+
+  test('explains the failure of a call that outlives its operation', async () => {
+    let failure: Promise<unknown> | undefined;
+    const Hasty = defineActor({
+      name: 'hasty',
+      state: () => 0,
+      operations: { run: (ctx) => void (failure = ctx.actor(Counter, 'a').add(1).catch(String)) },
+    });
+    await (await start({ ...optionsOf(0), actors: [Counter, Hasty] })).actor(Hasty, 'h').run();
+    expect(await failure).toContain('await every call');
+  });
+
+  test('warns of a service that agents never call', async () => {
+    const lines: string[] = [];
+    const service = { baseUrl: `http://127.0.0.1:${ports[1]}` };
+    await start({ ...optionsOf(0), ...logged(lines), services: { model: service, tool: service } });
+    expect(lines).toEqual([expect.stringContaining('services.tool is ignored')]);
   });
 
   test('refuses wrong settings, and names them', async () => {
@@ -212,6 +257,17 @@ describe('a client', () => {
     );
     await expect(add({ tls: foreign })).rejects.toThrow('the TLS certificate of the other side is not accepted');
     await expect(add({})).rejects.toThrow('perhaps because it uses TLS');
+  });
+
+  test('stops retrying when it is closed', { timeout: 15_000 }, async () => {
+    const client = await connect({ nodes: { n1: { host: '127.0.0.1', port: ports[0] } } });
+    const outcomes = (): Promise<unknown> =>
+      Promise.allSettled([client.actor(Counter, 'a').add(1), client.migrate(actorRef('counter', 'a'), 'n1')]);
+    const closed = (unsure: boolean): unknown[] => Array.from({ length: 2 }, () => ({ reason: { code: 'shutting-down', unsure } }));
+    const before = outcomes();
+    await client.close();
+    expect(await before).toMatchObject(closed(true));
+    expect(await outcomes()).toMatchObject(closed(false));
   });
 
   test('refuses an address that cannot work', async () => {
