@@ -26,9 +26,9 @@ test('an entry that was confirmed before it was on the disk', async () => {
   const { headline, events } = explain(run, trace);
   expect(headline).toBe('Violated: Every entry that the write-ahead log has acknowledged is found again after a crash.');
   expect(textOf(trace, events)).toEqual([
-    "c3 asks for 'put' on n1",
+    "c3 requests 'put' on n1",
     "n1 confirms that entry 1 ('put') is in its log",
-    'c3 gets the answer: done',
+    'c3 gets the response: done',
     'n1 is killed: before write of wal/000000000001.wal',
     'n1 starts again',
     'n1 reads its log back: no entry',
@@ -42,7 +42,7 @@ test('two nodes that take an actor at the same time, and nothing about other act
   // Which of the two is first depends on the schedule.
   const inPairs = [lines.slice(-4, -2).sort(), lines.slice(-2).sort()];
   expect(inPairs).toEqual([
-    ['n1 looks who owns agents:g1: nobody', 'n2 looks who owns agents:g1: nobody'],
+    ['n1 looks up the owner of agents:g1: nobody', 'n2 looks up the owner of agents:g1: nobody'],
     ['n1 takes agents:g1 with token 2', 'n2 takes agents:g1 with token 2'],
   ]);
   expect(lines.filter((line) => line.includes(':') && !line.includes('agents:g1'))).toEqual([]);
@@ -60,5 +60,5 @@ test('a refusal has the text of the error that the runtime wrapped', async () =>
   const operations = [{ op: 'c1-0', client: 1, atMicros: 0, deadlineMicros: 4_000_000, kind: 'spoil', book: 'diary:d1', how: 'panic' }];
   const simulated = await simulateCase({ ...drawn, workload: { ...drawn.workload, operations } }, catalogue, { record: true });
   const lines = typeof simulated === 'string' ? [] : simulated.trace.map(plainWords);
-  expect(lines).toContainEqual(expect.stringMatching(/^gets a refusal: actor-error \(.*diary:d1 did not expect c1-0\)$/));
+  expect(lines).toContainEqual(expect.stringMatching(/^gets an error: actor-error \(.*diary:d1 did not expect c1-0\)$/));
 });

@@ -19,7 +19,7 @@ const KINDS = ['insist', 'insist', 'insist', 'transfer', 'transfer', 'audit'] as
 
 export const ledger: Scenario<KelpieParts> = kelpieScenario({
   id: 'ledger',
-  summary: 'Money is transferred between ledgers, and clients repeat transfers that got no answer',
+  summary: 'Money is transferred between ledgers, and clients repeat transfers that got no response',
   invariants: allInvariantsExcept(),
   sometimes: {
     'repeated request answered from its record': callGoals['repeated request answered from its record'],

@@ -14,7 +14,7 @@ const BOXES = numbered('s', 4);
 
 export const sandboxPools: Scenario<KelpieParts> = sandboxScenario({
   id: 'sandbox-pools',
-  summary: 'More actors run programs in sandboxes than nodes have room for, and sandboxes fail',
+  summary: 'More actors run programs in sandboxes than nodes have capacity for, and sandboxes fail',
   boxes: BOXES,
   sometimes: sandboxGoals,
   offers: [...KELPIE_OFFERS, 'sandbox'],

@@ -8,7 +8,7 @@ simTest(tickets, { seeds: 20, keep: [338] });
 
 test('200 seeds find the bug, and its line', () => {
   const storm = stormWithBug('tickets');
-  expect(storm).toContain('but the model answers');
+  expect(storm).toContain('but the model returns');
   const [, seed = ''] = /--seed (\d+)/.exec(storm) ?? [];
   expect(runWithBug('tickets', seed)).toMatch(/uses the state of show:hamlet {2}\(examples\/tickets\/tickets\.ts:\d+\)/);
 });

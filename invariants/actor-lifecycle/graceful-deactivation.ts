@@ -33,7 +33,7 @@ const leaveQueue = ({ open, answered }: ReturnedCalls, request: string): void =>
 
 export const gracefulDeactivation: Invariant<EventBody> = {
   id: 'graceful-deactivation',
-  statement: 'The deactivation of an actor ends only after every accepted call was served or answered, and no call is still running.',
+  statement: 'The deactivation of an actor ends only after every accepted call was served or rejected, and no call is still running.',
   kind: 'always',
   spec: 'KelpieActorLifecycle!GracefulDeactivation',
   eventTypes: [
@@ -121,7 +121,7 @@ export const gracefulDeactivation: Invariant<EventBody> = {
             }
             deactivation.violation = violationAt(
               event,
-              `all calls that waited for ${body.actor} (${deactivation.waiting}) are served or answered before its deactivation ends`,
+              `all calls that waited for ${body.actor} (${deactivation.waiting}) are served or rejected before its deactivation ends`,
               `it ends after ${deactivation.settled.size} of them`,
             );
             return undefined;

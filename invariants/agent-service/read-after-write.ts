@@ -17,7 +17,7 @@ const shown = (stamp: string | null): string => stamp ?? 'no agent';
 
 export const readAfterWrite: Invariant<EventBody> = {
   id: 'read-after-write',
-  statement: 'A read of an agent returns its last committed change, whichever node answers and whatever crashed in between.',
+  statement: 'A read of an agent returns its last committed change, whichever node responds and whatever crashed in between.',
   kind: 'always',
   spec: 'KelpieAgentService!ReadAfterWrite',
   eventTypes: [...AGENT_EFFECT_TYPES, 'activate.load', 'agent.get'],

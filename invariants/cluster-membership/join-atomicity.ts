@@ -75,7 +75,7 @@ export const joinAtomicity: Invariant<EventBody> = {
               if (other === undefined) continue;
               return violationAt(
                 event,
-                `${founding.node} asks ${other.node} to admit it, because ${other.node} is a member at version ${founding.version}`,
+                `${founding.node} requests admission from ${other.node}, because ${other.node} is a member at version ${founding.version}`,
                 'it founds a cluster',
                 [founding.node, other.node],
                 other.changes.filter((change) => change.to === 'active').map((change) => change.event),

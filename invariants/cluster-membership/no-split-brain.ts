@@ -53,7 +53,7 @@ export const noSplitBrain: Invariant<EventBody> = {
         if (renewal === undefined || renewal.version <= takeover.silentSince || renewal.version >= takeover.version) continue;
         return violationAt(
           event,
-          `${takeover.node} leaves the cluster to ${member}, which lives`,
+          `${takeover.node} leaves the cluster to ${member}, which is alive`,
           `it takes the cluster over at version ${takeover.version}, and ${member} renewed leases at version ${renewal.version}`,
           [takeover.node, member],
           [takeover.event, renewal.event],
@@ -90,8 +90,8 @@ export const noSplitBrain: Invariant<EventBody> = {
             if (2 * body.reached <= body.voters) {
               return violationAt(
                 event,
-                `${event.node} is elected only if more than half of the members (${body.voters}) answer it`,
-                `answering members: ${body.reached}`,
+                `${event.node} is elected only if more than half of the members (${body.voters}) respond to it`,
+                `responding members: ${body.reached}`,
               );
             }
             for (const decision of decisions) {

@@ -8,7 +8,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const leaseUniqueness: Invariant<EventBody> = {
   id: 'lease-uniqueness',
-  statement: 'At most one node serves under the lease of an actor: a former holder does not answer from memory.',
+  statement: 'At most one node serves under the lease of an actor: a former holder does not respond from memory.',
   kind: 'always',
   spec: 'KelpieLease!LeaseUniqueness',
   eventTypes: ['invoke.start', 'invoke.end', 'request.duplicate'],
@@ -42,8 +42,8 @@ export const leaseUniqueness: Invariant<EventBody> = {
             if (holder.token <= invocation.token) return undefined;
             return violationAt(
               event,
-              `only ${holder.node}, which serves ${actor} under token ${holder.token}, answers calls to it`,
-              `${event.node} answers ${request} from memory under token ${invocation.token}`,
+              `only ${holder.node}, which serves ${actor} under token ${holder.token}, responds to its calls`,
+              `${event.node} responds to ${request} from memory under token ${invocation.token}`,
               [event.node, holder.node],
               [holder.event],
             );

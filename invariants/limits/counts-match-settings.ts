@@ -45,7 +45,7 @@ class CountsMatchSettingsChecker implements Checker {
         return this.#atLeast(event, 'mailbox', open.filter(({ depth }) => depth === body.depth).length, 'open calls when it refuses one');
       }
       case 'heartbeat.suspect':
-        return this.#atLeast(event, 'heartbeatsMissedSuspect', body.missed, 'unanswered heartbeats when it suspects a member');
+        return this.#atLeast(event, 'heartbeatsMissedSuspect', body.missed, 'missed heartbeats when it suspects a member');
       case 'member.join-fail':
         return this.#atLeast(event, 'joinTries', body.tries, 'failed attempts when it gives up joining');
       case 'node.forget':

@@ -9,7 +9,7 @@ import { incarnationOf } from '../bookkeeping/event-keys.js';
 import { type Invariant, violationAt } from '../../src/core/invariant.js';
 
 const REASONS = {
-  work: 'no work is under way',
+  work: 'no work is in progress',
   actor: 'the run has no more actors',
   peer: 'the run has no more processes',
 } as const satisfies Record<CollectionSize['per'], string>;
@@ -30,7 +30,7 @@ interface Excess {
 
 export const memoryReturns: Invariant<EventBody> = {
   id: 'memory-returns',
-  statement: 'After healing, the collections in the memory of a node return to their base line: none grows with the number of calls.',
+  statement: 'After healing, the collections in the memory of a node return to their baseline: none grows with the number of calls.',
   kind: 'eventually',
   eventTypes: ['boot', 'request.accept', 'message.step', 'database', 'node.sizes', 'kill', 'exit'],
   start() {

@@ -18,7 +18,7 @@ const MESSAGES = {
   'the start of the next call': 8,
   // The same reads, or those of reminders, and the commit.
   'the commit': 10,
-  'the answer': 0,
+  'the response': 0,
   'the way back': 1,
   // A node changes the registry in one transaction at a time. Four may be ahead of this one, and the load follows it.
   'the activation': 60,
@@ -83,12 +83,12 @@ class StepsArePromptChecker implements Checker {
       case 'commit.done':
         return end('the commit', on(body.actor));
       case 'invoke.end':
-        if (body.outcome === 'ok') begin('the answer', on(`${body.actor} to ${body.request}`));
+        if (body.outcome === 'ok') begin('the response', on(`${body.actor} to ${body.request}`));
         return begin('the start of the next call', on(body.actor));
       case 'request.answer':
         begin('the start of the next call', on(body.actor));
         begin('the way back', body.request);
-        return end('the answer', on(`${body.actor} to ${body.request}`));
+        return end('the response', on(`${body.actor} to ${body.request}`));
       case 'client.answer':
         return body.outcome === 'ok' ? end('the way back', body.request) : undefined;
       case 'database':

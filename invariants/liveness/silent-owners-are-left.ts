@@ -36,7 +36,7 @@ class SilentOwnersAreLeftChecker implements Checker {
         return violationAt(
           event,
           `${node} forwards ${body.request} at most ${most} times to a node that does not respond`,
-          `${body.to} left it unanswered ${times} times`,
+          `${body.to} failed to respond ${times} times`,
         );
       }
       default:

@@ -43,7 +43,7 @@ class StopsInTimeChecker implements Checker {
         if (body.reason !== OVERDUE || stopping === undefined || stopping.wasPaused) return undefined;
         return violationAt(
           event,
-          `${node} stops by itself, because it was asked to stop and was not paused`,
+          `${node} stops by itself, because it got a stop request and was not paused`,
           `it ${OVERDUE} and was killed`,
           undefined,
           [stopping.event],
@@ -57,7 +57,7 @@ class StopsInTimeChecker implements Checker {
 
 export const stopsInTime: Invariant<EventBody> = {
   id: 'stops-in-time',
-  statement: 'A node that is asked to stop does so by itself, whatever it is doing at that time.',
+  statement: 'A node shuts down by itself after a stop request, whatever it is doing at that time.',
   kind: 'always',
   eventTypes: ['boot', 'exit', 'stop', 'pause', 'resume', 'kill'],
   start: () => new StopsInTimeChecker(),

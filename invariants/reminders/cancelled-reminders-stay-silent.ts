@@ -13,7 +13,7 @@ interface Removal {
 
 export const cancelledRemindersStaySilent: Invariant<EventBody> = {
   id: 'cancelled-reminders-stay-silent',
-  statement: 'A reminder that was cancelled or replaced does not fire any more, wherever a call for it is under way.',
+  statement: 'A reminder that was cancelled or replaced does not fire any more, wherever a call for it is in flight.',
   kind: 'always',
   spec: 'KelpieReminders!NoRevival',
   eventTypes: [...COMMIT_TYPES, 'reminder.write'],

@@ -7,14 +7,14 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const answersFitRequests: Invariant<EventBody> = {
   id: 'answers-fit-requests',
-  statement: 'A successful answer has the form that its operation promises, and contradicts nothing that the request said.',
+  statement: 'A successful response has the form that its operation promises, and contradicts nothing that the request said.',
   kind: 'always',
   eventTypes: ['op.ok'],
   start: () => ({
     observe(event) {
       const body = bodyOf(event);
       if (body.type !== 'op.ok' || body.flaw === undefined) return undefined;
-      return violationAt(event, `the answer to ${body.op} fits its request`, body.flaw);
+      return violationAt(event, `the response to ${body.op} fits its request`, body.flaw);
     },
   }),
 };

@@ -68,7 +68,7 @@ class AuditsMatchRequests implements Checker {
     if (expected === seen) return undefined;
     return violationAt(
       event,
-      `the transfers under way from ${ledger} are: ${expected || 'none'}`,
+      `the pending transfers from ${ledger} are: ${expected || 'none'}`,
       `they are: ${seen || 'none'}`,
       undefined,
       open.map(({ event: index }) => index),
@@ -78,7 +78,7 @@ class AuditsMatchRequests implements Checker {
 
 export const auditsMatchRequests: Invariant<EventBody> = {
   id: 'audits-match-requests',
-  statement: 'The receipts of a ledger and its transfers under way are what clients have asked for, with every account and amount.',
+  statement: 'The receipts of a ledger and its pending transfers are what clients requested, with every account and amount.',
   kind: 'always',
   eventTypes: ['op.invoke', 'op.ok'],
   start: () => new AuditsMatchRequests(),

@@ -52,7 +52,7 @@ class FailuresHaveACauseChecker implements Checker {
         if (call === undefined || body.outcome !== 'unknown' || !CERTAIN_CODES.has(body.code) || this.#callers.has(call.actor))
           return undefined;
         const expected = `${event.node} learns that its only attempt at ${call.actor} had no effect`;
-        return violationAt(event, expected, `the refusal '${body.code}' leaves that open`, undefined, [call.index]);
+        return violationAt(event, expected, `the error '${body.code}' leaves that indeterminate`, undefined, [call.index]);
       }
       case 'migrate.abort': {
         if (ABORT_CODES[body.step].includes(body.code)) return undefined;
@@ -79,7 +79,7 @@ function unknownCommits(): Checker {
       if (body.type !== 'commit.unknown' || body.code !== databaseErrorCode.commitUnknownResult) return undefined;
       const start = started.get(`${body.actor} ${body.commit}`);
       if ((causes.get(event.node) ?? -1) > (start ?? -1)) return undefined;
-      const expected = `${event.node} believes the answer of the database to its commit of ${body.actor}`;
+      const expected = `${event.node} trusts the response of the database to its commit of ${body.actor}`;
       return violationAt(event, expected, 'it takes the result for unknown', undefined, [start]);
     },
   };

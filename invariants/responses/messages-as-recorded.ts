@@ -81,8 +81,8 @@ class MessagesAsRecorded implements Checker {
     if (texts.includes(seen)) return undefined;
     const expected =
       texts.length === 0
-        ? `agent ${agent} has ended the message before it answers`
-        : `the answer of agent ${agent} is: ${texts.join(' or ')}`;
+        ? `agent ${agent} has ended the message before it responds`
+        : `the response of agent ${agent} is: ${texts.join(' or ')}`;
     return violationAt(
       event,
       expected,

@@ -22,7 +22,7 @@ class ShutdownAnswersCallsChecker implements Checker {
         const open = this.#open.get(node) ?? new Map<string, number>();
         this.#open.set(node, open);
         const times = (open.get(body.request) ?? 0) + (body.type === 'request.accept' ? 1 : -1);
-        if (times < 0) return violationAt(event, `${node} answers ${body.request} as often as it accepted it`, 'it answers it again');
+        if (times < 0) return violationAt(event, `${node} responds to ${body.request} as often as it accepted it`, 'it responds again');
         if (times === 0) {
           open.delete(body.request);
           this.#accepted.delete(`${node} ${body.request}`);
@@ -38,8 +38,8 @@ class ShutdownAnswersCallsChecker implements Checker {
         if (unanswered.length === 0) return undefined;
         return violationAt(
           event,
-          `${node} answers every accepted call before it stops`,
-          `unanswered calls (${unanswered.length}): ${listed(unanswered)}`,
+          `${node} responds to every accepted call before it stops`,
+          `calls without a response (${unanswered.length}): ${listed(unanswered)}`,
           undefined,
           unanswered.map((request) => this.#accepted.get(`${node} ${request}`)),
         );

@@ -8,7 +8,7 @@ import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 export const answersUnderLease: Invariant<EventBody> = {
   id: 'answers-under-lease',
-  statement: 'A node answers from memory only while its lease on the actor is valid.',
+  statement: 'A node responds from memory only while its lease on the actor is valid.',
   kind: 'always',
   eventTypes: ['invoke.end'],
   start: () => ({
@@ -17,8 +17,8 @@ export const answersUnderLease: Invariant<EventBody> = {
       if (body.type !== 'invoke.end' || body.outcome !== 'ok' || body.leftMicros === undefined || body.leftMicros > 0) return undefined;
       return violationAt(
         event,
-        `${event.node} answers ${body.request} from the memory of ${body.actor} only while its lease (token ${body.token}) is valid`,
-        `it answers ${Math.abs(body.leftMicros)} us after the lease expired`,
+        `${event.node} responds to ${body.request} from the memory of ${body.actor} only while its lease (token ${body.token}) is valid`,
+        `it responds ${Math.abs(body.leftMicros)} us after the lease expired`,
       );
     },
   }),

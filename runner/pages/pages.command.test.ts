@@ -87,8 +87,8 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect(await page.locator('.details h2').innerText()).toContain('calls');
     await page.keyboard.press('f');
     const [, second = ''] = /^(n[13]) takes agents:g1 with token 2$/.exec(await page.locator('.details h2').innerText()) ?? [];
-    await page.locator('.details .cause', { hasText: 'looks who owns' }).click();
-    expect(await page.locator('.details h2').innerText()).toBe(`${second} looks who owns agents:g1: nobody`);
+    await page.locator('.details .cause', { hasText: 'looks up the owner of' }).click();
+    expect(await page.locator('.details h2').innerText()).toBe(`${second} looks up the owner of agents:g1: nobody`);
     await page.keyboard.press('ArrowLeft');
     expect(await page.locator('.details h2').innerText()).toBe(`${second} begins to start agents:g1`);
     await page.keyboard.press('/');

@@ -68,11 +68,11 @@ async function send(sim: Sim, host: HostContext, name: string, done: Done): Prom
     } else if (kind === 'update') {
       const { status, body } = await ask(host, 'PATCH', `/v1/agents/${name}`, { system: `prompt ${nth}` }, key);
       const expected = 1 + count(done.updates, name);
-      const seen = `an update of ${name} was answered ${status}: ${JSON.stringify(body)}; version ${expected} was expected`;
+      const seen = `an update of ${name} got status ${status}: ${JSON.stringify(body)}; version ${expected} was expected`;
       sim.assert(status === 200 && body['version'] === expected, seen);
     } else {
       const { status, body } = await ask(host, 'POST', `/v1/agents/${name}/messages`, { text: `hello ${nth}` }, key);
-      sim.assert(status === 200 || status === 202, `a message to ${name} was answered ${status}: ${JSON.stringify(body)}`);
+      sim.assert(status === 200 || status === 202, `a message to ${name} got status ${status}: ${JSON.stringify(body)}`);
       done.messages.set(name, [...(done.messages.get(name) ?? []), body]);
     }
     await host.sleep(host.random.int(PAUSE_MS));
@@ -82,17 +82,17 @@ async function send(sim: Sim, host: HostContext, name: string, done: Done): Prom
 async function check(sim: Sim, host: HostContext, { added, updates, messages }: Done): Promise<void> {
   for (const [counter, sum] of added) {
     const { body } = await ask(host, 'POST', `/v1/actors/counter/${counter}/get`);
-    sim.assert(body['result'] === sum, `${sum} additions to ${counter} were answered as done; it is ${JSON.stringify(body)}`);
+    sim.assert(body['result'] === sum, `${sum} additions to ${counter} were acknowledged; it is ${JSON.stringify(body)}`);
   }
   for (const [agent, sum] of updates) {
     const { body } = await ask(host, 'GET', `/v1/agents/${agent}`);
-    sim.assert(body['version'] === 1 + sum, `${sum} updates of ${agent} were answered as done; it is ${JSON.stringify(body)}`);
+    sim.assert(body['version'] === 1 + sum, `${sum} updates of ${agent} were acknowledged; it is ${JSON.stringify(body)}`);
   }
   for (const [agent, answered] of messages) {
     for (const [index, before] of answered.entries()) {
       const { status, body } = await ask(host, 'GET', `/v1/agents/${agent}/messages/${index + 1}`);
       const isSame = before['status'] === 'accepted' || (body['status'] === before['status'] && body['answer'] === before['answer']);
-      const seen = `message ${index + 1} of ${agent} was answered ${JSON.stringify(before)}; later it is ${status}: ${JSON.stringify(body)}`;
+      const seen = `message ${index + 1} of ${agent} had the response ${JSON.stringify(before)}; later it is ${status}: ${JSON.stringify(body)}`;
       sim.assert(status === 200 && before['message'] === index + 1 && isSame, seen);
     }
     const { status } = await ask(host, 'GET', `/v1/agents/${agent}/messages/${answered.length + 1}`);

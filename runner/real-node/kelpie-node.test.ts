@@ -189,7 +189,7 @@ describe('kelpie-node', () => {
     const line = (text: string) => first.line(text, (one) => one.includes(text), 20_000);
     const unreachable = JSON.parse(await line('peer n2 cannot be reached: ')) as { readonly level: number; readonly msg: string };
     expect(unreachable).toMatchObject({ level: 40, msg: expect.stringMatching(/ECONN(?:REFUSED|RESET)/) });
-    await line('member n2 does not answer');
+    await line('member n2 does not respond');
     await both.start('n2');
     await line('peer n2 can be reached again');
     // Once, however often it tries.

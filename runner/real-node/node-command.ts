@@ -32,7 +32,7 @@ Fields of the configuration (relative paths start from its directory; node, list
   secretFile      a file with the shared secret that nodes and clients must have; or secretFromEnvironment, a variable
   services        model, tools and http, which agents call, each { "baseUrl", "headers", "headersFromEnvironment" };
                   a call is one POST to baseUrl/OPERATION, and calls to an absent service are refused
-  sandboxes       { "isolation": "wasm", "bubblewrap" or "limits-only", "image", "programs" }: where programs run that nobody trusts
+  sandboxes       { "isolation": "wasm", "bubblewrap" or "limits-only", "image", "programs" }: runs untrusted programs
   actors          modules that export \`actors\`, a list of { namespace, create }; built-in actors when absent
   http            { "port", "host", "tokenFile" or "tokenFromEnvironment" }: serves agents, actors, health and metrics over HTTP
   kelpie          settings of the runtime, such as leaseMicros or placement

@@ -8,6 +8,6 @@ const TRIES_MAX = 100;
 
 export const deadOwnerForward = kelpieBug({
   id: 'dead-owner-forward',
-  summary: 'Calls are sent again and again to a node that does not answer',
+  summary: 'Calls are sent again and again to a node that does not respond',
   parts: () => ({ afterFailedForward: ({ failed }) => (failed < TRIES_MAX ? 'same-node' : 'give-up') }),
 });

@@ -9,6 +9,6 @@ const askNobody: AskSeeds = async (_runtime, _rpc, seeds, stopped) => {
 
 export const joinNoop = kelpieBug({
   id: 'join-noop',
-  summary: 'A node that joins asks none of the seed nodes',
+  summary: 'A node that joins contacts none of the seed nodes',
   parts: () => ({ askSeeds: askNobody }),
 });

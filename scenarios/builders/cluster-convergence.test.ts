@@ -51,7 +51,7 @@ describe('pending', () => {
   });
 
   test('names an operation without an answer, its client and its begin', () => {
-    expect(after(['c2', invoked]).pending()).toEqual(['transfer c2/7 of c2 began at 3 s and has no answer']);
+    expect(after(['c2', invoked]).pending()).toEqual(['transfer c2/7 of c2 began at 3 s and has no response']);
   });
 
   test.each<Body>([

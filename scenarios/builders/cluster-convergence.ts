@@ -102,7 +102,7 @@ export class ClusterConvergence {
 
   pending(): readonly string[] {
     const operations = [...this.#operations.values()].map(
-      ({ what, sinceMicros }) => `${what} began at ${Math.floor(sinceMicros / MICROS_PER_SECOND)} s and has no answer`,
+      ({ what, sinceMicros }) => `${what} began at ${Math.floor(sinceMicros / MICROS_PER_SECOND)} s and has no response`,
     );
     // The actors that are active nowhere, each with the clients that wait for it.
     const unheld = new Map<string, Set<NodeId>>();

@@ -78,7 +78,9 @@ class ActorStatePlayback implements Playback {
         director.gate(NODE, 'reads');
         await this.#until('commit.start');
         if (lost < 0) await director.untilWaits(NODE, 'commit');
-        return lost < 0 ? 'the invocation ends, and its commit is held' : 'the invocation ends, and the answer to its commit will be lost';
+        return lost < 0
+          ? 'the invocation ends, and its commit is held'
+          : 'the invocation ends, and the response to its commit will be lost';
       }
       case 'CommitApply':
         director.gate(NODE, 'closed');
@@ -91,10 +93,10 @@ class ActorStatePlayback implements Playback {
       case 'CommitUnknown':
         director.gate(NODE, 'open');
         // A runtime that treats it as a failure emits only the rollback.
-        await director.untilTrue(`${NODE} does not react to the lost answer`, () =>
+        await director.untilTrue(`${NODE} does not react to the lost response`, () =>
           director.hasEmitted(NODE, emits('commit.unknown', 'commit.conflict', 'rollback')),
         );
-        return `${NODE} gets no answer to its commit`;
+        return `${NODE} gets no response to its commit`;
       case 'CommitFailed':
         director.gate(NODE, 'open');
         await director.until({ node: NODE, sees: emits('commit.conflict', 'commit.fenced') });

@@ -53,7 +53,7 @@ export const answerText = (answer: TraceValue): string => (answer === null ? 'no
 export const CODE_SENTENCES: Sentences<CodeEvent> = {
   'code.state': ({ actor }) => `uses the state of ${actor}`,
   'code.call': ({ by, ...call }) => `${by} calls ${callText(call)}`,
-  'code.result': ({ by, actor, result }) => `${by} gets the answer of ${actor}: ${answerText(result)}`,
-  'code.answer': ({ answer, ...call }) => `answers ${callText(call)}: ${answerText(answer)}`,
+  'code.result': ({ by, actor, result }) => `${by} gets the response of ${actor}: ${answerText(result)}`,
+  'code.answer': ({ answer, ...call }) => `responds to ${callText(call)}: ${answerText(answer)}`,
   'code.error': ({ actor, operation, error }) => `${operation} of ${actor} throws ${error}`,
 };

@@ -69,7 +69,7 @@ describe('a model of an actor', () => {
 
   test('names the answer that no order gives, and the right one', () => {
     const violation = judged(asks('1', 'add', 1), gets('1', 1), asks('2', 'add', 2), gets('2', 2));
-    expect(violation).toMatchObject({ seen: 'c1 gets 2 for add(2) of counter:a, but the model answers 3', event: 3, witnesses: [0] });
+    expect(violation).toMatchObject({ seen: 'c1 gets 2 for add(2) of counter:a, but the model returns 3', event: 3, witnesses: [0] });
   });
 
   test('judges each actor alone, and ignores operations that it leaves out', () => {

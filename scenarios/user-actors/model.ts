@@ -86,7 +86,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
     namespace,
     invariant: {
       id: `model-of-${namespace}`,
-      statement: `The answers of ${namespace} actors are those of their model, in some order of the calls`,
+      statement: `The responses of ${namespace} actors are those of their model, in some order of the calls`,
       kind: 'always',
       eventTypes: ['phase', 'op.invoke', 'op.ok', 'op.fail', 'op.info', 'code.call', 'code.result'],
       start: () => new ModelChecker(model, ({ actor, operation }) => actor.startsWith(`${namespace}:`) && steps.has(operation)),
@@ -191,8 +191,8 @@ class ModelChecker implements Checker {
     return {
       ...violationAt(
         this.#endOf(stuck) ?? eventOf(stuck),
-        `an order of the calls of ${part} that gives every answer`,
-        `${inWords(stuck)}, but the model answers ${answerText(answer)}`,
+        `an order of the calls of ${part} that explains every response`,
+        `${inWords(stuck)}, but the model returns ${answerText(answer)}`,
         undefined,
         changes.slice(-SHOWN_MAX).map((operation) => eventOf(operation).index),
       ),
@@ -239,4 +239,4 @@ const isCall = (args: TraceValue): args is CallArguments & { readonly [field: st
   typeof args === 'object' && args !== null && 'actor' in args && 'operation' in args && 'argument' in args;
 
 const inWords = ({ client, input, end, output }: HistoryOperation<CallArguments, TraceValue | undefined>): string =>
-  `${client} gets ${end === undefined ? 'no answer' : answerText(output ?? null)} for ${callText(input)}`;
+  `${client} gets ${end === undefined ? 'no response' : answerText(output ?? null)} for ${callText(input)}`;

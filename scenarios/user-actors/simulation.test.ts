@@ -52,7 +52,7 @@ describe('a simulation of actors', () => {
       return total;
     });
     expect(seenIn(await firstFailure(kelpieSimulation('variable', addTo(counter)), 10))).toMatch(
-      /gets \d+ for add\(\d\) of counter:\w, but the model answers \d+/,
+      /gets \d+ for add\(\d\) of counter:\w, but the model returns \d+/,
     );
   });
 

@@ -233,7 +233,7 @@ class Client {
 const SENTENCES: NonNullable<Scenario['sentences']> = {
   ...(CODE_SENTENCES as unknown as NonNullable<Scenario['sentences']>),
   'op.invoke': ({ args }) => `calls ${callText(args as unknown as CallArguments)}`,
-  'op.ok': ({ result }) => `gets the answer${result === null ? '' : `: ${JSON.stringify(result satisfies TraceValue | undefined)}`}`,
+  'op.ok': ({ result }) => `gets the response${result === null ? '' : `: ${JSON.stringify(result satisfies TraceValue | undefined)}`}`,
 };
 
 const COUNT_MAX = 20;

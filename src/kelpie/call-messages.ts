@@ -99,7 +99,7 @@ export function decodeAnswer(body: unknown): Answer {
   const error = (typeof answer.error === 'object' && answer.error !== null ? answer.error : {}) as Readonly<Record<string, unknown>>;
   const { code, message, chain, unsure, unserved } = error;
   if (answer.ok !== false || typeof code !== 'string' || !isKelpieErrorCode(code) || typeof message !== 'string') {
-    return { ok: false, error: { code: 'node-unavailable', message: 'the answer from the node is malformed', unsure: true } };
+    return { ok: false, error: { code: 'node-unavailable', message: 'the response from the node is malformed', unsure: true } };
   }
   return {
     ok: false,

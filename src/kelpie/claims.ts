@@ -354,7 +354,7 @@ async function readOwnRecord(runtime: Runtime, transaction: Transaction): Promis
     );
   }
   if (record.status === 'failed') {
-    throw new KelpieError('node-unavailable', `incarnation ${incarnation} of ${node} was failed by the cluster; ask another node`);
+    throw new KelpieError('node-unavailable', `incarnation ${incarnation} of ${node} was failed by the cluster; try another node`);
   }
   return record;
 }

@@ -114,7 +114,7 @@ export class KelpieClient {
     const deadline = clock.monotonicMicros() + total;
     const order = { actor, to: nodeId(to), passedOn: false } as const;
     let unsure = false;
-    let last = new KelpieError('timeout', `no node answered in ${total} microseconds`);
+    let last = new KelpieError('timeout', `no node responded in ${total} microseconds`);
     for (let attempt = 1; ; attempt++) {
       if (this.#closed) return afterClose(unsure);
       const left = deadline - clock.monotonicMicros();
@@ -198,7 +198,7 @@ export class KelpieClient {
     let unsure = false;
     /** Nodes of the version before that do not have the type of the actor. They do not pass the call on. */
     const withoutType = new Set<NodeId>();
-    let last: KelpieErrorData = { code: 'timeout', message: `no node answered in ${total} microseconds` };
+    let last: KelpieErrorData = { code: 'timeout', message: `no node responded in ${total} microseconds` };
     for (let attempt = 1; ; attempt++) {
       if (this.#closed) return afterClose(unsure);
       const left = deadline - clock.monotonicMicros();
@@ -246,7 +246,7 @@ export class KelpieClient {
         unsure ||= reply.kind === 'timeout';
         last =
           reply.kind === 'timeout'
-            ? { code: 'timeout', message: `node ${to} did not answer in time` }
+            ? { code: 'timeout', message: `node ${to} did not respond in time` }
             : { code: 'node-unavailable', message: `node ${to} cannot be reached: ${reply.error.message}` };
         this.#turnFrom(turn);
       }

@@ -147,7 +147,7 @@ export const isFromNodeWithoutType = ({ code, message }: KelpieErrorData, namesp
 
 /** Why a stopping node refuses a call. */
 export const shuttingDown = (node: NodeId): KelpieError =>
-  new KelpieError('shutting-down', `node ${node} is shutting down; ask another one`);
+  new KelpieError('shutting-down', `node ${node} is shutting down; try another one`);
 
 const CODES: ReadonlySet<string> = new Set(KELPIE_ERROR_CODES);
 

@@ -36,7 +36,7 @@ export function refusalOf(
   if (open === undefined || joining === undefined) return undefined;
   if (open.digest !== joining.digest) return mismatch(actor, request);
   if (open.caller === joining.caller) return undefined;
-  return new KelpieError('in-progress', `the request with idempotency key ${request} of ${actor} is under way; ask again later`);
+  return new KelpieError('in-progress', `the request with idempotency key ${request} of ${actor} is still running; retry later`);
 }
 
 /** Adds the digest to the transaction that writes the outcome. */

@@ -127,7 +127,7 @@ export class RoutedCall {
           sameNode = undefined;
           owners.delete(call.actor.key);
           if (next === 'look-again') continue;
-          return this.#fail('node-unavailable', `${delivery.node}, which holds ${call.actor.key}, does not answer`);
+          return this.#fail('node-unavailable', `${delivery.node}, which holds ${call.actor.key}, is unresponsive`);
         }
       }
     }

@@ -34,10 +34,12 @@ test('the log says once that the cluster does not answer, with its file, and onc
   expect(lines).toEqual([]);
   reachable = false;
   for (let i = 0; i < 3; i++) await round();
-  expect(lines).toEqual([expect.stringMatching(/^warn .*the FoundationDB cluster of \/etc\/fdb\.cluster has not answered for 5 s; check/)]);
+  expect(lines).toEqual([
+    expect.stringMatching(/^warn .*the FoundationDB cluster of \/etc\/fdb\.cluster has not responded for 5 s; check/),
+  ]);
   reachable = true;
   for (let i = 0; i < 3; i++) await round();
-  expect(lines.slice(1)).toEqual(['info {"clusterFile":"/etc/fdb.cluster"} the FoundationDB cluster answers again']);
+  expect(lines.slice(1)).toEqual(['info {"clusterFile":"/etc/fdb.cluster"} the FoundationDB cluster responds again']);
   await watch.close();
   expect(timers).toEqual([]);
 });

@@ -22,12 +22,12 @@ export function watchCluster({ database, clock, log, clusterFile }: ClusterWatch
     if (closed || silent === (error !== undefined)) return;
     silent = error !== undefined;
     if (!silent) {
-      log.info({ clusterFile }, 'the FoundationDB cluster answers again');
+      log.info({ clusterFile }, 'the FoundationDB cluster responds again');
       return;
     }
     log.warn(
       { clusterFile, err: error },
-      `the FoundationDB cluster of ${clusterFile} has not answered for ${ANSWER_MICROS_MAX / 1_000_000} s; check that the file is that of the cluster, and that its coordinators run and can be reached`,
+      `the FoundationDB cluster of ${clusterFile} has not responded for ${ANSWER_MICROS_MAX / 1_000_000} s; check that the file is that of the cluster, and that its coordinators run and can be reached`,
     );
   };
   const ask = async (): Promise<void> => {

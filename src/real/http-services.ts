@@ -105,7 +105,7 @@ async function readBody(request: ServiceRequest, response: Response, stop: Abort
   const refuseLarge = (size: number): void => {
     if (size <= request.responseBytesMax) return;
     stop.abort();
-    throw new ServiceError('too-large', `${nameOf(request)} answered ${size} bytes or more, the limit is ${request.responseBytesMax}`);
+    throw new ServiceError('too-large', `${nameOf(request)} returned ${size} bytes or more, the limit is ${request.responseBytesMax}`);
   };
   refuseLarge(Number(response.headers.get('content-length') ?? 0));
   try {

@@ -34,7 +34,7 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
   'member.blocked': ({ reason }) => ({ level: 'error', text: `this node cannot change the list of members: ${String(reason)}` }),
   'invoke.overrun': ({ actor, waitedMicros }) => ({
     level: 'warn',
-    text: `code of ${String(actor)} runs on ${Number(waitedMicros) / 1_000_000} s after its call was stopped; it must end when ctx.signal is aborted`,
+    text: `code of ${String(actor)} is still running ${Number(waitedMicros) / 1_000_000} s after its call was stopped; it must end when ctx.signal is aborted`,
   }),
   'invoke.suspected': ({ actor, request, refusedMicros }) => ({
     level: 'warn',
@@ -46,9 +46,9 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
   }),
   'heartbeat.suspect': ({ member, missed }) => ({
     level: 'warn',
-    text: `member ${String(member)} does not answer: ${String(missed)} heartbeats missed`,
+    text: `member ${String(member)} does not respond: ${String(missed)} heartbeats missed`,
   }),
-  'heartbeat.trust': ({ member }) => ({ level: 'info', text: `member ${String(member)} answers again` }),
+  'heartbeat.trust': ({ member }) => ({ level: 'info', text: `member ${String(member)} responds again` }),
   'lease.damaged': ({ actor }) => ({
     level: 'error',
     text: `the lease of actor ${String(actor)} cannot be renewed, because its record is damaged; the actor stops when the lease ends`,
@@ -68,7 +68,7 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
   }),
   'primary.takeover': () => ({
     level: 'warn',
-    text: 'no member of the cluster showed any life; this node takes the cluster over and is the primary now',
+    text: 'all members of the cluster stayed silent; this node takes the cluster over and is the primary now',
   }),
   'primary.stepdown': ({ why }) => ({ level: 'info', text: `this node is not the primary any more (${String(why)})` }),
 };

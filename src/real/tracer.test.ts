@@ -26,8 +26,8 @@ test('events that concern operators have the level and the words for them', () =
   tracer.emit({ type: 'heartbeat.suspect', member: 'n2', nodeLife: 1, missed: 3 } as ProgramEvent);
   tracer.emit({ type: 'heartbeat.trust', member: 'n2', nodeLife: 1 } as ProgramEvent);
   expect(lines()).toMatchObject([
-    { level: 40, msg: 'heartbeat.suspect', event: { member: 'n2' }, notice: 'member n2 does not answer: 3 heartbeats missed' },
-    { level: 30, msg: 'heartbeat.trust', notice: 'member n2 answers again' },
+    { level: 40, msg: 'heartbeat.suspect', event: { member: 'n2' }, notice: 'member n2 does not respond: 3 heartbeats missed' },
+    { level: 30, msg: 'heartbeat.trust', notice: 'member n2 responds again' },
   ]);
 });
 

@@ -118,7 +118,7 @@ export class SimSandboxes {
     if (packed !== undefined) {
       await this.#step(owner, id, 'unpack', SHORT_MICROS);
       const unpacked = unpack(packed);
-      if (unpacked === undefined) throw this.#failure(owner, id, 'unpack', 'damaged', 'these bytes are no packed files');
+      if (unpacked === undefined) throw this.#failure(owner, id, 'unpack', 'damaged', 'these bytes are not packed files');
       made.files = unpacked;
     }
     this.#running.set(id, made);

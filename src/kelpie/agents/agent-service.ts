@@ -191,7 +191,7 @@ export class AgentService {
       if (status !== 'accepted') return { kind: 'ok', result: { ...rest, status } };
       await this.#clock.sleep(pause);
     }
-    return { kind: 'unknown', error: new KelpieError('timeout', `agent ${agent} has not answered in time`, { unsure: true }) };
+    return { kind: 'unknown', error: new KelpieError('timeout', `agent ${agent} has not responded in time`, { unsure: true }) };
   }
 
   async #call<T>(

@@ -112,7 +112,7 @@ async function withKey(
     emitKey('in-progress');
     throw new KelpieError(
       'in-progress',
-      `the ${operation} of idempotency key ${key} of agent ${ctx.actor.id} is under way; ask again later`,
+      `the ${operation} of idempotency key ${key} of agent ${ctx.actor.id} is still running; retry later`,
     );
   }
   emitKey('hit');
@@ -222,7 +222,7 @@ export const agentOperations: AgentOperations = {
     const message = numberField(fields, 'message', 1, Number.MAX_SAFE_INTEGER);
     const found = fields['incarnation'] === incarnation ? await ctx.kv.get(agentKeys.message(message)) : undefined;
     if (found === undefined) {
-      throw new KelpieError('not-found', `agent ${ctx.actor.id} has no message ${message}, or keeps it no more`);
+      throw new KelpieError('not-found', `agent ${ctx.actor.id} has no message ${message}, or has discarded it`);
     }
     const record = found as MessageRecord;
     const { status, answer, error, iterations } = record;

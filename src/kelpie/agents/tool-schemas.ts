@@ -45,7 +45,7 @@ export function checkSchema(schema: Json, tool: string): JsonSchema {
   try {
     new Validator(schema, DIALECT).validate({});
   } catch (error) {
-    throw new KelpieError('invalid-argument', `${what} are no JSON schema: ${messageOf(error)}`);
+    throw new KelpieError('invalid-argument', `${what} are not a JSON schema: ${messageOf(error)}`);
   }
   return schema as JsonSchema;
 }

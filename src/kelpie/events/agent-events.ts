@@ -156,14 +156,14 @@ export const AGENT_SENTENCES: Sentences<AgentEvent> = {
   'agent.forget': ({ actor }) => `forgets the earlier requests of the deleted ${actor}`,
   'agent.get': ({ actor, version }) => (version === null ? `finds no ${actor}` : `reads ${actor}, version ${version}`),
   'agent.key': ({ key, how }) =>
-    `looks whether request ${key} was done before: ${{ miss: 'no', hit: 'yes', mismatch: 'yes, with other content', 'in-progress': 'it is being done' }[how]}`,
+    `checks whether request ${key} was done before: ${{ miss: 'no', hit: 'yes', mismatch: 'yes, with other content', 'in-progress': 'it is in progress' }[how]}`,
   'message.accept': ({ actor, message }) => `accepts message ${message} for ${actor}`,
   'message.step': ({ actor, message, step, kind, how }) =>
     `${how === 'resumed' ? 'repeats' : 'begins'} step ${step} (${kind}) of message ${message} for ${actor}`,
-  'message.release': ({ step, message }) => `gives step ${step} of message ${message} back`,
+  'message.release': ({ step, message }) => `releases step ${step} of message ${message}`,
   'message.end': ({ actor, message, status, code }) => `message ${message} for ${actor} is ${status}${code === null ? '' : `: ${code}`}`,
-  'peer.call': ({ service, operation, attempt }) => `asks service ${service}: ${operation}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
-  'peer.answer': ({ service, outcome }) => `service ${service} answers: ${outcome}`,
+  'peer.call': ({ service, operation, attempt }) => `calls service ${service}: ${operation}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
+  'peer.answer': ({ service, outcome }) => `service ${service} responds: ${outcome}`,
   'journal.unusable': ({ what, code }) => `cannot use its ${what}: ${code}`,
   'drive.takeover': ({ actor, unchangedMicros }) =>
     `takes over the work on ${actor}, which made no progress for ${roughly(unchangedMicros)}`,

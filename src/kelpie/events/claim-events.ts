@@ -76,7 +76,7 @@ export type ClaimEvent =
 
 export const CLAIM_SENTENCES: Sentences<ClaimEvent> = {
   'claim.read': ({ actor, owner, decision }) => {
-    const looks = `looks who owns ${actor}`;
+    const looks = `looks up the owner of ${actor}`;
     switch (decision) {
       case 'new':
         return `${looks}: nobody`;
@@ -91,15 +91,17 @@ export const CLAIM_SENTENCES: Sentences<ClaimEvent> = {
       case 'elsewhere':
         return `${looks}: nobody, and it belongs on another node`;
       case 'no-capacity':
-        return `${looks}: nobody, but it has no room`;
+        return `${looks}: nobody, but this node is at capacity`;
     }
   },
   'claim.commit': ({ actor, token, previous }) => `takes ${actor}${previous === null ? '' : ` from ${previous}`} with token ${token}`,
   'claim.lost': ({ actor, owner, why }) =>
-    owner !== null ? `does not get ${actor}: ${owner} has it` : `does not get ${actor}: ${why === 'no-capacity' ? 'no room' : why}`,
-  'claim.release': ({ actor, token }) => `gives ${actor} back (token ${token})`,
-  'claim.release-void': ({ actor }) => `wants to give ${actor} back, but no longer owns it`,
-  'claim.release-fail': ({ actor, code }) => `cannot give ${actor} back: ${code}`,
+    owner !== null
+      ? `does not get ${actor}: ${owner} has it`
+      : `does not get ${actor}: ${why === 'no-capacity' ? 'this node is at capacity' : why}`,
+  'claim.release': ({ actor, token }) => `releases ${actor} (token ${token})`,
+  'claim.release-void': ({ actor }) => `tries to release ${actor}, but no longer owns it`,
+  'claim.release-fail': ({ actor, code }) => `cannot release ${actor}: ${code}`,
 };
 
 export type LeaseEvent =

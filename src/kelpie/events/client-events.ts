@@ -17,7 +17,7 @@ export const CLIENT_SENTENCES: Sentences<ClientEvent> = {
   'client.invoke': ({ actor, operation }) => `calls '${operation}' of ${actor}`,
   'client.attempt': ({ to, attempt }) => `sends its call to ${to}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
   'client.answer': ({ outcome, code }) =>
-    outcome === 'ok' ? 'gets the answer: ok' : `gets ${outcome === 'error' ? 'an error' : 'no clear answer'}: ${code}`,
+    outcome === 'ok' ? 'gets the response: ok' : `gets ${outcome === 'error' ? 'an error' : 'an indeterminate result'}: ${code}`,
 };
 
 /**
@@ -57,8 +57,8 @@ export type OperationEvent =
 
 export const OPERATION_SENTENCES: Sentences<OperationEvent> = {
   'op.invoke': ({ kind, args }) =>
-    `asks for '${kind}'${typeof args === 'object' && args !== null && 'node' in args && typeof args['node'] === 'string' ? ` on ${args['node']}` : ''}`,
-  'op.ok': () => 'gets the answer: done',
-  'op.fail': ({ code }) => `gets a refusal: ${code}`,
+    `requests '${kind}'${typeof args === 'object' && args !== null && 'node' in args && typeof args['node'] === 'string' ? ` on ${args['node']}` : ''}`,
+  'op.ok': () => 'gets the response: done',
+  'op.fail': ({ code }) => `gets an error: ${code}`,
   'op.info': ({ code }) => `does not learn whether it was done: ${code}`,
 };

@@ -214,7 +214,7 @@ export const NODE_SENTENCES: Sentences<NodeEvent> = {
   'node.list': ({ nodes }) => `knows of ${nodes} nodes for new actors`,
   'node.avoid': ({ member }) => `places no actors on ${member} for a while`,
   'node.trust': ({ member }) => `places actors on ${member} again`,
-  'node.register': ({ capacity }) => `registers with room for ${capacity} actors`,
+  'node.register': ({ capacity }) => `registers with capacity for ${capacity} actors`,
   'node.register-fail': ({ reason }) => `cannot register yet: ${reason}`,
   'node.forget': ({ member }) => `removes the record of ${member}, which is gone`,
   'node.sweep': ({ actor }) => `removes the claim on ${actor} that it had before its restart`,
@@ -231,7 +231,7 @@ export const MEMBERSHIP_SENTENCES: Sentences<MembershipEvent> = {
   'member.deposed': ({ actors }) => `learns that the others have removed it, and gives up ${actors} actors`,
   'primary.elect': ({ reached, voters, term }) => `becomes primary of term ${term}, with ${reached} of ${voters} votes`,
   'primary.takeover': ({ members, term }) =>
-    `becomes primary of term ${term}, because ${members.map(({ node }) => node).join(', ')} showed no life`,
+    `becomes primary of term ${term}, because ${members.map(({ node }) => node).join(', ')} stayed silent`,
   'primary.view': ({ members }) =>
     `as primary reads the list of members: ${members.map(({ node, state }) => `${node} ${state}`).join(', ')}`,
   'primary.stepdown': ({ why }) => `is no longer primary: ${why}`,
@@ -242,7 +242,7 @@ export const MEMBERSHIP_SENTENCES: Sentences<MembershipEvent> = {
   'failover.free': ({ actor, member }) => `is about to release ${actor} of the failed ${member}`,
   'failover.actor': ({ actor, member }) => `releases ${actor} of the failed ${member}`,
   'failover.page': ({ member, actors, waiting }) =>
-    waiting === 0 ? `has looked at ${actors} actors of the failed ${member}` : `waits for the leases of the failed ${member} to end`,
+    waiting === 0 ? `has checked ${actors} actors of the failed ${member}` : `waits for the leases of the failed ${member} to end`,
   'failover.done': ({ member }) => `has released all actors of the failed ${member}`,
 };
 
@@ -251,7 +251,7 @@ export const MIGRATION_SENTENCES: Sentences<MigrationEvent> = {
   'migrate.stop': ({ actor }) => `has stopped ${actor}, to move it`,
   'migrate.transfer': ({ actor, stateVersion }) => `hands over ${actor} with state version ${stateVersion}`,
   'migrate.move': ({ actor, to, newToken }) => `makes ${to} the owner of ${actor}, with token ${newToken}`,
-  'migrate.start': ({ actor }) => `is asked to start ${actor}, which moves here`,
+  'migrate.start': ({ actor }) => `gets a request to start ${actor}, which moves here`,
   'migrate.abort': ({ actor, step, code }) => `gives up moving ${actor} in step ${step}: ${code}`,
   'migrate.redirect': ({ actor, to }) => `sends the callers of ${actor} to ${to}`,
 };

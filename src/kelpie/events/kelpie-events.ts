@@ -88,7 +88,7 @@ const ACTIVATION_SENTENCES: Sentences<ActivationEvent> = {
   'activate.done': ({ actor }) => `has started ${actor}`,
   'activate.fail': ({ actor, code }) => `cannot start ${actor}: ${code}`,
   'deactivate.start': ({ actor, reason }) =>
-    `begins to stop ${actor}: ${{ idle: 'it has had no calls', shutdown: 'the node stops', asked: 'the program asked for it', migration: 'it moves to another node' }[reason]}`,
+    `begins to stop ${actor}: ${{ idle: 'it has had no calls', shutdown: 'the node stops', asked: 'the program requested it', migration: 'it moves to another node' }[reason]}`,
   'deactivate.done': ({ actor, outcome }) => `has stopped ${actor}${outcome === 'failed' ? ', and its last changes were not saved' : ''}`,
   'activate.drop': ({ actor, reason }) => `drops ${actor} from memory: ${reason.replaceAll('-', ' ')}`,
 };
@@ -141,12 +141,12 @@ export type RequestEvent =
 const REQUEST_SENTENCES: Sentences<RequestEvent> = {
   'request.accept': ({ actor }) => `accepts a call to ${actor}`,
   'request.refuse': ({ actor, code }) => `refuses a call to ${actor}: ${code}`,
-  'request.duplicate': ({ actor, how }) => `gets a call to ${actor} again${how === 'stored' ? ', and repeats its answer' : ''}`,
-  'request.answer': ({ actor, outcome }) => `answers the call to ${actor}: ${outcome}`,
-  forward: ({ actor, to }) => `passes the call to ${actor} on to ${to}`,
-  'forward.fail': ({ actor, to, why }) => `could not pass the call to ${actor} on to ${to}: ${why}`,
+  'request.duplicate': ({ actor, how }) => `gets a call to ${actor} again${how === 'stored' ? ', and repeats its response' : ''}`,
+  'request.answer': ({ actor, outcome }) => `responds to the call to ${actor}: ${outcome}`,
+  forward: ({ actor, to }) => `forwards the call for ${actor} to ${to}`,
+  'forward.fail': ({ actor, to, why }) => `could not forward the call for ${actor} to ${to}: ${why}`,
   'call.start': ({ actor, target }) => `${actor} calls ${target}`,
-  'call.end': ({ actor, target, outcome }) => `${actor} gets the answer of ${target}: ${outcome}`,
+  'call.end': ({ actor, target, outcome }) => `${actor} gets the response of ${target}: ${outcome}`,
   'call.reject': ({ actor, target }) => `${actor} may not call ${target}, which waits for it`,
 };
 
@@ -213,14 +213,14 @@ const INVOCATION_SENTENCES: Sentences<InvocationEvent> = {
   'invoke.end': ({ actor, outcome }) => `ends the call of ${actor}: ${outcome}`,
   'invoke.code-end': ({ actor }) => `ends the code of a call of ${actor} that was stopped before`,
   'invoke.overrun': ({ actor, waitedMicros }) =>
-    `stops waiting for a call of ${actor}, whose code runs on ${waitedMicros / 1_000_000} s after its end`,
+    `stops waiting for a call of ${actor}, whose code is still running ${waitedMicros / 1_000_000} s after its end`,
   'invoke.suspected': ({ actor, refusedMicros }) =>
     `refuses a call of ${actor} for ${roughly(refusedMicros)}: it may have taken a node down`,
   'kv.read': ({ actor, key, value }) => `reads key ${key} of ${actor}${value === null ? ': not there' : ''}`,
   'kv.list': ({ actor, keys }) => `lists ${keys.length} keys of ${actor}`,
   'kv.write': ({ actor, key, value }) => `${value === null ? 'deletes' : 'sets'} key ${key} of ${actor}, in memory`,
   'kv.clear': ({ actor }) => `deletes all keys of ${actor}, in memory`,
-  rollback: ({ actor, reason }) => `undoes the changes to ${actor}: ${reason}`,
+  rollback: ({ actor, reason }) => `rolls back the changes to ${actor}: ${reason}`,
 };
 
 /** `commit` is unique among the commits of an actor. */

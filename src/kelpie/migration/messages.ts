@@ -44,13 +44,13 @@ export function failed(error: unknown): Json {
 
 /** The fields of a successful answer. Errors: that of the answer; `timeout` or `node-unavailable` without one. */
 export function expectSuccess(reply: Reply, from: string): Fields {
-  if (reply.kind === 'timeout') throw new KelpieError('timeout', `node ${from} did not answer in time`);
+  if (reply.kind === 'timeout') throw new KelpieError('timeout', `node ${from} did not respond in time`);
   if (reply.kind === 'unsendable') throw new KelpieError('node-unavailable', `nothing can be sent to node ${from}: ${reply.error.message}`);
   const fields = fieldsOf(reply.body);
   if (fields.ok === true) return fields;
   const { code, message, unsure } = fields;
   if (typeof code === 'string' && isKelpieErrorCode(code)) throw new KelpieError(code, String(message), { unsure: unsure === true });
-  throw new KelpieError('node-unavailable', `the answer from node ${from} is malformed`);
+  throw new KelpieError('node-unavailable', `the response from node ${from} is malformed`);
 }
 
 /** An operator's order to migrate an actor. */

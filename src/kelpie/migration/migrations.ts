@@ -136,7 +136,7 @@ export class Migrations implements NodeService<Parts> {
   /** Errors: `node-unavailable`, `shutting-down`. */
   #serving(): Access {
     if (this.#access === undefined) throw new KelpieError('node-unavailable', 'the node is starting');
-    if (this.#stopped) throw new KelpieError('shutting-down', `node ${this.#access.runtime.node} is shutting down; ask another one`);
+    if (this.#stopped) throw new KelpieError('shutting-down', `node ${this.#access.runtime.node} is shutting down; try another one`);
     return this.#access;
   }
 
@@ -314,7 +314,7 @@ export class Migrations implements NodeService<Parts> {
         if (holder !== runtime.node) {
           const passed: MigrateOrder = { ...order, passedOn: true };
           const reply = await rpc.request(holder, ADMIN, encodeOrder(passed), RPC_MICROS_MAX);
-          if (reply.kind === 'timeout') throw new KelpieError('timeout', `node ${holder} did not answer in time`, { unsure: true });
+          if (reply.kind === 'timeout') throw new KelpieError('timeout', `node ${holder} did not respond in time`, { unsure: true });
           expectSuccess(reply, holder);
           return succeeded();
         }

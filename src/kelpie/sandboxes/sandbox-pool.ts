@@ -137,7 +137,7 @@ export class SandboxPool {
     const until = clock.monotonicMicros() + this.#options.acquireMicros;
     for (;;) {
       if (user.signal.aborted) throw gone(user);
-      if (this.#closed) throw new KelpieError('shutting-down', `node ${this.#runtime.node} is shutting down; ask another one`);
+      if (this.#closed) throw new KelpieError('shutting-down', `node ${this.#runtime.node} is shutting down; try another one`);
       const slot = this.#take(user);
       if (slot !== undefined) return slot;
       const idle = this.#longestIdle();

@@ -464,7 +464,7 @@ export class EmbeddedTransaction implements Transaction {
   #usedDuringCommit(): DatabaseError {
     const error = new DatabaseError(
       code.usedDuringCommit,
-      'the transaction was used while or after it committed, which fails a commit under way; reset it to use it again',
+      'the transaction was used while or after it committed, which fails a commit in progress; reset it to use it again',
     );
     if (this.#failure === undefined) this.#fail(error);
     return error;

@@ -67,7 +67,7 @@ export class RealSandboxes implements Sandboxes {
 
   async create(files?: Bytes): Promise<Sandbox> {
     if (this.#running.size >= SANDBOXES_MAX)
-      throw new SandboxError('unavailable', `there are ${SANDBOXES_MAX} sandboxes, the most of a node`);
+      throw new SandboxError('unavailable', `there are ${SANDBOXES_MAX} sandboxes, which is the limit of a node`);
     const id = randomBytes(ID_BYTES).toString('hex');
     const home = join(this.#directory, id);
     const sandbox = new RealSandbox(id, home, this.#runner, () => this.destroy(id));

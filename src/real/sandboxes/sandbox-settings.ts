@@ -53,7 +53,7 @@ export const sandboxSettings = z.discriminatedUnion('isolation', [
     programs: commands,
     /** Has to be written down: nothing keeps these programs from the network and the files of the node. */
     reachesEverything: z.literal(true, {
-      error: 'expected true, because such programs reach every file and the network as the node does; bubblewrap and wasm keep them in',
+      error: 'expected true, because such programs reach every file and the network as the node does; bubblewrap and wasm isolate them',
     }),
   }),
 ]);

@@ -14,7 +14,7 @@ const ZEROS = /^A*$/;
 
 const isInside = (path: string): boolean => path !== '' && path === posix.normalize(path) && !/^(?:\/|\.\.?(?:\/|$))|\0|\/$/.test(path);
 
-const damaged = (why: string): SandboxError => new SandboxError('damaged', `these bytes are no packed files: ${why}`);
+const damaged = (why: string): SandboxError => new SandboxError('damaged', `these bytes are not packed files: ${why}`);
 
 /** The uncompressed JSON, read from its beginning. */
 class Reader {
@@ -82,7 +82,7 @@ async function writeEntries(reader: Reader, home: string): Promise<void> {
     if (entries > 0) await reader.expect(',');
     const [head = '', quoted = '""', mode, content] = HEAD.exec(await reader.peek(HEAD_CHARACTERS_MAX)) ?? [];
     const path = JSON.parse(quoted) as string; // `HEAD` matches only strings
-    if (!isInside(path)) throw damaged('an entry is no file or directory inside the sandbox');
+    if (!isInside(path)) throw damaged('an entry is not a file or directory inside the sandbox');
     reader.skip(head.length);
     if (content === 'null') {
       await mkdir(join(home, path), { recursive: true });

@@ -38,7 +38,7 @@ function refuseOtherSites({ headers }: FastifyRequest, ownHost: string): void {
   const { host = '', origin } = headers;
   const name = host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
   if (name !== ownHost && !/^(localhost|127(\.\d+){3}|::1)$/.test(name)) {
-    throw new HttpError('forbidden', `this node is not ${name}; without a token it answers only to its loopback address`);
+    throw new HttpError('forbidden', `this node is not ${name}; without a token it serves only its loopback address`);
   }
   if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) {
     throw new HttpError('forbidden', `pages of ${origin} may not use this node; without a token it serves only programs on its machine`);

@@ -41,7 +41,7 @@ export function clusterPage(view: ClusterView, shown: string, { actors, after }:
 <body>
   <h1>Kelpie cluster</h1>
   <p>${view.primary === null ? '<span class="bad">There is no primary.</span>' : `The primary is ${escaped(view.primary)}, in term ${view.term}.`}
-  Node ${escaped(view.answeredBy)} answered.</p>
+  Node ${escaped(view.answeredBy)} served this page.</p>
   ${releasing}
   <table>
     <thead><tr><th>node</th><th>status</th><th>member</th><th class="number">incarnation</th><th class="number">actors</th></tr></thead>

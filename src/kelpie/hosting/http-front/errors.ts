@@ -74,7 +74,7 @@ export function answerTo(error: unknown): ErrorAnswer | undefined {
 }
 
 export const internalError = (): ErrorAnswer =>
-  answer({ code: 'internal', message: 'the node could not answer; its log has the reason', retriable: false, unsure: true });
+  answer({ code: 'internal', message: 'the node could not process the request; its log has the reason', retriable: false, unsure: true });
 
 function answer(body: ErrorBody): ErrorAnswer {
   const status = STATUS[body.code];

@@ -86,7 +86,7 @@ async function* events(agent: string, accepted: AcceptedMessage, watch: WatchOpt
     }
     // The agent goes on with the message.
     if (watch.isStopping()) throw shuttingDown(node).asUnsure();
-    throw new KelpieError('timeout', `agent ${agent} has not answered in time; follow the message later`, { unsure: true });
+    throw new KelpieError('timeout', `agent ${agent} has not responded in time; follow the message later`, { unsure: true });
   } catch (error) {
     yield event('error', (answerTo(error) ?? internalError()).body);
   }

@@ -31,13 +31,13 @@ export class Metrics {
     }
     this.#durations = new Histogram({
       name: 'kelpie_http_request_duration_seconds',
-      help: 'Time from the head of a request to the end of its answer',
+      help: 'Time from the headers of a request to the end of its response',
       labelNames: ['method', 'route', 'status'],
       buckets: SECONDS,
       registers,
     });
-    this.#open = new Gauge({ name: 'kelpie_http_requests_open', help: 'HTTP requests that are not answered', registers });
-    this.#show('kelpie_actors_active', 'Actors that are active on this node, coming up or going down', activeActors);
+    this.#open = new Gauge({ name: 'kelpie_http_requests_open', help: 'HTTP requests that await a response', registers });
+    this.#show('kelpie_actors_active', 'Actors that are active on this node, including those that are starting or stopping', activeActors);
     this.#show('kelpie_ready', '1 when this node is a cluster member and accepts calls, else 0', () => (isReady() ? 1 : 0));
     const collect = function (this: Gauge): void {
       for (const { name, entries } of collections()) this.set({ collection: name }, entries);

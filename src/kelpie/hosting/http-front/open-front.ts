@@ -22,7 +22,7 @@ export async function prepareHttpFront(file: string, { http: settings }: NodeCon
   if (settings === undefined) return undefined;
   const token = await readSecret(file, { setting: 'http.token', file: settings.tokenFile, variable: settings.tokenFromEnvironment });
   const https = await readTls(file, settings);
-  const { HttpFront: Front } = await withOptionalPackages('the HTTP front', () => import('./front.js'));
+  const { HttpFront: Front } = await withOptionalPackages('the HTTP gateway', () => import('./front.js'));
   return async ({ node, clock, tracer }) => {
     const front = new Front({ node, settings, token, https, clock, tracer });
     await front.open();
