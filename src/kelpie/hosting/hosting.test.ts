@@ -119,10 +119,11 @@ describe('a node in a program', () => {
   test('keeps the stored state when migrate returns nothing', async () => {
     const addWith = async (change: object): Promise<number> => {
       const node = await start({ ...optionsOf(0), actors: [{ ...Counter, ...change }] });
-      return node
-        .actor(Counter, 'a')
-        .add(1)
-        .finally(() => node.stop());
+      try {
+        return await node.actor(Counter, 'a').add(1);
+      } finally {
+        await node.stop();
+      }
     };
     await addWith({});
     await expect(addWith({ version: 1, migrate: () => undefined })).rejects.toThrow('migrate failed: it returned undefined');
