@@ -82,7 +82,7 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
   }
   const report = areTransactions(name, invocations)
     ? transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first })
-    : orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, ...first }), notes, stepsMax);
+    : orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
   if (html !== undefined) await writeResult(html, 'page', historyPage(report.page, await pageAssets()));
   if (json) printJson(jsonDocument(report.document));
   else printText(`${report.text}${html === undefined ? '' : pageText(html)}`);

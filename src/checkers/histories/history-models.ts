@@ -63,6 +63,8 @@ export interface HistoryBounds {
   readonly initial?: Json;
   /** Whether values have an independent key in front. The invocations show it when absent. */
   readonly isIndependent?: boolean;
+  /** Whether it was read from files. In those of Jepsen, the response to an update repeats its input. */
+  readonly isFromFile?: boolean;
 }
 
 /** A history whose keys are divided into shares. */
@@ -102,6 +104,9 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
   const areIndependent = (invocations: readonly Invocation[]): boolean => object.isKeyed !== true && hasIndependentKeys(invocations);
   const divide = (file: string, invocations: readonly Invocation[], count: number): DividedHistory => {
     const isIndependent = areIndependent(invocations);
+    // What the results of updates mean is decided for the whole history.
+    if (object.redo !== undefined && interpretations(object, operationsOf(object, file, invocations, isIndependent), true).length > 1)
+      return { isIndependent, shares: [invocations] };
     const parts = new Map<string, Invocation[]>();
     for (const invocation of invocations) {
       const names = new Set(operationsOf(object, file, [invocation], isIndependent).map(({ part }) => part));
@@ -123,12 +128,18 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
   };
   const check = (file: string, invocations: readonly Invocation[], bounds: HistoryBounds): Checked => {
     const { stepsMax, initial, isIndependent = areIndependent(invocations) } = bounds;
-    const history = operationsOf(object, file, invocations, isIndependent);
-    const result = checkLinearizability(history, startingAt(initial), { stepsMax });
+    const [usual, other] = interpretations(object, operationsOf(object, file, invocations, isIndependent), bounds.isFromFile === true);
+    let history = usual;
+    let result = checkLinearizability(history, startingAt(initial), { stepsMax });
+    if (other !== undefined && result.verdict === 'no') {
+      const second = checkLinearizability(other, startingAt(initial), { stepsMax });
+      if (second.verdict !== 'no' || second.prefix.length > result.prefix.length) [history, result] = [other, second];
+    }
     const operations = invocations.reduce((count, { answer }) => (answer?.type === 'fail' ? count : count + 1), 0);
     const checked = { result, operations, invocationOf };
     if (result.verdict !== 'no') return checked;
-    const own = history.filter(({ part }) => part === result.part);
+    const { part: failing } = result;
+    const own = history.filter(({ part }) => part === failing);
     // Most guesses fail in the same part.
     const isValidFrom = (value: Json): boolean =>
       [own, history].every((some) => isLinearizable(some, startingAt(value), Math.min(stepsMax, ordinarySteps(some.length))));
@@ -142,6 +153,28 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
   };
   return { check, divide };
 }
+
+type Operations<Input> = readonly ModelOperation<Input>[];
+
+/**
+ * The history for each meaning that the results of its updates can have: all are new states, or all are old ones. Results that all repeat their
+ * inputs are only acknowledgements, except in a simulation without reads, which would then check nothing.
+ */
+function interpretations<State, Input>(
+  { model, redo }: HistoryModel<State, Input>,
+  history: Operations<Input>,
+  isFromFile: boolean,
+): readonly [usual: Operations<Input>, other?: Operations<Input>] {
+  if (redo === undefined) return [history];
+  const isRead = ({ input }: ModelOperation<Input>): boolean => model.isRead?.(input) === true;
+  const withResults = (change: (output: Json, input: Input) => Json | undefined): Operations<Input> =>
+    history.map((one) => (isRead(one) || one.output === undefined ? one : { ...one, output: change(one.output, one.input) }));
+  const areEchoes = history.every((one) => isRead(one) || one.output === undefined || repeatsInput(one.invocation));
+  return areEchoes && (isFromFile || history.some(isRead)) ? [withResults(() => undefined)] : [history, withResults(redo)];
+}
+
+/** A response may leave out the key of its call. */
+const repeatsInput = ({ call, answer = call }: Invocation): boolean => withoutKey(call).event.value === withoutKey(answer).event.value;
 
 function initialOf<State, Input>({ model, initialOf: read }: HistoryModel<State, Input>, initial: Json): State {
   if (read === undefined) throw new UsageError(`--initial does not work with the model ${model.name}, which has only one first state`);

@@ -20,8 +20,8 @@ export type Complaint = (field: string, expected: string) => Error;
 export interface ModelFunction<Input> {
   /** Reads the input of an operation. `answer` is undefined unless the operation succeeded. */
   readonly input: (call: HistoryEvent, wrong: Complaint, answer: HistoryEvent | undefined) => Input;
-  /** The result of a successful answer. When absent, the answer only says that the operation was done. */
-  readonly output?: (answer: HistoryEvent, wrong: Complaint) => Json;
+  /** The result of a successful answer. When absent or undefined, the answer only says that the operation was done. */
+  readonly output?: (answer: HistoryEvent, wrong: Complaint) => Json | undefined;
   /** For one entry of a history that stands for several operations at the same time: the inputs of a successful one. Each returns true. */
   readonly inputs?: (answer: HistoryEvent, wrong: Complaint) => readonly Input[];
 }
@@ -39,10 +39,14 @@ export interface HistoryModel<State, Input> {
   readonly expectedBy?: (input: Input) => Json;
   /** What a read would have answered without this change. For changes whose order does not matter. */
   readonly undo?: (answer: Json, input: Input) => Json;
+  /** For models whose updates return the new state. Some systems return the old one, and this gives the new one for it. */
+  readonly redo?: (old: Json, input: Input) => Json;
 }
 
 const whole = ({ value }: HistoryEvent): Json => value;
 const always = (result: Json) => (): Json => result;
+/** A conditional operation returns `false` if its condition did not hold. Jepsen writes `fail` for that, which a simulation cannot. */
+const succeeded = ({ value }: HistoryEvent): Json => value !== false;
 
 /** Reads `[key value]`, as Jepsen writes independent keys, or a separate field `key`. */
 function keyed({ value, fields }: HistoryEvent, wrong: Complaint): { readonly key: string; readonly value: Json } {
@@ -96,7 +100,7 @@ const compareAndSet: RegisterFunctions = {
       const [from, to] = pair(value, wrong);
       return { kind: 'cas', from, to };
     },
-    output: always(true),
+    output: succeeded,
   },
 };
 
@@ -112,7 +116,7 @@ const agentFunction = (kind: 'create' | 'update'): ModelFunction<Parameters<type
     const { key: agent, value: body } = keyed(call, wrong);
     return { kind, agent, body };
   },
-  output: always(true),
+  output: succeeded,
 });
 
 const expectedBy = ({ from = null }: { readonly kind: string; readonly from?: Json }): Json => from;
@@ -149,7 +153,7 @@ const kv: HistoryModel<Json, Parameters<typeof kvModel.apply>[1]> = {
         const [from, to] = pair(value, wrong);
         return { kind: 'cas', key, from, to };
       },
-      output: always(true),
+      output: succeeded,
     },
   },
 };
@@ -201,7 +205,7 @@ const ledger: HistoryModel<ReadonlyMap<string, number>, Parameters<typeof ledger
         const { from = null, to = null, amount } = namesOf(call, ['from', 'to', 'amount'], wrong);
         return { kind: 'transfer', from: plainName(from), to: plainName(to), amount: integerOf(amount, wrong, 0) };
       },
-      output: always(true),
+      output: succeeded,
     },
     deposit: {
       input(call, wrong) {
@@ -233,15 +237,17 @@ const agent: HistoryModel<Json, Parameters<typeof agentModel.apply>[1]> = {
       input: (call, wrong) => ({ kind: 'get', agent: keyed(call, wrong).key }),
       output: (answer, wrong) => keyed(answer, wrong).value,
     },
-    delete: { input: (call, wrong) => ({ kind: 'delete', agent: keyed(call, wrong).key }), output: always(true) },
+    delete: { input: (call, wrong) => ({ kind: 'delete', agent: keyed(call, wrong).key }), output: succeeded },
   },
 };
 const counterFunction = (sign: 1 | -1): ModelFunction<Parameters<typeof counterModel.apply>[1]> => ({
   input: ({ value }, wrong) => ({ kind: 'add', amount: sign * (value === null ? 1 : integerOf(value, wrong)) }),
+  output: ({ value }) => (typeof value === 'number' ? value : undefined),
 });
 const counter: HistoryModel<number, Parameters<typeof counterModel.apply>[1]> = {
   model: counterModel,
   undo: (answer, input) => (typeof answer === 'number' && input.kind === 'add' ? answer - input.amount : answer),
+  redo: (old, input) => (typeof old === 'number' && input.kind === 'add' ? old + input.amount : old),
   initialOf: (value, wrong) => integerOf(value, () => wrong('an integer')),
   reads: ['read'],
   functions: {
@@ -256,7 +262,7 @@ const counter: HistoryModel<number, Parameters<typeof counterModel.apply>[1]> = 
 const mutex: HistoryModel<boolean, Parameters<typeof mutexModel.apply>[1]> = {
   model: mutexModel,
   functions: {
-    acquire: { input: () => ({ kind: 'acquire' }), output: always(true) },
+    acquire: { input: () => ({ kind: 'acquire' }), output: succeeded },
     release: { input: () => ({ kind: 'release' }), output: always(true) },
   },
 };

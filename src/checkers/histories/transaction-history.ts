@@ -73,7 +73,7 @@ export function checkTransactionHistory(
     return invocation;
   };
   try {
-    const result = checkTransactions(transactions, bounds);
+    const result = checkTransactions(transactions, { ...bounds, isList });
     const [worst] = result.anomalies;
     const checked = { result, operations: transactions.length, invocationOf };
     return worst === undefined ? checked : { ...checked, evidence: evidenceOf(worst, invocationOf) };
@@ -130,10 +130,10 @@ const MEANINGS: Readonly<Record<Anomaly['name'], string>> = {
   G0: 'writes of transactions are mixed',
   G1a: 'a transaction read a value whose transaction was aborted',
   G1b: 'a transaction read a value that its transaction replaced later',
-  G1c: 'transactions read from each other in a circle',
+  G1c: 'transactions read from each other in a cycle',
   'G-single': 'a transaction saw one write and missed an earlier one (read skew)',
   'G-nonadjacent': 'transactions missed writes of each other, and saw others in between',
-  G2: 'transactions missed writes of each other in a circle',
+  G2: 'transactions missed writes of each other in a cycle',
   'lost update': 'two transactions read the same value and both replaced it',
   'write skew': 'two transactions each read what the other one replaced',
   internal: 'a transaction read a value that contradicts its own operations',

@@ -5,12 +5,13 @@ import { type Json, sameValue, valueText } from './value-text.js';
 
 export type CounterInput = { readonly kind: 'add'; readonly amount: number } | { readonly kind: 'read' };
 
-/** A number. Add returns null. */
+/** A number. Add returns the new value. */
 export const counterModel: SequentialModel<number, CounterInput, Json> = {
   name: 'counter',
   isRead: ({ kind }) => kind === 'read',
   initial: () => 0,
-  apply: (state, input) => (input.kind === 'add' ? { state: state + input.amount, output: null } : { state, output: state }),
+  apply: (state, input) =>
+    input.kind === 'add' ? { state: state + input.amount, output: state + input.amount } : { state, output: state },
   agrees: sameValue,
   inputText: valueText,
   fingerprint: String,

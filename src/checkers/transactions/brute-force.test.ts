@@ -159,7 +159,7 @@ describe.each([
       const honest = historyOf(random, { isList, count: random.between(1, 6), keyOf, lag: 3, commits, spread: 25 });
       const recorded = random.chance(1, 2) ? honest : falsified(random, honest, isList);
       const history = hasSessions(consistency) ? recorded.map((own) => ({ ...own, process: `p${random.int(2)}` })) : recorded;
-      const { verdict } = checkTransactions(history, { consistency, stepsMax: 1_000_000, initial: null });
+      const { verdict } = checkTransactions(history, { consistency, stepsMax: 1_000_000, initial: null, isList });
       expect(verdict, JSON.stringify(history)).toBe(isValid(consistency, history) ? 'yes' : 'no');
       seen[verdict]++;
     }

@@ -28,6 +28,8 @@ export interface TransactionsBounds {
   readonly stepsMax: number;
   /** The value of each key before the first transaction. */
   readonly initial: Json;
+  /** Whether the keys hold lists. When absent, they do if a transaction appends. */
+  readonly isList?: boolean;
 }
 
 type Kind = Omit<CycleKind, 'usesTime'> & { readonly name: AnomalyName };
@@ -43,9 +45,9 @@ const KINDS: readonly Kind[] = [
 /** Throws RepeatedWriteError. */
 export function checkTransactions(
   transactions: readonly Transaction[],
-  { consistency, stepsMax, initial }: TransactionsBounds,
+  { consistency, stepsMax, initial, isList = hasAppends(transactions) }: TransactionsBounds,
 ): TransactionsResult {
-  const { after, accesses, anomalies, ...dependencies } = dependenciesOf(transactions, initial);
+  const { after, accesses, anomalies, ...dependencies } = dependenciesOf(transactions, initial, isList);
   const found = [...anomalies];
   const graph = new DependencyGraph(transactions, after, hasSessions(consistency) ? sessionOrder(transactions) : []);
   const isStrict = consistency === 'strict-serializable';
@@ -103,6 +105,9 @@ export function checkTransactions(
     permitted: found.filter((anomaly) => !forbids(consistency, anomaly)),
   };
 }
+
+const hasAppends = (transactions: readonly Transaction[]): boolean =>
+  transactions.some(({ operations }) => operations.some(({ kind }) => kind === 'append'));
 
 /** Reports show only some anomalies, which should be different ones. */
 function firstOfEachName(anomalies: readonly Anomaly[]): readonly Anomaly[] {

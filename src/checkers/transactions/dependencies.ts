@@ -74,8 +74,8 @@ interface Key {
 const SUCCESSORS_MAX = 1_000;
 
 /** Throws RepeatedWriteError. */
-export function dependenciesOf(transactions: readonly Transaction[], initial: Json): Dependencies {
-  return new DependencyFinder(transactions, initial).found();
+export function dependenciesOf(transactions: readonly Transaction[], initial: Json, isList: boolean): Dependencies {
+  return new DependencyFinder(transactions, initial, isList).found();
 }
 
 class DependencyFinder {
@@ -92,13 +92,10 @@ class DependencyFinder {
   /** One example of each anomaly and key is enough. */
   readonly #reported = new Set<string>();
 
-  constructor(transactions: readonly Transaction[], initial: Json) {
+  constructor(transactions: readonly Transaction[], initial: Json, isList: boolean) {
     this.#transactions = transactions;
     this.#initial = initial;
-    const operations = transactions.flatMap((transaction) => transaction.operations);
-    // A history without writes may have read empty lists.
-    this.#isList =
-      operations.some(({ kind }) => kind === 'append') || operations.every(({ kind, value }) => kind === 'read' && Array.isArray(value));
+    this.#isList = isList;
     this.#after = transactions.map(() => []);
     this.#accesses = transactions.map(() => ({ reads: [], writes: [] }));
   }
