@@ -1,5 +1,6 @@
 /** Reports a storm as annotations of GitHub Actions, which its runner reads from the log of a step (workflow commands). */
 import type { StormReporter } from './reporter.js';
+import { failsCoverage, gapsOf } from './storm-report.js';
 import { counted } from './text.js';
 
 /** GitHub shows ten errors for each step. */
@@ -7,19 +8,18 @@ const ANNOTATIONS_MAX = 10;
 
 export const github: StormReporter = {
   id: 'github',
-  report({ failures, coverage, inert, withoutEffect, neverReached }) {
+  report(storm) {
+    const { failures, coverage } = storm;
     const lines = failures
       .slice(0, ANNOTATIONS_MAX)
       .map(({ scenario, signature, message = signature, count, reproduce }) =>
         annotation('error', `${scenario}: ${message}`, `${counted(count, 'failing seed')}\n${reproduce}`),
       );
-    const missed = [
-      ...inert.map((id) => `never fired: ${id}`),
-      ...(withoutEffect ?? []).map((id) => `without effect: ${id}`),
-      ...neverReached.map((name) => `never reached: ${name}`),
-    ];
+    const missed = gapsOf(storm);
     if (missed.length > 0)
-      lines.push(annotation(coverage.decides ? 'error' : 'notice', 'not covered by this storm', `${missed.join('\n')}\n${coverage.rule}`));
+      lines.push(
+        annotation(failsCoverage(storm) ? 'error' : 'notice', 'not covered by this storm', `${missed.join('\n')}\n${coverage.rule}`),
+      );
     return lines.join('');
   },
 };

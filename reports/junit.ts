@@ -1,11 +1,11 @@
 /** Reports a storm as JUnit XML, which most CI systems show: a test case for each scenario, and one for the coverage. */
 import type { StormReporter } from './reporter.js';
-import type { StormReport } from './storm-report.js';
+import { failsCoverage, gapsOf, type StormReport, whyUndecided } from './storm-report.js';
 import { counted } from './text.js';
 
 export const junit: StormReporter = {
   id: 'junit',
-  report: (storm) => junitSuite('storm', [...scenarioCases(storm), coverageCase(storm)], storm.wallMs),
+  report: (storm) => junitSuite('storm', [...scenarioCases(storm), coverageCase(storm), ...undecidedCases(storm)], storm.wallMs),
 };
 
 export function junitSuite(command: string, cases: readonly TestCase[], wallMs: number): string {
@@ -43,13 +43,13 @@ function scenarioCases({ scenarios, failures }: StormReport): TestCase[] {
   }));
 }
 
-function coverageCase({ coverage, inert, withoutEffect, neverReached }: StormReport): TestCase {
-  const missed = [
-    ...inert.map((id) => `never fired: ${id}`),
-    ...(withoutEffect ?? []).map((id) => `without effect: ${id}`),
-    ...neverReached.map((name) => `never reached: ${name}`),
-  ];
-  const failure = coverage.decides && missed.length > 0 ? { message: coverage.rule, text: missed.join('\n') } : undefined;
+function undecidedCases(storm: StormReport): TestCase[] {
+  const message = whyUndecided(storm);
+  return message === undefined ? [] : [{ name: 'the storm has results', failure: { message, text: message } }];
+}
+
+function coverageCase(storm: StormReport): TestCase {
+  const failure = failsCoverage(storm) ? { message: storm.coverage.rule, text: gapsOf(storm).join('\n') } : undefined;
   return { name: 'every fault fires and every coverage goal is reached', failure };
 }
 

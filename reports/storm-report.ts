@@ -91,6 +91,8 @@ export interface StormReport {
   readonly bug: string | null;
   readonly from: Seed;
   readonly shard: { readonly index: number; readonly of: number };
+  /** Shards whose directories `report` was not given, when it got several. Absent if there are none. */
+  readonly missingShards?: readonly number[];
   /** Runs that were done, and runs of the plan that were not. */
   readonly seeds: number;
   readonly notRun: number;
@@ -140,3 +142,20 @@ export interface StormReport {
 /** With which faults a storm ran. */
 export const faultsText = ({ profile, ownFaults }: StormReport): string =>
   ownFaults === true && profile === 'swarm' ? "each simulation's own faults" : `profile ${profile}`;
+
+/** What no run covered, one line each. */
+export const gapsOf = ({ inert, withoutEffect, neverReached }: StormReport): readonly string[] => [
+  ...inert.map((id) => `never fired: ${id}`),
+  ...(withoutEffect ?? []).map((id) => `without effect: ${id}`),
+  ...neverReached.map((name) => `never reached: ${name}`),
+];
+
+/** Whether a gap in its coverage fails the storm. */
+export const failsCoverage = (storm: StormReport): boolean =>
+  storm.coverage.decides && (storm.coverage.goalsOnly === true ? storm.neverReached : gapsOf(storm)).length > 0;
+
+/** Why the storm cannot pass even if no run failed. Undefined if it can. */
+export function whyUndecided({ missingShards, seeds }: StormReport): string | undefined {
+  if (missingShards !== undefined) return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
+  return seeds === 0 ? 'No run has finished, so nothing was tested.' : undefined;
+}

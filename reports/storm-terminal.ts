@@ -1,7 +1,16 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk } from 'chalk';
 import type { StormReporter } from './reporter.js';
-import { type FailureGroup, faultsText, type SpecFigures, type StepFigures, type StormReport, type Untried } from './storm-report.js';
+import {
+  failsCoverage,
+  type FailureGroup,
+  faultsText,
+  type SpecFigures,
+  type StepFigures,
+  type StormReport,
+  type Untried,
+  whyUndecided,
+} from './storm-report.js';
 import type { TerminalOptions } from './terminal.js';
 import { counted, folded, grouped, printable } from './text.js';
 
@@ -54,11 +63,14 @@ function specText(module: string, { statesVisited, statesReachable, transitionsV
   return `${module.padEnd(SPEC_WIDTH)}  states ${share(statesVisited, statesReachable)}, transitions ${share(transitionsVisited, transitionsReachable)}`;
 }
 
-function caveatsOf({ caveats = [], coverage, withoutEffect, stopped, notRun }: StormReport): readonly string[] {
+function caveatsOf(storm: StormReport): readonly string[] {
+  const { caveats = [], coverage, withoutEffect, stopped, notRun } = storm;
+  const undecided = whyUndecided(storm);
   const isUnchecked = coverage.decides && coverage.goalsOnly !== true && withoutEffect === null;
   return [
-    ...(stopped === null && notRun > 0
-      ? [`No results for ${counted(notRun, 'run')} of this storm: name the directories of all its shards.`]
+    ...(undecided === undefined ? [] : [undecided]),
+    ...(undecided === undefined && stopped === null && notRun > 0
+      ? [`No results for ${counted(notRun, 'run')}: 'storm --resume' runs them.`]
       : []),
     ...caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
     ...(isUnchecked ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.'] : []),
@@ -130,9 +142,7 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
     if (name === '') groups.at(-1)?.values.push(value);
     else groups.push({ name, values: [value] });
   }
-  const { decides, goalsOnly } = storm.coverage;
-  const missing = [...storm.neverReached, ...(goalsOnly === true ? [] : [...storm.inert, ...(storm.withoutEffect ?? [])])];
-  const fails = decides && missing.length > 0;
+  const fails = failsCoverage(storm);
   const isCause = (name: string): boolean => fails && /^(?:never (?:fired|reached)|without effect|rule)$/.test(name);
   const rankOf = ({ name }: { readonly name: string }): number =>
     isCause(name) ? -1 : KEPT.includes(name) ? KEPT.indexOf(name) : KEPT.length;

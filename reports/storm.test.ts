@@ -187,6 +187,14 @@ test('the terminal names a few of the coverage goals that a small storm missed, 
   expect(coverageText(true)).toContain('goal 18, goal 19 rule');
 });
 
-test('a report that lacks a shard says so', () => {
-  expect(stormTerminal({ colour: false }).report({ ...clean, notRun: 500 })).toMatch(/caveat +No results for 500 runs .* shards/);
+test('a report that lacks a shard says so, even if another shard ended early', () => {
+  const storm: StormReport = { ...clean, notRun: 500, missingShards: [2], stopped: 'budget' };
+  expect(stormTerminal({ colour: false }).report(storm)).toMatch(/caveat +No results of shard 2/);
+  expect(junit.report(storm)).toContain('<failure message="No results of shard 2');
+});
+
+test('a fault that never fired is no error in CI where only goals decide', () => {
+  const storm: StormReport = { ...clean, inert: ['disk/full'], coverage: { decides: true, goalsOnly: true, rule: 'goals' } };
+  expect(junit.report(storm)).toContain('failures="0"');
+  expect(github.report(storm)).toMatch(/^::notice/);
 });

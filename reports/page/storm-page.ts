@@ -1,5 +1,5 @@
 /** The page of a storm: its failures with their own pages, its coverage, and what further seeds would add. */
-import { type FailureGroup, type FaultFigures, faultsText, type StormReport } from '../storm-report.js';
+import { failsCoverage, type FailureGroup, type FaultFigures, faultsText, type StormReport, whyUndecided } from '../storm-report.js';
 import { counted, grouped, percent, printable } from '../text.js';
 import { escaped, htmlOf } from './document.js';
 
@@ -33,10 +33,12 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
       ? `No failure in ${counted(seeds, 'run')}.`
       : `${counted(failures.length, 'kind')} of failure in ${counted(seeds, 'run')}.`;
   const scenarios = storm.scenarios.map(({ id, seeds: runs }) => `${id} ${grouped(runs)}`).join(', ');
+  const objection = whyUndecided(storm) ?? (failsCoverage(storm) ? 'The storm fails because of a gap in its coverage.' : undefined);
   const body = [
     '<div class="storm">',
-    `<header class="summary"><h1><b class="${failed === 0 ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
+    `<header class="summary"><h1><b class="${failed === 0 && objection === undefined ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
     `<p>${text(`${grouped(passed)} passed, ${grouped(failed)} failed. Seeds from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, with the known bug ${storm.bug}`}.${storm.notRun === 0 ? '' : ` It ended early: ${counted(storm.notRun, 'run')} not done.`}`)}</p>`,
+    ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
     `<p class="hint">${text(scenarios)}</p></header>`,
     ...(failures.length === 0 ? [] : [section('Failures, the smallest first', failureTable(failures, pages))]),

@@ -47,9 +47,9 @@ export const reportCommand: Command<ReportArguments> = {
 };
 
 async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
-  const { plan, tally, stopped, wallMs, runs, machines, faultEffects } = await readStorms(folders);
+  const { plan, missingShards, tally, stopped, wallMs, runs, machines, faultEffects } = await readStorms(folders);
   const { catalogue, flagsOf } = await openStorm(plan, scenario);
-  const document = tally.report(plan, catalogue, {
+  const tallied = tally.report(plan, catalogue, {
     stopped,
     wallMs,
     runs,
@@ -57,6 +57,7 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
+  const document = missingShards.length === 0 ? tallied : { ...tallied, missingShards };
   if (json) printJson(stormJson.report(document));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
   const folder = out ?? (folders.length === 1 ? folders[0] : undefined);

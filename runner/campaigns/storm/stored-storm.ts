@@ -13,6 +13,8 @@ import type { Stopped } from './storm-options.js';
 export interface StoredStorm {
   /** The plan of the whole storm when there are several shards. */
   readonly plan: Plan;
+  /** Empty for a single directory, whose report is that of its shard. */
+  readonly missingShards: readonly number[];
   readonly tally: Tally;
   readonly stopped: Stopped | undefined;
   /** Wall time and runs of all sessions that wrote a report. */
@@ -61,6 +63,7 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
   const machines = reports.length === 1 ? known[0]?.machines : undefined;
   return {
     plan,
+    missingShards: missingShardsOf(plans),
     tally,
     // A storm that was killed wrote no report.
     stopped: known.length < reports.length ? 'interrupted' : (known.find(({ stopped }) => stopped !== null)?.stopped ?? undefined),
@@ -69,6 +72,12 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   };
+}
+
+function missingShardsOf(plans: readonly Plan[]): readonly number[] {
+  const given = new Set(plans.map(({ shard }) => shard.index));
+  const length = plans.length > 1 ? (plans[0]?.shard.of ?? 0) : 0;
+  return Array.from({ length }, (_, at) => at + 1).filter((index) => !given.has(index));
 }
 
 function wholePlan(folders: readonly string[], plans: readonly Plan[]): Plan {

@@ -3,7 +3,7 @@
  * not grow with the number of runs that pass.
  */
 import { EXIT } from '../../../src/core/run.js';
-import type { FailureGroup, FaultFigures, StormReport } from '../../../reports/storm-report.js';
+import { failsCoverage, type FailureGroup, type FaultFigures, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
@@ -219,14 +219,12 @@ export class Tally {
 }
 
 /** Whether a storm with this report fails. */
-export const isBad = ({ failed, coverage, inert, withoutEffect, neverReached }: StormReport): boolean =>
-  failed > 0 ||
-  (coverage.decides && neverReached.length + (coverage.goalsOnly === true ? 0 : inert.length + (withoutEffect?.length ?? 0)) > 0);
+export const isBad = (report: StormReport): boolean => report.failed > 0 || failsCoverage(report);
 
 /** Of a storm with this report that was not interrupted. */
 export function exitCodeOf(report: StormReport): number {
   if (isBad(report)) return EXIT.bug;
-  return report.seeds === 0 ? EXIT.undecided : EXIT.clean;
+  return whyUndecided(report) === undefined ? EXIT.clean : EXIT.undecided;
 }
 
 /** A drawn case comes first, because its seed is enough to repeat it. */
