@@ -72,7 +72,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
     : debugRun(run, project.catalogue, debugging));
   if (logs) printLogs(ran.trace, json);
   // That it differs elsewhere is seen only there.
-  const first = expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, project, signal)).outcome : ran;
+  const first = expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, project, { signal })).outcome : ran;
   const judged = judgeReplay(expected, first.run);
   const again = (): Promise<CaseOutcome> => runCase(run, { ...workers, signal, record: true });
   const explainer =

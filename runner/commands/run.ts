@@ -139,7 +139,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const traced = explainer === undefined ? first : await withTrace(first, () => explainer.record(drawn));
   const { outcome, equalIn } =
     args['check-determinism'] && traced.completed
-      ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, await project(), signal)
+      ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, await project(), { signal, hangTimeoutMs })
       : { outcome: traced };
   const unwritten = traceFile !== undefined && outcome.completed ? await errorOf(traceFile.write(outcome.trace)) : undefined;
   const isFailure = outcome.run.verdict !== 'pass';

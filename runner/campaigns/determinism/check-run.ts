@@ -4,7 +4,7 @@ import { find } from '../../cases/catalogue.js';
 import type { Project } from '../../cases/project.js';
 import { draw } from '../../cases/draw.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
-import { DeterminismCheck, otherEnvironment } from './determinism-check.js';
+import { DeterminismCheck, type DeterminismCheckOptions, otherEnvironment } from './determinism-check.js';
 
 /** Seeds that the second process runs first, so that state left behind by earlier runs shows. */
 const SEEDS_BEFORE: readonly Seed[] = [1, 2];
@@ -20,11 +20,11 @@ export interface CheckedRun {
 export async function checkRun(
   here: CaseOutcome,
   { catalogue, workers }: Pick<Project, 'catalogue' | 'workers'>,
-  signal: AbortSignal,
+  options: Omit<DeterminismCheckOptions, 'catalogueUrl'>,
 ): Promise<CheckedRun> {
   const { run } = here;
   const scenario = find('scenario', catalogue.scenarios, run.scenario);
-  const check = new DeterminismCheck({ ...workers, signal });
+  const check = new DeterminismCheck({ ...workers, ...options });
   try {
     await check.warmUp(SEEDS_BEFORE.map((seed) => draw(seed, scenario, { faults: catalogue.faults })));
     const found = await check.check(run.case, run);

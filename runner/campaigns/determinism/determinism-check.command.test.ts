@@ -1,5 +1,5 @@
 /** The determinism check finds programs that depend on the host. Tests the built modules, because the check forks them. */
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { catalogue as known } from '../../../scenarios/kelpie-catalogue.js';
 import { draw } from '../../cases/draw.js';
 import { catalogue } from '../../fixtures/leaky-catalogue.js';
@@ -13,7 +13,7 @@ const { DeterminismCheck } = (await import(
 const { runCase } = (await import(built('runner/runs/run-case.js'))) as typeof import('../../runs/run-case.js');
 
 const catalogueUrl = new URL('../../fixtures/leaky-catalogue.js', import.meta.url);
-const check = new DeterminismCheck({ catalogueUrl, timeoutMs: 20_000 });
+const check = new DeterminismCheck({ catalogueUrl });
 afterAll(() => check.end());
 
 function caseOf(id: string, seed = 1): Case {
@@ -77,12 +77,13 @@ describe('a determinism check', () => {
   });
 
   test('reports a run that does not finish in the second process, and starts a new process for the next one', async () => {
-    const impatient = new DeterminismCheck({ catalogueUrl, timeoutMs: 3_000 });
+    const impatient = new DeterminismCheck({ catalogueUrl, hangTimeoutMs: 300 });
     try {
       const { run } = await runCase(caseOf('dies-there'), { catalogueUrl });
       const outcome = await impatient.check(caseOf('dies-there'), run);
       expect(outcome).toMatchObject({ kind: 'differs', signature: 'nondeterminism: no end in the second process' });
-      expect(outcome).toMatchObject({ report: expect.stringContaining('no response within 3 s of wall time') as string });
+      expect(outcome).toMatchObject({ report: expect.stringContaining('no progress for 3 s of wall time') as string });
+      await impatient.warmUp([caseOf('dies-there')]);
       const tight = await runCase(caseOf('tight'), { catalogueUrl });
       expect(await impatient.check(caseOf('tight'), tight.run)).toMatchObject({ kind: 'equal' });
     } finally {
@@ -102,4 +103,22 @@ test('leaves no process behind when it is ended while checks wait for their turn
   own.end();
   await expect(waiting).rejects.toThrow('interrupted');
   await expect.poll(children, { timeout: 60_000 }).toBe(0);
+});
+
+test('waits for a second run as long as it makes progress', async () => {
+  const { run } = await runCase(caseOf('tight'), { catalogueUrl });
+  const patient = new DeterminismCheck({ catalogueUrl, hangTimeoutMs: 60_000 });
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const { setTimeout: set } = globalThis;
+  // Each wait uses up most of its bound of 600 s.
+  const waits = vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms) => {
+    queueMicrotask(() => vi.advanceTimersByTime(500_000));
+    return set(callback, ms);
+  });
+  onTestFinished(() => {
+    waits.mockRestore();
+    vi.useRealTimers();
+    patient.end();
+  });
+  expect(await patient.check(caseOf('tight'), run)).toMatchObject({ kind: 'equal' });
 });

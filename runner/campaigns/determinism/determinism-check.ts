@@ -6,7 +6,16 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
 import { BUSY_PROCESS_FLAGS } from '../../runs/engine-flags.js';
-import type { DeterminismOutcome, SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder, Seen } from './determinism.js';
+import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, LOADING_MS_MAX, WALL_FACTOR } from '../../runs/stall.js';
+import {
+  type DeterminismOutcome,
+  HEARTBEAT,
+  type SecondProcessSettings,
+  type SecondRunAnswer,
+  type SecondRunDetails,
+  type SecondRunOrder,
+  type Seen,
+} from './determinism.js';
 import { differenceOf } from '../../../src/core/printed-output.js';
 
 type Simulated = Extract<SecondRunAnswer, { readonly kind: 'simulated' }>;
@@ -16,16 +25,17 @@ export interface DeterminismCheckOptions {
   readonly catalogueUrl: URL;
   /** Ends both processes; a check under way rejects with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** Wall time for one run of a case before its process counts as hung; 120 s when absent. */
-  readonly timeoutMs?: number;
+  /** As for the first run. The second one is slower, so only the bounds in wall time that follow from it apply. */
+  readonly hangTimeoutMs?: number;
 }
 
 /** Invariants are checked in the second run only when the first one failed: a violation ends a run, and checking takes time. */
 const isJudged = ({ verdict }: Seen): boolean => verdict !== 'pass';
 
-const TIMEOUT_MS = 120_000;
 /** Ctrl-C ends a second process that is still starting, possibly before this process sees the signal. That is no nondeterminism. */
 const OWN_SIGINT_WITHIN_MS = 1_000;
+/** Node fires a longer timer at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 const HEAP_MB_MAX = 2_048;
 const ZONES = ['Asia/Kathmandu', 'America/St_Johns'] as const;
 const LOCALE = 'tr_TR.UTF-8';
@@ -49,24 +59,31 @@ export class DeterminismCheck {
   /** Runs other cases first, so that state left behind by earlier runs shows. */
   warmUp(cases: readonly Case[]): Promise<void> {
     return this.#inTurn(async () => {
-      for (const run of cases) await this.#other().ask(run, 'hash', false);
+      for (const run of cases) {
+        try {
+          await this.#other().ask(run, 'hash', false);
+        } catch (error) {
+          // Another case that hangs or ends its process says nothing about the one to check.
+          if (!(error instanceof Lost)) throw error;
+          this.#endProcess();
+        }
+      }
     });
   }
 
   /** Repeats the case and compares both runs. Rejects when aborted, and when the catalogue does not have all parts of the case. */
   check(run: Case, seen: Seen): Promise<DeterminismOutcome> {
     return this.#inTurn(async () => {
-      let there: Simulated;
       try {
-        there = await this.#other().ask(run, 'hash', isJudged(seen));
+        const there = await this.#other().ask(run, 'hash', isJudged(seen));
+        if (differenceOf(seen, there) === undefined && there.verdict === seen.verdict) return { kind: 'equal', traceHash: there.traceHash };
+        return await this.#diagnose(run, seen, there);
       } catch (error) {
         if (!(error instanceof Lost)) throw error;
         this.#endProcess();
         const report = `the run finished here (verdict ${seen.verdict}, trace hash ${seen.traceHash}), and not in a second process (${otherEnvironment()}): ${error.message}`;
         return { kind: 'differs', signature: 'nondeterminism: no end in the second process', report };
       }
-      if (differenceOf(seen, there) === undefined && there.verdict === seen.verdict) return { kind: 'equal', traceHash: there.traceHash };
-      return this.#diagnose(run, seen, there);
     });
   }
 
@@ -153,12 +170,13 @@ class Forked {
     const settings: SecondProcessSettings = {
       catalogueUrl: options.catalogueUrl.href,
       different,
+      heartbeatMs: (options.hangTimeoutMs ?? HANG_TIMEOUT_MS) / CHECKS_PER_TIMEOUT,
     };
     this.#child = fork(new URL('second-process.js', import.meta.url), [JSON.stringify(settings)], {
       execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MB_MAX}`, ...BUSY_PROCESS_FLAGS],
       env: different ? { ...process.env, TZ: otherZone(), LANG: LOCALE, LC_ALL: LOCALE } : process.env,
       // With --json, stdout must have only the document, and not what programs under test print.
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
       serialization: 'advanced',
     });
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
@@ -177,15 +195,18 @@ class Forked {
   }
 
   ask(run: Case, want: SecondRunOrder['want'], judged: boolean): Promise<Simulated> {
-    const { signal, timeoutMs = TIMEOUT_MS } = this.#options;
+    const { signal, hangTimeoutMs = HANG_TIMEOUT_MS } = this.#options;
     const id = ++this.#asked;
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) {
         reject(signal.reason as Error);
         return;
       }
+      const heartbeats = this.#child.stdio[HEARTBEAT.descriptor];
+      let timer: NodeJS.Timeout | undefined;
       const settle = (then: () => void): void => {
         clearTimeout(timer);
+        heartbeats?.off('data', onHeartbeat);
         signal?.removeEventListener('abort', aborted);
         this.#child.off('message', onAnswer);
         then();
@@ -197,7 +218,14 @@ class Forked {
         if (answer.kind === 'refused') settle(() => reject(new Error(answer.reason)));
         else settle(() => resolve(answer));
       };
-      const timer = setTimeout(() => lost(`no response within ${timeoutMs / 1_000} s of wall time`), timeoutMs);
+      const onHeartbeat = (beats: Buffer | string): void => {
+        const isLoading = String(beats).endsWith(HEARTBEAT.loading);
+        const boundMs = Math.min(WALL_FACTOR * Math.max(hangTimeoutMs, isLoading ? LOADING_MS_MAX : 0), TIMER_MS_MAX);
+        clearTimeout(timer);
+        timer = setTimeout(() => lost(`no progress for ${boundMs / 1_000} s of wall time`), boundMs);
+      };
+      onHeartbeat(HEARTBEAT.loading);
+      heartbeats?.on('data', onHeartbeat);
       signal?.addEventListener('abort', aborted);
       this.#child.on('message', onAnswer);
       this.#onEnded = lost;

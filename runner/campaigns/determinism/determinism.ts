@@ -19,6 +19,8 @@ export interface SecondProcessSettings {
   readonly catalogueUrl: string;
   /** Forces garbage collection, and drains microtasks by macrotasks. */
   readonly different: boolean;
+  /** Wall time between two heartbeats, at least. */
+  readonly heartbeatMs: number;
 }
 
 export interface SecondRunOrder {
@@ -50,3 +52,6 @@ export interface SecondRunDetails {
   /** Earlier calls that read time, randomness or locale from the host, each as its API and stack, the latest first. */
   readonly ambient: readonly string[];
 }
+
+/** The second process writes one of these characters to this pipe while it makes progress. Messages could wait for the end of a run. */
+export const HEARTBEAT = { descriptor: 4, loading: 'l', running: 'r' } as const;

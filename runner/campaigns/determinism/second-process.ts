@@ -2,11 +2,13 @@
  * The second process of a determinism check, started by `determinism-check.ts`. It loads the program under test with the first case, so
  * that `AmbientWatch` can be installed before.
  */
+import fs from 'node:fs';
+import { unguarded } from '../../../src/sim/guard/gate.js';
 import { keepStandIns } from '../../../src/sim/guard.js';
 import { encodeEvent, type TraceEvent } from '../../../src/core/trace.js';
 import { loadCatalogue, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { AmbientWatch, programFrames } from './ambient-watch.js';
-import type { SecondProcessSettings, SecondRunAnswer, SecondRunDetails, SecondRunOrder } from './determinism.js';
+import { HEARTBEAT, type SecondProcessSettings, type SecondRunAnswer, type SecondRunDetails, type SecondRunOrder } from './determinism.js';
 import { comparableOutput } from '../../../src/core/printed-output.js';
 import { withRealPaths } from '../../../src/sim/stack-paths.js';
 
@@ -21,6 +23,7 @@ const watch = new AmbientWatch();
 let watching = false;
 
 async function answer({ id, run, judged, want }: SecondRunOrder): Promise<SecondRunAnswer> {
+  beat(true);
   const wantsDetails = typeof want === 'number';
   // The program must not be loaded yet, so the parent starts a new process for this.
   if (wantsDetails && !watching) watch.install();
@@ -38,7 +41,11 @@ async function answer({ id, run, judged, want }: SecondRunOrder): Promise<Second
     judged,
     record: want === 'trace',
     ...(wantsDetails ? { recorder } : {}),
-    ...(settings.different ? { drain: 'fallback', onProgress: collectSometimes } : {}),
+    ...(settings.different ? { drain: 'fallback' } : {}),
+    onProgress(events) {
+      beat(events === 0);
+      if (settings.different) collectSometimes();
+    },
   };
   const simulated = await simulateCase(run, catalogue, options);
   watch.at = undefined;
@@ -67,6 +74,17 @@ async function answer({ id, run, judged, want }: SecondRunOrder): Promise<Second
 
 const comparableEvent = (event: TraceEvent): string =>
   encodeEvent(event.text === undefined ? event : { ...event, text: comparableOutput(event.text) });
+
+/** Saved before the guard and `AmbientWatch` replace them. */
+const [uptime, writeSync] = [process.uptime.bind(process), fs.writeSync];
+let lastBeat = { atMs: 0, isLoading: true };
+
+function beat(isLoading: boolean): void {
+  const atMs = uptime() * 1_000;
+  if (isLoading === lastBeat.isLoading && atMs - lastBeat.atMs < settings.heartbeatMs) return;
+  lastBeat = { atMs, isLoading };
+  unguarded(() => writeSync(HEARTBEAT.descriptor, isLoading ? HEARTBEAT.loading : HEARTBEAT.running));
+}
 
 /** Events of all runs of this process. */
 let eventsSeen = 0;
