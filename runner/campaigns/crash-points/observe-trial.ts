@@ -1,9 +1,10 @@
 /** Runs one trial in this thread, and notes what its last fault did and at which steps another one could follow. */
 import type { Catalogue } from '../../../src/core/catalogue.js';
-import type { Micros, NodeId } from '../../../src/core/ports.js';
+import type { NodeId } from '../../../src/core/ports.js';
 import type { Step } from '../../../src/core/steps.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { verdictOf } from '../../runs/case-verdict.js';
+import { ChaosWatch } from '../../runs/chaos-watch.js';
 import { type Refusal, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import type { Observed, SeenStep, Trial, Unsynced } from './crash-points.js';
 
@@ -16,29 +17,23 @@ class TrialWatch {
   readonly #faulted = new Map<string, NodeId>();
   /** The last incarnation of each host that has sent anything. */
   readonly #sent = new Map<NodeId, number>();
-  readonly #endsWithClients: boolean;
-  #isChaos = false;
-  #chaosAt: Micros = 0;
-  #outlastsChaos = false;
+  readonly #chaos: ChaosWatch;
   #stepsOutsideChaos = 0;
   #fault: Observed['fault'];
   /** From the beginning of the last fault to the next step. */
   #isStriking = false;
   #unsynced: Unsynced = { writes: 0, names: 0 };
 
-  constructor(trial: Trial, endsWithClients: boolean) {
-    this.#endsWithClients = endsWithClients;
+  constructor(trial: Trial, chaos: ChaosWatch) {
+    this.#chaos = chaos;
     this.#trial = trial;
     this.#fault = trial.run.faults.length === 0 ? 'applied' : 'missed';
   }
 
-  event({ node, body, at }: TraceEvent): void {
-    const { faults, chaosMicros } = this.#trial.run;
-    if (body.type === 'phase' && 'phase' in body) {
-      if (this.#isChaos) this.#outlastsChaos = this.#endsWithClients && at >= this.#chaosAt + chaosMicros;
-      this.#isChaos = body.phase === 'chaos';
-      if (this.#isChaos) this.#chaosAt = at;
-    }
+  event(event: TraceEvent): void {
+    this.#chaos.event(event);
+    const { node, body } = event;
+    const { faults } = this.#trial.run;
     if (body.type === 'fault' && 'label' in body && 'action' in body) {
       const fault = faults.find(({ label }) => label === body.label);
       if (fault?.before === undefined) return;
@@ -63,7 +58,7 @@ class TrialWatch {
     if (!servers.includes(host)) return void this.#otherHosts.add(host);
     const isStartup = incarnation > 1 && this.#sent.get(host) !== incarnation;
     if (operation.kind === 'send') this.#sent.set(host, incarnation);
-    if (!this.#isChaos) return void this.#stepsOutsideChaos++;
+    if (!this.#chaos.isChaos) return void this.#stepsOutsideChaos++;
     if (!listsSteps || this.#fault !== 'applied' || !this.#mayFall(host)) return;
     const key = `${host}\n${step}\n${site?.() ?? ''}`;
     const seen = this.#steps.get(key);
@@ -85,7 +80,7 @@ class TrialWatch {
       steps: [...this.#steps.values()],
       otherHosts: [...this.#otherHosts],
       stepsOutsideChaos: this.#stepsOutsideChaos,
-      outlastsChaos: this.#outlastsChaos,
+      outlastsChaos: this.#chaos.isOutlasted,
     };
   }
 }
@@ -96,7 +91,8 @@ export async function observeTrial(
   catalogue: Catalogue,
   watching: Pick<Watching, 'onProgress' | 'keepAlive'> = {},
 ): Promise<Observed | Refusal> {
-  const watch = new TrialWatch(trial, catalogue.scenarios.find(({ id }) => id === trial.run.scenario)?.endsWithClients === true);
+  const scenario = catalogue.scenarios.find(({ id }) => id === trial.run.scenario);
+  const watch = new TrialWatch(trial, new ChaosWatch(trial.run, scenario));
   const simulated = await simulateCase(trial.run, catalogue, {
     ...watching,
     listeners: [(event) => watch.event(event)],

@@ -6,6 +6,7 @@ import type { Scenario } from '../../../src/core/scenario.js';
 import type { Case, Caveat } from '../../../src/core/run.js';
 import { type DecisionPoint, Exploration } from '../../../src/sim/explorer.js';
 import { type CaseVerdict, verdictOf } from '../../runs/case-verdict.js';
+import { ChaosWatch } from '../../runs/chaos-watch.js';
 import { EffectsHash } from '../../runs/effects.js';
 import { type Refusal, simulateCase, type Watching } from '../../runs/simulate-case.js';
 import { chosenCase, fatesOf } from './small-case.js';
@@ -58,18 +59,18 @@ export async function exploreRun(
   const choosing = choosingCommits(run, scenario, exploration, faults, commits);
   const registry = catalogue.faults.map((fault) => (fault.id === choosing.id ? choosing : fault));
   const effects = new EffectsHash();
+  const chaos = new ChaosWatch(run, scenario);
   const { listeners = [] } = watching;
   const simulated = await simulateCase(
     run,
     { ...catalogue, faults: registry },
-    { ...watching, explorer: exploration, listeners: [...listeners, effects.listener] },
+    { ...watching, explorer: exploration, listeners: [...listeners, effects.listener, (event) => chaos.event(event)] },
   );
   if (typeof simulated === 'string') return simulated;
   exploration.end();
   const { isCut, points, decisions, branches, indexes } = exploration;
   const verdict = verdictOf(simulated.run, effects.digest());
-  const { caveats = [], simMicros } = simulated.run;
-  const outlastsChaos = scenario.endsWithClients === true && simMicros > run.chaosMicros;
+  const { caveats = [] } = simulated.run;
   return {
     points,
     isCut,
@@ -77,7 +78,7 @@ export async function exploreRun(
     branches,
     events: simulated.run.events,
     verdict,
-    caveats: isCut ? [] : [...caveats, ...(outlastsChaos ? [OUTLASTS_CHAOS] : [])],
+    caveats: isCut ? [] : [...caveats, ...(chaos.isOutlasted ? [OUTLASTS_CHAOS] : [])],
     ...(isCut || verdict.verdict === 'pass' ? {} : { failing: chosenCase(run, indexes, commits) }),
   };
 }
