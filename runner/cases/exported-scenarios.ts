@@ -3,6 +3,7 @@ import type { Scenario } from '../../src/core/scenario.js';
 import type { OwnModules } from '../../src/node/loader/own-modules.js';
 import { isObject } from '../../src/core/values.js';
 import { type Config, CONFIG_OPTIONS } from './config.js';
+import { withRealReads } from './top-level-reads.js';
 import { isRaces, type RacesDefinition } from '../../src/races/definition.js';
 
 const isScenario = (value: unknown): value is Scenario => isObject(value) && 'client' in value && 'budget' in value && 'draw' in value;
@@ -40,7 +41,7 @@ export function withOwnModules(simulation: Scenario, modules: OwnModules): Scena
   if (!isOfFunction(simulation)) return simulation;
   const ofRaces: OfRaces = (definition) => ('observe' in simulation ? [{ ...simulation, parts: { program: () => definition } }] : []);
   const program = async (...given: readonly unknown[]): Promise<unknown> => {
-    const found = scenariosOf(Object.values(await modules.exports()), ofRaces).find(({ id }) => id === simulation.id);
+    const found = scenariosOf(Object.values(await withRealReads(() => modules.exports())), ofRaces).find(({ id }) => id === simulation.id);
     if (found === undefined || !isOfFunction(found)) throw new Error(`the module exports simulation '${simulation.id}' only sometimes`);
     return found.parts.program(...given);
   };
