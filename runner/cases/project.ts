@@ -12,7 +12,6 @@ import { configFile } from './config-file.js';
 import { bundleProgram } from './program-bundle.js';
 import type { ProjectModules } from './project-parts.js';
 import { killable } from '../commands/interrupt.js';
-import { whileCatchingOutput } from '../output/program-output.js';
 import { flagWords, shellCommand } from '../../reports/shell-command.js';
 import { simulationFiles, simulationFilesLike } from './simulation-files.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
@@ -56,7 +55,7 @@ async function moduleAt(path: string): Promise<Module> {
 /** Loads a module that runs the user's code. Throws UsageError when that code throws. */
 async function load<Exports>({ url, path }: Module): Promise<Exports> {
   try {
-    return (await killable(() => whileCatchingOutput(() => import(url)))) as Exports;
+    return (await killable(() => import(url))) as Exports;
   } catch (error) {
     if (error instanceof UsageError) throw error;
     throw new UsageError(`'${path}' throws while it is loaded: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);

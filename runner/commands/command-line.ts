@@ -6,6 +6,7 @@ import { nearest } from '../../src/core/nearest.js';
 import { STANDARD_INPUT } from '../histories/standard-input.js';
 import { remedyOf } from '../files/write-whole.js';
 import { printError } from '../output/print.js';
+import { catchOutput } from '../output/program-output.js';
 import type { Command } from './command.js';
 import { COMMANDS } from './commands.js';
 import { Interrupted } from './interrupt.js';
@@ -25,7 +26,7 @@ const [asked = ''] = given;
 const loaded = new Map<string, Command>();
 
 // The modules of a user are loaded on this thread too. One that ends the process must not turn the result into a pass.
-process.once('exit', endedEarly);
+process.once('exit', endedEarly).on('uncaughtException', uncaught);
 try {
   for (const name of given) {
     const entry = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
@@ -39,6 +40,14 @@ const result = process.exitCode;
 process.off('exit', endedEarly).prependOnceListener('exit', (code) => {
   if (code === 0) process.exitCode = result;
 });
+
+/** Node would print the error unmasked. */
+function uncaught(error: unknown): void {
+  // A user's module handles its own errors.
+  if (process.listenerCount('uncaughtException') > 1) return;
+  printError(withSourceFiles(unexpected(error)));
+  process.exit(process.exitCode || EXIT.usage);
+}
 
 function endedEarly(): void {
   printError(
@@ -64,6 +73,10 @@ async function parseAndCall(): Promise<void> {
     .alias('help', 'h')
     .version(manifest.version)
     .epilogue('Exit codes: 0 no bug found, 1 bug found, 2 wrong usage or environment, 3 undecided, 130 interrupted.')
+    .middleware(({ help, version }) => {
+      // yargs prints these itself.
+      if (help !== true && version !== true) catchOutput();
+    })
     .exitProcess(false)
     .fail((message: string | null, error: Error | undefined) => {
       throw error ?? new UsageError(withSuggestion(message ?? 'wrong usage'));

@@ -7,6 +7,7 @@ import { examine, type Finding, thisHost } from './doctor/checks.js';
 import { nodeConfigWarnings } from './doctor/node-configs.js';
 import { COLOUR_FLAG, JSON_FLAG, wantsColour } from './flags.js';
 import { jsonDocument } from '../../reports/json-document.js';
+import { ownStream } from '../output/program-output.js';
 import type { Command } from './command.js';
 
 const DOCTOR_FLAGS = {
@@ -21,7 +22,7 @@ export const doctorCommand: Command<InferredOptionTypes<typeof DOCTOR_FLAGS>> = 
     const findings = await examine(thisHost);
     const ok = findings.every(({ found, required }) => found || !required);
     const warnings = await nodeConfigWarnings('.');
-    process.stdout.write(
+    ownStream(process.stdout).write(
       json ? jsonDocument({ ok, findings, warnings }) : doctorText(findings, wantsColour(color, process.stdout, process.env), warnings),
     );
     process.exitCode = ok ? EXIT.clean : EXIT.usage;

@@ -55,6 +55,7 @@ import { writeStormPage } from '../pages/storm-file.js';
 import { WatchedPool } from '../runs/watched-pool.js';
 import { printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
+import { ownStream } from '../output/program-output.js';
 import type { Command } from './command.js';
 import { openWithNotice } from './built-in-notice.js';
 import { replayCommandOf } from '../cases/case-module.js';
@@ -268,7 +269,7 @@ async function stormOn(
       printableStorm(stormTerminal({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose })).report(report),
     );
   if (!args.json && codeCoverage !== undefined) printText(codeCoverageText(codeCoverage));
-  if (!args.json && process.env['GITHUB_ACTIONS'] === 'true') process.stdout.write(printableStorm(github).report(report));
+  if (!args.json && process.env['GITHUB_ACTIONS'] === 'true') ownStream(process.stdout).write(printableStorm(github).report(report));
   if (store !== undefined) {
     await writeReports(store.folder, report);
     const shrinkers = shared === undefined ? undefined : new Shrinkers(shared);

@@ -79,3 +79,20 @@ test('a storm with its annotations, reports and saved failures', () => {
   expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8').replaceAll('\n', '')).not.toMatch(CONTROL);
   expect(kelpie('report', 'found').stdout.replaceAll('\n', '')).not.toMatch(CONTROL);
 });
+
+test.each([
+  ['prints', 'console.log(hostile)', 0],
+  ['throws', 'throw new Error(hostile)', 2],
+  ['rejects with', 'Promise.reject(new Error(hostile))', 2],
+])('what a module %s after it has loaded', (_, statement, status) => {
+  writeFileSync(
+    join(folder, 'late.mjs'),
+    `import { simulation } from 'kelpie-dst';
+const hostile = ${JSON.stringify(HOSTILE)};
+if (process.argv.includes('storm')) process.once('beforeExit', () => setTimeout(() => { ${statement}; }));
+export default simulation('late', (sim) => sim.sleep(1));`,
+  );
+  const { code, stdout, stderr } = kelpie('storm', '--scenario', './late.mjs', '--seeds', '1', '--json');
+  expect([code, JSON.parse(stdout)]).toMatchObject([status, { passed: 1 }]);
+  expectHarmless(stderr);
+});

@@ -25,21 +25,17 @@ function harmlessWrite(write: Write): Write {
     );
 }
 
-/** For a thread that runs programs and prints nothing else. */
-export function catchOutput(): void {
-  const write = harmlessWrite(process.stderr.write.bind(process.stderr));
-  process.stdout.write = write;
-  process.stderr.write = write;
-}
+const unmasked = new Map<NodeJS.WriteStream, NodeJS.WriteStream>();
 
-/** For the main thread, while it loads the modules of a user. */
-export async function whileCatchingOutput<T>(work: () => Promise<T>): Promise<T> {
-  const { stdout, stderr } = process;
-  const before = [stdout.write, stderr.write] as const;
-  catchOutput();
-  try {
-    return await work();
-  } finally {
-    [stdout.write, stderr.write] = before;
+/** Lasts as long as the thread, because a user's module may print from a callback at any time. */
+export function catchOutput(): void {
+  if (unmasked.size > 0) return;
+  const write = harmlessWrite(process.stderr.write.bind(process.stderr));
+  for (const stream of [process.stdout, process.stderr]) {
+    unmasked.set(stream, Object.create(stream, { write: { value: stream.write.bind(stream) } }) as NodeJS.WriteStream);
+    stream.write = write;
   }
 }
+
+/** The stream for the command's own output, which `catchOutput` leaves alone. */
+export const ownStream = (stream: NodeJS.WriteStream): NodeJS.WriteStream => unmasked.get(stream) ?? stream;

@@ -1,5 +1,6 @@
 /** Shows the progress of a storm on stderr: a bar on a terminal, otherwise a line from time to time. */
 import cliProgress from 'cli-progress';
+import { ownStream } from '../../output/program-output.js';
 
 export interface ProgressView {
   /** @param total if it has grown */
@@ -11,7 +12,7 @@ export interface ProgressView {
 const LINE_EVERY_MS = 10_000;
 
 export function progressView(total: number, done: number, stream: NodeJS.WriteStream, quiet: boolean, unit = 'runs'): ProgressView {
-  if (stream.isTTY) return bar(total, done, stream, unit);
+  if (stream.isTTY) return bar(total, done, ownStream(stream), unit);
   return quiet ? { update: () => {}, end: () => {} } : lines(total, done, stream, unit);
 }
 
