@@ -6,7 +6,7 @@ import { nearest } from '../../src/core/nearest.js';
 import { STANDARD_INPUT } from '../histories/standard-input.js';
 import { remedyOf } from '../files/write-whole.js';
 import { printError } from '../output/print.js';
-import { catchOutput } from '../output/program-output.js';
+import { catchOutput, ownStream } from '../output/program-output.js';
 import type { Command } from './command.js';
 import { COMMANDS } from './commands.js';
 import { Interrupted } from './interrupt.js';
@@ -20,6 +20,8 @@ interface Untyped {
 }
 
 const WIDTH = 110;
+/** How long a timer or a server that a user's module has started may keep a finished command alive. */
+const LINGER_MS = 1_000;
 const given = process.argv.slice(2);
 const [asked = ''] = given;
 /** Those that are among the arguments. A flag may stand before the name of the command. */
@@ -40,6 +42,10 @@ const result = process.exitCode;
 process.off('exit', endedEarly).prependOnceListener('exit', (code) => {
   if (code === 0) process.exitCode = result;
 });
+setTimeout(() => {
+  // A slow reader of a pipe must still get all output.
+  ownStream(process.stdout).write('', () => ownStream(process.stderr).write('', () => process.exit()));
+}, LINGER_MS).unref();
 
 /** Node would print the error unmasked. */
 function uncaught(error: unknown): void {
