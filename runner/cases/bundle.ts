@@ -3,12 +3,13 @@ import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
 import { compileError } from '../../src/node/loader/bundling.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { writeWhole } from '../files/write-whole.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { ownPlaces } from './own-places.js';
 
 const SOURCE = /\.[cm]?[jt]sx?$/;
 
@@ -29,14 +30,13 @@ export function ownExports(): ReadonlyMap<string, string> {
   );
 }
 
-/** Node loads packages as usual. Only the user's own files are bundled. */
-const packagesOutside: Plugin = {
-  name: 'packages-outside',
+const ownPackage: Plugin = {
+  name: 'own-package',
   setup(build) {
     const own = ownExports();
-    build.onResolve({ filter: /^[^./]/ }, ({ path, kind }) => {
-      if (kind === 'entry-point' || /^[a-z]:[\\/]/i.test(path)) return undefined;
-      return { path: own.get(path) ?? path, external: true };
+    build.onResolve({ filter: /^kelpie-dst(?:\/|$)/ }, ({ path, kind }) => {
+      const url = own.get(path);
+      return url === undefined ? undefined : { path: kind === 'require-call' ? fileURLToPath(url) : url, external: true };
     });
   },
 };
@@ -99,8 +99,11 @@ export async function bundle(path: string): Promise<URL> {
       sourcesContent: false,
       write: false,
       logLevel: 'silent',
-      define: { 'import.meta.url': JSON.stringify(pathToFileURL(entry).href), 'import.meta.dirname': JSON.stringify(dirname(entry)) },
-      plugins: [packagesOutside],
+      // Node loads packages as usual. The user's own files are bundled, including those behind `paths` and `imports`.
+      packages: 'external',
+      // For CommonJS files.
+      banner: { js: `const require = process.getBuiltinModule('node:module').createRequire(${JSON.stringify(entry)});` },
+      plugins: [ownPackage, ownPlaces],
       // Source maps name files relative to the bundle.
       outfile: join(folder, 'module.mjs'),
     });

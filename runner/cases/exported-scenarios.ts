@@ -41,7 +41,9 @@ export function withOwnModules(simulation: Scenario, modules: OwnModules): Scena
   if (!isOfFunction(simulation)) return simulation;
   const ofRaces: OfRaces = (definition) => ('observe' in simulation ? [{ ...simulation, parts: { program: () => definition } }] : []);
   const program = async (...given: readonly unknown[]): Promise<unknown> => {
-    const found = scenariosOf(Object.values(await withRealReads(() => modules.exports())), ofRaces).find(({ id }) => id === simulation.id);
+    const exported = await withRealReads(() => modules.exports());
+    // CommonJS may assign it to `module.exports`.
+    const found = scenariosOf([...Object.values(exported), exported], ofRaces).find(({ id }) => id === simulation.id);
     if (found === undefined || !isOfFunction(found)) throw new Error(`the module exports simulation '${simulation.id}' only sometimes`);
     return found.parts.program(...given);
   };

@@ -1,17 +1,13 @@
 /** Bundles a user's module with its packages, so that threads can evaluate all of it anew for each run. */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { join } from 'node:path';
 import type { Plugin } from 'esbuild';
-import { type Bundle, Bundling, MODULE_URL } from '../../src/node/loader/bundling.js';
+import { type Bundle, Bundling } from '../../src/node/loader/bundling.js';
 import { OwnModules } from '../../src/node/loader/own-modules.js';
 import { writeWhole } from '../files/write-whole.js';
 import { bundleFolder, ownExports } from './bundle.js';
-
-const STRICT = /^(?:\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*(['"])use strict\1/;
-const USES_PLACE = /__dirname|__filename|import\.meta\b/;
+import { ownPlaces } from './own-places.js';
 
 /** This package is the same for the program and the tool. */
 const oneCopy: Plugin = {
@@ -19,23 +15,6 @@ const oneCopy: Plugin = {
   setup(build) {
     const own = ownExports();
     build.onResolve({ filter: /^kelpie-dst(?:\/|$)/ }, ({ path }) => ({ path: own.get(path) ?? path, external: true }));
-  },
-};
-
-/** Packages find the files beside their code. */
-const ownPlaces: Plugin = {
-  name: 'own-places',
-  setup(build) {
-    build.onLoad({ filter: /[\\/]node_modules[\\/].*\.[cm]?js$/ }, async ({ path }) => {
-      const text = await readFile(path, 'utf8');
-      if (!USES_PLACE.test(text)) return undefined;
-      const places = { __filename: path, __dirname: dirname(path), [MODULE_URL]: pathToFileURL(path).href };
-      const own = Object.entries(places).filter(([name]) => !new RegExp(`\\b(?:const|let|var) ${name.replace('$', '\\$')}\\b`).test(text));
-      const directive = STRICT.test(text) ? "'use strict'; " : '';
-      // On the first line, so that the others keep their numbers.
-      const place = `${directive}var ${own.map(([name, value]) => `${name} = ${JSON.stringify(value)}`).join(', ')}; `;
-      return { contents: place + text.replace(/^#!.*/, ''), loader: 'js' };
-    });
   },
 };
 
