@@ -444,3 +444,8 @@ it('transactions that only read empty lists are valid for lists, and not for reg
   expect(checkTransactionHistory('h', invocations, bounds, 'list-append').result.verdict).toBe('yes');
   expect(checkTransactionHistory('h', invocations, bounds, 'register').result.verdict).toBe('no');
 });
+
+it('a history without a successful operation says that it shows nothing', () => {
+  const { notes } = readHistory([{ file: 'h.edn', text: '[0 :invoke :write 1] [0 :fail :write 1]' }]);
+  expect(notes).toEqual(['No operation succeeded, so no result was checked.']);
+});

@@ -49,3 +49,10 @@ test.each([
   const bounds = { consistency: 'serializable', stepsMax: 1_000, initial: null } as const;
   expect(checkTransactionHistory('test', history, bounds, model).result.verdict).toBe(verdict);
 });
+
+test('the response to a transaction cannot drop its writes', () => {
+  const history = concurrent(['txn', [['append', 'x', 1]], []]);
+  expect(() => checkTransactionHistory('test', history, { consistency: 'serializable', stepsMax: 1_000, initial: null })).toThrow(
+    'lacks some of its writes',
+  );
+});

@@ -59,6 +59,13 @@ export function checkTransactionHistory(
     const { call, answer, callAt, answerAt } = invocation;
     const outcome = answer?.type === 'ok' ? 'ok' : answer?.type === 'fail' ? 'fail' : 'info';
     const operations = microsOf(file, completed(invocation), keyName);
+    if (writesIn(operations) < writesIn(microsOf(file, call))) {
+      throw misread(
+        call.file ?? file,
+        call.line,
+        'the response to this transaction lacks some of its writes, which would go unchecked; repeat all its operations there, with the values that were read',
+      );
+    }
     return {
       operations: isList ? operations.map((one) => (one.kind === 'read' ? { ...one, value: one.value ?? [] } : one)) : operations,
       outcome,
@@ -87,6 +94,8 @@ export function checkTransactionHistory(
     );
   }
 }
+
+const writesIn = (operations: readonly MicroOperation[]): number => operations.filter(({ kind }) => kind !== 'read').length;
 
 /** A session has no order if its client begins a transaction before it gets the response to a committed one. */
 function refuseOverlaps(file: string, invocations: readonly Invocation[]): void {
