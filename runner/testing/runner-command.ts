@@ -8,13 +8,23 @@ const SEPARATOR = ' (> )?';
 
 const literal = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
+const LOADER_FLAG = /^(?:-r|--import|--require|--(?:experimental-)?loader)(?:=|$)/;
+const TYPES_FLAG = /^--experimental-(?:strip|transform)-types$/;
+
+/** The flags without which Node may be unable to load the test, such as `--import tsx`. */
+const loaderFlags = (): readonly string[] =>
+  process.execArgv.flatMap((word, at, all) => {
+    if (LOADER_FLAG.test(word)) return word.includes('=') ? [word] : all.slice(at, at + 2);
+    return TYPES_FLAG.test(word) ? [word] : [];
+  });
+
 /** The words that start the test runner of this process. */
 export function runnerWords(): readonly string[] {
   const { env, argv } = process;
   if (env['JEST_WORKER_ID'] !== undefined) return ['NODE_OPTIONS=--experimental-vm-modules', 'npx', 'jest'];
   if (env['VITEST'] !== undefined) return ['npx', 'vitest', 'run'];
-  if (env['NODE_TEST_CONTEXT'] !== undefined) return ['node', '--test'];
-  return /mocha/.test(argv[1] ?? '') ? ['npx', 'mocha'] : ['node'];
+  if (env['NODE_TEST_CONTEXT'] !== undefined) return ['node', ...loaderFlags(), '--test'];
+  return /mocha/.test(argv[1] ?? '') ? ['npx', 'mocha'] : ['node', ...loaderFlags()];
 }
 
 /** @param seed undefined runs all seeds and kept cases. */

@@ -22,6 +22,7 @@ import { writeResult } from '../../files/write-whole.js';
 import { logOf, readCaseFile, writeCaseFile } from '../../cases/case-file.js';
 import { caseAt, type Plan } from './plan.js';
 import type { SeedResult } from './seed-result.js';
+import { reproduceOf } from './tally.js';
 import { terminalReporter } from '../../output/printable-reporters.js';
 import { writeFailurePage } from '../../pages/failure-file.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
@@ -63,7 +64,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   for (const [index, example] of examples.slice(0, SAVED_MAX).entries()) {
     const signature = example.signature ?? example.verdict;
     const run = example.case ?? caseAt(plan, example.position, options.catalogue);
-    const reproduce = options.commandOf(example.scenario, example.seed, example.case !== undefined);
+    const reproduce = reproduceOf(example, options.commandOf);
     const stem = join(folder, `${String(index + 1).padStart(2, '0')}-${slug(signature)}`);
     const moduleOf = options.moduleOf ?? (() => undefined);
     const saved: SavedCase = {
@@ -75,7 +76,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
     await writeCaseFile(`${stem}.json`, saved);
     if (example.twin !== null && example.twin !== '') {
       paths.push(`${stem}.json`);
-      await writeResult(`${stem}.txt`, 'report', `${example.twin}\n\nRun it again:\n  ${reproduce} --check-determinism\n`);
+      await writeResult(`${stem}.txt`, 'report', `${example.twin}\n\nRun it again:\n  ${reproduce}\n`);
     } else if (
       options.shrinkWorkers !== undefined &&
       minimised < SHRUNK_MAX &&

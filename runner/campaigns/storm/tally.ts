@@ -231,6 +231,12 @@ export function exitCodeOf(report: StormReport): number {
 const smaller = (a: SeedResult, b: SeedResult): number =>
   Number(a.case !== undefined) - Number(b.case !== undefined) || a.events - b.events || a.position - b.position;
 
+/** A single run cannot show nondeterminism. `replay`, which repeats a guided run, checks for it by itself. */
+export function reproduceOf({ scenario, seed, verdict, case: guided }: SeedResult, commandOf: Session['commandOf']): string {
+  const command = commandOf(scenario, seed, guided !== undefined);
+  return verdict === 'nondeterminism' && guided === undefined ? `${command} --check-determinism` : command;
+}
+
 function failureGroup({ count: all, first, smallest }: Group, commandOf: Session['commandOf']): FailureGroup {
   const { scenario, signature, message, verdict, seed, events, traceHash } = smallest;
   return {
@@ -241,7 +247,7 @@ function failureGroup({ count: all, first, smallest }: Group, commandOf: Session
     count: all,
     seeds: first.flatMap((result) => (result.case === undefined ? [result.seed] : [])),
     smallest: { seed, events, traceHash },
-    reproduce: commandOf(scenario, seed, smallest.case !== undefined),
+    reproduce: reproduceOf(smallest, commandOf),
   };
 }
 
