@@ -144,7 +144,17 @@ async function check(
   const output = await run(place, folder, labelled === undefined ? model : withModelValues(labelled).model, options, []);
   const seconds = (performance.now() - begun) / 1_000;
   const { distinctStates, depth } = figures(output);
-  if (messageOf(output, TLC_CODE.success) !== undefined) return { verdict: 'holds', distinctStates, depth, seconds, trace: [] };
+  if (messageOf(output, TLC_CODE.success) !== undefined) {
+    // A configuration without behaviours only checks assumptions.
+    const { init, specification } = parseConfig(model.config, model.configName);
+    if (distinctStates === 0 && (init ?? specification) !== undefined) {
+      throw new ModelCheckError(
+        'config',
+        `${model.configName}: ${model.module} has no initial state, so nothing was checked; correct its initial predicate, constants or constraints`,
+      );
+    }
+    return { verdict: 'holds', distinctStates, depth, seconds, trace: [] };
+  }
   const initially = messageOf(output, TLC_CODE.invariantViolatedInitially) ?? messageOf(output, TLC_CODE.propertyViolatedInitially);
   const trace: TraceStep[] =
     initially === undefined
