@@ -17,6 +17,7 @@ test.each([
   ['POST /in?user[password]=abc user%5Bpassword%5D=abc', 'POST /in?user[password]=*** user%5Bpassword%5D=***'],
   ['https://app/#access_token=abc&state=1', 'https://app/#access_token=***&state=1'],
   ['{"password" : "abc","db.password":"abc"}', '{"password" : "***","db.password":"***"}'],
+  [JSON.stringify('{"password":\n  "abc"}'), JSON.stringify('{"password":\n  "***"}')],
   ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
   ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
 ])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));
