@@ -8,6 +8,6 @@ test('the command for node:test keeps the flags that load TypeScript', () => {
     vi.unstubAllEnvs();
   });
   vi.stubEnv('VITEST', undefined).stubEnv('NODE_TEST_CONTEXT', 'child');
-  process.execArgv = ['--inspect-port=0', '--import', 'tsx', '--require=./setup.cjs'];
-  expect(runnerWords()).toEqual(['node', '--import', 'tsx', '--require=./setup.cjs', '--test']);
+  process.execArgv = ['--inspect-port=0', '--import=tsx', '--import', 'tsx', '--require=./setup.cjs'];
+  expect(runnerWords()).toEqual(['node', '--import=tsx', '--require=./setup.cjs', '--test']);
 });

@@ -12,11 +12,14 @@ const LOADER_FLAG = /^(?:-r|--import|--require|--(?:experimental-)?loader)(?:=|$
 const TYPES_FLAG = /^--experimental-(?:strip|transform)-types$/;
 
 /** The flags without which Node may be unable to load the test, such as `--import tsx`. */
-const loaderFlags = (): readonly string[] =>
-  process.execArgv.flatMap((word, at, all) => {
-    if (LOADER_FLAG.test(word)) return word.includes('=') ? [word] : all.slice(at, at + 2);
-    return TYPES_FLAG.test(word) ? [word] : [];
+function loaderFlags(): readonly string[] {
+  const flags = process.execArgv.flatMap((word, at, all) => {
+    if (LOADER_FLAG.test(word)) return word.includes('=') ? word : `${word === '-r' ? '--require' : word}=${all[at + 1]}`;
+    return TYPES_FLAG.test(word) ? word : [];
   });
+  // The test runner of Node 24 passes each one in both forms.
+  return [...new Set(flags)];
+}
 
 /** The words that start the test runner of this process. */
 export function runnerWords(): readonly string[] {
