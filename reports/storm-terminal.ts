@@ -99,7 +99,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
       : [['machines', storm.machines.map(({ name, runs }) => `${printable(name)} ${grouped(runs)}`).join(', ')] as const]),
     ...(storm.stopped === null ? [] : [['stopped', `by ${STOPPED[storm.stopped]}; ${counted(storm.notRun, 'run')} not done`] as const]),
     ...caveatsOf(storm).flatMap((text) => folded(text, WIDTH).map((line, at) => [at === 0 ? 'caveat' : '', line] as const)),
-    ['faults', `${fired} of ${faults.length} drawn faults fired`],
+    ['faults', `${fired} of ${faults.length} generated faults fired`],
     ...notCovered('never fired', storm.inert, storm.coverage.decides && storm.coverage.goalsOnly !== true),
     ...(storm.withoutEffect === null
       ? []
@@ -129,7 +129,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
 }
 
 /** Figures that a brief report leaves out. */
-const DETAILS: ReadonlySet<string> = new Set(['seeds', 'never drawn', 'never met', 'never used', 'not tried', 'specs']);
+const DETAILS: ReadonlySet<string> = new Set(['seeds', 'never varied', 'never met', 'never used', 'not tried', 'specs']);
 /** With the verdict and the hint at the end, a clean storm has twelve lines. */
 const BRIEF_LINES_MAX = 10;
 /** What stays when there are more lines, the most important first. */
@@ -164,7 +164,7 @@ function untriedLines({ knobs, pairs, api }: Untried): (readonly [string, string
   const unmet = Object.entries(pairs).flatMap(([family, subsystems]) => subsystems.map((name) => `${family} faults on ${name}`));
   if (knobs.length + unmet.length + api.length === 0)
     return [['not tried', 'nothing of the knobs, subsystems and API that the scenarios declare']];
-  return [...notCovered('never drawn', knobs, false), ...notCovered('never met', unmet, false), ...notCovered('never used', api, false)];
+  return [...notCovered('never varied', knobs, false), ...notCovered('never met', unmet, false), ...notCovered('never used', api, false)];
 }
 
 /** All names when they fail the storm, because each needs a fix. Otherwise a few, because more seeds reach more. */

@@ -137,7 +137,7 @@ describe('the opening', () => {
 
   test('says so when nothing was drawn', () => {
     const text = plainReporter.opening?.({ ...drawn, faults: [], knobs: {}, choices: {} });
-    expect(text).toContain('faults     none drawn');
+    expect(text).toContain('faults     none generated');
     expect(text).toContain('knobs      none');
     expect(text).toContain('buggify    none');
   });

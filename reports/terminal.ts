@@ -58,7 +58,7 @@ function openingLines(run: Case, paint: ChalkInstance): string[] {
     label('chaos', `${duration(run.chaosMicros)} of simulated time, in steps of ${duration(run.quantumMicros)}`),
     label('schedule', describeStrategy(run.strategy)),
     label('network', describeNetwork(network)),
-    ...many(label, 'faults', drawn.length === 0 ? ['none drawn'] : drawn),
+    ...many(label, 'faults', drawn.length === 0 ? ['none generated'] : drawn),
     ...many(label, 'knobs', knobs.length === 0 ? ['none'] : wrapped(knobs)),
     ...many(label, 'buggify', buggifyPoints.length === 0 ? ['none'] : wrapped(buggifyPoints)),
     label(

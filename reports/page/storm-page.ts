@@ -81,8 +81,8 @@ function nextSeed({ newBehaviourEstimate: { probability, kinds } }: StormReport)
   const rows = Object.entries(kinds).map(([kind, one]) => [text(KINDS[kind] ?? kind), percent(one.probability), grouped(one.behaviours)]);
   return section(
     'The next seed',
-    `<p><strong class="large">${percent(probability)}</strong> is about the chance that one more seed shows something new.</p>`,
-    table(['New', 'Chance', 'Known'], rows),
+    `<p><strong class="large">${percent(probability)}</strong> is about the probability that one more seed shows something new.</p>`,
+    table(['New', 'Probability', 'Known'], rows),
   );
 }
 
@@ -118,21 +118,21 @@ function discoveryChart({ discoveries = {}, seeds }: StormReport): string {
 function missing({ neverReached, inert, coverage }: StormReport): string {
   const named = [
     ...(neverReached.length === 0 ? [] : [`${counted(neverReached.length, 'coverage goal')} not reached`]),
-    ...(inert.length === 0 ? [] : [`${counted(inert.length, 'fault')} drawn but never fired`]),
+    ...(inert.length === 0 ? [] : [`${counted(inert.length, 'fault')} generated but never fired`]),
   ];
   return named.length === 0
-    ? 'Every coverage goal was reached, and every fault that was drawn often enough has fired.'
+    ? 'Every coverage goal was reached, and every fault that was generated often enough has fired.'
     : `${named.join(', ')}. Rule: ${coverage.rule}.`;
 }
 
 function faultTable({ faults, withoutEffect }: StormReport): string {
-  if (faults.length === 0) return '<p>No seed drew a fault.</p>';
+  if (faults.length === 0) return '<p>No seed generated a fault.</p>';
   const effectOf = ({ id, seedsFired }: FaultFigures): string =>
     seedsFired === 0 ? 'never fired' : withoutEffect?.includes(id) === true ? 'changed no run' : 'changes runs';
   const rows = [...faults]
     .sort((a, b) => b.seedsFired - a.seedsFired)
     .map((fault) => [text(fault.id), bar(fault.seedsFired, fault.seedsDrawn), ...(withoutEffect === null ? [] : [effectOf(fault)])]);
-  return table(['Fault', 'Fired in the runs that drew it', ...(withoutEffect === null ? [] : ['Effect'])], rows);
+  return table(['Fault', 'Fired in the runs that had it', ...(withoutEffect === null ? [] : ['Effect'])], rows);
 }
 
 function specTable({ spec }: StormReport): string {

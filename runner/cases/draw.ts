@@ -142,7 +142,7 @@ function whyNotDrawable(fault: Fault, scenario: DrawableScenario, profile: Profi
   const wrong = whyNotOffered(fault, scenario, profile);
   if (wrong !== undefined) return wrong;
   if (fault.scripted === true)
-    return `fault '${fault.id}' is never drawn, because it is only used in scripted cases; choose another one from 'kelpie-dst list faults'`;
+    return `fault '${fault.id}' is never generated, because it is only used in scripted cases; choose another one from 'kelpie-dst list faults'`;
   if (fault.allowed?.(budget) === false) {
     return `the fault budget of scenario '${scenario.id}' does not allow fault '${fault.id}'; profile 'beyond-budget' lifts the budget`;
   }

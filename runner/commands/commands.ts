@@ -46,7 +46,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
   },
   report: {
     command: 'report <folders..>',
-    describe: 'Write the reports of a stored storm again, or one of all its shards',
+    describe: 'Write the reports of a stored storm again, or merge its shards into one report',
     load: async () => (await import('./report.js')).reportCommand,
   },
   explore: {
@@ -56,7 +56,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
   },
   list: {
     command: 'list <catalogue>',
-    describe: 'Show what there is: scenarios, faults, invariants, specs, bugs',
+    describe: 'List the scenarios, faults, invariants, specs or known bugs',
     load: async () => (await import('./list.js')).listCommand,
   },
   spec: {

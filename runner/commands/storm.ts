@@ -89,7 +89,11 @@ const STORM_FLAGS = {
   },
   'from-git': { type: 'boolean', default: false, describe: 'Take the commit that is checked out here as the first seed' },
   workers: WORKERS_FLAG,
-  budget: { type: 'string', describe: 'Wall time, such as 10m, after which no more seeds start', coerce: once('budget') },
+  budget: {
+    type: 'string',
+    describe: 'Wall time, such as 10m, after which each worker only finishes its batch of seeds',
+    coerce: once('budget'),
+  },
   'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure' },
   shard: { type: 'string', describe: 'Only every n-th seed, such as 2/4 for the second of four machines', coerce: once('shard') },
   queue: {

@@ -45,7 +45,7 @@ function hintsOf({ result, validInitial, invocationOf }: Checked): readonly stri
           `Only the first value is wrong: the history is linearizable if it begins with ${valueText(validInitial)}. If it does, add --initial '${valueText(validInitial)}'.`,
         ]),
     ...(call.f === 'read' && answer?.value === null
-      ? ['A read of nil counts as an answer here. Knossos takes it as a read whose value is unknown.']
+      ? ['A read of nil counts as a result here. Knossos takes it as a read whose value is unknown.']
       : []),
   ];
 }
@@ -103,7 +103,7 @@ function inWords({ title, checked, notes, stepsMax }: Report): string {
 }
 
 function line({ call, answer }: Invocation): string {
-  const came = answer === undefined ? 'no answer' : `${answer.type} ${valueText(answer.value)} on ${lineOf(answer)}`;
+  const came = answer === undefined ? 'no response' : `${answer.type} ${valueText(answer.value)} on ${lineOf(answer)}`;
   return printable(`${lineOf(call)}: process ${call.process} ${call.f} ${valueText(call.value)}, ${came}`);
 }
 

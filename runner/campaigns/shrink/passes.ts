@@ -253,7 +253,7 @@ export const COARSE_PASSES: readonly NamedPass[] = [
 export const FINE_PASSES: readonly NamedPass[] = [
   ['fault parameters', milderFaults],
   ['numbers in operations', smallerNumbers],
-  ['drawn values', simplerValues],
+  ['generated values', simplerValues],
 ];
 
 /** Run when no other pass succeeds, because each part costs one run for each seed. */

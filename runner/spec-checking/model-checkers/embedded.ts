@@ -201,7 +201,7 @@ function failure(report: EngineReport, model: Model): { readonly verdict: 'viola
   if (invariant === undefined)
     throw new ModelCheckError(
       'engine-failed',
-      `the embedded model checker gave an unknown answer for ${model.configName}: ${report.error_message}`,
+      `the embedded model checker gave an unknown result for ${model.configName}: ${report.error_message}`,
     );
   return { verdict: 'violated', invariant };
 }

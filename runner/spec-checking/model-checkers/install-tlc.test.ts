@@ -79,7 +79,7 @@ test('a wrong digest is reported with the expected one, and changes nothing', as
 });
 
 test.each([
-  ['an error answer', '/gone', /answered 404 Not Found; download it on another machine and pass it with --from FILE$/],
+  ['an error answer', '/gone', /responded with 404 Not Found; download it on another machine and pass it with --from FILE$/],
   ['an endless download', '/endless', /got \d+ bytes/],
 ])('%s is rejected', async (_, path, message) => {
   await expect(installTlc({ from: address + path, to, release })).rejects.toThrow(message);

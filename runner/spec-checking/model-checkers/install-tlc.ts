@@ -72,7 +72,7 @@ async function download(url: string, release: Release, signal: AbortSignal | und
   const bound = AbortSignal.timeout(DOWNLOAD_MS_MAX);
   try {
     const response = await fetch(url, { signal: signal === undefined ? bound : AbortSignal.any([signal, bound]) });
-    if (!response.ok || response.body === null) throw new Error(`the server answered ${response.status} ${response.statusText}`);
+    if (!response.ok || response.body === null) throw new Error(`the server responded with ${response.status} ${response.statusText}`);
     const parts: Uint8Array[] = [];
     let length = 0;
     // A longer file cannot be the release, so the rest is not read.

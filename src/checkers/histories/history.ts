@@ -48,6 +48,6 @@ export const misread = (file: string, line: number, message: string): UsageError
 /** `read [x] = 2`: what a client asked and what it got. */
 export function invocationText({ call, answer }: Invocation): string {
   const input = call.value === null ? '' : ` ${valueText(call.value)}`;
-  const output = answer === undefined ? ' without an answer' : answer.value === null ? '' : ` = ${valueText(answer.value)}`;
+  const output = answer === undefined ? ' without a response' : answer.value === null ? '' : ` = ${valueText(answer.value)}`;
   return `${call.f}${input}${output}`;
 }
