@@ -106,6 +106,7 @@ test.each<[string[], (sim: Sim) => unknown]>([
   [['empty-array/assert'], (sim) => sim.assert([], 'has rows')],
   [['empty-array/eventually'], (sim) => sim.eventually('has rows', (() => []) as never, WITHIN)],
   [[], (sim) => sim.assert([1], 'has rows')],
+  [['function/assert'], (sim) => sim.assert(Math.abs, 'exists')],
   [['host-not-awaited'], (sim) => sim.host('client', (host) => host.sleep(5))],
   [[], (sim) => sim.host('client', () => undefined).finished],
 ])('a check that tests nothing has the caveats %j: case %#', async (expected, check) => {

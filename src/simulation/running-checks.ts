@@ -192,7 +192,10 @@ export class Checks {
   /** Promises, functions and empty results of queries are truthy, whatever they say. */
   #holds(method: string, name: string, condition: unknown): boolean {
     if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
-    if (typeof condition === 'function') this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
+    // A function with a name may be tested for its existence.
+    if (typeof condition === 'function' && condition.name === '') this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
+    if (typeof condition === 'function')
+      this.#stage.caveat({ id: `function/${method}`, text: `sim.${method} got a function for '${name}', which counts as true. Call it.` });
     if (Array.isArray(condition) && condition.length === 0) {
       const text = `sim.${method} got an empty array for '${name}', which counts as true. Compare its length.`;
       this.#stage.caveat({ id: `empty-array/${method}`, text });

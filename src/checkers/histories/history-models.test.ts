@@ -56,3 +56,12 @@ test('the response to a transaction cannot drop its writes', () => {
     'lacks some of its writes',
   );
 });
+
+test.each([
+  [1, 1, 'yes'],
+  [201, 200, 'yes'],
+  [10, 10, 'no'],
+])('beside a read, updates may return a row count or a status: %i and %i, %s', (first, second, verdict) => {
+  const history = concurrent(['add', 5, first], ['add', 5, second], ['read', null, 10]);
+  expect(checkHistory('counter', 'test', history, 1_000).result.verdict).toBe(verdict);
+});

@@ -154,11 +154,14 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
   return { check, divide };
 }
 
+const ACKNOWLEDGEMENTS: readonly (readonly unknown[])[] = [[1], [200, 201, 202, 204]];
+
 type Operations<Input> = readonly ModelOperation<Input>[];
 
 /**
  * The history for each meaning that the results of its updates can have: all are new states, or all are old ones. Results that all repeat their
- * inputs are only acknowledgements, except in a simulation without reads, which would then check nothing.
+ * inputs, or are all HTTP statuses or a row count of 1, are only acknowledgements, except in a simulation without reads, which would
+ * then check nothing.
  */
 function interpretations<State, Input>(
   { model, redo }: HistoryModel<State, Input>,
@@ -169,8 +172,11 @@ function interpretations<State, Input>(
   const isRead = ({ input }: ModelOperation<Input>): boolean => model.isRead?.(input) === true;
   const withResults = (change: (output: Json, input: Input) => Json | undefined): Operations<Input> =>
     history.map((one) => (isRead(one) || one.output === undefined ? one : { ...one, output: change(one.output, one.input) }));
-  const areEchoes = history.every((one) => isRead(one) || one.output === undefined || repeatsInput(one.invocation));
-  return areEchoes && (isFromFile || history.some(isRead)) ? [withResults(() => undefined)] : [history, withResults(redo)];
+  const updates = history.filter((one) => !isRead(one) && one.output !== undefined);
+  const onlyAcknowledge =
+    updates.every(({ invocation }) => repeatsInput(invocation)) ||
+    ACKNOWLEDGEMENTS.some((results) => updates.every(({ output }) => results.includes(output)));
+  return onlyAcknowledge && (isFromFile || history.some(isRead)) ? [withResults(() => undefined)] : [history, withResults(redo)];
 }
 
 /** A response may leave out the key of its call. */

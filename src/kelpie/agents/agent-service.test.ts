@@ -16,9 +16,6 @@ function agentsWithoutCluster(): AgentService {
 }
 
 test.each<[string, (agents: AgentService) => Promise<unknown>]>([
-  ["agents.list has no option 'key'", (agents) => agents.list({}, { key: 'k' } as never)],
-  ["agents.get has no option 'key'", (agents) => agents.get('a', { key: 'k' } as never)],
-  ["agents.message has no option 'key'", (agents) => agents.message('a', { incarnation: 'i', message: 1 }, { key: 'k' } as never)],
   ["'sytem'; did you mean 'system'?", (agents) => agents.update('a', { sytem: 'Be kind.' } as never)],
   ['not as a string', (agents) => agents.update('a', 'Be kind.' as never)],
   ["has no option 'model'", (agents) => agents.create('a', { name: 'A', model: 'large' } as never)],
@@ -44,6 +41,6 @@ test('results of get and list can be passed back', async () => {
     pending: 0,
   };
   const page: AgentPage = { agents: ['a'], after: 'a' };
-  const results = [await agents.update('a', view), await agents.create('copy', view), await agents.list(page)];
+  const results = [await agents.update('a', view), await agents.create('copy', view), await agents.list(page, { key: 'k' } as never)];
   expect(results.map(({ kind }) => kind)).toEqual(['ok', 'ok', 'ok']);
 });

@@ -80,9 +80,8 @@ export interface MessageView extends Omit<MessageOutcome, 'status'> {
   readonly turns?: readonly MessageTurn[];
 }
 
+/** Reads accept a `key` too, so that one object serves all calls. They are idempotent anyway. */
 const CALL_OPTIONS: OptionNames<AgentCallOptions> = { key: true, deadlineMicros: true };
-/** A read changes nothing, so it has no idempotency key. */
-const READ_OPTIONS: OptionNames<Omit<AgentCallOptions, 'key'>> = { deadlineMicros: true };
 const PROFILE_FIELDS: OptionNames<AgentChanges> = { name: true, system: true, tools: true, blocks: true };
 /** Callers may pass back what `get` returned. A `key` among the fields works as the option does. */
 const TOLERATED_FIELDS: OptionNames<Omit<AgentView, keyof AgentChanges> & Pick<AgentCallOptions, 'key'>> = {
@@ -116,7 +115,7 @@ export class AgentService {
 
   /** Errors: `not-found`, and those of calls. */
   get(agent: string, options: Omit<AgentCallOptions, 'key'> = {}): Promise<AgentResult<AgentView>> {
-    return this.#call(agent, 'get', {}, options, wrongOption('agents.get', options, READ_OPTIONS));
+    return this.#call(agent, 'get', {}, options);
   }
 
   /** Errors: `not-found`, `idempotency-mismatch`, `invalid-argument`, `too-large`, and those of calls. */
@@ -142,7 +141,7 @@ export class AgentService {
   ): Promise<AgentResult<AgentPage>> {
     const wrong =
       wrongOption('the page of agents.list', page, { after: true, limit: true }, { agents: true }) ??
-      wrongOption('agents.list', options, READ_OPTIONS);
+      wrongOption('agents.list', options, CALL_OPTIONS);
     if (wrong !== undefined) return refused(wrong);
     this.#lists += 1;
     const directory = actorRef(AGENT_DIRECTORY, `d${this.#lists % DIRECTORIES}`);
@@ -168,7 +167,7 @@ export class AgentService {
     options: Omit<AgentCallOptions, 'key'> & { readonly turnsAfter?: number } = {},
   ): Promise<AgentResult<MessageView>> {
     const { turnsAfter, ...rest } = options;
-    const wrong = wrongOption('agents.message', options, { ...READ_OPTIONS, turnsAfter: true });
+    const wrong = wrongOption('agents.message', options, { ...CALL_OPTIONS, turnsAfter: true });
     return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, rest, wrong);
   }
 

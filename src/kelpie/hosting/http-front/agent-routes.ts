@@ -17,11 +17,10 @@ interface OneBlock {
 const PROFILE = ['name', 'system', 'tools', 'blocks'];
 
 export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
-  // Some HTTP clients send an idempotency key with every request, so reads ignore it.
-  const deadlineOf = (request: FastifyRequest): Omit<AgentCallOptions, 'key'> => ({
+  const optionsOf = (request: FastifyRequest): AgentCallOptions => ({
+    ...keyOf(request),
     deadlineMicros: preferencesOf(request, front.settings.requestMicrosMax).waitMicros,
   });
-  const optionsOf = (request: FastifyRequest): AgentCallOptions => ({ ...keyOf(request), ...deadlineOf(request) });
   const agents = () => front.serving().agents;
 
   app.post('/v1/agents', async (request, reply) => {
@@ -37,10 +36,10 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
   app.get<{ Querystring: { readonly after?: string; readonly limit?: string } }>('/v1/agents', async (request) => {
     const { after = null, limit } = request.query;
     const page = { after, limit: numberIn(limit, 'limit') ?? 100 };
-    return valueOf(await agents().list(page, deadlineOf(request)));
+    return valueOf(await agents().list(page, optionsOf(request)));
   });
 
-  app.get<OneAgent>('/v1/agents/:agent', async (request) => valueOf(await agents().get(request.params.agent, deadlineOf(request))));
+  app.get<OneAgent>('/v1/agents/:agent', async (request) => valueOf(await agents().get(request.params.agent, optionsOf(request))));
 
   app.patch<OneAgent>('/v1/agents/:agent', async (request) => {
     const changes = fieldsOf(request.body, 'a change of an agent', PROFILE) as unknown as AgentChanges;
@@ -50,13 +49,13 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
   app.delete<OneAgent>('/v1/agents/:agent', async (request) => valueOf(await agents().delete(request.params.agent, optionsOf(request))));
 
   app.get<OneAgent>('/v1/agents/:agent/blocks', async (request) => {
-    const { blocks } = valueOf(await agents().get(request.params.agent, deadlineOf(request)));
+    const { blocks } = valueOf(await agents().get(request.params.agent, optionsOf(request)));
     return { blocks };
   });
 
   app.get<OneBlock>('/v1/agents/:agent/blocks/:label', async (request) => {
     const { agent, label } = request.params;
-    const { blocks } = valueOf(await agents().get(agent, deadlineOf(request)));
+    const { blocks } = valueOf(await agents().get(agent, optionsOf(request)));
     const found = blocks.find((block) => block.label === label);
     if (found === undefined) throw new KelpieError('not-found', `agent ${agent} has no block ${label}`);
     return found;
