@@ -21,6 +21,12 @@ export interface HistoryViolation {
 /** An invocation whose answer is still to come. */
 type Open = { -readonly [Field in keyof Invocation]: Invocation[Field] };
 
+function copyOf(value: JsonValue): JsonValue {
+  if (Array.isArray(value)) return value.map(copyOf);
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, copyOf(field)]));
+}
+
 export class RecordedHistory implements OperationHistory {
   readonly #model: HistoryModelName;
   readonly #consistency: ConsistencyModel;
@@ -38,7 +44,8 @@ export class RecordedHistory implements OperationHistory {
       type,
       process: client,
       f,
-      value: shown,
+      // The program may change an array or object afterwards.
+      value: copyOf(shown),
       fields: {},
     });
     const call = event('invoke', value);
@@ -62,7 +69,7 @@ export class RecordedHistory implements OperationHistory {
     const before = order.length === 0 ? 'at the beginning' : `after ${order.join(', ')}`;
     return {
       check: 'linearizability',
-      expected: 'an order of the operations that gives every answer',
+      expected: 'an order of the operations that gives every response',
       seen: `${inWords(checked.invocationOf(result.stuck))} is impossible ${before}`,
       evidence: checked.evidence,
     };
