@@ -207,6 +207,7 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   [DISPATCHER]: (own, { receiver, args }) => own.dispatcher(args[0] as symbol, receiver as object),
   [REFUSAL]: ({ process, program }, { args }) => (program === undefined ? NOT_PROVIDED : refusalOf(process, String(args[0]))),
   [CURRENT_PROCESS]: ({ process }) => process,
+  'process.pid': ({ process }) => process.pid,
   fetch: fetched,
   Request: ({ web }) => web.Request,
   Response: ({ web }) => web.Response,

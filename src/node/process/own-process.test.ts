@@ -1,6 +1,7 @@
 /** `process`, and the parts of Node that read it, belong to the simulated process. */
 import { expect, test } from 'vitest';
 import { expectAsInNode } from '../fixtures/as-in-node.js';
+import { resultOf } from '../fixtures/result-of.js';
 import { printed } from '../loader/fixtures/projects.js';
 
 const TOOLS = `const fs = require('fs'); const os = require('os'); const path = require('path'); const util = require('util'); const vm = require('vm');
@@ -89,3 +90,8 @@ test('the CPUs of navigator and the utilization of the event loop are the same o
     console.log(hardwareConcurrency, language, performance.eventLoopUtilization().utilization);`;
   expect(await printed({ 'main.js': main })).toEqual(['4 en-US 0']);
 });
+
+test('a host function has a simulated pid, which loggers print', async () =>
+  expect(await resultOf((sim) => sim.host('one', () => process.pid).finished)).toBe(
+    Number(await printed({ 'main.cjs': 'console.log(process.pid)' })),
+  ));

@@ -262,7 +262,11 @@ export const outsideSections: readonly Section[] = [
   rules('os', () => builtin('os'), { hostname, ...refusedAll('os.', MACHINE_FIGURES, MACHINE) }),
   // These read the tool's process, its machine, or its clock by ways that the guard does not replace.
   providedAll('process', () => globalObject('process'), ['emitWarning']),
-  rules('process', () => globalObject('process'), { stdout: provided('process.stdout', true), stderr: provided('process.stderr', true) }),
+  rules('process', () => globalObject('process'), {
+    pid: provided('process.pid', true),
+    stdout: provided('process.stdout', true),
+    stderr: provided('process.stderr', true),
+  }),
   providedAll('os', () => builtin('os'), ['tmpdir', 'homedir', 'release', 'version']),
   rules(
     'Navigator.prototype',
