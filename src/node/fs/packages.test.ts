@@ -169,7 +169,7 @@ describe('on the simulated disk', () => {
       expect([await fsExtra.readJson('e/f/b/c.json'), await fsExtra.pathExists('a'), fs.readdirSync('.', { recursive: true })]).toEqual([
         { n: 1 },
         false,
-        ['d', 'e', 'l', 'd/b', 'e/f', 'e/f/b', 'e/f/b/c.json'],
+        ['d', 'e', 'l', 'd/b', 'e/f', 'l/b', 'e/f/b', 'e/f/b/c.json'],
       ]);
       fsExtra.removeSync('e');
       expect(fs.existsSync('e')).toBe(false);
