@@ -8,8 +8,7 @@ import type { ServerError } from '../messages.js';
 export interface SchemaFiles {
   /**
    * SQL files, or directories whose `.sql` files run in the order of their paths, with numbers compared by value. Relative to the file
-   * that calls `postgres()`. Down migrations are skipped: `down.sql`, `*.down.sql`, `x_down.sql` or `x-down.sql` beside its `up` file or
-   * `x.sql`, the undo files of Flyway and Postgrator, and the down sections of dbmate, node-pg-migrate, goose and sql-migrate.
+   * that calls `postgres()`. Down migrations are skipped.
    */
   readonly files: string | readonly string[];
 }
