@@ -117,6 +117,22 @@ test.each<[string, Program, boolean]>([
   expect(await resultOf((sim) => isLockLost(sim, afterLocking), { latencyMs: 0.1 })).toBe(isLost);
 });
 
+test('WAIT confirms the write of a command that has blocked', async () => {
+  const kept = await resultOf(
+    async (sim) => {
+      const server = sim.host('redis', redis({ replicaLagMs: 3_000 }));
+      sim.host('producer', () => withClient(SIMULATED, (client) => sleep(500).then(() => client.rpush('jobs', 'a'))));
+      await sim.host('worker', () => withClient(SIMULATED, (client) => client.brpoplpush('jobs', 'taken', 0).then(() => client.wait(1, 0))))
+        .finished;
+      server.failover();
+      await server.listening();
+      return server.command('LRANGE', 'taken', 0, -1);
+    },
+    { latencyMs: 0.1 },
+  );
+  expect(kept).toEqual(['a']);
+});
+
 test.each<RedisOptions>([{ appendOnly: 'everysec' }, { appendOnly: 'no' }, { replicaLagMs: 3_000 }])(
   'a graceful shutdown makes every write durable with %j',
   async (options) => {

@@ -226,14 +226,21 @@ export class Session implements Connection {
       if (words === undefined || !this.state.process.step('command', words[0]?.toUpperCase() ?? '')) return;
       this.state.commands++;
       this.#log(words);
-      const before = this.state.replica?.progress.written;
-      const reply = this.#run(words);
+      const reply = this.#notingWrites(() => this.#run(words));
       this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), false);
-      if (this.state.replica?.progress.written !== before) this.written = this.state.replica?.progress.written ?? 0;
       if (reply !== WAITING && !this.#isExecuting) this.answer(reply);
       this.#isExecuting = false;
       this.state.serveWaiting();
     }
+  }
+
+  /** `WAIT` waits for the last write of its connection. */
+  #notingWrites<T>(work: () => T): T {
+    const { replica } = this.state;
+    const before = replica?.progress.written;
+    const result = work();
+    if (replica !== undefined && replica.progress.written !== before) this.written = replica.progress.written;
+    return result;
   }
 
   #run(words: readonly string[]): Reply | typeof WAITING {
@@ -334,7 +341,7 @@ export class Session implements Connection {
       attempt: () => {
         let reply: Reply | undefined;
         try {
-          reply = attempt();
+          reply = this.#notingWrites(attempt);
         } catch (error) {
           if (!(error instanceof ReplyError)) throw error;
           reply = error;
