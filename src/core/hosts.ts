@@ -29,6 +29,7 @@ export interface HostHandle<T> {
   readonly name: NodeId;
   /** The result of the program. Pending while it runs, is down, or was killed. */
   readonly finished: Promise<T>;
+  /** Whether its process has started and is not paused, as by `pause()`. */
   readonly isUp: boolean;
   /** Its output: one entry per line of an entry module, or per `console` call of a function. */
   readonly logs: readonly string[];

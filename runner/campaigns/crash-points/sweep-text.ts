@@ -47,7 +47,7 @@ function notTriedLines({ notTried, pairs, crashPoints: { tried, total } }: Sweep
       `${counted(overBudget, 'crash point')} at which the simulation itself has ${counted(downMax, 'host')} down (crashesMax)`,
     ],
     [stepsOutsideChaos > 0, `${counted(stepsOutsideChaos, 'step')} before or after the chaos phase`],
-    [hosts.length > 0, `faults on ${hosts.join(', ')}: clients, outside services, or started only after a fault`],
+    [hosts.length > 0, `faults aimed at ${hosts.join(', ')}: clients, outside services, or started only after a fault`],
     [timeoutMicros !== null, `an outage longer than the timeout of ${duration(timeoutMicros ?? 0)}`],
     [true, 'three faults in a run, other kinds of faults, other schedules and other seeds; a storm samples these'],
   ];
