@@ -35,7 +35,7 @@ export const memory = ending('memory', async () => { for (const kept = []; ; ) k
 export const long = simulation('long', async (sim) => {
   await sim.host('one', async () => { for (let i = 0; i < 1_000; i++) await echo(); }).finished;
 });
-export const printing = simulation('printing', async (sim) => console.log(process.pid));
+export const printing = simulation('printing', async (sim) => console.log(process.env.TZ));
 `;
 
 beforeAll(async () => {

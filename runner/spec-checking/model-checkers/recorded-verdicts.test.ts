@@ -7,5 +7,6 @@ const ONE_IN = (process.env['KELPIE_DST_ALL_VERDICTS'] ?? '') === '' ? 20 : 1;
 const sample = TLC_VERDICTS.filter((_, at) => at % ONE_IN === 0);
 
 test.skipIf(tlc === undefined).each(sample.map((one) => [one.name, one] as const))('%s', async (_, { model, verdict }) => {
-  expect(tlc && (await verdictOf(tlc, model))).toBe(verdict);
+  // TLC accepts a model without states, and the adapter refuses it.
+  expect(tlc && (await verdictOf(tlc, model))).toBe(verdict === 'holds 0' ? 'error' : verdict);
 });
