@@ -13,7 +13,7 @@ const ATTEMPT_FIELDS = ['attempts', 'attempt_count', 'attemptCount', 'retries', 
 
 export const isConflict = ({ status }: Result): boolean => CONFLICT_STATUSES.includes(status);
 
-const hasFailed = ({ status }: Result): boolean => status === 0 || status >= 400;
+export const isSuccess = ({ status }: Pick<Result, 'status'>): boolean => status > 0 && status < 400;
 
 export const PROBLEMS = {
   state: { level: 'error', says: 'left a state that no serial order leaves' },
@@ -169,7 +169,7 @@ class Judge {
     const isCall = (source: string): boolean => kindOf(source) === 'call';
     const [isUndone, isDone] = [this.#isAfter(first, [], isCall), this.#isAfter(first, once, isCall)];
     const object = (problem: Problem): Objection => ({ problem, outcome: first, expected: [...this.#of([]), ...this.#of(once)] });
-    const isAcknowledged = !once.every(hasFailed);
+    const isAcknowledged = once.some(isSuccess);
     if (!isDone && isUndone && isAcknowledged) return object('lost-after-response');
     const ofRetry = retry && this.#retried(first, retry);
     if (isDone || isUndone || ofRetry?.problem === 'retry-blocked') return ofRetry;
@@ -180,7 +180,7 @@ class Judge {
   #retried(first: Outcome, retry: Outcome): Objection | undefined {
     const [once, twice] = [retry.results, [...retry.results, ...retry.results]];
     const object = (problem: Problem): Objection => ({ problem, outcome: retry, expected: [...this.#of(once), ...this.#of(twice)] });
-    const failure = once.find(hasFailed);
+    const failure = once.find((one) => !isSuccess(one));
     const isUsual =
       failure === undefined || [once, twice].some((done) => this.#any(done, ({ results }) => results.at(-1)?.status === failure.status));
     if (failure !== undefined && (failure.status === 0 || isConflict(failure))) {

@@ -1,12 +1,12 @@
 /** Work that is left to a timer or a slow worker, such as a write-behind buffer. Trials must wait for it, or they see it only by accident. */
 import type { Caveat } from '../../../src/core/run.js';
 import type { Comparer } from '../../../src/races/comparer.js';
-import { serialOf } from '../../../src/races/judge.js';
+import { isSuccess, serialOf } from '../../../src/races/judge.js';
 import type { Fact, Habits, Observation, RequestFacts, Serial } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
 import { jobStateOf } from '../../../src/races/queues.js';
 import { expiresSoon } from '../../../src/races/stores.js';
-import { type Idle, isDoneAtResponse, isSuccess, repetitionsOf, type Studying } from './studying.js';
+import { type Idle, isDoneAtResponse, repetitionsOf, type Studying } from './studying.js';
 
 /** Covers a delay of 10 s, like the wait for the slowest polling. */
 const LONG_SETTLE_MS = 12_500;
@@ -83,11 +83,12 @@ async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[],
 }
 
 /** What a long wait can hide: the changes of a request that expire, and a limit that resets. */
-async function visibleOf(
-  studying: Studying,
-  { name, method }: RequestFacts,
-  comparer: Comparer,
-): Promise<{ changed: readonly string[]; limit: number }> {
+interface Visible {
+  readonly changed: readonly string[];
+  readonly limit: number;
+}
+
+async function visibleOf(studying: Studying, { name, method }: RequestFacts, comparer: Comparer): Promise<Visible> {
   if (isReadMethod(method)) return { changed: [], limit: 0 };
   const trials = [serialOf([]), serialOf([name]), repetitionsOf(name, studying.habits)];
   const [base, once, repeated] = await Promise.all(trials.map(async (trial) => (await studying.run(trial)).observation));
@@ -98,8 +99,7 @@ async function visibleOf(
 
 /** Keeps the long wait in the habits, unless it hides something. */
 async function tryLongWait(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<void> {
-  const visible = (): Promise<Awaited<ReturnType<typeof visibleOf>>[]> =>
-    Promise.all(requests.map((one) => visibleOf(studying, one, comparer)));
+  const visible = (): Promise<Visible[]> => Promise.all(requests.map((one) => visibleOf(studying, one, comparer)));
   const usual: Habits = studying.habits;
   const before = await visible();
   studying.habits = { ...usual, settleMs: LONG_SETTLE_MS, allowsPrompt: false };

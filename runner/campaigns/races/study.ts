@@ -2,7 +2,7 @@
 import type { Caveat } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { Comparer } from '../../../src/races/comparer.js';
-import { serialOf } from '../../../src/races/judge.js';
+import { isSuccess, serialOf } from '../../../src/races/judge.js';
 import type { Fact, Habits, Observation, RequestFacts, Result, Rules, Survey } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
 import { fileSource, keySource, kindOf, readSource } from '../../../src/races/sources.js';
@@ -12,7 +12,7 @@ import { awaitLateWork, warmedUp } from './late-work.js';
 import { backgroundOf } from './polling.js';
 import { cachesIn, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
-import { type Alone, isDoneAtResponse, isSuccess, Studying, withOutput } from './studying.js';
+import { type Alone, isDoneAtResponse, Studying, withOutput } from './studying.js';
 
 /** Seeds of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;

@@ -50,8 +50,6 @@ function observationOf({ observation, mistake, run, output }: Observed, during: 
   throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, output);
 }
 
-export const isSuccess = ({ status }: Pick<Result, 'status'>): boolean => status > 0 && status < 400;
-
 export function isDoneAtResponse({ messages, durationMs }: Result, steps: readonly AppStep[]): boolean {
   const response = steps.findLastIndex(({ kind }) => kind === 'response');
   return (

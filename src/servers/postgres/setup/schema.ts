@@ -39,8 +39,8 @@ export interface Script {
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
 /** What psql takes out of a file: a byte order mark, and the commands that pg_dump writes around its output. */
 const FOR_PSQL = /^\uFEFF|^\\(?:un)?restrict \w+$/gm;
-/** The way back within a file of dbmate, node-pg-migrate, goose or sql-migrate. It may stand first. */
 const UP_MARK = String.raw`^[ \t]*--[- \t]*(?:migrate:up\b|\+(?:goose|migrate) up\b|up migration[- \t\r]*$)`;
+/** The way back within a file of dbmate, node-pg-migrate, goose or sql-migrate. It may stand first. */
 const DOWN_SECTION = new RegExp(`${UP_MARK.replaceAll('up', 'down')}[^]*?(?=${UP_MARK}|(?![^]))`, 'gim');
 /** Those of Flyway and Postgrator. */
 const UNDO_FILE = /(?:^|[/\\])(?:U\d[\d._]*__|\d+\.undo\.)[^/\\]*$/;
