@@ -109,7 +109,8 @@ export type Fact = readonly [source: string, value: JsonValue];
 
 /** A statement, command or call that the app sends. */
 export interface Message extends MessageName {
-  readonly protocol: 'sql' | 'redis' | 'http' | 'other';
+  /** A `call` is an HTTP/1 request or a mail. */
+  readonly protocol: 'sql' | 'redis' | 'call' | 'other';
   readonly peer: string;
   /** The SQL, the command, or method and path. */
   readonly text: string;

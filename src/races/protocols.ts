@@ -2,6 +2,7 @@
 import { RollingHash } from '../core/trace.js';
 import { Fields, MessageReader } from '../servers/postgres/messages.js';
 import { CommandReader } from '../servers/redis/command-reader.js';
+import { END_OF_MAIL, mailsIn, SMTP_GREETING } from './mail.js';
 import type { Message } from './plan.js';
 import { patternOf } from './sources.js';
 
@@ -20,6 +21,8 @@ const REDIS_READ =
 const REDIS_ONLY_KEYS = /^(?:mget|del|unlink|exists|watch|rename\w*|b?rpoplpush|s(?:inter|union|diff)(?:store)?|pf(?:count|merge))$/;
 const REDIS_TWO_KEYS = /^(?:b?lmove|smove|copy|zrangestore)$/;
 const HTTP_HEAD = /^([A-Z]{3,7}) (\S+) HTTP\/1\.[01]\r\n/;
+/** The method of a call that is a mail. */
+const SMTP = 'SMTP';
 
 function statement(peer: string, sql: string): Begun {
   const bare = sql.replace(SQL_LITERAL, '?').replace(/\s+/g, ' ').trim();
@@ -78,20 +81,49 @@ function redisReader(peer: string): Reader {
     });
 }
 
-function otherReader(peer: string): Reader {
-  let isHttp: boolean | undefined;
-  return (bytes, hasRead) => {
+const callOf = (peer: string, text: string, isWrite: boolean): Begun => ({
+  protocol: 'call',
+  peer,
+  text,
+  signature: text,
+  keys: [],
+  isWrite,
+  isStep: true,
+});
+
+function httpReader(peer: string): Reader {
+  return (bytes) => {
     const [, method, path = ''] = HTTP_HEAD.exec(bytes.toString('latin1', 0, bytes.indexOf('\n') + 1)) ?? [];
-    const isFirst = isHttp === undefined;
-    isHttp ??= method !== undefined;
-    const common = { peer, keys: [], isStep: true };
-    if (method === undefined) {
-      const text = `data to ${peer}`;
-      return !isHttp && (isFirst || hasRead) ? [{ ...common, protocol: 'other', text, signature: text, isWrite: true }] : [];
-    }
-    const text = `${method} ${peer}${patternOf(path.split('?')[0] ?? '')}`;
-    return [{ ...common, protocol: 'http', text, signature: text, isWrite: !isReadMethod(method) }];
+    return method === undefined ? [] : [callOf(peer, `${method} ${peer}${patternOf(path.split('?')[0] ?? '')}`, !isReadMethod(method))];
   };
+}
+
+/** A mail has no effect before its last write, so that is its step. */
+function smtpReader(peer: string): Reader {
+  let before = '';
+  return (bytes) => {
+    const text = before + bytes.toString('latin1');
+    before = text.slice(1 - END_OF_MAIL.length);
+    return text.includes(END_OF_MAIL) ? [callOf(peer, `${SMTP} ${peer}`, true)] : [];
+  };
+}
+
+/** In an unknown protocol, a message begins with the first write, and with each one after the peer has sent something. */
+function unknownReader(peer: string): Reader {
+  let isFirst = true;
+  return (_bytes, hasRead) => {
+    const begins = isFirst || hasRead;
+    isFirst = false;
+    return begins ? [{ ...callOf(peer, `data to ${peer}`, true), protocol: 'other' }] : [];
+  };
+}
+
+/** The first write shows the protocol. */
+function otherReader(peer: string): Reader {
+  const readerFor = (start: string): Reader =>
+    (HTTP_HEAD.test(start) ? httpReader : SMTP_GREETING.test(start) ? smtpReader : unknownReader)(peer);
+  let read: Reader | undefined;
+  return (bytes, hasRead) => (read ??= readerFor(bytes.toString('latin1')))(bytes, hasRead);
 }
 
 export const isReadMethod = (method: string): boolean => /^(?:GET|HEAD|OPTIONS)$/i.test(method);
@@ -117,8 +149,10 @@ function chunkedBody(text: string, from: number): readonly [body: string, end: n
   }
 }
 
-/** The complete HTTP requests among the bytes of a connection. */
+/** The complete HTTP requests and mails among the bytes of a connection. The Message-ID of a mail serves as its idempotency key. */
 export function* callsIn(bytes: Buffer): Generator<Call> {
+  for (const { messageId, ...body } of mailsIn(bytes))
+    yield { method: SMTP, path: '', headers: new Map([['idempotency-key', messageId]]), body: JSON.stringify(body) };
   for (let text = bytes.toString('latin1'); ; ) {
     const [, method, path = ''] = HTTP_HEAD.exec(text) ?? [];
     const headEnd = text.indexOf('\r\n\r\n');

@@ -166,7 +166,7 @@ export function callFacts(calls: readonly (readonly [peer: string, call: Call])[
     if (isReadMethod(method) || FETCHES_TOKEN.test(path) || isGraphQlQuery(body)) return [];
     const key = [...headers].find(([name, value]) => IDEMPOTENCY_KEY.test(name) && value !== '')?.[1];
     // To repeat a PUT or a DELETE changes nothing.
-    const identity = key === undefined && /^(?:POST|PATCH)$/.test(method) ? undefined : `${method} ${peer}${path} ${key ?? body}`;
+    const identity = key === undefined && !/^(?:PUT|DELETE)$/.test(method) ? undefined : `${method} ${peer}${path} ${key ?? body}`;
     if (identity !== undefined && keys.has(identity)) return [];
     if (identity !== undefined) keys.add(identity);
     return [[callSource(method, peer, path), { path: partsOf(path), body: structured(body, headers.get('content-type')) } as JsonValue]];

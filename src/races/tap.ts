@@ -69,7 +69,7 @@ export class Tap {
     [this.#isReleased, this.#aim] = [true, undefined];
   }
 
-  /** The HTTP requests that programs have sent to other hosts than the app. */
+  /** The HTTP requests and mails that programs have sent to other hosts than the app. */
   calls(): readonly (readonly [peer: string, call: Call])[] {
     return this.#written.flatMap(({ peer, chunks }) => [...callsIn(Buffer.concat(chunks))].map((call) => [peer, call] as const));
   }

@@ -80,7 +80,7 @@ export const onTwoInstances = ({ trial, ...rest }: Experiment): Experiment => ({
 /** A kill before each message, change of the disk and response. A lost response to each call that writes, and a client that disconnects. */
 export function interruptions(profile: Profile): readonly Experiment[] {
   const trial = { before: [], sent: [{ name: profile.name }], instances: 1 } as const;
-  const calls = profile.touches.filter(({ message }) => message.protocol === 'http' && message.isWrite);
+  const calls = profile.touches.filter(({ message }) => message.protocol === 'call' && message.isWrite);
   const kills = profile.steps.filter(({ kind }) => kind !== 'timer');
   return [
     ...kills.map(({ address }): Experiment => {

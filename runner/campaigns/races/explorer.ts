@@ -41,7 +41,7 @@ export interface ExplorerOptions {
 
 export type Explored = Pick<RacesReport, 'tried' | 'notTried' | 'notCompared' | 'notes' | 'caveats'> & { readonly isComplete: boolean };
 
-/** Such as mail over SMTP, a gRPC call or a published message. */
+/** Such as a gRPC call or a published message. */
 const leavesNoState = ({ protocol, text }: Message): boolean =>
   protocol === 'other' || (protocol === 'redis' && text.startsWith('publish '));
 

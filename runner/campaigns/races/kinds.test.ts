@@ -30,5 +30,5 @@ test('the remedy fits the store that has the gap', () => {
   expect(remedy('partial write', get, del, update)).toContain('share no transaction');
   expect(remedy('partial write', get, update, update)).toContain('one transaction');
   expect(remedy('partial write', select, del, del)).toContain('MULTI');
-  expect(remedy('partial write', del, touch('http', 'host bank', true))).toContain('outbox');
+  expect(remedy('partial write', del, touch('call', 'host bank', true))).toContain('outbox');
 });

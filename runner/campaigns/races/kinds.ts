@@ -18,7 +18,7 @@ const KINDS = {
   'write skew':
     'Add a unique or exclusion constraint, lock a row that both requests need, or use serializable isolation and retry on SQLSTATE 40001.',
   'repeated call':
-    "Send an idempotency key that is the same for every attempt, or claim the work in the database before the call. If the call only reads, add it to 'ignore'.",
+    "Send an idempotency key (in a mail, a Message-ID) that is the same for every attempt, or claim the work in the database before the call. If the call only reads, add it to 'ignore'.",
   'missing call': 'Record the call in the same transaction as the data, and send it from there until it succeeds (an outbox).',
   'stale cache':
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
@@ -80,7 +80,7 @@ export function remedyOf({ kind, culprit, hasRejection }: Omit<Diagnosis, 'sourc
   const protocolsOf = (isPicked: (touch: Touch) => boolean): readonly string[] =>
     culprit.touches.filter(isPicked).map(({ message }) => message.protocol);
   const written = protocolsOf(({ message }) => message.isWrite);
-  if (kind === 'partial write' && written.includes('http')) return WITH_CALL;
+  if (kind === 'partial write' && written.includes('call')) return WITH_CALL;
   if (kind === 'partial write' && written.includes('sql') && written.includes('redis')) return ACROSS_STORES;
   // The gap is in the store in which it reads what it also writes.
   const gaps = protocolsOf(
