@@ -31,6 +31,7 @@ function leavesOf(value: Masked, path = ''): readonly (readonly [path: string, l
   if (typeof value === 'string') return value === MASKED ? [] : [[path, value]];
   if ('items' in value) return value.items.length === 0 ? [[path, '[]']] : value.items.flatMap((item) => leavesOf(item, `${path}[]`));
   const isName = /^(?:key|path)$/.test(path) && value.fields.every(([key]) => /^"\d+"$/.test(key));
+  if (isName && value.fields.length === 0) return [];
   if (isName) return [[path, value.fields.map(([, part]) => render(part, shownId).replaceAll('"', '')).join(path === 'key' ? ':' : '/')]];
   return value.fields.flatMap(([key, field]) => leavesOf(field, `${path}${path === '' ? '' : '.'}${render(key).replaceAll('"', '')}`));
 }
