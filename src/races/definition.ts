@@ -33,7 +33,7 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly app: string;
   /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens. */
   readonly url?: string;
-  /** The other hosts, by name. They start before the app. */
+  /** The other hosts, by name. They start before the app. An entry module that nothing connects to is a worker, and is killed too, unless it has `outside: true`. */
   readonly hosts?: Readonly<Record<string, RaceHost>>;
   /** Prepares the data that the requests need: a list of requests, or a function that sends them. */
   readonly setUp?:

@@ -80,13 +80,15 @@ export function baselinesOf(trial: Trial, allowsPrompt: boolean): { usual: reado
     );
   if (kind === 'serial') return { usual: [plain(sent.slice(1))], all: [plain(sent.slice(1))] };
   if (kind !== 'concurrent') {
-    const recoveryMs = 'recoveryMs' in trial ? trial.recoveryMs : undefined;
+    const { recoveryMs, worker } = trial.kind === 'kill' || trial.kind === 'lose' ? trial : {};
     const usual = [[], sent, [...sent, ...sent]].map(
       (some): Serial => ({ ...plain(some), ...(recoveryMs !== undefined && { recoveryMs }) }),
     );
     // A restart may lose memory without any fault of the request.
     const restarted = usual.flatMap((one) =>
-      [0, 1].filter((count) => count <= one.sent.length).map((restartAfter) => ({ ...one, restartAfter })),
+      [0, 1]
+        .filter((count) => count <= one.sent.length)
+        .map((restartAfter) => ({ ...one, restartAfter, ...(worker !== undefined && { worker }) })),
     );
     return { usual, all: distinct([...usual, plain(sent), ...(kind === 'kill' ? restarted : [])]) };
   }

@@ -29,10 +29,13 @@ const COMMON = {
 };
 /** After the first request, the service gets this time to resume interrupted work. Serial runs wait too, so that the same keys expire. */
 const RECOVERY = { recoveryMs: z.number().min(0).optional() };
+/** The host that is killed or restarted in place of the app. */
+const WORKER = { worker: z.string().optional() };
 const SERIAL = z.strictObject({
   kind: z.literal('serial'),
   ...COMMON,
   ...RECOVERY,
+  ...WORKER,
   /** The app is killed and restarted after so many requests. */
   restartAfter: z.int().min(0).optional(),
   /** Each request follows the response to the last one at once. */
@@ -49,6 +52,7 @@ const INTERRUPTED = z.strictObject({
   kind: z.literal(['kill', 'lose']),
   ...COMMON,
   ...RECOVERY,
+  ...WORKER,
   lostAt: MESSAGE_NAME.optional(),
   /** The client waits and retries again while its retry gets a conflict status. */
   isPatient: z.literal(true).optional(),
@@ -180,7 +184,7 @@ export interface Observation extends Outcome {
   readonly isBlockedInApp?: boolean;
 }
 
-/** A step of the app while it worked on the requests. */
+/** A step of the app or a worker while it worked on the requests. */
 export interface AppStep {
   readonly address: StepAddress;
   readonly kind: 'message' | 'response' | 'disk' | 'timer';

@@ -82,12 +82,12 @@ async function outcomeOf(stage: Stage, results: readonly Result[]): Promise<Outc
 
 async function serial(
   stage: Stage,
-  { sent, restartAfter, isPrompt, endsAtChange, recoveryMs, readsAtMs = [] }: Serial,
+  { sent, restartAfter, worker, isPrompt, endsAtChange, recoveryMs, readsAtMs = [] }: Serial,
 ): Promise<Observation> {
   const results: Result[] = [];
   for (const one of sent) {
     if (results.length > 0 && isPrompt !== true) await stage.service.settle();
-    if (results.length === restartAfter) await stage.service.restart();
+    if (results.length === restartAfter) await stage.service.restart(worker);
     results.push(await start(stage, one).result);
     if (recoveryMs !== undefined && results.length === 1) await sleep(recoveryMs);
     if (endsAtChange === true && results[0]?.status !== results.at(-1)?.status) break;
@@ -95,7 +95,7 @@ async function serial(
   if (recoveryMs !== undefined && sent.length === 0) await sleep(recoveryMs);
   if (results.length === restartAfter) {
     await stage.service.settle();
-    await stage.service.restart();
+    await stage.service.restart(worker);
   }
   const respondedMs = performance.now();
   const outcome = await outcomeOf(stage, results);
@@ -136,7 +136,7 @@ async function interrupted(
 ): Promise<Observation> {
   const { service, tap } = stage;
   if (sent === undefined) throw new Error('the trial has no request');
-  const incarnations = (): string => [...tap.processes.values()].map(({ incarnation }) => incarnation).join();
+  const incarnations = (): string => [...tap.incarnations.values()].join();
   const before = incarnations();
   const started = start(stage, sent, lostAt === undefined ? undefined : { at: lostAt, action: 'lose' });
   if (kind === 'lose' && lostAt === undefined) {

@@ -55,6 +55,8 @@ export interface Observed extends Simulated {
   /** Why the description is wrong or the service did not start. */
   readonly mistake: string | undefined;
   readonly steps: readonly AppStep[];
+  /** The messages that workers have sent meanwhile. */
+  readonly workerSteps: readonly AppStep[];
   /** The last lines that the app has printed. */
   readonly output: readonly string[];
 }
@@ -211,19 +213,22 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     },
     async observe(run, options) {
       await prepare(run, options);
-      const steps: AppStep[] = [];
+      const [steps, workerSteps]: [AppStep[], AppStep[]] = [[], []];
       let receivedMicros: number | undefined;
       const isIdle = planOf(run.workload).trial.kind === 'idle';
       current = { apps: [], isRacing: false };
       const onStep = (step: Step): void => {
-        if (!current.isRacing || current.tap?.apps[0] !== step.host) return;
+        const { tap, isRacing } = current;
+        const isApp = tap?.apps[0] === step.host;
+        if (!isRacing || tap === undefined || !(isApp || tap.workers.has(step.host))) return;
         if (step.operation.kind === 'receive' && step.operation.peer === 'test') receivedMicros ??= step.atMicros;
-        const own = stepOf(step, current.tap, isIdle ? 0 : (receivedMicros ?? step.atMicros));
-        if (own !== undefined) steps.push(own);
+        const own = stepOf(step, tap, isIdle ? 0 : (receivedMicros ?? step.atMicros));
+        if (own !== undefined && isApp) steps.push(own);
+        else if (own?.kind === 'message') workerSteps.push(own);
       };
       const simulated = await simulate(run, { ...options, scenario, onStep });
       const { observation, mistake, apps } = current;
-      return { ...simulated, observation, mistake: simulated.badInput ?? mistake, steps, output: outputOf(apps) };
+      return { ...simulated, observation, mistake: simulated.badInput ?? mistake, steps, workerSteps, output: outputOf(apps) };
     },
     assume(run, baselines) {
       known = { key: keyOf(run), baselines };

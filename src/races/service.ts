@@ -112,9 +112,11 @@ export class Service {
     for (const store of this.#stores.values()) store.expire?.();
   }
 
-  async restart(): Promise<void> {
-    await this.#in.apps[0]?.stop();
-    this.#in.apps[0]?.restart();
+  /** Restarts a worker, or else the first instance. */
+  async restart(worker: string | undefined): Promise<void> {
+    const host = worker === undefined ? this.#in.apps[0] : this.#handles[worker];
+    await host?.stop();
+    host?.restart();
     await this.recover();
   }
 
@@ -150,6 +152,7 @@ export class Service {
     }));
     const isServer = ({ program }: (typeof hosts)[number]): boolean => typeof program === 'function' && 'methodsOf' in program;
     for (const { name, program, ...options } of [...hosts.filter(isServer), ...hosts.filter((one) => !isServer(one))]) {
+      if (typeof program === 'string' && options.outside !== true) tap.workers.add(name);
       const handle = typeof program === 'string' ? this.#startProgram(name, program, options) : host(name, program, options);
       this.#handles[name] = handle;
       const isPostgres = 'query' in handle;

@@ -21,6 +21,10 @@ export class Tap {
   readonly protocols = new Map<string, 'sql' | 'redis'>();
   /** The latest main process of each instance. */
   readonly processes = new Map<string, RunningProcess>();
+  /** The other programs of the service that nobody has connected to. A fake that is called is no worker. */
+  readonly workers = new Set<string>();
+  /** The latest of each host. */
+  readonly incarnations = new Map<string, number>();
   /** The first port on which the app has listened. */
   port: number | undefined;
   /** When a program has last sent something that is no background work. */
@@ -78,9 +82,11 @@ export class Tap {
   attach(process: RunningProcess): void {
     const { tcp, node } = process;
     if (this.apps.includes(node)) this.processes.set(node, process);
+    this.incarnations.set(node, process.incarnation);
     const [connect, listen] = [tcp.connect.bind(tcp), tcp.listen.bind(tcp)];
     tcp.connect = (...args) => {
       const connection = connect(...args);
+      if (connection.remote.node !== node) this.workers.delete(connection.remote.node);
       if (!this.apps.includes(connection.remote.node)) this.#watch(process, connection, args.at(-1) as TcpHandler);
       return connection;
     };
@@ -123,7 +129,8 @@ export class Tap {
         .filter(isForeground);
       hasRead = false;
       if (begun.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
-      if (!isApp) for (const one of begun) if (one.isStep) this.onOtherHost?.({ ...one, occurrence: 1, atMs: this.nowMs() });
+      const ofOtherHost = isApp ? [] : begun.filter(({ isStep }) => isStep).map((one) => ({ ...one, occurrence: 1, atMs: this.nowMs() }));
+      for (const one of ofOtherHost) this.onOtherHost?.(one);
       const step = isApp ? this.#note(begun) : undefined;
       const action = this.#actionAt(step);
       if (step !== undefined && held.length > 0) this.isQueued = true;
@@ -135,7 +142,7 @@ export class Tap {
         process.ambient.after(LOOK_MS * 1_000, () => flushOnRelease(writes));
       }
       const pass = (then: typeof done): void => {
-        this.sending = step;
+        this.sending = step ?? ofOtherHost[0];
         send(bytes, then);
         this.sending = undefined;
         // A fault may have killed the process before the write.

@@ -2,7 +2,7 @@
 import { killProcess } from '../../../faults/crash/kill-process.js';
 import type { Random } from '../../../src/core/ports.js';
 import type { FaultDraw } from '../../../src/core/run.js';
-import type { Message, MessageName, Sent, Trial } from '../../../src/races/plan.js';
+import type { AppStep, Message, MessageName, Sent, Trial } from '../../../src/races/plan.js';
 import { conflict, holdPoints, type Profile } from './profile.js';
 
 /** A request that has not ended so long after its usual time waits for the one that is held. */
@@ -77,18 +77,22 @@ export const onTwoInstances = ({ trial, ...rest }: Experiment): Experiment => ({
   trial: { ...trial, instances: 2, sent: trial.sent.map((one, at) => (at === trial.sent.length - 1 ? { ...one, isSecond: true } : one)) },
 });
 
-/** A kill before each message, change of the disk and response. A lost response to each call that writes, and a client that disconnects. */
+/**
+ * A kill of the app before each message, change of the disk and response, and of a worker before each message. A lost response to each call
+ * that writes, and a client that disconnects.
+ */
 export function interruptions(profile: Profile): readonly Experiment[] {
   const trial = { before: [], sent: [{ name: profile.name }], instances: 1 } as const;
   const calls = profile.touches.filter(({ message }) => message.protocol === 'call' && message.isWrite);
-  const kills = profile.steps.filter(({ kind }) => kind !== 'timer');
+  const killBefore = ({ address }: AppStep, target: { readonly worker?: string }): Experiment => {
+    // Without its machine, so that it loses only its memory.
+    const params = { startMicros: 0, durationMicros: RESTART_MICROS, nodes: [address.host] };
+    const fault: FaultDraw = { id: killProcess.id, label: `${killProcess.id}#1`, params, before: address };
+    return { trial: { kind: 'kill', ...trial, ...target }, faults: [fault], profiles: [profile] };
+  };
   return [
-    ...kills.map(({ address }): Experiment => {
-      // Without its machine, so that it loses only its memory.
-      const params = { startMicros: 0, durationMicros: RESTART_MICROS, nodes: [address.host] };
-      const fault: FaultDraw = { id: killProcess.id, label: `${killProcess.id}#1`, params, before: address };
-      return { trial: { kind: 'kill', ...trial }, faults: [fault], profiles: [profile] };
-    }),
+    ...profile.steps.filter(({ kind }) => kind !== 'timer').map((step) => killBefore(step, {})),
+    ...profile.workerSteps.map((step) => killBefore(step, { worker: step.address.host })),
     ...[{}, ...calls.map(({ message }) => ({ lostAt: nameOf(message) }))].map(
       (lost): Experiment => ({ trial: { kind: 'lose', ...trial, ...lost }, profiles: [profile] }),
     ),

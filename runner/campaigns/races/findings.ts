@@ -84,12 +84,9 @@ function howOf({ experiment: { trial, profiles }, observed, objection }: Suspici
       : `${first.name} was held before ${shown(first.holdAt.signature)} while ${names} ran`;
   const lost =
     trial.kind === 'lose' && trial.lostAt !== undefined ? `lost the response to ${shown(trial.lostAt.signature)}` : 'lost its client';
+  const killed = 'worker' in trial ? `was interrupted by a kill of the host ${trial.worker}` : 'was killed halfway';
   const interruption =
-    trial.kind === 'serial'
-      ? 'was sent again with the same key, as after a lost response'
-      : trial.kind === 'kill'
-        ? 'was killed halfway'
-        : lost;
+    trial.kind === 'serial' ? 'was sent again with the same key, as after a lost response' : trial.kind === 'kill' ? killed : lost;
   const start =
     trial.kind === 'concurrent' ? `${race}${trial.instances === 2 ? ' on a second instance' : ''}` : `${first?.name} ${interruption}`;
   const edge = trial.before.length === 0 ? '' : `After ${trial.before.length} earlier ${trial.before.length === 1 ? 'one' : 'ones'}, `;

@@ -32,7 +32,8 @@ const KINDS = {
   'failed job': 'Let the queue retry the job (attempts in BullMQ, retryLimit in pg-boss), and make it safe to repeat.',
   'lock left behind':
     'Release the lock on every path, including an error and a client that disconnects. A lock outside the process needs a TTL of seconds or minutes, set by the command that takes it.',
-  'work lost after the response': 'Store the work, or a job for it, before the response is sent.',
+  'work lost after the response':
+    'Store the work, or a job for it, before the response is sent. Remove a job only after its work, or in the same transaction.',
   'no response': 'Look for a lock that is never released, or a request that takes a second connection from the pool while it holds one.',
   crash: 'Handle the error. One request should not end the process.',
   'repeated despite its idempotency key':

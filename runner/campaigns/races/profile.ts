@@ -27,6 +27,8 @@ export interface Profile extends Access, RequestFacts {
   readonly result: Result;
   readonly touches: readonly Touch[];
   readonly steps: readonly AppStep[];
+  /** What workers send because of it. */
+  readonly workerSteps: readonly AppStep[];
   /** Whether a second one has an effect again. */
   readonly isRepeated: boolean;
   /** Whether a second one changes any state, even a journal or only what a GET shows. */
@@ -37,6 +39,7 @@ export interface Seen {
   readonly request: RequestFacts;
   readonly result: Result;
   readonly steps: readonly AppStep[];
+  readonly workerSteps?: readonly AppStep[];
   /** The sources of the state that it changes. */
   readonly changed: readonly string[];
   readonly isRepeated: boolean;
@@ -67,7 +70,7 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
 }
 
 export function profileOf(
-  { request, result, steps, changed, isRepeated, isCounted = false }: Seen,
+  { request, result, steps, workerSteps = [], changed, isRepeated, isCounted = false }: Seen,
   tables: readonly string[],
   views: readonly string[] = [],
 ): Profile {
@@ -98,6 +101,7 @@ export function profileOf(
     result,
     touches,
     steps,
+    workerSteps,
     isRepeated,
     isCounted,
     // A request without a store may also read temporary files.

@@ -12,7 +12,7 @@ const project = new UserProject({
     function queued(work, options) {
       const settings = { connection: redis, prefix: 'shop' };
       const queue = new Queue('jobs', settings);
-      if (work) new Worker('jobs', work, settings);
+      if (work && process.env.ROLE !== 'api') new Worker('jobs', work, settings);
       return () => queue.add('job', {}, options);
     }
     const handle = {
@@ -43,9 +43,19 @@ const project = new UserProject({
   'app.races.js': `import http from 'node:http';
     import { redis } from 'kelpie-dst';
     const mail = () => void http.createServer((request, response) => response.end()).listen(80);
-    export default { app: './app.js', env: { JOB: process.env.JOB }, instances: 1, hosts: { redis: redis(), mail }, requests: { add: ['POST', '/'] } };`,
+    const { JOB, WORKER } = process.env;
+    const worker = WORKER && { worker: { program: './app.js', env: { JOB }, outside: WORKER === 'outside' } };
+    const env = { JOB, ROLE: WORKER ? 'api' : 'all' };
+    export default { app: './app.js', env, instances: 1, hosts: { redis: redis(), mail, ...worker }, requests: { add: ['POST', '/'] } };`,
 });
 afterAll(() => project.remove());
+
+function expectFinding(variables: string, kind: string | undefined) {
+  const run = (command: string) => project.shell(`${variables} ${command}`).output;
+  const [first] = JSON.parse(run('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json')).findings;
+  expect(first?.kind).toBe(kind);
+  expect(first && run(first.reproduce)).toEqual(kind && expect.stringContaining('reproduced'));
+}
 
 test.each([
   ['idempotent', undefined],
@@ -56,9 +66,12 @@ test.each([
   ['not retried', 'failed job'],
   ['added after a write', 'partial write'],
   ['added after a check', 'lost update'],
-])('a job that is %s has the finding %s', (job, kind) => {
-  const run = (command: string) => project.shell(`JOB='${job}' ${command}`).output;
-  const [first] = JSON.parse(run('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json')).findings;
-  expect(first?.kind).toBe(kind);
-  expect(first && run(first.reproduce)).toEqual(kind && expect.stringContaining('reproduced'));
-});
+])('a job that is %s has the finding %s', (job, kind) => expectFinding(`JOB='${job}'`, kind));
+
+test.each([
+  ['idempotent', 'ordinary', undefined],
+  ['counting', 'ordinary', 'unsafe recovery'],
+  ['counting', 'outside', undefined],
+])('a job that is %s, in an %s worker on another host, has the finding %s', (job, worker, kind) =>
+  expectFinding(`JOB='${job}' WORKER=${worker}`, kind),
+);

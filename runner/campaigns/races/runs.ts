@@ -35,10 +35,12 @@ export class Runs {
     const run = caseOf(plan, seed, faults);
     const observed =
       this.#serial.get(key) ??
-      this.#run<Observed>({ run }, { trace: [], observation: undefined, mistake: undefined, steps: [], output: [] }).then((result) => {
-        if (result.observation !== undefined) this.ignored.see(result.observation);
-        return result;
-      });
+      this.#run<Observed>({ run }, { trace: [], observation: undefined, mistake: undefined, steps: [], workerSteps: [], output: [] }).then(
+        (result) => {
+          if (result.observation !== undefined) this.ignored.see(result.observation);
+          return result;
+        },
+      );
     if (plan.trial.kind === 'serial') this.#serial.set(key, observed);
     return observed;
   }

@@ -151,14 +151,24 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       .flatMap(({ kind, object }) => (kind === 'timer' || kind === 'disk' ? [object] : []))
       .filter((one, at, seen) => seen.indexOf(one) !== at),
   );
+  const polled = new Set(survey.ofOtherHosts.map(({ signature }) => signature));
   const profiles = usable
     .filter(({ request }) => only.length === 0 || only.includes(request.name) || isReadMethod(request.method))
-    .map(({ request, result, steps }) => {
+    .map(({ request, result, steps, workerSteps }) => {
       const { first: changed = [], second = [], again = result } = changes.find((one) => one.request === request) ?? {};
       const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
       const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
       const isCounted = isSuccess(again) && second.length > 0;
-      return profileOf({ request, result, steps: own, changed, isRepeated, isCounted }, survey.tables, survey.views);
+      const seen = {
+        request,
+        result,
+        steps: own,
+        workerSteps: workerSteps.filter(({ object }) => !polled.has(object)),
+        changed,
+        isRepeated,
+        isCounted,
+      };
+      return profileOf(seen, survey.tables, survey.views);
     });
   return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried, caveats };
 }

@@ -21,6 +21,7 @@ export interface Alone {
   readonly result: Result;
   readonly state: readonly Fact[];
   readonly steps: readonly AppStep[];
+  readonly workerSteps: readonly AppStep[];
   readonly output: readonly string[];
 }
 
@@ -134,7 +135,7 @@ export class Studying {
 
   async alone(request: RequestFacts): Promise<Alone> {
     const { results, state } = await this.serial([request.name]);
-    const { steps, output } = await this.run(serialOf([request.name]));
-    return { request, result: results[0] as Result, state, steps, output };
+    const { steps, workerSteps, output } = await this.run(serialOf([request.name]));
+    return { request, result: results[0] as Result, state, steps, workerSteps, output };
   }
 }
