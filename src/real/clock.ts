@@ -1,8 +1,6 @@
 /** The Clock port on the host: wall clock, monotonic clock, and the timers of Node.js. */
 import type { Clock, Micros, Timer } from '../core/ports.js';
-
-/** Node.js fires longer timers at once. */
-const TIMER_MILLIS_MAX = 2_147_483_647;
+import { TIMER_MILLIS_MAX } from '../core/time.js';
 
 export class RealClock implements Clock {
   wallMicros(): Micros {

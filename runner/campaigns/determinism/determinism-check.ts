@@ -5,6 +5,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Case } from '../../../src/core/run.js';
+import { TIMER_MILLIS_MAX } from '../../../src/core/time.js';
 import { BUSY_PROCESS_FLAGS } from '../../runs/engine-flags.js';
 import { CHECKS_PER_TIMEOUT, HANG_TIMEOUT_MS, LOADING_MS_MAX, WALL_FACTOR } from '../../runs/stall.js';
 import {
@@ -34,8 +35,6 @@ const isJudged = ({ verdict }: Seen): boolean => verdict !== 'pass';
 
 /** Ctrl-C ends a second process that is still starting, possibly before this process sees the signal. That is no nondeterminism. */
 const OWN_SIGINT_WITHIN_MS = 1_000;
-/** Node fires a longer timer at once. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 const HEAP_MB_MAX = 2_048;
 const ZONES = ['Asia/Kathmandu', 'America/St_Johns'] as const;
 const LOCALE = 'tr_TR.UTF-8';
@@ -220,7 +219,7 @@ class Forked {
       };
       const onHeartbeat = (beats: Buffer | string): void => {
         const isLoading = String(beats).endsWith(HEARTBEAT.loading);
-        const boundMs = Math.min(WALL_FACTOR * Math.max(hangTimeoutMs, isLoading ? LOADING_MS_MAX : 0), TIMER_MS_MAX);
+        const boundMs = Math.min(WALL_FACTOR * Math.max(hangTimeoutMs, isLoading ? LOADING_MS_MAX : 0), TIMER_MILLIS_MAX);
         clearTimeout(timer);
         timer = setTimeout(() => lost(`no progress for ${boundMs / 1_000} s of wall time`), boundMs);
       };

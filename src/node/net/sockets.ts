@@ -1,13 +1,12 @@
 /** `connect` and `setTimeout` of Node's sockets. Node's own `connect` runs, on a simulated handle. */
 import net from 'node:net';
 import type { Call } from '../../core/ambient.js';
+import { TIMER_MILLIS_MAX } from '../../core/time.js';
 import { NOT_PROVIDED } from '../../sim/guard.js';
 import { excuse } from '../../sim/guard/escapes.js';
 import { through, unguarded } from '../../sim/guard/gate.js';
 import { inside, keyOf, normalized, override } from './internals.js';
 import { handleOf, SocketHandle, type SocketHost } from './socket-handle.js';
-
-const TIMER_MILLIS_MAX = 2 ** 31 - 1;
 
 /** The defaults of `connect` that Node keeps for the whole thread. */
 export const CONNECT_DEFAULTS = {

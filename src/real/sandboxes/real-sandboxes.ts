@@ -14,6 +14,7 @@ import {
   type SandboxResult,
 } from '../../core/ports.js';
 import { checkedCommand } from '../../core/sandbox-command.js';
+import { TIMER_MILLIS_MAX } from '../../core/time.js';
 import type { CommandRunner } from './command-runner.js';
 import { packHome } from './packed-home.js';
 import { ProcessCommands } from './process-commands.js';
@@ -26,8 +27,6 @@ import { WasmCommands } from './wasm-commands.js';
 const SANDBOXES_MAX = 1_000;
 const ID = /^[0-9a-f]{24}$/;
 const ID_BYTES = 12;
-/** About 25 days. Node fires a longer timer at once. */
-const TIMER_MICROS_MAX = (2 ** 31 - 1) * 1_000;
 
 type State = 'ready' | 'busy' | 'paused' | 'ended';
 
@@ -122,7 +121,7 @@ class RealSandbox implements Sandbox {
   ) {}
 
   async run(given: SandboxCommand): Promise<SandboxResult> {
-    const command = { ...checkedCommand(given), timeoutMicros: Math.min(given.timeoutMicros, TIMER_MICROS_MAX) };
+    const command = { ...checkedCommand(given), timeoutMicros: Math.min(given.timeoutMicros, TIMER_MILLIS_MAX * 1_000) };
     const { program } = command;
     if (!this.runner.programs.includes(program)) {
       throw new SandboxError('unknown-program', `the image has no program ${program}; it has ${this.runner.programs.join(', ')}`);

@@ -2,9 +2,9 @@
 import type { Ambient, Callable, ProcessTimer } from '../../core/ambient.js';
 import { Attached } from '../../core/attached.js';
 import type { Random } from '../../core/ports.js';
+import { TIMER_MILLIS_MAX } from '../../core/time.js';
 import { builtin, memberOf } from './gate.js';
 
-const MILLIS_MAX = 2 ** 31 - 1;
 /** The first version of Node that warns of a delay that is negative or no number. */
 const WARNS_OF_ALL_SINCE = 22;
 const nodeMajor = Number.parseInt(String(memberOf(memberOf(builtin('process'), 'versions'), 'node')), 10);
@@ -30,9 +30,9 @@ export const timerWithNumber = (ambient: Ambient, number: number): Timeout | und
 /** A delay as Node interprets it: whole milliseconds from 1. Any other value counts as 1, and may cause a warning. */
 export function delayMillis(ambient: Ambient, given: unknown): number {
   const millis = given === undefined ? 1 : Number(given);
-  if (millis >= 1 && millis <= MILLIS_MAX) return Math.trunc(millis);
+  if (millis >= 1 && millis <= TIMER_MILLIS_MAX) return Math.trunc(millis);
   const warn = (why: string, type: string): void => ambient.settings?.warn?.(`${millis} ${why}.\nTimeout duration was set to 1.`, type);
-  if (millis > MILLIS_MAX) warn('does not fit into a 32-bit signed integer', 'TimeoutOverflowWarning');
+  if (millis > TIMER_MILLIS_MAX) warn('does not fit into a 32-bit signed integer', 'TimeoutOverflowWarning');
   else if (!(millis >= 0) && nodeMajor >= WARNS_OF_ALL_SINCE) {
     const [why, type] = millis < 0 ? ['is a negative number', 'TimeoutNegativeWarning'] : ['is not a number', 'TimeoutNaNWarning'];
     const { warned } = timersOf(ambient);
