@@ -40,3 +40,12 @@ test('the handle reads and writes, wakes clients, and its writes survive a resta
     'command() has no connection for MULTI; use a client on a host, or EVAL',
   ]);
 });
+
+test('an integer that a number would round is a string', async () => {
+  const result = await resultOf(async (sim) => {
+    const server = sim.host('redis', redis());
+    await server.listening();
+    return [Number.MAX_SAFE_INTEGER, 2].map((step) => server.command('INCRBY', 'id', step));
+  });
+  expect(result).toEqual([Number.MAX_SAFE_INTEGER, '9007199254740993']);
+});

@@ -6,7 +6,7 @@ import { formatDouble, isList, type Reply, ReplyError } from './reply.js';
 import { Session } from './session.js';
 import type { HostHandle } from '../../core/hosts.js';
 
-/** A reply as `call` of ioredis returns it. */
+/** A reply as `call` of ioredis returns it. An integer that a number would round is a string. */
 export type RedisValue = null | string | number | readonly RedisValue[];
 
 /** What the handle of a Redis host has, besides what every host has. */
@@ -33,7 +33,7 @@ const wordOf = (value: string | number | Uint8Array): string =>
 function valueOf(reply: Reply): RedisValue {
   if (reply === null) return null;
   if (typeof reply === 'string') return Buffer.from(reply, 'latin1').toString();
-  if (typeof reply === 'number' || typeof reply === 'bigint') return Number(reply);
+  if (typeof reply === 'number' || typeof reply === 'bigint') return Number.isSafeInteger(Number(reply)) ? Number(reply) : String(reply);
   if (reply instanceof ReplyError) throw reply;
   if (isList(reply)) return reply.map(valueOf);
   if ('status' in reply) return reply.status;
