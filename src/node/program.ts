@@ -69,11 +69,10 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
     worker_threads: () => given['worker_threads'] ?? workerThreadsModule(family),
   };
   const agents = program.agentsOf(running);
-  own.global = ownGlobal({ process, console }, patches);
+  const global = ownGlobal({ process, console }, patches);
+  own.global = global.object;
   const loader: Loader = new Loader(project, {
-    process,
-    console,
-    global: own.global,
+    global,
     files,
     installed: new Set(Object.keys(options.files ?? {}).map((name) => posix.resolve(WORKING_DIRECTORY, name))),
     replaced,

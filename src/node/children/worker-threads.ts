@@ -176,7 +176,6 @@ export function workerThreadsModule(family: Family, thread: Thread = mainThread(
   return {
     ...nodes,
     ...{ isMainThread: parentPort === null, threadId, parentPort, workerData, resourceLimits },
-    MessagePort: SimulatedPort,
     Worker: class Worker extends SimulatedWorker {
       constructor(file: unknown, options: WorkerOptions = {}) {
         super(family, thread, file, options);

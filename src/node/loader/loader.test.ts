@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkSeeds } from '../../../runner/testing/check-seeds.js';
 import { simulation } from '../simulation.js';
+import { expectAsInNode } from '../fixtures/as-in-node.js';
 import { type Files, printed, printedBy, projectWith } from './fixtures/projects.js';
 
 const attempt = 'const attempt = async (work) => { try { return await work() } catch (error) { return error.code ?? error.name } };';
@@ -236,3 +237,12 @@ test('a module is found beside the file of a call site', async () => {
 
 test('arguments become strings, as those of spawn do', async () =>
   expect(await printed({ 'main.cjs': 'console.log(typeof process.argv[2])' }, { args: [3 as never] })).toEqual(['string']));
+
+test('what package.json does not export has the error code of Node', () =>
+  expectAsInNode({
+    'main.cjs': `(async () => { for (const name of ['p/hidden.js', 'p/package.json', 'p/outside', 'p/gone', '#none', 'none']) {
+      try { require(name) } catch ({ code }) { console.log(name, code, await import(name).catch((error) => error.code)) } } })()`,
+    'package.json': '{ "imports": {} }',
+    'node_modules/p/package.json': '{ "exports": { "./outside": "../x.js", "./gone": "./gone.js" } }',
+    'node_modules/p/hidden.js': '',
+  }));

@@ -5,6 +5,7 @@ import { posix } from 'node:path';
 import { unescape } from 'node:querystring';
 import { pathToFileURL } from 'node:url';
 import type { Caveat } from '../../core/run.js';
+import type { OwnGlobal } from '../process/own-global.js';
 import { type CommonJs, commonJs, moduleError, type OwnModule, pathOf } from './commonjs.js';
 import { decoratorHelpers } from './decorator-helpers.js';
 import { EsModules, type Linkable, type OtherModule, type WrittenImport } from './es-modules.js';
@@ -17,9 +18,7 @@ import { isTyped, type Manner } from './resolution.js';
 
 /** What the loader needs of its process. */
 export interface LoadingProcess {
-  readonly process: object;
-  readonly console: object;
-  readonly global: object;
+  readonly global: OwnGlobal;
   /** The disk of the host. */
   readonly files: typeof fs;
   /** Paths that the option `files` has put over the project. */
@@ -156,7 +155,11 @@ export class Loader {
     if (isBuiltin(specifier) || this.#own.provides(specifier)) return specifier;
     const found = this.#project.resolve(specifier, from, manner);
     if (found === undefined && isPath(specifier)) return this.#findOnDisk(posix.resolve(posix.dirname(from), specifier));
-    if (found === undefined) return manner === 'require' ? this.#search(specifier, from) : undefined;
+    if (found === undefined) {
+      const failure = this.#project.failure(specifier, from, manner);
+      if (failure !== undefined) throw moduleError(failure.code, `'${specifier}' ${failure.why}, imported from ${from}`);
+      return manner === 'require' ? this.#search(specifier, from) : undefined;
+    }
     if (!isPath(specifier) && !isWithin(found, WORKING_DIRECTORY, '/')) {
       const owner = this.#project.packageOf(found);
       if (owner !== undefined) this.#own.usesPackage(owner);
@@ -211,12 +214,12 @@ export class Loader {
   }
 
   #scope(path: string, record?: object): readonly unknown[] {
-    const { process, console, global } = this.#own;
+    const { object: global, bind } = this.#own.global;
     const ownImport = (specifier: unknown, options?: unknown): Promise<object> =>
       this.#esModules.import(String(specifier), path, { json: jsonKeywordOf(options) });
     ownImport.Function = functionWith(ownImport);
     this.#own.evaluates();
-    return [process, console, global, global, decoratorHelpers, ownImport, record];
+    return [bind, global, global, decoratorHelpers, ownImport, record];
   }
 
   #parameters(module: OwnModule, path: string): readonly unknown[] {

@@ -51,11 +51,14 @@ export interface ModuleText {
 }
 
 const IMPORT = '$kelpieImport';
+const BIND = '$kelpieBind';
 const RECORD = '$kelpieModule';
 const DEFAULT = '$kelpieDefault';
 const COMMONJS = 'exports,require,module,__filename,__dirname';
 /** These are parameters of an outer function, because a module may declare the same names itself. */
-const SCOPE = `process,console,global,globalThis,babelHelpers,${IMPORT},${RECORD}`;
+const SCOPE = `${BIND},global,globalThis,babelHelpers,${IMPORT},${RECORD}`;
+/** These variables follow the properties of the process's `globalThis`, which a program may replace. */
+const OWN_GLOBALS = `var process,console;${BIND}((own)=>{({process,console}=own)});`;
 /** Packages hide `import()` from compilers in `new Function('name', 'return import(name)')`. */
 const HIDDEN_IMPORT = /(?<![\w$.])Function(?=\(\s*(?:(["'`])[\w$, ]*\1\s*,\s*)*["'`]return\b[^"'`]*\bimport\()/g;
 
@@ -96,7 +99,7 @@ const mapOf = (path: string, start: string, body: MagicString): string =>
 export function commonJsText(path: string, source: string): ModuleText {
   const code = withoutHashbang(source);
   const body = mayImport(code) ? withOwnImport(code, parse(path, code, 'commonjs')) : undefined;
-  const start = `function(${SCOPE}){return function(${COMMONJS}){`;
+  const start = `function(${SCOPE}){${OWN_GLOBALS}return function(${COMMONJS}){`;
   return { text: `${start}${body?.toString() ?? code}\n}}`, map: () => mapOf(path, start, body ?? new (library('magic-string'))(code)) };
 }
 
@@ -164,7 +167,7 @@ class Rewriting {
     const setters = imported.map((name) => `${DEFAULT}$=>${name}=${DEFAULT}$`);
     const accessors = `${this.#beforeLinking}${RECORD}.accessors([${getters.join()}],[${setters.join()}])`;
     const end = `${imported.length > 0 ? `var ${imported.join()};` : ''}function ${RECORD}Link(){${accessors}}`;
-    const start = `function(${SCOPE},${COMMONJS}){"use strict";return ${this.#isAsync ? 'async ' : ''}function*(){yield ${RECORD}Link();`;
+    const start = `function(${SCOPE},${COMMONJS}){"use strict";${OWN_GLOBALS}return ${this.#isAsync ? 'async ' : ''}function*(){yield ${RECORD}Link();`;
     const links: Links = {
       requests: this.#requests,
       jsonKeywords: this.#jsonKeywords,

@@ -6,7 +6,7 @@ import { library } from './libraries.js';
 import { type ModuleFile, moduleFile } from './module-file.js';
 import { isWithin, Places } from './places.js';
 import { ProjectFiles, readProjectFile } from './project-files.js';
-import { type Manner, Resolution } from './resolution.js';
+import { type Failure, type Manner, Resolution } from './resolution.js';
 import { TransformCache } from './transform-cache.js';
 import type { CompilerOptions } from './typescript.js';
 
@@ -45,6 +45,7 @@ export class Project {
     import: new Map<string, Map<string, string | undefined>>(),
     exact: new Map<string, Map<string, string | undefined>>(),
   };
+  readonly #failures = new Map<string, Failure | undefined>();
   readonly #sources = new Map<string, string>();
   readonly #modules = new Map<string, Map<string, ModuleFile>>();
   readonly #names = new Map<ModuleFile, Set<string>>();
@@ -70,6 +71,11 @@ export class Project {
       const found = wanted === undefined ? undefined : this.#resolution.find(wanted, this.#real(from), manner);
       return found === undefined ? undefined : this.places.seen(found);
     });
+  }
+
+  /** Why `resolve` has no file for the name of a package. Undefined if it is only missing. */
+  failure(specifier: string, from: string, manner: Manner): Failure | undefined {
+    return once(this.#failures, `${manner}\0${from}\0${specifier}`, () => this.#resolution.failure(specifier, this.#real(from), manner));
   }
 
   source(path: string): string {

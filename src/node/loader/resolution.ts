@@ -33,6 +33,19 @@ function aliasesOf(specifier: string, from: string): readonly string[] {
   }
 }
 
+/** Node's code for each message of the resolver that means more than a missing file. */
+const FAILURES: readonly (readonly [message: RegExp, code: string, why: string])[] = [
+  [/ is not exported /, 'ERR_PACKAGE_PATH_NOT_EXPORTED', 'is not defined by "exports" of its package'],
+  [/^Package import specifier /, 'ERR_PACKAGE_IMPORT_NOT_DEFINED', 'is not defined by "imports" of the package'],
+  [/^Invalid "\w+" target /, 'ERR_INVALID_PACKAGE_TARGET', 'has an invalid target in package.json'],
+];
+
+/** Without the resolver's own message, whose real paths differ between machines. */
+export interface Failure {
+  readonly code: string;
+  readonly why: string;
+}
+
 export class Resolution {
   #base: ResolverFactory | undefined;
   readonly #resolvers = new Map<string, ResolverFactory>();
@@ -51,6 +64,13 @@ export class Resolution {
     return aliasesOf(specifier, from)
       .map((path) => this.#resolver(manner, isOwn, false).resolveFileSync(from, path).path)
       .find((path) => path !== undefined);
+  }
+
+  /** Why `find` has no file. Undefined if it is only missing. */
+  failure(specifier: string, from: string, manner: Manner): Failure | undefined {
+    const { error = '' } = this.#resolver(manner, !isPackaged(from), false).resolveFileSync(from, specifier);
+    const found = FAILURES.find(([message]) => message.test(error));
+    return found === undefined ? undefined : { code: found[1], why: found[2] };
   }
 
   #resolver(manner: Manner, isOwn: boolean, hasPaths: boolean): ResolverFactory {

@@ -4,9 +4,22 @@
  */
 import type { Patches } from './patches.js';
 
+type Binding = (own: object) => void;
+
+export interface OwnGlobal {
+  readonly object: object;
+  /** Calls a module's function that sets its variables: now, and whenever the program replaces one of the properties. */
+  readonly bind: (binding: Binding) => void;
+}
+
 /** @param properties which the modules of the process also get as variables */
-export function ownGlobal(properties: Readonly<Record<string, unknown>>, patches: Patches): object {
+export function ownGlobal(properties: Readonly<Record<string, unknown>>, patches: Patches): OwnGlobal {
   const own: Record<PropertyKey, unknown> = { ...properties };
+  const bindings: Binding[] = [];
+  const changed = (key: string | symbol, isDone: boolean): boolean => {
+    if (Object.hasOwn(properties, key)) for (const binding of bindings) binding(own);
+    return isDone;
+  };
   const isOwn = (key: string | symbol): boolean =>
     Object.hasOwn(own, key) || (typeof key === 'symbol' && (Symbol.keyFor(key) !== undefined || !(key in globalThis)));
   const holder = (key: string | symbol): object => (isOwn(key) ? own : globalThis);
@@ -18,14 +31,14 @@ export function ownGlobal(properties: Readonly<Record<string, unknown>>, patches
   const define = (key: string | symbol, given: PropertyDescriptor): boolean => {
     const isShared = typeof key === 'string' && !Object.hasOwn(properties, key) && key !== 'global' && key !== 'globalThis';
     if (isShared) patches.set(globalThis, key, { ...given, configurable: true });
-    return isShared && given.configurable !== false ? true : Reflect.defineProperty(own, key, given);
+    return isShared && given.configurable !== false ? true : changed(key, Reflect.defineProperty(own, key, given));
   };
   const global: object = new Proxy(own, {
     // Getters of Node's global object accept no other receiver.
     get: (_own, key) => Reflect.get(holder(key), key) as unknown,
     set: (_own, key, value: unknown) =>
       isOwn(key)
-        ? Reflect.set(own, key, value)
+        ? changed(key, Reflect.set(own, key, value))
         : define(key, { value, writable: true, enumerable: describe(key)?.enumerable ?? true, configurable: true }),
     has: (_own, key) => key in holder(key),
     ownKeys: () => [...new Set([...Object.getOwnPropertyNames(globalThis), ...Reflect.ownKeys(own)])],
@@ -38,5 +51,9 @@ export function ownGlobal(properties: Readonly<Record<string, unknown>>, patches
     },
   });
   Object.assign(own, { global, globalThis: global });
-  return global;
+  const bind = (binding: Binding): void => {
+    bindings.push(binding);
+    binding(own);
+  };
+  return { object: global, bind };
 }

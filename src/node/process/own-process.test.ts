@@ -15,6 +15,15 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     setTimeout(() => process.nextTick(() => { throw 'tick' }), 10); setTimeout(() => queueMicrotask(() => { throw 'microtask' }), 20);`,
   'a rejection without an error is raised as one':
     "process.on('uncaughtException', ({ code }, origin) => log(code, origin)); Promise.reject();",
+  'a late handler of a rejection is announced': `const rejected = Promise.reject(1);
+    process.on('unhandledRejection', log).on('uncaughtException', log).on('rejectionHandled', (promise) => { log(promise === rejected); throw 'listener' });
+    setTimeout(async () => { try { await rejected } catch { log('caught') } }, 10);`,
+  'ports are instances of MessagePort, and structuredClone transfers them': `const { port1, port2 } = new MessageChannel();
+    const { moved } = structuredClone({ moved: port1 }, { transfer: [port1] });
+    log([port2, moved, {}].map((one) => one instanceof MessagePort), MessagePort === require('worker_threads').MessagePort, codeOf(structuredClone));
+    moved.once('message', (message) => { log(message); moved.close() }); port2.postMessage('hello');`,
+  'bare console and process follow globalThis': `const [old, own] = [console, process]; globalThis.console = { log: (line) => old.log('new', line) };
+    Object.defineProperty(globalThis, 'process', { value: { title: 'fake' } }); const { title } = process; globalThis.process = own; log(title);`,
   'chdir moves files and paths': `const top = process.cwd(); fs.mkdirSync('a'); fs.writeFileSync('file', ''); process.chdir('a'); fs.writeFileSync('b', '');
     log(path.relative(top, path.resolve('b')), fs.existsSync(top + '/a/b'), codeOf(() => process.chdir('none')), codeOf(() => process.chdir('../file')));`,
   'a recursive listing follows links': `fs.mkdirSync('a/b', { recursive: true }); fs.writeFileSync('a/b/c', '');

@@ -13,6 +13,7 @@ import { stateError, systemError, typeError, wrongType } from '../fs/errors.js';
 import { filesOf, type Surroundings } from '../fs/files.js';
 import { codeOf } from '../fs/names.js';
 import { refusalOf } from '../refusals.js';
+import { onLateHandler } from './late-handlers.js';
 import { type Env, ownEnv } from './own-env.js';
 import { figuresOf } from './process-figures.js';
 import { type Input, Output, type Sink } from './standard-streams.js';
@@ -152,6 +153,7 @@ export class OwnProcess {
     const events: EventEmitter = this.object;
     const origin = rejected === undefined ? 'uncaughtException' : 'unhandledRejection';
     const isRejection = rejected !== undefined && events.listenerCount(origin) > 0;
+    if (rejected !== undefined) onLateHandler(rejected, () => events.emit('rejectionHandled', rejected));
     try {
       if (isRejection) return events.emit(origin, error, rejected);
       const raised = rejected === undefined ? error : raisedFor(error);

@@ -10,6 +10,7 @@ import stream from 'node:stream';
 import { inspect } from 'node:util';
 import type { Presence } from '../../core/environment.js';
 import { loading } from '../../sim/guard/gate.js';
+import { FOR_PORTS } from '../children/global-ports.js';
 import { changes, isWatched, makeUsual, type Property, put, usualOf, watch } from './built-ins.js';
 import { nodeSettings } from './node-settings.js';
 import { OwnChannels } from './own-channels.js';
@@ -88,9 +89,10 @@ function beginProcess(): void {
   for (const property of changes()) (isFirst || property.target === globalThis ? makeUsual : share)(property);
   if (!isFirst) return;
   beforeRun = [];
-  for (const [target, functions] of CAREFUL) {
-    for (const [key, value] of Object.entries(functions) as [string, unknown][]) {
-      const property = { target, key, descriptor: { value, writable: true, enumerable: false, configurable: true } };
+  for (const [target, functions] of [...CAREFUL, ...FOR_PORTS]) {
+    for (const key of Reflect.ownKeys(functions)) {
+      const [value, enumerable]: [unknown, boolean] = [Reflect.get(functions, key), usualOf(target, key)?.enumerable ?? false];
+      const property = { target, key, descriptor: { value, writable: true, enumerable, configurable: true } };
       share(property);
       put(property, property.descriptor);
     }
