@@ -247,6 +247,15 @@ test.skipIf(isOldNode)('two processes share a database of SQLite, whose timediff
   expect((await runsOf(entry)).logs).toEqual([['2 +0000-00-00 00:00']]);
 });
 
+test.skipIf(isOldNode)('the path of a database is relative to the working directory', async () => {
+  const entry = entryWithPackages(`import { mkdirSync, readdirSync } from 'node:fs';
+    import { DatabaseSync } from 'node:sqlite';
+    import Database from 'better-sqlite3';
+    mkdirSync('data'); process.chdir('data'); new DatabaseSync('a.db'); new Database('b.db');
+    console.log(readdirSync('.').join());`);
+  expect((await runsOf(entry)).logs).toEqual([['a.db,b.db']]);
+});
+
 test('the default metrics of prom-client can be collected', async () => {
   const main = `import { collectDefaultMetrics, register } from 'prom-client';
     collectDefaultMetrics();

@@ -1,12 +1,10 @@
 /** The native addon of better-sqlite3 for one process. The package's JavaScript runs unchanged on top of it. */
 import type fs from 'node:fs';
 import { createRequire } from 'node:module';
-import { posix } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
 import { loading, running } from '../../sim/guard/gate.js';
-import { WORKING_DIRECTORY } from '../loader/places.js';
 import { refusalOf } from '../refusals.js';
-import { databaseFile } from './database-files.js';
+import { absolutePath, databaseFile } from './database-files.js';
 import { refuseRealFiles, simulateFunctions, WITHOUT_SYNC } from './sql-functions.js';
 
 type ErrorClass = new (message: string, code: string) => Error;
@@ -48,7 +46,7 @@ export function betterSqlite(real: string, process: RunningProcess, files: typeo
 
   function Database(...[path, name, isMemory, isReadOnly, mustExist, , ...others]: Opening): Connection {
     if (typeof others[DESCRIPTOR] === 'number') refuse('SQLite on a file descriptor')();
-    const own = posix.resolve(WORKING_DIRECTORY, path);
+    const own = absolutePath(process, path);
     if (!isMemory && (isReadOnly || mustExist) && !files.existsSync(own))
       throw new (errorClasses.get(process.ambient) as ErrorClass)('unable to open database file', 'SQLITE_CANTOPEN');
     const file = isMemory ? undefined : databaseFile(process, files, own);

@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
 import { loading } from '../../sim/guard/gate.js';
+import { WORKING_DIRECTORY } from '../loader/places.js';
+import { ownProcessOf } from '../process/own-process.js';
 import { atEndOfRun } from '../process/patches.js';
 
 export interface Closable {
@@ -54,6 +56,9 @@ function createDurably(files: typeof fs, path: string): void {
     if (name === posix.dirname(name)) return;
   }
 }
+
+export const absolutePath = (process: RunningProcess, path: string): string =>
+  posix.resolve(ownProcessOf(process)?.launch.surroundings.directory ?? WORKING_DIRECTORY, path);
 
 /** A database begins with the content that the disk of the host has at its path. Where there is no file, the program then finds an empty one. */
 export function databaseFile(process: RunningProcess, files: typeof fs, path: string): DatabaseFile {

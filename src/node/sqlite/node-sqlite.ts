@@ -1,12 +1,10 @@
 /** `node:sqlite` for one process. */
 import type fs from 'node:fs';
-import { posix } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
 import { unguarded } from '../../sim/guard/gate.js';
 import { pathOf } from '../loader/commonjs.js';
-import { WORKING_DIRECTORY } from '../loader/places.js';
 import { refusalOf } from '../refusals.js';
-import { databaseFile } from './database-files.js';
+import { absolutePath, databaseFile } from './database-files.js';
 import { refuseRealFiles, simulateFunctions, WITHOUT_SYNC } from './sql-functions.js';
 
 /** What is used of the module. The types of Node 20 do not have it. */
@@ -38,7 +36,7 @@ export function sqliteOf(sqlite: Sqlite, process: RunningProcess, files: typeof 
     if (options.open === false || options.allowExtension === true)
       throw refusalOf(process, "SQLite with the option 'open' or 'allowExtension'");
     const name = pathOf(location);
-    const file = name === ':memory:' || name === '' ? undefined : databaseFile(process, files, posix.resolve(WORKING_DIRECTORY, name));
+    const file = name === ':memory:' || name === '' ? undefined : databaseFile(process, files, absolutePath(process, name));
     // A wait for a lock would take real time, and nothing else runs meanwhile.
     const database = connect(file?.real ?? ':memory:', { ...options, timeout: 0 }, new.target);
     file?.opened(database);
