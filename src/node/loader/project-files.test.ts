@@ -40,6 +40,12 @@ test('the program of a package reads the project that has installed it', async (
   expect(await printed(files)).toEqual(['a']);
 });
 
+test('the client that Prisma generates is visible, and caches beside it are not', async () => {
+  const main = `${FS} console.log(read('node_modules/.prisma/client/schema.prisma'), read('node_modules/.cache/a'))`;
+  const files = { 'main.js': main, 'node_modules/.prisma/client/schema.prisma': 'schema', 'node_modules/.cache/a': 'a' };
+  expect(await printed(files)).toEqual(['schema ENOENT']);
+});
+
 test('the option files wins, and leaves the rest of a folder', async () => {
   const files = { 'main.js': `${FS} console.log(read('config/a'), read('config/b'))`, 'config/a': 'a', 'config/b': 'b' };
   expect(await printed(files, { files: { 'config/a': 'given' } })).toEqual(['given b']);

@@ -49,8 +49,8 @@ class Folder implements LowerDirectory {
   }
 
   #shown(): ReadonlySet<string> {
-    // Beside packages there are caches, whose names begin with a dot.
-    const isShown = (name: string): boolean => !CHANGING.test(name) && !(holdsPackages(this.#path) && /^\.(?!pnpm$)/.test(name));
+    // Beside packages there are caches, whose names begin with a dot. Prisma generates a package there, which reads its own files.
+    const isShown = (name: string): boolean => !CHANGING.test(name) && !(holdsPackages(this.#path) && /^\.(?!(?:pnpm|prisma)$)/.test(name));
     this.#names ??= new Set(this.#tried(() => readdirSync(this.#path).filter(isShown).sort()));
     return this.#names;
   }
