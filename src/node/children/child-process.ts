@@ -104,7 +104,7 @@ export function childProcessModule(family: Family): object {
   };
   const execute = (api: string, file: unknown, rest: readonly unknown[]): ChildProcess => {
     const [args, options, callback] = restOf<ExecOptions>(rest);
-    const child = start(api, file, args, { shell: api === 'exec', ...options, stdio: 'pipe' });
+    const child = start(api, file, args, { ...options, shell: api === 'exec' || (options.shell ?? false), stdio: 'pipe' });
     collect(child, [file, ...args].join(' '), options, callback);
     return child;
   };

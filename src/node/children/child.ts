@@ -57,7 +57,7 @@ export function sinkTo(input: Input, line: Line): Sink {
 
 function stdioOf({ running, object }: OwnProcess, given: readonly unknown[]): readonly Stdio[] {
   const own = [object.stdin, object.stdout, object.stderr];
-  if (given.slice(own.length).some((one) => one !== 'ipc' && one !== 'ignore'))
+  if (given.slice(own.length).some((one) => one !== 'ipc' && (one ?? 'ignore') !== 'ignore'))
     throw refusalOf(running, 'further pipes in the option stdio');
   return own.map((stream, fd) => {
     const wanted = given[fd] ?? 'pipe';

@@ -27,6 +27,10 @@ const PROGRAMS: Readonly<Record<string, Files>> = {
     clearInterval(alive);`,
     'if (parentPort) parentPort.postMessage(1); else process.send(1);',
   ),
+  'options that are empty have their defaults': project(
+    `log(await once(spawn(process.execPath, ['-e', '1'], { stdio: ['ignore', 'ignore', 'ignore', null] }), 'exit'));
+    exec(process.execPath + ' -e 1', { shell: undefined }, log);`,
+  ),
   'a child follows argv0, NODE_OPTIONS and NODE_PATH': {
     ...project(
       `const env = { NODE_OPTIONS: '--import "' + require('url').pathToFileURL('with space.mjs') + '" --import dual --require=./first.cjs -r dual', NODE_PATH: 'none:lib' };
@@ -179,6 +183,7 @@ test.each(['tinypool-threads', 'tinypool-processes', 'workerpool-thread', 'worke
 
 test('the transfer of a web stream is refused, since its reader would wait for ever', async () => {
   const main = `const stream = new Blob(['a']).stream();
-    try { new MessageChannel().port1.postMessage(stream, [stream]); } catch (error) { console.log(error.code); }`;
-  expect(await printed(project(main))).toEqual(['ERR_FEATURE_UNAVAILABLE_ON_PLATFORM']);
+    try { new MessageChannel().port1.postMessage(stream, [stream]); } catch (error) { console.log(error.code); }
+    try { structuredClone(stream, { transfer: [stream] }); } catch (error) { console.log(error.code); }`;
+  expect(await printed(project(main))).toEqual(['ERR_FEATURE_UNAVAILABLE_ON_PLATFORM', 'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM']);
 });
