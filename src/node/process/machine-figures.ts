@@ -64,6 +64,8 @@ export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unkno
   'perf_hooks.eventLoopUtilization': utilization,
   'perf_hooks.monitorEventLoopDelay': () => ({
     ...{ min: 0, max: 0, mean: 0, stddev: 0, exceeds: 0, count: 0 },
+    ...{ minBigInt: 0n, maxBigInt: 0n, exceedsBigInt: 0n, countBigInt: 0n, percentileBigInt: () => 0n },
+    ...{ percentiles: new Map([[100, 0]]), percentilesBigInt: new Map([[100, 0n]]) },
     ...{ percentile: () => 0, enable: () => true, disable: () => true, reset: () => undefined },
   }),
 };

@@ -24,6 +24,8 @@ const PROGRAMS: Readonly<Record<string, string>> = {
     moved.once('message', (message) => { log(message); moved.close() }); port2.postMessage('hello');`,
   'bare console and process follow globalThis': `const [old, own] = [console, process]; globalThis.console = { log: (line) => old.log('new', line) };
     Object.defineProperty(globalThis, 'process', { value: { title: 'fake' } }); const { title } = process; globalThis.process = own; log(title);`,
+  'the delay of the event loop has percentiles': `const delay = require('perf_hooks').monitorEventLoopDelay();
+    log([...delay.percentiles], typeof delay.maxBigInt, typeof delay.percentileBigInt(99));`,
   'chdir moves files and paths': `const top = process.cwd(); fs.mkdirSync('a'); fs.writeFileSync('file', ''); process.chdir('a'); fs.writeFileSync('b', '');
     log(path.relative(top, path.resolve('b')), fs.existsSync(top + '/a/b'), codeOf(() => process.chdir('none')), codeOf(() => process.chdir('../file')));`,
   'a recursive listing follows links': `fs.mkdirSync('a/b', { recursive: true }); fs.writeFileSync('a/b/c', '');
