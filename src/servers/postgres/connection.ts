@@ -36,6 +36,8 @@ export interface Shared {
   nextTransaction(): number;
   /** Closes the sessions of `query()`. */
   closeDirectSessions(): void;
+  /** Closes them if they would take the place of a client. */
+  makeRoom(): void;
 }
 
 export class Connection {
@@ -140,6 +142,7 @@ export class Connection {
   /** Starts the backend. If its user or database is unknown, provides that and starts another. */
   #start(message: Message, provided: readonly string[]): void {
     const { cluster, connections } = this.#shared;
+    this.#shared.makeRoom();
     let greeting = Buffer.alloc(0);
     const session = cluster.connect({
       data: (bytes) => {

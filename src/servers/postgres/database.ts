@@ -8,6 +8,7 @@ import { MAIN_DATABASE, nameOfMainDatabase } from './accounts.js';
 import { Connection, NEEDS_UNUSED_DATABASE, type Shared } from './connection.js';
 import { DirectSession, type Result, type Row } from './direct-session.js';
 import type { Cluster } from './engine/cluster.js';
+import { CONNECTIONS_MAX } from './engine/postmaster.js';
 import { ServerEvents } from './events.js';
 import { WalWriter } from './wal-writer.js';
 
@@ -54,6 +55,7 @@ export class Database {
       walWriter: this.#walWriter,
       connections: this.#connections,
       closeDirectSessions: () => this.#closeSessions(),
+      makeRoom: () => this.#makeRoom(),
       nextTransaction: () => ++this.#transactions,
     };
     server.on('connection', (socket) => void new Connection(shared, socket));
@@ -70,6 +72,11 @@ export class Database {
     this.#sessions.clear();
   }
 
+  /** Call it before a backend starts. `query()` keeps a session for each database, but the server reserves room for only one. */
+  #makeRoom(): void {
+    if (this.#connections.size + this.#sessions.size > CONNECTIONS_MAX) this.#closeSessions();
+  }
+
   /** Runs crash recovery if the last process was killed. No process may serve now. */
   recover(): void {
     if (!this.#isInUse) return;
@@ -84,6 +91,7 @@ export class Database {
     this.#walWriter?.sees(Buffer.from(sql));
     if (NEEDS_UNUSED_DATABASE.test(sql)) this.#closeSessions();
     const known = this.#sessions.get(database);
+    if (known === undefined) this.#makeRoom();
     const isMain = database === undefined || database === MAIN_DATABASE;
     const session = known ?? new DirectSession(this.#cluster, isMain ? nameOfMainDatabase(this.#cluster) : database);
     this.#sessions.set(database, session);

@@ -52,7 +52,11 @@ describe('accounts', () => {
       const db = await database(sim);
       const app = sim.host('app', async (host) => {
         host.handle(() => null);
+        const readAll = (): unknown =>
+          [{}, { database: 'postgres' }, { database: 'template1' }].map((one) => db.query('select 1', [], one));
+        readAll();
         await Promise.all(Array.from({ length: 100 }, () => connect()));
+        readAll();
         const code = await connect().catch((error: { readonly code: string }) => error.code);
         seen = [code, db.query('select count(*) from pg_stat_activity')];
       });
