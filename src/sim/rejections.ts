@@ -37,6 +37,12 @@ interface EventSource {
 
 /** Identifies the installed catcher. */
 let installed: object | undefined;
+const lateHandlerCallbacks = new WeakMap<object, () => void>();
+
+/** Calls back when a promise that a catcher has reported gets a handler. */
+export function onLateHandler(promise: Promise<unknown>, callback: () => void): void {
+  lateHandlerCallbacks.set(promise, callback);
+}
 
 /**
  * Gets errors before the host's listeners between `install` and `uninstall`. The listeners stay registered and get the errors that `caught`
@@ -102,7 +108,10 @@ export class RejectionCatcher {
   #emit(target: object): Entry {
     const emitOver = (original: () => Callable): Callable => {
       const takes = (name: unknown, subject: unknown, promise: unknown): boolean => {
-        if (name === 'rejectionHandled') return installed === this.#id && this.#reported.has(subject as object);
+        if (name === 'rejectionHandled' && installed === this.#id && this.#reported.has(subject as object)) {
+          lateHandlerCallbacks.get(subject as object)?.();
+          return true;
+        }
         if (name !== 'unhandledRejection' || !this.#takes(subject, promise as Promise<unknown>)) return false;
         this.#reported.add(promise as object);
         return true;

@@ -8,12 +8,12 @@ import { inspect } from 'node:util';
 import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import { zoneNamed } from '../../sim/guard/zones.js';
+import { onLateHandler } from '../../sim/rejections.js';
 import { integer, modeOf } from '../fs/arguments.js';
 import { stateError, systemError, typeError, wrongType } from '../fs/errors.js';
 import { filesOf, type Surroundings } from '../fs/files.js';
 import { codeOf } from '../fs/names.js';
 import { refusalOf } from '../refusals.js';
-import { onLateHandler } from './late-handlers.js';
 import { type Env, ownEnv } from './own-env.js';
 import { figuresOf } from './process-figures.js';
 import { type Input, Output, type Sink } from './standard-streams.js';
@@ -153,7 +153,8 @@ export class OwnProcess {
     const events: EventEmitter = this.object;
     const origin = rejected === undefined ? 'uncaughtException' : 'unhandledRejection';
     const isRejection = rejected !== undefined && events.listenerCount(origin) > 0;
-    if (rejected !== undefined) onLateHandler(rejected, () => events.emit('rejectionHandled', rejected));
+    // In a tick, so that an error of a listener is one of the process.
+    if (rejected !== undefined) onLateHandler(rejected, () => process.nextTick(() => events.emit('rejectionHandled', rejected)));
     try {
       if (isRejection) return events.emit(origin, error, rejected);
       const raised = rejected === undefined ? error : raisedFor(error);
