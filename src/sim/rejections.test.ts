@@ -30,6 +30,8 @@ function steps(...bodies: (() => void)[]): Promise<void> {
   return new Promise((resolve, reject) => {
     macrotask(() => {
       try {
+        // Vitest may have sent a message since the test began.
+        catcher.check();
         for (const body of bodies) {
           inside = true;
           body();
