@@ -15,6 +15,7 @@ interface OneBlock {
 }
 
 const PROFILE = ['name', 'system', 'tools', 'blocks'];
+const READ_ONLY = ['incarnation', 'version', 'pending'];
 
 export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
   const optionsOf = (request: FastifyRequest): AgentCallOptions => ({
@@ -24,7 +25,7 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
   const agents = () => front.serving().agents;
 
   app.post('/v1/agents', async (request, reply) => {
-    const { id, ...spec } = fieldsOf(request.body, 'an agent', ['id', ...PROFILE]);
+    const { id, ...spec } = fieldsOf(request.body, 'an agent', ['id', ...PROFILE], READ_ONLY);
     const options = optionsOf(request);
     if (id !== undefined && typeof id !== 'string') throw new KelpieError('invalid-argument', 'id must be a string');
     const agent = id ?? newId(options.key);
@@ -42,8 +43,10 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
   app.get<OneAgent>('/v1/agents/:agent', async (request) => valueOf(await agents().get(request.params.agent, optionsOf(request))));
 
   app.patch<OneAgent>('/v1/agents/:agent', async (request) => {
-    const changes = fieldsOf(request.body, 'a change of an agent', PROFILE) as unknown as AgentChanges;
-    return valueOf(await agents().update(request.params.agent, changes, optionsOf(request)));
+    const { agent } = request.params;
+    const { id, ...changes } = fieldsOf(request.body, 'a change of an agent', ['id', ...PROFILE], READ_ONLY);
+    checkSame('id', id, agent);
+    return valueOf(await agents().update(agent, changes as AgentChanges, optionsOf(request)));
   });
 
   app.delete<OneAgent>('/v1/agents/:agent', async (request) => valueOf(await agents().delete(request.params.agent, optionsOf(request))));
@@ -63,7 +66,8 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
 
   app.put<OneBlock>('/v1/agents/:agent/blocks/:label', async (request) => {
     const { agent, label } = request.params;
-    const { text } = fieldsOf(request.body, 'a block', ['text']);
+    const { label: named, text } = fieldsOf(request.body, 'a block', ['label', 'text']);
+    checkSame('label', named, label);
     if (typeof text !== 'string') throw new KelpieError('invalid-argument', 'text must be a string; DELETE removes a block');
     return valueOf(await agents().update(agent, { blocks: [{ label, text }] }, optionsOf(request)));
   });
@@ -72,6 +76,12 @@ export function agentRoutes(app: FastifyInstance, front: FrontAccess): void {
     const { agent, label } = request.params;
     return valueOf(await agents().update(agent, { blocks: [{ label, text: null }] }, optionsOf(request)));
   });
+}
+
+/** A body may repeat the name in the path. Another name would be a rename that does not happen. Errors: `invalid-argument`. */
+function checkSame(field: string, given: unknown, inPath: string): void {
+  if (given === undefined || given === inPath) return;
+  throw new KelpieError('invalid-argument', `${field} cannot be changed; leave it out, or send ${JSON.stringify(inPath)} as in the path`);
 }
 
 /** A repetition under the same key must reach the same agent. */

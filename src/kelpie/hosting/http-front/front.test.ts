@@ -117,6 +117,18 @@ describe('agents over HTTP', () => {
     expect(refused(await ask('GET', '/v1/agents/ann/blocks/x'))).toEqual([404, 'not-found']);
   });
 
+  test('take back what GET returned, but not under another name', async () => {
+    const [agent, block] = ['/v1/agents/eve', '/v1/agents/eve/blocks/human'];
+    await ask('POST', '/v1/agents', { id: 'eve', name: 'Eve', tools: [{ name: 't' }], blocks: [{ label: 'human', text: 'Bob' }] });
+    const [view, read] = [(await ask('GET', agent)).body as object, (await ask('GET', block)).body as object];
+    expect((await ask('PATCH', agent, { ...view, name: 'Eva' })).status).toBe(200);
+    expect((await ask('PUT', block, { ...read, text: 'Rob' })).status).toBe(200);
+    expect(refused(await ask('PATCH', agent, { ...view, id: 'eva' }))).toEqual([400, 'invalid-argument']);
+    expect(refused(await ask('PUT', block, { ...read, label: 'user' }))).toEqual([400, 'invalid-argument']);
+    expect((await ask('GET', agent)).body).toEqual({ ...view, version: 3, name: 'Eva', blocks: [{ label: 'human', text: 'Rob' }] });
+    expect((await ask('POST', '/v1/agents', { ...view, id: 'eva' })).status).toBe(201);
+  });
+
   test('take a request under an idempotency key once, also the creation of an agent without an id', async () => {
     const key = { 'idempotency-key': '"8e03978e-40d5"' };
     const first = await ask('POST', '/v1/agents', { name: 'New' }, key);

@@ -34,14 +34,18 @@ export function preferencesOf(
 
 export const wantsEvents = ({ headers }: FastifyRequest): boolean => /\btext\/event-stream\b/i.test(headers.accept ?? '');
 
-/** Errors: `invalid-argument` when the value is no object, or has a field that is none of these. */
-export function fieldsOf(value: unknown, what: string, known: readonly string[]): Fields {
+/**
+ * The `known` fields of a body. The `readOnly` ones are left out, so that a caller can send back what it has read. Errors: `invalid-argument`
+ * when the value is no object, or has any other field.
+ */
+export function fieldsOf(value: unknown, what: string, known: readonly string[], readOnly: readonly string[] = []): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new KelpieError('invalid-argument', `${what} must be an object in JSON with ${known.join(', ')}`);
   }
-  const unknown = Object.keys(value).find((field) => !known.includes(field));
+  const fields: Fields = Object.fromEntries(Object.entries(value).filter(([field]) => !readOnly.includes(field)));
+  const unknown = Object.keys(fields).find((field) => !known.includes(field));
   if (unknown !== undefined) throw new KelpieError('invalid-argument', `${what} has no field ${unknown}; it has ${known.join(', ')}`);
-  return value as Fields;
+  return fields;
 }
 
 /** A whole number in the query or the path; undefined when absent. Errors: `invalid-argument`. */
