@@ -171,6 +171,34 @@ describe('kelpie-node', () => {
     expect(child.errors()).toMatch(/actors\.0: expected .*no-actors\.mjs to export `actors`/);
   });
 
+  test('a call that an actor does not await is logged, and only other unhandled rejections end the node', async () => {
+    await writeFile(
+      join(folder, 'hasty.mjs'),
+      `const other = { namespace: 'hasty', id: 'other' };
+      const operations = {
+        succeed: () => 1,
+        refuse: () => { throw new Error('out of stock'); },
+        outlive: (ctx) => void ctx.call(other, 'succeed', null),
+        outliveFailure: (ctx) => [1].forEach(async () => { await ctx.call(other, 'refuse', null); }),
+        callItself: (ctx) => void ctx.call(ctx.actor, 'succeed', null),
+        async outlast(ctx) { void ctx.call(other, 'refuse', null); await ctx.call(other, 'succeed', null); },
+        reject: () => void Promise.reject(new Error('a mistake')),
+      };
+      export const actors = [{ namespace: 'hasty', create: () => ({ initialState: () => 0, invoke: (ctx, name) => operations[name](ctx) }) }];`,
+    );
+    const one = await cluster('hasty', ['n1'], { actors: ['hasty.mjs'] });
+    const node = await one.start('n1');
+    const client = await connect(one);
+    const errors = { outlive: 'is over', outliveFailure: 'out of stock', callItself: 'waits in this chain', outlast: 'out of stock' };
+    for (const [operation, error] of Object.entries(errors)) {
+      expect(await client.invoke(actorRef('hasty', operation), operation, null)).toMatchObject({ kind: 'ok' });
+      const logged = await node.line(operation, (line) => line.includes(`the code of hasty:${operation} did not handle`), 20_000);
+      expect(logged).toContain(error);
+    }
+    void client.invoke(actorRef('hasty', 'h'), 'reject', null);
+    expect(await node.ended).toBe(1);
+  });
+
   test('a CommonJS module can export the actors', async () => {
     await writeFile(join(folder, 'actors.cjs'), "module.exports = { actors: [{ namespace: 'echo', create: () => ({}) }] };");
     const child = run('--config', await configFile({ actors: ['actors.cjs'] }));

@@ -5,6 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { printableLines } from '../../reports/text.js';
+import { receiverOf } from '../../src/kelpie/context-errors.js';
 import { nodeProgram } from '../../src/kelpie/hosting/node-program.js';
 import { type NodeProgram, serveNode } from '../../src/kelpie/hosting/serve-node.js';
 import { realPlatform } from '../entries/real.js';
@@ -95,7 +96,11 @@ async function serve(program: NodeProgram): Promise<number> {
     process.exit(1);
   };
   process.on('uncaughtException', (error) => failed(error, 'uncaught error'));
-  process.on('unhandledRejection', (error) => failed(error, 'unhandled rejection'));
+  process.on('unhandledRejection', (error) => {
+    const actor = receiverOf(error);
+    if (actor === undefined) return failed(error, 'unhandled rejection');
+    platform.tracer.log.error({ err: error, actor }, `the code of ${actor} did not handle this error of ctx; await every call`);
+  });
   try {
     const { ended } = await serveNode(platform, program);
     return (await ended).kind === 'clean' ? 0 : 1;

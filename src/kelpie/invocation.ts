@@ -4,6 +4,7 @@ import type { Micros, Random } from '../core/ports.js';
 import type { ActorMemory } from './actor-memory.js';
 import type { ActorContext, ActorKv, CallOptions } from './actor.js';
 import type { HeldClaim } from './claims.js';
+import { givenToCode } from './context-errors.js';
 import { checkTimeout } from './deadlines.js';
 import { KelpieError, refuseUnknownOptions } from './errors.js';
 import { type ActorKey, type ActorRef, completeRef, operationName, type RequestId, requestId } from './ids.js';
@@ -201,8 +202,36 @@ export class Invocation implements ActorContext<unknown> {
   }
 
   async call(address: ActorRef, operation: string, payload: Json, options: CallOptions = {}): Promise<Json> {
+    const { again, callsOpen, makeCall } = this.#options;
+    const { emitter } = this.#runtime;
+    let call: OutgoingCall;
+    try {
+      call = this.#nextCall(address, operation, payload, options);
+    } catch (error) {
+      throw givenToCode(error, this.actor.key);
+    }
+    callsOpen.count += 1;
+    const at = { actor: this.actor.key, request: call.request, target: call.target.key } as const;
+    emitter.count('calls');
+    emitter.emit({ type: 'call.start', ...at, depth: call.chain.length, inFlight: callsOpen.count });
+    let failed: KelpieError | undefined;
+    try {
+      return await makeCall(call);
+    } catch (error) {
+      failed = KelpieError.from(error);
+      // An earlier run may have got an answer to this call, so its failure now does not prove that it had no effect.
+      throw givenToCode(again ? failed.asUnsure() : error, this.actor.key);
+    } finally {
+      callsOpen.count -= 1;
+      emitter.emit({ type: 'call.end', ...at, outcome: failed?.code ?? 'ok' });
+      this.#check(failed);
+    }
+  }
+
+  /** Checks a call against the limits, and numbers it. */
+  #nextCall(address: ActorRef, operation: string, payload: Json, options: CallOptions): OutgoingCall {
     this.#check();
-    const { chain, callPrefix, deadlineMicros, mayRepeat, again, callsOpen, makeCall } = this.#options;
+    const { chain, callPrefix, deadlineMicros, mayRepeat, callsOpen } = this.#options;
     const { config, emitter, platform } = this.#runtime;
     const target = completeRef(address);
     operationName(operation);
@@ -227,24 +256,8 @@ export class Invocation implements ActorContext<unknown> {
     }
     const request = requestId(`${callPrefix}/${this.#calls}`);
     this.#calls += 1;
-    callsOpen.count += 1;
-    const at = { actor: this.actor.key, request, target: target.key } as const;
-    emitter.count('calls');
-    emitter.emit({ type: 'call.start', ...at, depth: chain.length, inFlight: callsOpen.count });
-    let outcome = 'ok';
-    try {
-      const until = Math.min(deadlineMicros, platform.clock.monotonicMicros() + timeoutMicros);
-      return await makeCall({ target, request, operation, payload, chain, deadlineMicros: until, mayRepeat });
-    } catch (error) {
-      const failed = KelpieError.from(error);
-      outcome = failed.code;
-      // An earlier run may have got an answer to this call, so its failure now does not prove that it had no effect.
-      throw again ? failed.asUnsure() : error;
-    } finally {
-      callsOpen.count -= 1;
-      emitter.emit({ type: 'call.end', ...at, outcome });
-      this.#check();
-    }
+    const until = Math.min(deadlineMicros, platform.clock.monotonicMicros() + timeoutMicros);
+    return { target, request, operation, payload, chain, deadlineMicros: until, mayRepeat };
   }
 
   #tracked<T>(change: Promise<T>): Promise<T> {
@@ -253,12 +266,14 @@ export class Invocation implements ActorContext<unknown> {
     return tracked;
   }
 
-  #check(): void {
-    if (this.#over) throw this.#overError();
+  /** `cause` is the failure of a call that has outlived this run. */
+  #check(cause?: KelpieError): void {
+    if (this.#over) throw this.#overError(cause);
   }
 
-  #overError(): KelpieError {
+  #overError(cause?: KelpieError): KelpieError {
     const advice = this.#stopped === undefined ? '; await every call and every other use of ctx before the operation ends' : '';
-    return new KelpieError('actor-deactivated', `this invocation of ${this.actor.key} is over: its context is now invalid${advice}`);
+    const message = `this invocation of ${this.actor.key} is over: its context is now invalid${advice}`;
+    return givenToCode(new KelpieError('actor-deactivated', message, { cause }), this.actor.key);
   }
 }
