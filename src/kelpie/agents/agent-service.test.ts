@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { KelpieError } from '../errors.js';
 import { type AgentPage, AgentService, type AgentView } from './agent-service.js';
 
 test('an unknown option is refused before the call', async () => {
@@ -17,6 +18,9 @@ function agentsWithoutCluster(): AgentService {
 
 test.each<[string, (agents: AgentService) => Promise<unknown>]>([
   ["'sytem'; did you mean 'system'?", (agents) => agents.update('a', { sytem: 'Be kind.' } as never)],
+  ['actor id must be one or more of', (agents) => agents.create('my agent', { name: 'A' })],
+  ['the result of agents.send', (agents) => agents.message('a', undefined as never)],
+  ['not as null', (agents) => agents.message('a', { incarnation: 'i', message: 1 }, null as never)],
   ['not as a string', (agents) => agents.update('a', 'Be kind.' as never)],
   ["has no option 'model'", (agents) => agents.create('a', { name: 'A', model: 'large' } as never)],
   ["tools[0] has no option 'schema'", (agents) => agents.create('a', { name: 'A', tools: [{ name: 't', schema: {} } as never] })],
@@ -25,6 +29,12 @@ test.each<[string, (agents: AgentService) => Promise<unknown>]>([
   expect(await call(agentsWithoutCluster())).toMatchObject({
     error: { code: 'invalid-argument', message: expect.stringContaining(message) },
   });
+});
+
+test('a call that can never be sent is a result too', async () => {
+  const error = new KelpieError('too-large', 'the payload is too large');
+  const agents = new AgentService({ invoke: () => Promise.reject(error) }, undefined as never);
+  for (const result of [await agents.send('a', 'hello'), await agents.list()]) expect(result).toEqual({ kind: 'error', error });
 });
 
 test('results of get and list can be passed back', async () => {

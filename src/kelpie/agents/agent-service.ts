@@ -4,6 +4,7 @@
  */
 import { type OptionNames, wrongOption } from '../../core/options.js';
 import type { Clock, Micros } from '../../core/ports.js';
+import { isObject } from '../../core/values.js';
 import type { CallResult, ClientCallOptions } from '../client.js';
 import { KelpieError } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';
@@ -146,7 +147,11 @@ export class AgentService {
     this.#lists += 1;
     const directory = actorRef(AGENT_DIRECTORY, `d${this.#lists % DIRECTORIES}`);
     const { after = null, limit = 100 } = page;
-    return typed(await this.#caller.invoke(directory, 'list', { after, limit }, callOptions(options)));
+    try {
+      return typed(await this.#caller.invoke(directory, 'list', { after, limit }, callOptions(options)));
+    } catch (error) {
+      return unsent(error);
+    }
   }
 
   /**
@@ -163,11 +168,14 @@ export class AgentService {
    */
   message(
     agent: string,
-    { incarnation, message }: AcceptedMessage,
+    accepted: AcceptedMessage,
     options: Omit<AgentCallOptions, 'key'> & { readonly turnsAfter?: number } = {},
   ): Promise<AgentResult<MessageView>> {
-    const { turnsAfter, ...rest } = options;
-    const wrong = wrongOption('agents.message', options, { ...CALL_OPTIONS, turnsAfter: true });
+    const { incarnation, message } = { ...accepted };
+    const { turnsAfter, ...rest } = { ...options };
+    const wrong = isObject(accepted)
+      ? wrongOption('agents.message', options, { ...CALL_OPTIONS, turnsAfter: true })
+      : 'agents.message takes the result of agents.send as its second argument: { incarnation, message }';
     return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, rest, wrong);
   }
 
@@ -177,9 +185,10 @@ export class AgentService {
    * had effects.
    */
   async sendMessage(agent: string, text: string, options: AgentCallOptions = {}): Promise<AgentResult<MessageOutcome>> {
-    const until = this.#clock.monotonicMicros() + (options.deadlineMicros ?? INVOCATION_MICROS_MAX);
+    const startMicros = this.#clock.monotonicMicros();
     const sent = await this.send(agent, text, options);
     if (sent.kind !== 'ok') return sent;
+    const until = startMicros + (options.deadlineMicros ?? INVOCATION_MICROS_MAX);
     for (let pause = POLL_MICROS_MIN; ; pause = Math.min(2 * pause, POLL_MICROS_MAX)) {
       const left = until - this.#clock.monotonicMicros();
       if (left <= 0) break;
@@ -204,7 +213,11 @@ export class AgentService {
     if (wrong !== undefined) return refused(wrong);
     const { key } = options;
     const body = (key === undefined ? payload : { ...payload, key }) as Json;
-    return typed(await this.#caller.invoke(agentRef(agent), operation, body, callOptions(options)));
+    try {
+      return typed(await this.#caller.invoke(agentRef(agent), operation, body, callOptions(options)));
+    } catch (error) {
+      return unsent(error);
+    }
   }
 }
 
@@ -220,6 +233,12 @@ function wrongItem(name: string, items: unknown, known: Readonly<Record<string, 
 }
 
 const refused = (why: string): AgentResult<never> => ({ kind: 'error', error: new KelpieError('invalid-argument', why) });
+
+/** Callers reject a call that they can never send, such as one with an illegal id. Other errors are defects, and are thrown again. */
+function unsent(error: unknown): AgentResult<never> {
+  if (error instanceof KelpieError) return { kind: 'error', error };
+  throw error;
+}
 
 const callOptions = ({ deadlineMicros }: AgentCallOptions): ClientCallOptions => (deadlineMicros === undefined ? {} : { deadlineMicros });
 
