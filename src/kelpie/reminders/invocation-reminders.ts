@@ -99,7 +99,8 @@ class BufferedReminders implements InvocationReminders {
     check();
     reminderName(name);
     refuseUnknownOptions(`reminder ${name}`, options, OPTIONS, OF_A_REMINDER);
-    const { payload = null, afterMicros, everyMicros } = options;
+    // Without options, the error names `afterMicros`.
+    const { payload = null, afterMicros, everyMicros } = { ...options };
     if (!serves) {
       throw new KelpieError('invalid-argument', `${held.actor.key} cannot have reminder ${name}: its type has no onReminder to serve it`);
     }
@@ -170,6 +171,11 @@ class BufferedReminders implements InvocationReminders {
       return undefined;
     }
     const { dueMicros, everyMicros } = stored;
+    if (everyMicros !== 0 && !reminderClock.known) {
+      // This node has only read a time from before an outage. By that, it would miss no period and fire again at once.
+      await reminderClock.latest();
+      this.#options.check();
+    }
     emitter.emit({ type: 'reminder.fire', ...about, dueMicros });
     if (everyMicros === 0) {
       this.#changes.set(name, { why: 'end', before: stored, after: null });
