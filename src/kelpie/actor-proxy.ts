@@ -3,6 +3,7 @@
  * on both sides, since JSON has no `undefined`.
  */
 import type { Micros } from '../core/ports.js';
+import { KelpieError } from './errors.js';
 import { type ActorRef, actorRef } from './ids.js';
 import type { Json } from './json.js';
 
@@ -49,7 +50,11 @@ export const RESERVED_OPERATIONS: readonly string[] = ['then', 'toJSON'];
 /** Errors: `invalid-argument` and `too-large` for an illegal name. */
 export function actorCalls<Options>(makeCall: MakeActorCall<Options>): ActorCalls<Options> {
   return ((type: CallableActor | string, id: string): object => {
-    const actor = actorRef(typeof type === 'string' ? type : type.namespace, id);
+    const namespace = typeof type === 'string' ? type : (type as Partial<CallableActor> | undefined)?.namespace;
+    if (namespace === undefined) {
+      throw new KelpieError('invalid-argument', "actor takes the result of defineActor or its name first, as in actor(Cart, 'c1')");
+    }
+    const actor = actorRef(namespace, id);
     const known = typeof type === 'string' ? undefined : type.operations;
     const method =
       (operation: string) =>

@@ -163,6 +163,25 @@ describe('a defined actor', () => {
     });
   });
 
+  test.each([
+    [{ state: undefined }, 'state of cart must be a function'],
+    [{ state: { items: [] } }, 'state of cart must be a function'],
+    [{ operations: undefined }, 'operations of cart must be an object'],
+    [{ stateSchema: { type: 'object' } }, 'stateSchema of cart is not a Standard Schema'],
+    [{ onActivate: 'load' }, 'onActivate of cart must be a function'],
+  ])('is refused with the fields %j', (fields, message) => {
+    expect(() => defineActor({ name: 'cart', state: () => null, operations: {}, ...fields } as never)).toThrow(message);
+  });
+
+  test('is refused an operation without a schema or without a function', () => {
+    expect(() => operation({ type: 'integer' } as never, () => null)).toThrow('is not a Standard Schema');
+    expect(() => operation(z.int(), undefined as never)).toThrow('takes a schema and a function');
+  });
+
+  test('is refused a reminder without options', async () => {
+    expect(await outcomeOfCode((ctx) => ctx.reminders.set('tick', undefined as never))).toMatch(/^invalid-argument: afterMicros of /);
+  });
+
   test('is refused with names that cannot work', () => {
     const define = (name: string, operationName: string) => () =>
       defineActor({ name, state: () => null, operations: { [operationName]: () => null } });

@@ -5,8 +5,9 @@ import { checkTimeout } from './deadlines.js';
 import { KelpieError, refuseUnknownOptions } from './errors.js';
 import { type ActorRef, actorRef } from './ids.js';
 import { type Json, toJsonText } from './json.js';
-import { checkedBy, type Schema } from './schema.js';
+import { checkedBy, checkIsSchema, type Schema } from './schema.js';
 import { type OptionNames, wrongField } from '../core/options.js';
+import { isObject } from '../core/values.js';
 
 /** What the code of an actor may use while it runs. */
 export interface Context<State> extends Omit<ActorContext<State>, 'actor'> {
@@ -80,6 +81,10 @@ export function operation<State, Input, Output, Answer>(
   argument: Schema<Input, Output>,
   run: (ctx: Context<State>, argument: Output) => Answer,
 ): (ctx: Context<State>, argument: Input) => Answer {
+  if (typeof run !== 'function') {
+    throw new KelpieError('invalid-argument', 'operation takes a schema and a function, as in operation(z.int(), (ctx, count) => count)');
+  }
+  checkIsSchema(argument, 'the first argument of operation');
   // `defineActor` checks the argument before it calls this.
   const checked = (ctx: Context<State>, value: Input): Answer => run(ctx, value as unknown as Output);
   return Object.assign(checked, { [ARGUMENT]: argument });
@@ -100,6 +105,7 @@ export function defineActor<const Name extends string, State, Operations extends
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
   const { name, state, stateSchema, operations, ...others } = options;
   const { namespace } = actorRef(name, 'any');
+  checkFields(options as ActorOptions<string, unknown, unknown>);
   const runs = new Map(Object.entries(operations) as unknown as readonly (readonly [string, Run])[]);
   for (const [operationName, run] of runs) {
     if (typeof run !== 'function') throw new KelpieError('invalid-argument', `operation ${operationName} of ${name} must be a function`);
@@ -147,6 +153,21 @@ export function defineActor<const Name extends string, State, Operations extends
         }),
   };
   return { ...others, namespace: namespace as string as Name, operations, create: () => actor };
+}
+
+/** For programs without types, which would otherwise learn of these mistakes at the first call. Errors: `invalid-argument`. */
+function checkFields(options: ActorOptions<string, unknown, unknown>): void {
+  const { name, state, stateSchema, operations } = options;
+  const refuse = (field: string, expected: string): never => {
+    throw new KelpieError('invalid-argument', `defineActor: ${field} of ${name} must be ${expected}`);
+  };
+  if (typeof state !== 'function') refuse('state', 'a function that returns the initial state, as in state: () => ({ count: 0 })');
+  if (!isObject(operations)) refuse('operations', 'an object of functions, as in operations: { add: (ctx) => ++ctx.state.count }');
+  checkIsSchema(stateSchema, `defineActor: stateSchema of ${name}`);
+  for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder'] as const) {
+    const given: unknown = options[hook];
+    if (given !== undefined && given !== null && typeof given !== 'function') refuse(hook, 'a function');
+  }
 }
 
 /** Checks what the next activation will load. A `Date` that passed `z.date()` would come back as a string, and fail every activation. */

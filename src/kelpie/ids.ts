@@ -56,8 +56,8 @@ export function actorRef(namespace: string, id: string): ActorRef {
 /** An address from a program without types, which may lack the `key` by which a node tells actors apart. Errors: `invalid-argument`, `too-large`. */
 export function completeRef(given: ActorRef): ActorRef {
   const { namespace, id, key } = (given ?? {}) as Partial<ActorRef>;
-  if (key !== undefined) return given;
-  if (namespace !== undefined && id !== undefined) return actorRef(namespace, id);
+  if (typeof key === 'string') return given;
+  if (typeof namespace === 'string' && id !== undefined) return actorRef(namespace, id);
   throw new KelpieError('invalid-argument', `${JSON.stringify(given)} is not the address of an actor; use actorRef(namespace, id)`);
 }
 

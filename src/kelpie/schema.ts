@@ -4,6 +4,12 @@ import { KelpieError, type KelpieErrorCode } from './errors.js';
 
 export type Schema<Input = unknown, Output = Input> = StandardSchemaV1<Input, Output>;
 
+/** Errors: `invalid-argument` for anything but a schema or undefined, such as a JSON schema. */
+export function checkIsSchema(schema: Schema | undefined, what: string): void {
+  if (schema === undefined || typeof (schema as Partial<Schema> | null)?.['~standard']?.validate === 'function') return;
+  throw new KelpieError('invalid-argument', `${what} is not a Standard Schema; use one of zod (3.24 or later), valibot or arktype`);
+}
+
 /** More would hide the first ones. */
 const ISSUES_MAX = 5;
 

@@ -58,6 +58,10 @@ export interface PlatformOptions {
  * with `in-use`, `unavailable`, a DiskErrorCode, or `invalid-argument` for a header of a service.
  */
 export async function realPlatform(config: NodeConfig, { logs, signals }: PlatformOptions = {}): Promise<RealPlatform> {
+  if (logs !== undefined && logs !== null && typeof logs.write !== 'function') {
+    const problem = 'expected a stream with a method write; for a file, pass fs.createWriteStream(path)';
+    throw new ConfigError(`node ${config.node}`, [{ field: 'logs', problem }]);
+  }
   const clock = new RealClock();
   const random = new RealRandom();
   const tracer = new LogTracer({ node: config.node, level: config.log.level, ...(logs === undefined ? {} : { destination: logs }) });

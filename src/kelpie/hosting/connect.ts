@@ -10,6 +10,7 @@ import { RealRandom } from '../../real/random.js';
 import { isSecret, SECRET_FORM } from '../../real/shared-secret.js';
 import { openTcpTransport, type PeerAddress } from '../../real/tcp-transport.js';
 import type { OptionNames } from '../../core/options.js';
+import { isObject } from '../../core/values.js';
 
 export interface ConnectOptions extends Omit<ClientOptions, 'nodes'> {
   /** Nodes of the cluster by name, some of them or all. The client tries the next when one does not respond. */
@@ -31,6 +32,7 @@ export interface Client extends Calls {
 }
 
 const OPTIONS: OptionNames<ConnectOptions> = { nodes: true, tls: true, secret: true, attemptMicros: true, deadlineMicros: true };
+const TLS_FILES: readonly (keyof TlsFiles)[] = ['certificate', 'key', 'authority'];
 
 const SILENT: Tracer = { emit: () => undefined, count: () => undefined };
 /** Names tell the clients of a node apart, so two must not have the same. */
@@ -44,14 +46,33 @@ function checkAddress(node: NodeId, address: Partial<PeerAddress> | undefined): 
   throw new KelpieError('invalid-argument', `node ${node} needs an address { host, port } with a port from 1 to 65535`);
 }
 
+function checkNodes(nodes: ConnectOptions['nodes'] | undefined): void {
+  // A single address would be read as the nodes `host` and `port`.
+  if (!isObject(nodes) || Array.isArray(nodes) || typeof nodes['host'] === 'string') {
+    throw new KelpieError(
+      'invalid-argument',
+      "connect: nodes must have the addresses by node name, as in connect({ nodes: { n1: { host: '127.0.0.1', port: 7101 } } })",
+    );
+  }
+  for (const [node, address] of Object.entries(nodes)) checkAddress(node, address);
+}
+
+function checkTls(tls: TlsFiles | undefined): void {
+  if (tls === undefined) return;
+  const missing = TLS_FILES.find((file) => !isObject(tls) || tls[file] === undefined);
+  if (missing === undefined) return;
+  throw new KelpieError('invalid-argument', `connect: tls has no ${missing}; pass the paths of PEM files as { ${TLS_FILES.join(', ')} }`);
+}
+
 /** Errors: `invalid-argument`. */
 export async function connectFromHere(settings: ConnectOptions): Promise<Client> {
   refuseUnknownOptions('connect', settings, OPTIONS);
+  checkNodes(settings?.nodes);
   const { nodes, tls, secret: untrimmed, ...options } = settings;
   const secret = typeof untrimmed === 'string' ? untrimmed.trim() : untrimmed;
   if (secret !== undefined && !isSecret(secret))
     throw new KelpieError('invalid-argument', `connect: secret must be a string of ${SECRET_FORM}`);
-  for (const [node, address] of Object.entries(nodes)) checkAddress(node, address);
+  checkTls(tls);
   const [clock, random] = [new RealClock(), new RealRandom()];
   const node = `client-${random.int(NAMES).toString(36)}`;
   const addresses = new Map(Object.entries(nodes));

@@ -163,6 +163,8 @@ describe('a node in a program', () => {
     } as unknown as NodeOptions;
     await expect(startNode(wrong)).rejects.toThrow('startNode: listen.port: ');
     await expect(startNode({ ...wrong, listen: optionsOf(0).listen })).rejects.toThrow('startNode: kelpie: config.leaseMicros');
+    await expect(startNode(undefined as never)).rejects.toThrow('startNode: expected the settings as an object');
+    await expect(startNode({ ...optionsOf(0), logs: 'node.log' as never })).rejects.toThrow('logs: expected a stream');
     await expect(startNode({ ...optionsOf(0), actors: undefined as never })).rejects.toThrow('startNode: actors: expected an array');
     await expect(startNode({ ...optionsOf(0), actors: wrong.actors })).rejects.toThrow('startNode: actors.0: expected a type of actors');
   });
@@ -274,5 +276,24 @@ describe('a client', () => {
   test('refuses an address that cannot work', async () => {
     await expect(connect({ nodes: { n1: { host: '127.0.0.1', port: 70_000 } } })).rejects.toThrow('node n1 needs an address');
     await expect(connect({ nodes: {} })).rejects.toThrow('a client needs at least one node to call');
+  });
+
+  const address = { host: '127.0.0.1', port: 7101 };
+  test.each([
+    [undefined, 'nodes must have the addresses by node name'],
+    [{}, 'nodes must have the addresses by node name'],
+    [{ nodes: address }, 'nodes must have the addresses by node name'],
+    [{ nodes: [address] }, 'nodes must have the addresses by node name'],
+    [{ nodes: { n1: address }, tls: null }, 'tls has no certificate'],
+    [{ nodes: { n1: address }, tls: { certificate: 'c.pem', key: 'c.key' } }, 'tls has no authority'],
+  ])('refuses the options %j', async (options, message) => {
+    await expect(connect(options as never)).rejects.toMatchObject({ code: 'invalid-argument', message: expect.stringContaining(message) });
+  });
+
+  test('refuses what is not the type or the address of an actor', async () => {
+    const client = await connect({ nodes: { n1: { host: '127.0.0.1', port: ports[0] } } });
+    open.push({ stop: () => client.close() });
+    expect(() => client.actor(undefined as never, 'a')).toThrow('actor takes the result of defineActor');
+    await expect(client.migrate(client.actor('counter', 'a') as never, 'n1', { deadlineMicros: 1 })).rejects.toThrow('use actorRef');
   });
 });

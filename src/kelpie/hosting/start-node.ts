@@ -4,7 +4,8 @@ import type { DestinationStream } from 'pino';
 import { type Calls, callsThrough } from '../calls.js';
 import { KelpieError } from '../errors.js';
 import type { NodeId } from '../../core/ports.js';
-import { checkNodeConfig, type NodeSettings } from '../../real/node-config.js';
+import { isObject } from '../../core/values.js';
+import { checkNodeConfig, ConfigError, type NodeSettings } from '../../real/node-config.js';
 import { realPlatform } from '../../real/platform.js';
 import type { PeerAddress } from '../../real/tcp-transport.js';
 import { nodeProgram } from './node-program.js';
@@ -34,7 +35,12 @@ export interface RunningNode extends Calls {
 const NO_SIGNALS = { on: () => undefined, off: () => undefined };
 
 /** The function behind `startNode`. */
-export async function startHere({ actors, logs, stopsOnSignals = false, ...given }: NodeOptions): Promise<RunningNode> {
+export async function startHere(options: NodeOptions): Promise<RunningNode> {
+  if (!isObject(options)) {
+    const problem = 'expected the settings as an object with node, listen, dataDirectory, database and actors';
+    throw new ConfigError('startNode', [{ field: '', problem }]);
+  }
+  const { actors, logs, stopsOnSignals = false, ...given } = options;
   const config = checkNodeConfig('startNode', given);
   const program = await nodeProgram('startNode', config, actors);
   const platform = await realPlatform(config, { logs, signals: stopsOnSignals ? undefined : NO_SIGNALS });
