@@ -48,8 +48,8 @@ test('trials wait for a worker that polls on another host', () => {
   expect(settleMs).toBeGreaterThan(5_000);
 });
 
-test('a worker that never falls silent keeps each wait at its limit', () => {
-  expect(habitsOf({ ofOtherHosts: sent('worker: lpop jobs', every(700)) })).toEqual({ background: [], settleMs: 1_500 });
+test('a worker that polls often prolongs no wait', () => {
+  expect(habitsOf({ ofOtherHosts: sent('worker: lpop jobs', every(700)) })).toEqual({ background: ['worker: lpop jobs'], settleMs: 1_500 });
 });
 
 test('a key that slow polling creates and keeps changing is skipped, unlike one that then stays', () => {

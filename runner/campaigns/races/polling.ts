@@ -32,26 +32,19 @@ export function backgroundOf(
   { messages, ofOtherHosts, durationMs, options }: Pick<Survey, 'messages' | 'ofOtherHosts' | 'durationMs' | 'options'>,
   steps: readonly Pick<AppStep, 'kind' | 'object' | 'atMs'>[],
 ): Pick<Habits, 'background' | 'settleMs'> {
-  const polled = (all: readonly Message[]): ReadonlyMap<string, number> =>
-    periodsOf(
-      all.filter(({ text }) => !SQL_ENDS_TRANSACTION.test(text)),
-      durationMs,
-    );
+  const polled = periodsOf(
+    [...messages, ...ofOtherHosts].filter(({ text }) => !SQL_ENDS_TRANSACTION.test(text)),
+    durationMs,
+  );
   const written = periodsOf(
     steps.flatMap(({ kind, object, atMs }) => (kind === 'disk' && !isLog(fileSource(`/${object}`)) ? [{ signature: object, atMs }] : [])),
     durationMs,
   );
-  const waitingFor = (polling: ReadonlyMap<string, number>): Pick<Habits, 'background' | 'settleMs'> => {
-    const periods = [...polling.values(), ...written.values()].filter((ms) => ms <= PERIOD_MS_MAX);
-    return {
-      background: [...polling.keys()].sort(),
-      settleMs: options.settleMs ?? Math.max(SETTLE_MS, Math.ceil(1.25 * Math.max(0, ...periods))),
-    };
+  const periods = [...polled.values(), ...written.values()].filter((ms) => ms <= PERIOD_MS_MAX);
+  return {
+    background: [...polled.keys()].sort(),
+    settleMs: options.settleMs ?? Math.max(SETTLE_MS, Math.ceil(1.25 * Math.max(0, ...periods))),
   };
-  const [own, others] = [polled(messages), polled(ofOtherHosts)];
-  const ofApp = waitingFor(own);
-  // A worker that never falls silent makes every wait as long as it can be, which also covers its slow jobs.
-  return [...others.values()].some((ms) => ms < ofApp.settleMs) ? ofApp : waitingFor(new Map([...own, ...others]));
 }
 
 /** What changes again and again without any request cannot be compared. */

@@ -151,7 +151,6 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       .flatMap(({ kind, object }) => (kind === 'timer' || kind === 'disk' ? [object] : []))
       .filter((one, at, seen) => seen.indexOf(one) !== at),
   );
-  const polled = new Set(survey.ofOtherHosts.map(({ signature }) => signature));
   const profiles = usable
     .filter(({ request }) => only.length === 0 || only.includes(request.name) || isReadMethod(request.method))
     .map(({ request, result, steps, workerSteps }) => {
@@ -159,15 +158,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
       const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
       const isCounted = isSuccess(again) && second.length > 0;
-      const seen = {
-        request,
-        result,
-        steps: own,
-        workerSteps: workerSteps.filter(({ object }) => !polled.has(object)),
-        changed,
-        isRepeated,
-        isCounted,
-      };
+      const seen = { request, result, steps: own, workerSteps, changed, isRepeated, isCounted };
       return profileOf(seen, survey.tables, survey.views);
     });
   return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried, caveats };
