@@ -279,6 +279,7 @@ export class Simulation<Parts> {
         withinBudget: this.#withinBudget,
         variants: this.#scenario.variants ?? {},
         role: (name) => this.#convergence?.role?.(name),
+        caveat: (caveat) => this.#stage.caveat(caveat),
       }),
       this.#budget.clients,
     );

@@ -9,6 +9,7 @@ import type { Hardware } from './hardware.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
 import type { Network } from './network.js';
+import type { Caveat } from '../core/run.js';
 import type { Budget } from '../core/seams.js';
 
 export interface WorldOptions {
@@ -25,7 +26,13 @@ export interface WorldOptions {
   readonly withinBudget: boolean;
   readonly variants: Readonly<Record<string, Readonly<Record<string, number>>>>;
   readonly role: (name: string) => NodeId | undefined;
+  readonly caveat: (caveat: Caveat) => void;
 }
+
+const leftDown = (node: NodeId): Caveat => ({
+  id: `left-down/${node}`,
+  text: `Faults could not kill or pause other hosts while the simulation had '${node}' stopped, because it counts as down. Raise 'crashesMax' if the system must survive both.`,
+});
 
 export function simulatedWorld(options: WorldOptions): SharedWorld {
   const { kernel, network, cluster, servers, budget, withinBudget, variants } = options;
@@ -34,8 +41,11 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     if (machine?.isUp !== true) return false;
     // A server that shuts down will be down without a further decision.
     const isDown = (other: Machine): boolean => !other.isUp || (other !== machine && other.process?.stopping === true);
-    const down = servers.filter((other) => isDown(other) && !options.isExcused(other)).length;
-    return !withinBudget || down < budget.downMax;
+    const down = servers.filter((other) => isDown(other) && !options.isExcused(other));
+    if (!withinBudget || down.length < budget.downMax) return true;
+    const halted = down.filter(({ isHalted }) => isHalted);
+    if (budget.downMax > 0 && halted.length >= budget.downMax) for (const { node } of halted) options.caveat(leftDown(node));
+    return false;
   };
   const targetOf = (machine: NodeId): NodeId =>
     options.shared.get(machine)?.hosts.find(({ node }) => budget.nodes.includes(node))?.node ?? machine;
