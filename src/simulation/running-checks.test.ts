@@ -115,3 +115,11 @@ test.each<[string[], (sim: Sim) => unknown]>([
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
   expect(ids).toEqual(expected);
 });
+
+test('an assertion without a message fails the run even if its error is caught', async () => {
+  const scenario = simulation('caught', (sim) => {
+    expect(() => sim.assert(false, undefined as never)).toThrow();
+  });
+  const failure = await checkSeeds(scenario, { seeds: 1 }, {});
+  expect(failure?.run.violations).toMatchObject([{ seen: expect.stringContaining('needs a message') }]);
+});

@@ -71,7 +71,7 @@ export class Checks {
   }
 
   assert(condition: unknown, message: string): void {
-    if (typeof message !== 'string' || message === '') throw new UsageError('sim.assert needs a message that says what went wrong');
+    if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
     if (this.#holds('assert', message, condition)) return;
     this.#fail('assert', 'the assertion holds', message);
     throw new AssertionFailed(message);
