@@ -6,7 +6,7 @@ import { LOG_FILES } from './sources.js';
 
 const NONE = { volatile: [], names: [], journals: [], ignored: [] };
 const plain = new Comparer(NONE);
-const IDS = [701_000_001, 701_000_002, 701_000_003, 701_000_004];
+const IDS = [701_370_001, 701_370_002, 701_370_003, 701_370_004];
 
 const permutations = <T>(items: readonly T[]): T[][] =>
   items.length === 0 ? [[]] : items.flatMap((first, at) => permutations(items.toSpliced(at, 1)).map((rest) => [first, ...rest]));
@@ -64,7 +64,8 @@ test.each<[string, boolean, Fact[], Fact[], object?]>([
       ['a', 1],
     ],
   ],
-  ['ids of different sequences', false, [['a', 701_000_001]], [['a', 702_000_001]]],
+  ['large amounts', false, [['a', 800_000_030]], [['a', 800_000_060]]],
+  ['ids of different sequences', false, [['a', 701_370_001]], [['a', 702_370_001]]],
   ['generated keys', true, [['a', { k3f9x0a1b2c3d4: 1 }]], [['a', { z8y7x6w5v4u3t2: 1 }]]],
   [
     'masked values',
@@ -109,7 +110,7 @@ test.each<[string, boolean, Fact[], Fact[], object?]>([
 
 test('an id is recognised after a prefix with an underscore, and not inside a longer word', () => {
   const differs = (name: (id: number) => string) =>
-    plain.differing([['orders', name(701_000_001)]], [['orders', name(701_000_002)]]).length > 0;
+    plain.differing([['orders', name(701_370_001)]], [['orders', name(701_370_002)]]).length > 0;
   expect([differs((id) => `order_${id}`), differs((id) => `ab${id}`)]).toEqual([false, true]);
 });
 

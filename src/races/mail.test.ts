@@ -14,9 +14,9 @@ test('a mail has its recipients and subject, once it is complete', () => {
   expect(mailsIn(bytes.subarray(5))).toEqual([]);
 });
 
-test.each(['=?UTF-8?Q?Gr=C3=BC=C3=9Fe_=23?=\r\n =?UTF-8?Q?704000001?=', '=?utf-8?B?R3LDvMOfZQ==?= #704000001', 'Grüße #704000001'])(
+test.each(['=?UTF-8?Q?Gr=C3=BC=C3=9Fe_=23?=\r\n =?UTF-8?Q?704370001?=', '=?utf-8?B?R3LDvMOfZQ==?= #704370001', 'Grüße #704370001'])(
   'the subject %j is decoded',
-  (subject) => expect(mailsIn(session(mail(`Subject: ${subject}`)))[0]?.subject).toBe('Grüße #704000001'),
+  (subject) => expect(mailsIn(session(mail(`Subject: ${subject}`)))[0]?.subject).toBe('Grüße #704370001'),
 );
 
 test('mails with one Message-ID count once', () => {

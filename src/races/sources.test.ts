@@ -7,7 +7,7 @@ const UUID = 'abcdefab-face-4bad-a1b2-0123456789ab';
 test.each([
   ['user:7:cart', 'user:#:cart'],
   ['page_1', 'page_#'],
-  ['account-balance-704000001', 'account-balance-#'],
+  ['account-balance-704370001', 'account-balance-#'],
   [`order_${UUID}`, 'order_#'],
   [UUID, '#'],
   ['number_of_orders_of_today', 'number_of_orders_of_today'],

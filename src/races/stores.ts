@@ -11,9 +11,12 @@ import { bullFacts, bullPrefixOf } from './queues.js';
 import { callSource, DAY_MS, daysAhead, fileSource, keySource, kindOf, partsOf, structured } from './sources.js';
 import { redisSnapshot, type RedisWords, type Restoring } from './snapshot.js';
 
-/** Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. */
-export const [FIRST_RANGE, RANGE, RANGES] = [700_000_000, 1_000_000, 280];
-export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d00\d{4}(?![\da-zA-Z])/;
+/**
+ * Each sequence gets a range of its own, so that a new id is recognized anywhere: in JSON, in a URL, in a column without a foreign key. The
+ * ranges avoid round numbers, which amounts of money often are.
+ */
+export const [FIRST_RANGE, RANGE, RANGES] = [700_370_000, 1_000_000, 280];
+export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d37\d{4}(?![\da-zA-Z])/;
 /** A service that fetches an access token twice has done no harm. */
 const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
 const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
