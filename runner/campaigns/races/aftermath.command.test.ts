@@ -111,3 +111,18 @@ describe('work that a timer does', () => {
 
 test('a published message is listed as not compared', () =>
   expect(races("await redis.publish('paid', 1);").notCompared).toEqual(['publish paid']));
+
+test('a GET that uses up a key is raced, and its keys are no caches', () => {
+  const top = "await redis.setnx('started', 1) && await redis.set('coupon', 1);";
+  const redeem = (handler: string) => races(handler, { top, fields: "requests: { add: ['GET', '/'] }" });
+  expect(redeem("if (await redis.get('coupon')) await redis.multi().incr('balance').del('coupon').exec();")).toMatchObject({
+    found: [expect.stringMatching(/^error: /)],
+    notCompared: [],
+  });
+  expect(redeem(`await redis.eval("if redis.call('del', 'coupon') == 1 then redis.call('incr', 'balance') end", 0);`).found).toEqual([]);
+});
+
+test('a request that is redirected before it changes anything is a caveat', () => {
+  expect(races('return 302;').caveats).toEqual([expect.stringMatching(/^add \(POST \/\) gets 302, but changes nothing/)]);
+  expect(races("await redis.incr('n'); return 302;").caveats).toEqual([]);
+});

@@ -30,9 +30,9 @@ export interface Study {
   readonly caveats: readonly Caveat[];
 }
 
-function failureText({ request, result: { status, body } }: Alone): string {
+function responseText({ request, result: { status, body } }: Pick<Alone, 'request' | 'result'>): string {
   const text = typeof body === 'string' ? body : JSON.stringify(body);
-  return `${request.name} (${request.route}) ${status === 0 ? 'gets no response:' : `gets ${status}`} ${text.replace(/\s+/g, ' ').slice(0, BODY_LENGTH_MAX)}`;
+  return `${request.name} (${request.route}) ${status === 0 ? 'gets no response:' : `gets ${status}`} ${text.replace(/\s+/g, ' ').slice(0, BODY_LENGTH_MAX)}`.trimEnd();
 }
 
 /** Throws UsageError if the service does not start, or one of the user's own requests fails alone. @param only names of requests; all if empty */
@@ -55,9 +55,11 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   refuse(failing, survey, notTried);
   const working = first.filter((one) => !failing.includes(one));
   const isJournal = (source: string): boolean => kindOf(source) !== 'table' || namesJournal(source);
-  const reads = working.filter(
-    (one) => mayBeRead(one) && plain.differing(plainBase, one.state).every((source) => isJournal(source) && kindOf(source) !== 'call'),
-  );
+  const isRead = async (one: Alone): Promise<boolean> =>
+    mayBeRead(one) &&
+    plain.differing(plainBase, one.state).every((source) => isJournal(source) && kindOf(source) !== 'call') &&
+    !(await studying.usesUp(one, plainBase, plain));
+  const reads = (await Promise.all(working.map(async (one) => ((await isRead(one)) ? [one] : [])))).flat();
   if (reads.length > READS_MAX)
     notTried.push(`as state, the responses to ${reads.length - READS_MAX} GET requests after the first ${READS_MAX}`);
   const messages = working.flatMap(({ result }) => result.messages);
@@ -161,17 +163,34 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const seen = { request, result, steps: own, workerSteps, changed, isRepeated, isCounted };
       return profileOf(seen, survey.tables, survey.views);
     });
-  return { habits: studying.habits, rules, profiles, instances: survey.options.instances, notTried, caveats };
+  const ineffective = changes.filter(
+    ({ request, result, first: changed }) =>
+      !isReadMethod(request.method) && changed.length === 0 && !result.messages.some(({ isWrite }) => isWrite),
+  );
+  return {
+    habits: studying.habits,
+    rules,
+    profiles,
+    instances: survey.options.instances,
+    notTried,
+    caveats: [...caveats, ...ineffective.map(withoutEffect)],
+  };
 }
+
+/** A redirect to a login page, or GraphQL's errors, have the status of a success. */
+const withoutEffect = ({ request, result }: Pick<Alone, 'request' | 'result'>): Caveat => ({
+  id: `races/no-effect/${request.name}`,
+  text: `${responseText({ request, result })}, but changes nothing that is compared. Check that it reaches its handler. If its state is in memory, add a GET that shows it.`,
+});
 
 /** A request of a file is left out. One that the user has written is a mistake. */
 function refuse(failing: readonly Alone[], { rejectedInSetup }: Survey, notTried: string[]): void {
-  notTried.push(...failing.filter(({ request }) => request.isImported).map((one) => `${failureText(one)} when it is sent alone`));
+  notTried.push(...failing.filter(({ request }) => request.isImported).map((one) => `${responseText(one)} when it is sent alone`));
   const own = failing.filter(({ request }) => !request.isImported);
   if (own.length === 0) return;
   const lines = [
     `${own.length === 1 ? 'a request fails' : 'requests fail'} when sent alone after the setup:`,
-    ...own.map((one) => `  ${failureText(one)}`),
+    ...own.map((one) => `  ${responseText(one)}`),
     ...rejectedInSetup.map((one) => `The setup was rejected too: ${one}`),
     "Correct the request, or send what it needs in 'setUp'.",
   ];

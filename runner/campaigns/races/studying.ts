@@ -133,6 +133,14 @@ export class Studying {
     this.habits = { ...this.habits, usesSnapshot };
   }
 
+  /** Whether a request changes existing data only the first time, as a link that works once does. A cache or a journal is not used up. */
+  async usesUp({ request: { name }, state }: Alone, base: readonly Fact[], comparer: Comparer): Promise<boolean> {
+    const replaced = comparer.minus(base, state).map(([source]) => source);
+    if (replaced.length === 0) return false;
+    const again = comparer.differing(state, (await this.serial([name, name])).state);
+    return replaced.some((source) => !again.includes(source));
+  }
+
   async alone(request: RequestFacts): Promise<Alone> {
     const { results, state } = await this.serial([request.name]);
     const { steps, workerSteps, output } = await this.run(serialOf([request.name]));
