@@ -4,6 +4,7 @@
  */
 import type { Caveat, Profile, Seed, Verdict } from '../src/core/run.js';
 import type { CodeCoverage } from './code-coverage.js';
+import { counted } from './text.js';
 
 /** Failures with the same signature. */
 export interface FailureGroup {
@@ -154,8 +155,17 @@ export const gapsOf = ({ inert, withoutEffect, neverReached }: StormReport): rea
 export const failsCoverage = (storm: StormReport): boolean =>
   storm.coverage.decides && (storm.coverage.goalsOnly === true ? storm.neverReached : gapsOf(storm)).length > 0;
 
+/** Whether a fault without effect would fail the storm, and nothing has looked for one. */
+export const lacksFaultEffects = ({ coverage, withoutEffect }: StormReport): boolean =>
+  coverage.decides && coverage.goalsOnly !== true && withoutEffect === null;
+
 /** Why the storm cannot pass even if no run failed. Undefined if it can. */
-export function whyUndecided({ missingShards, seeds }: StormReport): string | undefined {
+export function whyUndecided(storm: StormReport): string | undefined {
+  const { missingShards, seeds, stopped, notRun } = storm;
   if (missingShards !== undefined) return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
-  return seeds === 0 ? 'No run has finished, so nothing was tested.' : undefined;
+  if (seeds === 0) return 'No run has finished, so nothing was tested.';
+  // The user asked for these ends.
+  if (stopped === 'budget' || stopped === 'fail-fast') return undefined;
+  if (notRun > 0) return `The storm did not finish: ${counted(notRun, 'run')} ${notRun === 1 ? 'has' : 'have'} no result.`;
+  return stopped !== null && lacksFaultEffects(storm) ? 'The storm did not finish: it ended before its last check.' : undefined;
 }

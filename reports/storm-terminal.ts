@@ -5,6 +5,7 @@ import {
   failsCoverage,
   type FailureGroup,
   faultsText,
+  lacksFaultEffects,
   type SpecFigures,
   type StepFigures,
   type StormReport,
@@ -32,7 +33,8 @@ export function stormTerminal({ colour, verbose = false }: TerminalOptions): Sto
       const lines = storm.failures.slice(0, GROUPS_MAX).flatMap((group, index) => [...groupLines(group, index + 1, paint.red.bold), '']);
       if (storm.failures.length > GROUPS_MAX)
         lines.push(`and ${counted(storm.failures.length - GROUPS_MAX, 'more group')} of failures`, '');
-      const verdict = storm.failed > 0 ? paint.red.bold(`${grouped(storm.failed)} failed`) : paint.green.bold('none failed');
+      const clean = whyUndecided(storm) === undefined ? paint.green.bold('none failed') : paint.yellow.bold('but the storm is incomplete');
+      const verdict = storm.failed > 0 ? paint.red.bold(`${grouped(storm.failed)} failed`) : clean;
       lines.push(`${grouped(storm.passed)} of ${counted(storm.seeds, 'run')} passed, ${verdict}`);
       for (const [name, value] of verbose ? figures(storm) : briefFigures(storm)) lines.push(label(name, value));
       return `${lines.join('\n')}\n`;
@@ -64,16 +66,14 @@ function specText(module: string, { statesVisited, statesReachable, transitionsV
 }
 
 function caveatsOf(storm: StormReport): readonly string[] {
-  const { caveats = [], coverage, withoutEffect, stopped, notRun } = storm;
+  const { caveats = [] } = storm;
   const undecided = whyUndecided(storm);
-  const isUnchecked = coverage.decides && coverage.goalsOnly !== true && withoutEffect === null;
   return [
     ...(undecided === undefined ? [] : [undecided]),
-    ...(undecided === undefined && stopped === null && notRun > 0
-      ? [`No results for ${counted(notRun, 'run')}: 'storm --resume' runs them.`]
-      : []),
     ...caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
-    ...(isUnchecked ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.'] : []),
+    ...(lacksFaultEffects(storm)
+      ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.']
+      : []),
   ];
 }
 

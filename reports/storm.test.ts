@@ -198,3 +198,9 @@ test('a fault that never fired is no error in CI where only goals decide', () =>
   expect(junit.report(storm)).toContain('failures="0"');
   expect(github.report(storm)).toMatch(/^::notice/);
 });
+
+test('a storm that was killed before its check of fault effects does not pass', () => {
+  const storm: StormReport = { ...clean, stopped: 'interrupted', withoutEffect: null, coverage: { decides: true, rule: '' } };
+  expect(junit.report(storm)).toContain('<failure message="The storm did not finish');
+  expect(junit.report({ ...storm, stopped: 'budget' })).not.toContain('<failure');
+});

@@ -22,3 +22,29 @@ test('the command for a nondeterministic run fails too', () => {
   const [command = ''] = /npx kelpie-dst run .*/.exec(project.shell('npx kelpie-dst storm --seeds 1 --workers 1').output) ?? [];
   expect(project.shell(command).code).toBe(1);
 });
+
+test('a report of a killed storm is undecided, and that of a storm whose budget ended is not', () => {
+  const project = new UserProject({
+    'idle.sim.js': "import { simulation } from 'kelpie-dst'; export default simulation('idle', (sim) => sim.sleep(1));",
+  });
+  onTestFinished(() => project.remove());
+  const kelpie = (words: string) => project.shell(`node_modules/.bin/kelpie-dst ${words}`);
+  /** Leaves two results of the shard, and a report that says so much. */
+  const cut = (shard: string, report: object): void => {
+    const { results } = JSON.parse(project.read(`${shard}/results.jsonl`).split('\n')[0] ?? '') as { results: unknown[] };
+    project.write({
+      [`${shard}/results.jsonl`]: `${JSON.stringify({ results: results.slice(0, 2), visits: [] })}\n`,
+      [`${shard}/report.json`]: JSON.stringify({ ...JSON.parse(project.read(`${shard}/report.json`)), ...report }),
+    });
+  };
+  for (const index of [1, 2]) kelpie(`storm --seeds 40 --workers 1 --shard ${index}/2 --out s${index}`);
+  for (const shard of ['s1', 's2']) cut(shard, { stopped: 'budget', seeds: 2 });
+  expect([kelpie('report s1').code, kelpie('report s1 s2').code]).toEqual([0, 0]);
+  // It was resumed after its first run, and then killed.
+  cut('s2', { seeds: 1 });
+  expect([kelpie('report s2').code, kelpie('report s1 s2').code]).toEqual([3, 3]);
+  project.shell('rm s1/report.json');
+  const { code, output } = kelpie('report s1');
+  expect(code).toBe(3);
+  expect(output).toMatch(/^2 of 2 runs passed, but the storm is incomplete\n.*18 runs have no result.*--resume/s);
+});

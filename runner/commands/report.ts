@@ -1,6 +1,7 @@
 /** `report`: what a storm had to say, again from what it stored; of shards, what the whole has to say. */
 import type { InferredOptionTypes } from 'yargs';
 import { stormJson } from '../../reports/storm-json.js';
+import { whyUndecided } from '../../reports/storm-report.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
 import { COLOUR_FLAG, JSON_FLAG, STORM_VERBOSE_FLAG, once, wantsColour } from './flags.js';
@@ -60,6 +61,8 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
   const document = missingShards.length === 0 ? tallied : { ...tallied, missingShards };
   if (json) printJson(stormJson.report(document));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
+  if (!json && missingShards.length === 0 && whyUndecided(document) !== undefined)
+    printText('\nTo finish the storm, add --resume to its command.\n');
   const folder = out ?? (folders.length === 1 ? folders[0] : undefined);
   if (folder !== undefined) {
     await writeReports(folder, document);

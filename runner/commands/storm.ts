@@ -254,7 +254,10 @@ async function stormOn(
       store?.close();
     }
     const { decides, goalsOnly = false } = tally.coverage(plan, catalogue);
-    if (stopped === undefined && decides && !goalsOnly) faultEffects = await faultEffectsOf(plan, tally, project, pool, signal, shared);
+    if (stopped === undefined && decides && !goalsOnly) {
+      faultEffects = await faultEffectsOf(plan, tally, project, pool, signal, shared);
+      if (faultEffects === undefined && ends.aborted) stopped = signal.aborted ? 'interrupted' : 'queue-lost';
+    }
   } finally {
     await pool.end();
   }

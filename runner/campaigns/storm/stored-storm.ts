@@ -29,6 +29,7 @@ export interface StoredStorm {
 /** What is not in the stored results. Reports of 0.1.0 have only the former name of `withoutEffect`, and later ones have both names. */
 const REPORT = z.object({
   stopped: z.enum(['budget', 'fail-fast', 'interrupted', 'queue-lost']).nullable(),
+  seeds: z.int().min(0),
   wallMs: z.number().min(0),
   seedsPerSecond: z.number().min(0),
   impotent: z.array(z.string()).nullable(),
@@ -44,9 +45,11 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
   const plan = wholePlan(folders, plans);
   const tally = new Tally(plan.scenarios);
   const done = new Set<number>();
+  const runsIn: number[] = [];
   for (const [at, folder] of folders.entries()) {
     const own = plans[at] as Plan; // one for each folder
     const numbered = (position: number): number => (plan.shard.of === own.shard.of ? position : wholePosition(own, position));
+    const before = done.size;
     await Store.read(folder, ({ results, visits }) => {
       tally.visit(visits.map((one) => ({ ...one, alone: one.alone.map(({ run, states }) => ({ run: numbered(run), states })) })));
       for (const result of results) {
@@ -56,6 +59,7 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
         tally.add({ ...result, position });
       }
     });
+    runsIn.push(done.size - before);
   }
   const reports = await Promise.all(folders.map(reportIn));
   const known = reports.filter((report) => report !== undefined);
@@ -65,14 +69,20 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
     plan,
     missingShards: missingShardsOf(plans),
     tally,
-    // A storm that was killed wrote no report.
-    stopped: known.length < reports.length ? 'interrupted' : (known.find(({ stopped }) => stopped !== null)?.stopped ?? undefined),
+    stopped: ENDS.find((end) => reports.some((report, at) => stoppedOf(report, runsIn[at] ?? 0) === end)),
     wallMs: known.reduce((sum, { wallMs }) => sum + wallMs, 0),
     runs: known.reduce((sum, { wallMs, seedsPerSecond }) => sum + (seedsPerSecond * wallMs) / 1_000, 0),
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   };
 }
+
+/** The unplanned ones come first, so that a shard that used up its budget does not hide one that was killed. */
+const ENDS = ['interrupted', 'queue-lost', 'fail-fast', 'budget'] as const satisfies readonly Stopped[];
+
+/** A storm that was killed wrote no report. If it had been resumed, the report of the session before has fewer runs than are stored. */
+const stoppedOf = (report: Report | undefined, runs: number): Stopped | null =>
+  report === undefined || report.seeds < runs ? 'interrupted' : report.stopped;
 
 function missingShardsOf(plans: readonly Plan[]): readonly number[] {
   const given = new Set(plans.map(({ shard }) => shard.index));
