@@ -445,7 +445,61 @@ it('transactions that only read empty lists are valid for lists, and not for reg
   expect(checkTransactionHistory('h', invocations, bounds, 'register').result.verdict).toBe('no');
 });
 
-it('a history without a successful operation says that it shows nothing', () => {
-  const { notes } = readHistory([{ file: 'h.edn', text: '[0 :invoke :write 1] [0 :fail :write 1]' }]);
-  expect(notes).toEqual(['No operation succeeded, so no result was checked.']);
+describe('the field key', () => {
+  const entry = (type: string, f: string, value: number | null, key?: string): string =>
+    JSON.stringify({ type, process: 0, f, value, key });
+  const write = [entry('invoke', 'write', 1, 'a'), entry('ok', 'write', 1, 'a')];
+
+  it.each([
+    [3, 1, [...write, entry('invoke', 'read', null), entry('ok', 'read', 1)]],
+    [1, 2, [entry('invoke', 'read', null), entry('ok', 'read', null, 'b')]],
+  ])('must not be missing in the call of line %i if line %i has it', (line, other, entries) => {
+    expect(() => check('register', lines(...entries))).toThrow(`h, line ${line}: field key is missing, but line ${other} has one; give`);
+  });
+
+  it('may be missing in responses and in entries of the nemesis', () => {
+    const nemesis = '{"type":"info","process":"nemesis","f":"kill"}';
+    const history = lines(...write, nemesis, entry('invoke', 'read', null, 'b'), entry('ok', 'read', 1));
+    expect(check('register', history).result).toMatchObject({ verdict: 'no', part: 'b' });
+  });
+
+  it('may name the account of a balance alone', () => {
+    const deposit = ['invoke', 'ok'].map((type) => JSON.stringify({ type, process: 0, f: 'deposit', value: { to: 'a', amount: 5 } }));
+    const history = lines(...deposit, entry('invoke', 'balance', null, 'a'), entry('ok', 'balance', 5, 'a'));
+    expect(check('ledger', history).result.verdict).toBe('yes');
+  });
+
+  it.each(['register', 'kv'] as const)('of a response must be that of its call in a %s', (model) => {
+    const history = lines(...write, entry('invoke', 'read', null, 'a'), entry('ok', 'read', 1, 'b'));
+    expect(() => check(model, history)).toThrow('line 4: field key is b; it must be the key of its call, a');
+  });
+});
+
+it('an increment without an amount shows that pairs have keys', () => {
+  const history = '[0 :invoke :increment [a nil]] [0 :ok :increment [a 2]] [0 :invoke :increment [a nil]] [0 :ok :increment [a 2]]';
+  expect(check('counter', history).result).toMatchObject({ verdict: 'no', part: 'a' });
+});
+
+it.each([
+  ['kv', ':put [x 4]', ':cas [x [5 6]]', 'yes'],
+  ['kv', ':put [x 5]', ':cas [x [5 6]]', 'no'],
+  ['agent', ':create [x 1]', ':create [x 2]', 'yes'],
+  ['agent', ':create [x 1]', ':delete [x nil]', 'no'],
+  ['agent', ':create [x 1]', ':update [x false]', 'yes'],
+] as const)('in a %s after %s, the response [x false] to %s gives the verdict %s', (model, first, second, verdict) => {
+  const history = `[0 :invoke ${first}] [0 :ok ${first}] [0 :invoke ${second}] [0 :ok ${second.split(' ')[0]} [x false]]`;
+  expect(check(model, history).result.verdict).toBe(verdict);
+});
+
+it('a balance must not return another account', () => {
+  const history = '[0 :invoke :balance [x nil]]\n[0 :ok :balance [y 0]]';
+  expect(() => check('ledger', history)).toThrow(/line 2: .*the key of its call, x/);
+});
+
+it.each(['nil', '[[:w x 1]]'])('the response %s must not leave out the reads of its transaction', (response) => {
+  const { invocations } = readHistory([{ file: 'h', text: `[0 :invoke :txn [[:w x 1] [:r y nil]]] [0 :ok :txn ${response}]` }]);
+  const bounds = { consistency: 'serializable', stepsMax: 100, initial: null } as const;
+  expect(() => checkTransactionHistory('h', invocations, bounds)).toThrow(
+    'line 1: the response to this transaction lacks some of its reads',
+  );
 });

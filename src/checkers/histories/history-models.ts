@@ -5,7 +5,7 @@ import { type Json, valueText } from '../linearizability/value-text.js';
 import { firstValues } from './first-values.js';
 import { type Checked, type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
 import { historyEvidence } from './history-evidence.js';
-import { hasIndependentKeys, keyOf, withoutKey } from './independent-keys.js';
+import { hasIndependentKeys, keyOf, refusePartialKeys, withoutKey } from './independent-keys.js';
 import { keyNames } from './key-names.js';
 import { hasTransactions } from './transaction-history.js';
 import { type Complaint, type HistoryModel, OBJECTS } from './model-functions.js';
@@ -101,9 +101,14 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
   };
   const startingAt = (initial: Json | undefined): typeof model =>
     initial === undefined ? model : { ...model, initial: () => initialOf(object, initial) };
-  const areIndependent = (invocations: readonly Invocation[]): boolean => object.isKeyed !== true && hasIndependentKeys(invocations);
+  const areIndependent = (file: string, invocations: readonly Invocation[]): boolean => {
+    // A model with keys finds one in each entry, as a field or in a pair.
+    if (object.isKeyed === true) return false;
+    refusePartialKeys(file, invocations, object.withOwnKey);
+    return hasIndependentKeys(invocations);
+  };
   const divide = (file: string, invocations: readonly Invocation[], count: number): DividedHistory => {
-    const isIndependent = areIndependent(invocations);
+    const isIndependent = areIndependent(file, invocations);
     // What the results of updates mean is decided for the whole history.
     if (object.redo !== undefined && interpretations(object, operationsOf(object, file, invocations, isIndependent), true).length > 1)
       return { isIndependent, shares: [invocations] };
@@ -127,7 +132,7 @@ function checkWith<State, Input>(object: HistoryModel<State, Input>) {
     return { isIndependent, shares };
   };
   const check = (file: string, invocations: readonly Invocation[], bounds: HistoryBounds): Checked => {
-    const { stepsMax, initial, isIndependent = areIndependent(invocations) } = bounds;
+    const { stepsMax, initial, isIndependent = areIndependent(file, invocations) } = bounds;
     const [usual, other] = interpretations(object, operationsOf(object, file, invocations, isIndependent), bounds.isFromFile === true);
     let history = usual;
     let result = checkLinearizability(history, startingAt(initial), { stepsMax });
@@ -200,7 +205,7 @@ function stateSeen<State, Input>(
 
 /** Invocations as operations of the model: nearly always one each, and none for a failed one. */
 function operationsOf<State, Input>(
-  { model, functions, isKeyed = false, reads = [] }: HistoryModel<State, Input>,
+  { model, functions, isKeyed = false, reads = [], withOwnKey = [] }: HistoryModel<State, Input>,
   file: string,
   invocations: readonly Invocation[],
   isIndependent: boolean,
@@ -227,11 +232,16 @@ function operationsOf<State, Input>(
     if (answer?.type === 'fail') return;
     const { key, event: asked } = isIndependent ? withoutKey(call) : { key: '', event: call };
     const success = answer?.type === 'ok' ? (isIndependent ? responseFor(key, answer, file) : answer) : undefined;
-    if (success !== undefined && isKeyed && reads.includes(call.f)) responseFor(withoutKey(call).key, success, file);
+    const readsKey = (isKeyed ? reads : withOwnKey).includes(call.f);
+    if (success !== undefined && readsKey && !isIndependent) responseFor(withoutKey(call).key, success, file);
     if (success !== undefined && known.inputs !== undefined) {
       for (const input of known.inputs(success, complaint(file, success))) add(invocation, input, true);
     } else {
-      add(invocation, known.input(asked, complaint(file, asked), success), success && known.output?.(success, complaint(file, success)));
+      add(
+        invocation,
+        known.input(asked, complaint(file, asked), success),
+        success && known.output?.(success, complaint(file, success), asked),
+      );
     }
   });
   return operations;
@@ -240,7 +250,9 @@ function operationsOf<State, Input>(
 /** The response without its key. Throws UsageError if it has another key than its call. */
 function responseFor(key: string, response: HistoryEvent, file: string): HistoryEvent {
   const { key: own, event } = withoutKey(response);
-  if (own === '' || key === '' || own === key || response.fields['key'] !== undefined) return event;
+  if (own === '' || key === '' || own === key) return event;
+  if (response.fields['key'] !== undefined)
+    throw misread(response.file ?? file, response.line, `field key is ${own}; it must be the key of its call, ${key}`);
   throw complaint(file, response)('value', `a pair that begins with the key of its call, ${key}`);
 }
 

@@ -3,10 +3,20 @@
  * that it does so.
  */
 import type { Json } from '../linearizability/value-text.js';
-import type { HistoryEvent, Invocation } from './history.js';
+import { type HistoryEvent, type Invocation, misread } from './history.js';
 import { plainName } from './key-names.js';
 
-const WITHOUT_INPUT: ReadonlySet<string> = new Set(['read', 'dequeue', 'drain', 'acquire', 'release']);
+const WITHOUT_INPUT: ReadonlySet<string> = new Set([
+  'read',
+  'dequeue',
+  'drain',
+  'acquire',
+  'release',
+  'increment',
+  'inc',
+  'decrement',
+  'dec',
+]);
 
 const isPair = (value: Json): value is readonly [Json, Json] => Array.isArray(value) && value.length === 2;
 
@@ -22,6 +32,23 @@ export function hasIndependentKeys(invocations: readonly Invocation[]): boolean 
   const withoutInput = calls.filter(({ f }) => WITHOUT_INPUT.has(f));
   const pairs = calls.filter(({ f }) => f === 'cas');
   return withoutInput.length > 0 || (pairs.length > 0 && pairs.every(({ value }) => isPair(value) && isPair(value[1])));
+}
+
+/**
+ * Throws UsageError if an entry has the field `key` and a call lacks it. All operations would count as those of one object.
+ * @param withOwnKey functions whose key is an input, such as the account of a balance.
+ */
+export function refusePartialKeys(file: string, invocations: readonly Invocation[], withOwnKey: readonly string[] = []): void {
+  const hasKey = (event: HistoryEvent | undefined): boolean => event?.fields['key'] !== undefined;
+  const keyed = invocations.find(({ call, answer }) => (hasKey(call) || hasKey(answer)) && !withOwnKey.includes(call.f));
+  const unkeyed = keyed === undefined ? undefined : invocations.find(({ call }) => !hasKey(call))?.call;
+  if (keyed === undefined || unkeyed === undefined) return;
+  const other = hasKey(keyed.call) ? keyed.call : (keyed.answer ?? keyed.call);
+  throw misread(
+    unkeyed.file ?? file,
+    unkeyed.line,
+    `field key is missing, but line ${other.line}${other.file === undefined ? '' : ` of ${other.file}`} has one; give every invocation its key, or remove the field from all entries`,
+  );
 }
 
 /** The key of an entry, and the entry as it would be without keys. */

@@ -10,8 +10,9 @@ import {
 import { agentModel, balancesOf, kvModel, ledgerModel, listAppendModel, registerModel } from '../linearizability/object-models.js';
 import { setModel, type SetState, setStateOf } from '../linearizability/set-model.js';
 import type { SequentialModel } from '../linearizability/sequential-model.js';
-import { type Json, valueText } from '../linearizability/value-text.js';
+import { type Json, sameValue, valueText } from '../linearizability/value-text.js';
 import type { HistoryEvent } from './history.js';
+import { withoutKey } from './independent-keys.js';
 import { plainName } from './key-names.js';
 
 /** Makes the error for a field with a wrong value. */
@@ -21,7 +22,7 @@ export interface ModelFunction<Input> {
   /** Reads the input of an operation. `answer` is undefined unless the operation succeeded. */
   readonly input: (call: HistoryEvent, wrong: Complaint, answer: HistoryEvent | undefined) => Input;
   /** The result of a successful answer. When absent or undefined, the answer only says that the operation was done. */
-  readonly output?: (answer: HistoryEvent, wrong: Complaint) => Json | undefined;
+  readonly output?: (answer: HistoryEvent, wrong: Complaint, call: HistoryEvent) => Json | undefined;
   /** For one entry of a history that stands for several operations at the same time: the inputs of a successful one. Each returns true. */
   readonly inputs?: (answer: HistoryEvent, wrong: Complaint) => readonly Input[];
 }
@@ -31,6 +32,8 @@ export interface HistoryModel<State, Input> {
   readonly functions: Readonly<Record<string, ModelFunction<Input>>>;
   /** Whether values have a key in front. Histories of other models may have one too, see `independent-keys.ts`. */
   readonly isKeyed?: boolean;
+  /** In a model without keys, the functions that still take one. */
+  readonly withOwnKey?: readonly string[];
   /** Makes a state of the value that `--initial` gives. */
   readonly initialOf?: (value: Json, wrong: (expected: string) => Error) => State;
   /** Functions whose answer is the whole state. */
@@ -47,6 +50,9 @@ const whole = ({ value }: HistoryEvent): Json => value;
 const always = (result: Json) => (): Json => result;
 /** A conditional operation returns `false` if its condition did not hold. Jepsen writes `fail` for that, which a simulation cannot. */
 const succeeded = ({ value }: HistoryEvent): Json => value !== false;
+/** The same where a response may have its key in front. One that repeats its call reports no result, even if the input is `false`. */
+const succeededAtKey = (answer: HistoryEvent, _: Complaint, call: HistoryEvent): Json =>
+  succeeded(sameValue(answer.value, call.value) ? answer : withoutKey(answer).event);
 
 /** Reads `[key value]`, as Jepsen writes independent keys, or a separate field `key`. */
 function keyed({ value, fields }: HistoryEvent, wrong: Complaint): { readonly key: string; readonly value: Json } {
@@ -116,7 +122,7 @@ const agentFunction = (kind: 'create' | 'update'): ModelFunction<Parameters<type
     const { key: agent, value: body } = keyed(call, wrong);
     return { kind, agent, body };
   },
-  output: succeeded,
+  output: succeededAtKey,
 });
 
 const expectedBy = ({ from = null }: { readonly kind: string; readonly from?: Json }): Json => from;
@@ -153,7 +159,7 @@ const kv: HistoryModel<Json, Parameters<typeof kvModel.apply>[1]> = {
         const [from, to] = pair(value, wrong);
         return { kind: 'cas', key, from, to };
       },
-      output: succeeded,
+      output: succeededAtKey,
     },
   },
 };
@@ -191,6 +197,7 @@ const set: HistoryModel<SetState, Parameters<typeof setModel.apply>[1]> = {
 };
 const ledger: HistoryModel<ReadonlyMap<string, number>, Parameters<typeof ledgerModel.apply>[1]> = {
   model: ledgerModel,
+  withOwnKey: ['balance'],
   undo(answer, input) {
     const balances = new Map(accountsOf(answer, () => new Error('a read that was accepted has no balances')));
     if ('to' in input) balances.set(input.to, (balances.get(input.to) ?? 0) - input.amount);
@@ -237,7 +244,7 @@ const agent: HistoryModel<Json, Parameters<typeof agentModel.apply>[1]> = {
       input: (call, wrong) => ({ kind: 'get', agent: keyed(call, wrong).key }),
       output: (answer, wrong) => keyed(answer, wrong).value,
     },
-    delete: { input: (call, wrong) => ({ kind: 'delete', agent: keyed(call, wrong).key }), output: succeeded },
+    delete: { input: (call, wrong) => ({ kind: 'delete', agent: keyed(call, wrong).key }), output: succeededAtKey },
   },
 };
 const counterFunction = (sign: 1 | -1): ModelFunction<Parameters<typeof counterModel.apply>[1]> => ({

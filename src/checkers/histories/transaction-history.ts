@@ -59,11 +59,12 @@ export function checkTransactionHistory(
     const { call, answer, callAt, answerAt } = invocation;
     const outcome = answer?.type === 'ok' ? 'ok' : answer?.type === 'fail' ? 'fail' : 'info';
     const operations = microsOf(file, completed(invocation), keyName);
-    if (writesIn(operations) < writesIn(microsOf(file, call))) {
+    const lacking = answer?.type === 'ok' ? lackedBy(answer, operations, microsOf(file, call)) : undefined;
+    if (lacking !== undefined) {
       throw misread(
         call.file ?? file,
         call.line,
-        'the response to this transaction lacks some of its writes, which would go unchecked; repeat all its operations there, with the values that were read',
+        `the response to this transaction lacks some of its ${lacking}, which would go unchecked; repeat all its operations there, with the values that were read`,
       );
     }
     return {
@@ -95,7 +96,17 @@ export function checkTransactionHistory(
   }
 }
 
-const writesIn = (operations: readonly MicroOperation[]): number => operations.filter(({ kind }) => kind !== 'read').length;
+const readsIn = (operations: readonly MicroOperation[]): number => operations.filter(({ kind }) => kind === 'read').length;
+
+/** What a successful response leaves out of its call. One without a value confirms the writes, and shows no read. */
+function lackedBy(
+  { value }: HistoryEvent,
+  returned: readonly MicroOperation[],
+  called: readonly MicroOperation[],
+): 'reads' | 'writes' | undefined {
+  if (returned.length - readsIn(returned) < called.length - readsIn(called)) return 'writes';
+  return (value === null ? 0 : readsIn(returned)) < readsIn(called) ? 'reads' : undefined;
+}
 
 /** A session has no order if its client begins a transaction before it gets the response to a committed one. */
 function refuseOverlaps(file: string, invocations: readonly Invocation[]): void {
