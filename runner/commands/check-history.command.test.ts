@@ -67,7 +67,10 @@ describe('check-history', () => {
 
   test.each(['é', '€', '😀'])('checks a file that ends within the character %s', (character) => {
     const path = join(folder, 'killed.edn');
-    writeFileSync(path, Buffer.from(`[0 :invoke :read nil]\n[0 :ok :read "${character}`).subarray(0, -1));
+    writeFileSync(
+      path,
+      Buffer.from(`[0 :invoke :write 1] [0 :ok :write 1] [0 :invoke :read nil]\n[0 :ok :read "${character}`).subarray(0, -1),
+    );
     expect(checkHistory(path, '--model', 'cas')).toMatchObject({ code: 0, stdout: expect.stringContaining('operation on line 2') });
   });
 
@@ -264,4 +267,14 @@ describe('check-history', () => {
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toMatch(message);
   });
+});
+
+test.each([
+  ['register', ':write 1'],
+  ['list-append', ':txn [[:append :x 1]]'],
+])('a history of a %s in which no operation succeeded is undecided', (model, operation) => {
+  const file = written(`${model}.edn`, `[0 :invoke ${operation}]`, `[0 :info ${operation}]`);
+  const { code, stdout } = checkHistory(file, '--model', model);
+  expect([code, stdout]).toEqual([3, expect.stringMatching(/: unknown\n {2}No operation succeeded/)]);
+  expect(JSON.parse(checkHistory(file, '--model', model, '--json').stdout)).toMatchObject({ verdict: 'unknown', operations: 1 });
 });

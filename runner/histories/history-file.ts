@@ -61,7 +61,6 @@ export function readHistory(sources: readonly HistorySource[]): ReadHistory {
   if (files.every((events) => events.length === 0)) {
     throw new UsageError(`${sources.map(({ file }) => file).join(', ')} has no operations of clients, only some of the nemesis`);
   }
-  if (files.every((events) => events.every(({ type }) => type !== 'ok'))) notes.push('No operation succeeded, so no result was checked.');
   if (files.every((events) => events.every(({ type, fields }) => type !== 'invoke' && fields['f'] === undefined))) {
     notes.push('The history has no invocations, so all transactions count as concurrent, and their order in real time is not checked.');
     return { invocations: concurrent(files.flat()), notes };
