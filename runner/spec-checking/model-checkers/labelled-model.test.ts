@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { labelledModel } from './labelled-model.js';
+import { initAndNext, labelledModel } from './labelled-model.js';
+import { parseConfig } from './tla-config.js';
 import type { Model } from '../../../src/core/tla.js';
 
 const model = (next: string, config = 'SPECIFICATION Spec\nCONSTANT Nodes = {"a", "b"}\nINVARIANT Inv\n'): Model => ({
@@ -84,4 +85,14 @@ test('a domain that is not a set and an unbound argument are reported', async ()
   await expect(labels('Next ==\n    \\/ \\E n \\in Nodes : A(n, m)')).rejects.toThrow(
     'argument m of A is not a variable of its quantifier',
   );
+});
+
+test.each([
+  'Spec == \\* the behaviours\n  Init /\\ [][Next]_x',
+  'Spec ==\n  /\\ Init (* first *)\n  /\\ [][Next]_x',
+  '  Spec == Init /\\ [] [ Next ]_x',
+  '(*\nSpec == Old /\\ [][Older]_x\n*)\nSpec == Init /\\ [][Next]_x',
+])('comments and spaces do not hide Init and Next in %j', (source) => {
+  const { config } = model('');
+  expect(initAndNext({ ...model(''), source }, parseConfig(config, 'M.cfg'))).toEqual({ init: 'Init', next: 'Next' });
 });

@@ -92,7 +92,8 @@ export function initAndNext(
   if (init !== undefined && next !== undefined) return { init, next };
   if (specification === undefined)
     throw new ModelCheckError('config', `${model.configName} has neither SPECIFICATION nor INIT and NEXT; add one of them`);
-  const found = new RegExp(`^${specification}\\s*==\\s*(?:/\\\\\\s*)?(\\w+)\\s*/\\\\\\s*\\[\\]\\[(\\w+)\\]_`, 'm').exec(model.source);
+  const text = model.source.replaceAll(/\(\*[\s\S]*?\*\)|\\\*.*$/gm, ' ');
+  const found = new RegExp(String.raw`^[ \t]*${specification}\s*==\s*(?:/\\\s*)?(\w+)\s*/\\\s*\[\]\s*\[\s*(\w+)\s*\]_`, 'm').exec(text);
   return found?.[1] === undefined || found[2] === undefined ? undefined : { init: found[1], next: found[2] };
 }
 
