@@ -30,7 +30,7 @@ const OWN_CODE = 'kelpie-dst/';
 
 export interface PlainLogOptions {
   readonly explanation?: Explanation;
-  /** Also names the lines of this package's own code. */
+  /** Also names the lines of this package's own code, and the numbers of events, which `--at` takes. */
   readonly verbose?: boolean;
 }
 
@@ -49,7 +49,8 @@ export function plainLog(
   const timeOf = clockFor(events.at(-1)?.at ?? 0);
   const lines = events.map((event) => {
     const isShown = event.source !== undefined && (verbose || !event.source.startsWith(OWN_CODE));
-    const source = isShown ? `  (${event.source})` : '';
+    const place = [...(isShown ? [event.source] : []), ...(verbose ? [`event ${event.index}`] : [])].join(', ');
+    const source = place === '' ? '' : `  (${place})`;
     return `${marked.has(event.index) ? '>' : ' '}${timeOf(event.at).padStart(TIME_WIDTH)}  ${hostName(event.node).padEnd(width)}  ${plainWords(event)}${source}`;
   });
   return lines.length === 0 ? [] : ['', 'What led there:', ...lines];

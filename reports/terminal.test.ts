@@ -344,3 +344,8 @@ describe('the JSON document', () => {
     expect(document).not.toHaveProperty('reason');
   });
 });
+
+test('--verbose numbers the events of a violated invariant, for --at', () => {
+  expect(reportOf(broken, trace)).toMatch(/^> .* n2 .*\(event 5\)$/m);
+  expect(reportOf(broken, trace, briefReporter)).not.toContain('event 5)');
+});
