@@ -58,6 +58,11 @@ export class RecordedHistory implements OperationHistory {
     return result;
   }
 
+  /** Every model allows a history without a result. Faults can cause one, and so can a client that never works. */
+  get hasResult(): boolean {
+    return this.#invocations.some(({ answer }) => answer !== undefined);
+  }
+
   /** Why the operations fit no order; undefined when they fit one, and 'unknown' when the search reached its bound. */
   violation(): HistoryViolation | 'unknown' | undefined {
     const name = `the history of a ${this.#model}`;

@@ -123,3 +123,18 @@ test('an assertion without a message fails the run even if its error is caught',
   const failure = await checkSeeds(scenario, { seeds: 1 }, {});
   expect(failure?.run.violations).toMatchObject([{ seen: expect.stringContaining('needs a message') }]);
 });
+
+test.each([
+  [() => Promise.reject(new Error('refused')), ['empty-history']],
+  [() => Promise.resolve(), []],
+])('a history is a caveat only if none of its operations succeeded', async (write, expected) => {
+  const scenario = simulation('history', (sim) =>
+    sim
+      .history('register')
+      .operation('ann', 'write', 1, write)
+      .catch(() => undefined),
+  );
+  const ids: string[] = [];
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
+  expect(ids).toEqual(expected);
+});

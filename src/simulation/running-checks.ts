@@ -37,6 +37,11 @@ const falsyResult = (name: string, seen: unknown): Caveat => ({
   text: `The invariant '${name}' returned ${String(seen)}, which counts as holding. To fail, return false or a string.`,
 });
 
+const EMPTY_HISTORY: Caveat = {
+  id: 'empty-history',
+  text: 'No operation of a history succeeded, so it checked nothing. If that is so in every run, find out why the clients fail.',
+};
+
 function notReady(error: unknown): string {
   if (error instanceof NotReadyError) return error.message;
   throw error;
@@ -173,6 +178,7 @@ export class Checks {
     // The run may stop within this step.
     this.step();
     for (const history of this.#histories) {
+      if (!history.hasResult) this.#stage.caveat(EMPTY_HISTORY);
       const violation = history.violation();
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
