@@ -77,7 +77,7 @@ describe('sessions', () => {
     test(page, { timeout: SESSION_MILLIS_MAX }, () => {
       const cwd = mkdtempSync(join(tmpdir(), 'kelpie-dst-docs-'));
       // Examples may name files of the repository.
-      symlinkSync(join(root, 'runner'), join(cwd, 'runner'));
+      for (const name of ['runner', 'examples']) symlinkSync(join(root, name), join(cwd, name));
       // What the pages tell the reader to install.
       mkdirSync(join(cwd, 'node_modules', '.bin'), { recursive: true });
       writeFileSync(join(cwd, 'node_modules', '.bin', 'kelpie-node'), KELPIE_NODE, { mode: 0o755 });
