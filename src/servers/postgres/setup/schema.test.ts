@@ -27,12 +27,14 @@ test('a byte order mark is dropped, as psql does', () => {
 test.each([
   ['-- migrate:up', '-- migrate:down transaction:false'],
   ['-- Up Migration', '-- Down Migration'],
+  ['-- Up Migration: add it', '-- Down Migration: drop it'],
   ['-- +goose Up', '-- +goose Down'],
   ['-- +migrate Up', '-- +migrate Down'],
 ])('only the section after %s runs, at its own lines', (up, down) => {
   const linesOf = (...lines: string[]) =>
     scriptsOf({ files: './a.sql' }, projectWith({ 'a.sql': lines.join('\r\n') }))[0]?.sql.split(/\r?\n/);
-  const remark = '-- down migration is not needed';
+  // For node-pg-migrate itself, that remark would begin the way back.
+  const remark = up.includes('Migration') ? '-- no down migration' : '-- down migration is not needed';
   expect(linesOf(up, remark, 'create', down, 'drop')).toEqual([up, remark, 'create', '', '']);
   expect(linesOf(down, 'drop', up, 'create')).toEqual(['', '', up, 'create']);
 });

@@ -39,9 +39,8 @@ export interface Script {
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
 /** What psql takes out of a file: a byte order mark, and the commands that pg_dump writes around its output. */
 const FOR_PSQL = /^\uFEFF|^\\(?:un)?restrict \w+$/gm;
-const UP_MARK = String.raw`^[ \t]*--[- \t]*(?:migrate:up\b|\+(?:goose|migrate) up\b|up migration[- \t\r]*$)`;
-/** The way back within a file of dbmate, node-pg-migrate, goose or sql-migrate. It may stand first. */
-const DOWN_SECTION = new RegExp(`${UP_MARK.replaceAll('up', 'down')}[^]*?(?=${UP_MARK}|(?![^]))`, 'gim');
+const MARK_START = String.raw`^[ \t]*--[- \t]*`;
+const OF_NODE_PG_MIGRATE = new RegExp(String.raw`${MARK_START}up[ \t]+migration`, 'im');
 /** Those of Flyway and Postgrator. */
 const UNDO_FILE = /(?:^|[/\\])(?:U\d[\d._]*__|\d+\.undo\.)[^/\\]*$/;
 /** For what works in psql or a migration tool, by a pattern of the error. */
@@ -87,8 +86,18 @@ function filesAt(given: string, directory: string): readonly string[] {
   return names.sort((a, b) => (key(a) < key(b) ? -1 : 1)).map((name) => join(path, name));
 }
 
+/** Matches the way back within a file of dbmate, node-pg-migrate, goose or sql-migrate. It may stand first. */
+function downSectionIn(text: string): RegExp {
+  // node-pg-migrate allows words after its marks. In other files, such a line is a remark.
+  const end = OF_NODE_PG_MIGRATE.test(text) ? '' : String.raw`[- \t\r]*$`;
+  const mark = (way: string): string =>
+    String.raw`${MARK_START}(?:migrate:${way}\b|\+(?:goose|migrate) ${way}\b|${way}[ \t]+migration${end})`;
+  return new RegExp(`${mark('down')}[^]*?(?=${mark('up')}|(?![^]))`, 'gim');
+}
+
 /** Keeps the line numbers. */
-const forwardSql = (text: string): string => text.replace(FOR_PSQL, '').replace(DOWN_SECTION, (section) => section.replace(/[^\n]/g, ''));
+const forwardSql = (text: string): string =>
+  text.replace(FOR_PSQL, '').replace(downSectionIn(text), (section) => section.replace(/[^\n]/g, ''));
 
 /** Reads real files. @param directory that of the file that called `postgres()`. */
 export function scriptsOf(schema: string | SchemaFiles | undefined, directory: string): readonly Script[] {
