@@ -172,6 +172,32 @@ test('TypeScript that compiles to CommonJS has its interoperation', async () => 
   expect(lines).toEqual(['name late other /app/main.ts']);
 });
 
+test.each([
+  [{}, 'called 1 called'],
+  [{ esModuleInterop: true }, 'object 1 called'],
+])('with %j, a namespace import of a CommonJS function is as callable as with tsc', async (options, expected) => {
+  const lines = await printed({
+    'main.ts': `import * as parser from './parser.js'; import plain from './parser.js';
+      console.log(typeof parser === 'function' ? parser() : typeof parser, parser.one, plain());`,
+    'parser.js': "module.exports = Object.assign(() => 'called', { one: 1 });",
+    'tsconfig.json': tsconfig({ module: 'commonjs', ...options }),
+  });
+  expect(lines).toEqual([expected]);
+});
+
+test.each([
+  ['main.ts', 'source source'],
+  ['main.js', 'build build'],
+])('beside both a source and its old build, %s imports %s', async (main, expected) => {
+  const lines = await printed({
+    [main]: "import a from './price'; import b from './price.js'; console.log(a, b);",
+    'price.ts': "export default 'source';",
+    'price.js': "export default 'build';",
+    'package.json': '{ "type": "module" }',
+  });
+  expect(lines).toEqual([expected]);
+});
+
 test('a host may get other modules, and a replacement gets the original', async () => {
   const root = projectWith({
     'main.mjs': "import stripe from 'stripe'; import mail from './mail.mjs'; import os from 'node:os'; console.log(stripe, mail, os);",

@@ -12,9 +12,20 @@ const OWN_FILES: NapiResolveOptions = {
   extensions: ['.js', '.ts', '.tsx', '.jsx', '.json', '.node'],
   extensionAlias: { '.js': ['.js', '.ts', '.tsx'], '.mjs': ['.mjs', '.mts'], '.cjs': ['.cjs', '.cts'] },
 };
+/** As in tsc and tsx, TypeScript imports the source. A JavaScript file beside it may be left from an old build. */
+const SOURCES_FIRST: NapiResolveOptions = {
+  extensions: ['.ts', '.tsx', '.js', '.jsx', '.json', '.node'],
+  extensionAlias: { '.js': ['.ts', '.tsx', '.js'], '.mjs': ['.mts', '.mjs'], '.cjs': ['.cts', '.cjs'] },
+};
+const BY_IMPORTER = { package: {}, javascript: OWN_FILES, typescript: SOURCES_FIRST } as const;
+
+type Importer = keyof typeof BY_IMPORTER;
 
 export const isPackaged = (path: string): boolean => /[\\/]node_modules[\\/]/.test(path);
 export const isTyped = (path: string): boolean => /\.(?:[cm]?ts|tsx)$/.test(path);
+
+const importerOf = (from: string, manner: Manner): Importer =>
+  manner === 'exact' || isPackaged(from) ? 'package' : isTyped(from) ? 'typescript' : 'javascript';
 
 /** Node reads a module from a named pipe too. The resolver finds only regular files. */
 function pipeAt(specifier: string, from: string): string | undefined {
@@ -52,29 +63,29 @@ export class Resolution {
 
   /** Undefined if there is no such file. @param from the real path of the importing file */
   find(specifier: string, from: string, manner: Manner): string | undefined {
-    const isOwn = manner !== 'exact' && !isPackaged(from);
+    const importer = importerOf(from, manner);
     const by = (tried: Manner, hasPaths: boolean): string | undefined =>
-      this.#resolver(tried, isOwn, hasPaths).resolveFileSync(from, specifier).path;
+      this.#resolver(tried, importer, hasPaths).resolveFileSync(from, specifier).path;
     // A tsconfig.json that cannot be read must not hide the packages.
-    const found = (isOwn && isTyped(from) ? by(manner, true) : undefined) ?? by(manner, false) ?? pipeAt(specifier, from);
+    const found = (importer === 'typescript' ? by(manner, true) : undefined) ?? by(manner, false) ?? pipeAt(specifier, from);
     // TypeScript that is compiled to CommonJS may import a package that only has ES modules.
     const usual = found ?? (isTyped(from) && manner === 'require' ? by('import', false) : undefined);
-    if (usual !== undefined || !isOwn || !isTyped(from)) return usual;
+    if (usual !== undefined || importer !== 'typescript') return usual;
     // The resolver skips a tsconfig.json that does not list the file, but TypeScript also applies it to what listed files import.
     return aliasesOf(specifier, from)
-      .map((path) => this.#resolver(manner, isOwn, false).resolveFileSync(from, path).path)
+      .map((path) => this.#resolver(manner, importer, false).resolveFileSync(from, path).path)
       .find((path) => path !== undefined);
   }
 
   /** Why `find` has no file. Undefined if it is only missing. */
   failure(specifier: string, from: string, manner: Manner): Failure | undefined {
-    const { error = '' } = this.#resolver(manner, !isPackaged(from), false).resolveFileSync(from, specifier);
+    const { error = '' } = this.#resolver(manner, importerOf(from, manner), false).resolveFileSync(from, specifier);
     const found = FAILURES.find(([message]) => message.test(error));
     return found === undefined ? undefined : { code: found[1], why: found[2] };
   }
 
-  #resolver(manner: Manner, isOwn: boolean, hasPaths: boolean): ResolverFactory {
-    const key = `${manner} ${isOwn} ${hasPaths}`;
+  #resolver(manner: Manner, importer: Importer, hasPaths: boolean): ResolverFactory {
+    const key = `${manner} ${importer} ${hasPaths}`;
     const known = this.#resolvers.get(key);
     if (known !== undefined) return known;
     this.#base ??= new (library('oxc-resolver').ResolverFactory)();
@@ -84,7 +95,7 @@ export class Resolution {
       mainFields: ['main'],
       extensions: NODES_EXTENSIONS,
       nodePath: false,
-      ...(isOwn ? OWN_FILES : {}),
+      ...BY_IMPORTER[importer],
       ...(hasPaths ? { tsconfig: 'auto' } : {}),
     });
     this.#resolvers.set(key, resolver);

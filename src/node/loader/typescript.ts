@@ -17,12 +17,22 @@ const TOP_LEVEL_AWAIT = /^Top-level await is currently not supported/;
 const COMMONJS_SETTINGS = /^(?:commonjs|node\d+|nodenext)$/i;
 /** Since this edition, class fields are defined instead of assigned. */
 const DEFINES_FIELDS = /^es(?:202[2-9]|20[3-9]\d|next)$/i;
+/** The start of the function with which esbuild makes a namespace of what `require` returns. It has no source mappings. */
+const TO_NAMESPACE = 'var __toESM = (mod, isNodeMode, target) => ';
+const CALLABLE_NAMESPACE = `typeof mod === 'function' && !mod.__esModule ? new Proxy(mod, { get: (own, key) => (key === 'default' ? own : own[key]) }) : `;
 
 export const inlineMap = (map: string): string =>
   `//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
 
 /** Whether the compiler writes CommonJS for a file of a package that has no `"type": "module"`. */
 export const compilesToCommonJs = ({ module }: CompilerOptions): boolean => COMMONJS_SETTINGS.test(module ?? '');
+
+/**
+ * Without `esModuleInterop`, tsc compiles `import * as cookieParser` to `require`, and programs call the result. Default imports keep working,
+ * since other compilers ignore the option.
+ */
+const withCallableNamespaces = (code: string, { esModuleInterop, module }: CompilerOptions): string =>
+  (esModuleInterop ?? module?.toLowerCase() !== 'commonjs') ? code : code.replace(TO_NAMESPACE, TO_NAMESPACE + CALLABLE_NAMESPACE);
 
 function withMetadata(path: string, source: string, options: CompilerOptions): string | undefined {
   const assignsFields = !(options.useDefineForClassFields ?? DEFINES_FIELDS.test(options.target ?? 'esnext'));
@@ -63,7 +73,7 @@ export function toJavaScript(path: string, source: string, options: CompilerOpti
   };
   try {
     const { code, map } = library('esbuild').transformSync(decorated ?? source, settings);
-    return { code, map };
+    return { code: withCallableNamespaces(code, options), map };
   } catch (error) {
     const [first] = (error as Partial<BuildFailure>).errors ?? [];
     if (first === undefined) throw error;
