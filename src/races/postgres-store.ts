@@ -1,4 +1,5 @@
 /** Reads the rows of a PostgreSQL host as facts. */
+import { MAIN_DATABASE } from '../servers/postgres/accounts.js';
 import { identifier } from '../servers/postgres/direct-session.js';
 import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { JsonValue } from '../simulation/sim.js';
@@ -28,7 +29,7 @@ const nameOf = ({ schema, name }: Table): string => (schema === 'public' ? name 
 
 /** The rows of the tables that requests have created, as for a new tenant. Their names may have ids. */
 function newRows(server: PostgresMethods, prefix: string, layout: Layout | undefined): readonly Fact[] {
-  const query = <Row>(sql: string): Row[] => server.query<Row>(sql, [], layout === undefined ? {} : { database: layout.database });
+  const query = <Row>(sql: string): Row[] => server.query<Row>(sql, [], { database: layout?.database ?? MAIN_DATABASE });
   const known = new Set(layout?.tables.map(({ path }) => path));
   return query<Table>(TABLES)
     .filter((table) => !known.has(pathOf(table)))
@@ -40,7 +41,7 @@ function newRows(server: PostgresMethods, prefix: string, layout: Layout | undef
 }
 
 function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
-  return server.query<{ name: string }>(DATABASES).flatMap(({ name: database }, nth) => {
+  return server.query<{ name: string }>(DATABASES, [], { database: MAIN_DATABASE }).flatMap(({ name: database }, nth) => {
     const query = <Row>(sql: string): Row[] => server.query<Row>(sql, [], { database });
     const tables = query<Table>(TABLES).map(({ schema, name }) => {
       const path = pathOf({ schema, name });
@@ -86,7 +87,7 @@ export function postgresStore(
       return dumps.flatMap(([{ views }]) => views);
     },
     beginSnapshot() {
-      const [{ since = 0 } = {}] = server.query<{ since?: number }>(NOW);
+      const [{ since = 0 } = {}] = server.query<{ since?: number }>(NOW, [], { database: MAIN_DATABASE });
       return () => postgresSnapshot(server, known.get(server.name) ?? [], since);
     },
     prepare() {

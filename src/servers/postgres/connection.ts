@@ -33,6 +33,8 @@ export interface Shared {
   readonly walWriter: WalWriter;
   /** Those that have a backend, by its pid. */
   readonly connections: Map<number, Connection>;
+  /** The databases that exist only because a client has named them. */
+  readonly provided: Set<string>;
   nextTransaction(): number;
   /** Closes the sessions of `query()`. */
   closeDirectSessions(): void;
@@ -182,10 +184,9 @@ export class Connection {
       return message;
     }
     if (code !== UNKNOWN_DATABASE) return undefined;
-    return {
-      type: 'begin',
-      message: startup({ ...parameters, database: provideDatabase(cluster, parameters['database'] || user) }, protocol),
-    };
+    const database = provideDatabase(cluster, parameters['database'] || user);
+    this.#shared.provided.add(database);
+    return { type: 'begin', message: startup({ ...parameters, database }, protocol) };
   }
 
   #delayMicros(isWrite: boolean): Micros {

@@ -4,7 +4,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
 import { unwatched } from '../../sim/guard/gate.js';
 import { NotReadyError } from '../../simulation/sim.js';
-import { MAIN_DATABASE, nameOfMainDatabase } from './accounts.js';
+import { MAIN_DATABASE, nameOfMainDatabase, UNKNOWN_DATABASE } from './accounts.js';
 import { Connection, NEEDS_UNUSED_DATABASE, type Shared } from './connection.js';
 import { DirectSession, type Result, type Row } from './direct-session.js';
 import type { Cluster } from './engine/cluster.js';
@@ -13,6 +13,8 @@ import { ServerEvents } from './events.js';
 import { WalWriter } from './wal-writer.js';
 
 export class Database {
+  /** See `Shared.provided`. */
+  readonly provided = new Set<string>();
   readonly #cluster: Cluster;
   readonly #shiftMicros: number;
   /** For `query()`, by the name that it was given. */
@@ -54,6 +56,7 @@ export class Database {
       events: new ServerEvents(platform.tracer),
       walWriter: this.#walWriter,
       connections: this.#connections,
+      provided: this.provided,
       closeDirectSessions: () => this.#closeSessions(),
       makeRoom: () => this.#makeRoom(),
       nextTransaction: () => ++this.#transactions,
@@ -105,6 +108,10 @@ export class Database {
     if ([...this.#connections.values()].some((connection) => connection.needsUnusedDatabase)) this.#closeSessions();
     if (result === undefined) throw new NotReadyError(`query() cannot wait, and this statement has to, probably for a lock: ${sql}`);
     const { rows, error, isInTransaction } = result;
+    if (error?.code === UNKNOWN_DATABASE && session.hasEnded) {
+      const unknown = new NotReadyError(`${error.message}, in query(): ${sql}. It is created when a client first connects to it`);
+      throw Object.assign(unknown, { code: error.code });
+    }
     if (error !== undefined) throw Object.assign(new Error(`${error.message}, in query(): ${sql}`), { code: error.code });
     if (isInTransaction)
       throw new UsageError(`query() cannot leave a transaction open, and has rolled it back; commit in the same call: ${sql}`);

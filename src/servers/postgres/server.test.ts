@@ -31,6 +31,19 @@ describe('accounts', () => {
     expect(seen).toEqual([['app,shop,1', 'postgres,shop,1', 'b"ill,bill ing,2'], [{ count: 1 }], [{ count: 2 }], [{ count: 1 }]]);
   });
 
+  test.each([
+    [undefined, ['postgres/several-databases/db']],
+    ['bank', []],
+    ['typo', ['never-checked/has rows']],
+  ])('with two databases, an invariant that reads %s has the caveats %j', async (name, expected) => {
+    const [run] = await runs(1, async (sim) => {
+      const db = await database(sim);
+      sim.always('has rows', () => db.query('select from t', [], { database: name }).length > 0);
+      await sim.host('app', async () => void (await Promise.all(['bank', 'audit'].map((one) => connect({ database: one }))))).finished;
+    });
+    expect([run?.verdict, run?.caveats?.map(({ id }) => id) ?? []]).toEqual(['pass', expected]);
+  });
+
   test('query() does not keep a client from copying or dropping a database', async () => {
     const seen = await resultOf(async (sim) => {
       const db = await database(sim);

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
 import type { HostHandle } from '../../core/hosts.js';
 import { checkOptions, type OptionNames } from '../../core/options.js';
+import type { Caveat } from '../../core/run.js';
 import { UsageError } from '../../core/usage-error.js';
 import { fileOfCaller } from '../../node/loader/entry-file.js';
 import { afterRun, beginRun } from '../../node/previous-run.js';
@@ -46,6 +47,11 @@ export interface QueryOptions {
 
 const OPTIONS: OptionNames<PostgresOptions> = { port: true, schema: true };
 const QUERY_OPTIONS: OptionNames<QueryOptions> = { database: true };
+
+const severalDatabases = (host: string): Caveat => ({
+  id: `postgres/several-databases/${host}`,
+  text: `Clients use several databases on '${host}', and query() reads only the one that was named first, which can vary by seed. Set its option 'database'.`,
+});
 
 type Server = Database | SingleSessionServer;
 
@@ -131,6 +137,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
         if (server instanceof SingleSessionServer) throw new UsageError(`query() needs another version of PGlite: ${INSTALL}`);
         // A paused host is not up either, but its sessions go on.
         if (!handle.isUp && host.process?.tcp.isListening() !== true) server.recover();
+        if (queryOptions.database === undefined && server.provided.size > 1) host.process?.caveat(severalDatabases(handle.name));
         return server.query(sql, values, queryOptions.database) as Row[];
       },
     };
