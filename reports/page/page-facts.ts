@@ -72,6 +72,7 @@ export interface PageFacts {
   /** Id of the broken invariant. */
   readonly invariant?: string;
   readonly traceHash: string;
+  /** `again` is empty for a run that was changed in the page, since no command repeats that. */
   readonly commands: { readonly again: string; readonly shrink?: string };
   readonly case: Case;
   /** Names of knobs with their normal values. */

@@ -111,7 +111,10 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect(await textOf(page, '.result code')).toBe(`${traceHash}, the same as on the command line`);
     await page.getByLabel('Keep clock/freeze#1', { exact: true }).uncheck();
     await page.getByRole('button', { name: 'Show this run' }).click();
-    await page.getByRole('button', { name: 'Back to the original failure' }).click();
+    const back = page.getByRole('button', { name: 'Back to the original failure' });
+    await back.waitFor();
+    expect(await page.locator('.commands, .debug').count()).toBe(0);
+    await back.click();
     expect(await textOf(page, 'h1')).toBe('Broken invariant: An actor is active in one place.');
     await close(page);
   });

@@ -183,7 +183,7 @@ export class CasePanel {
     this.#result.className = 'result';
     this.#result.replaceChildren('runs…');
     const begun = performance.now();
-    const answer = await this.#simulations.simulate({ run, normalKnobs, rerun, reproduce: commands.again });
+    const answer = await this.#simulations.simulate({ run, normalKnobs, rerun, reproduce: isChanged ? '' : commands.again });
     if (answer === undefined) return;
     if (answer.kind === 'refused') {
       this.#result.classList.add('differs');

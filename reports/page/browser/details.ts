@@ -39,7 +39,7 @@ export class Details {
     this.root.replaceChildren(
       element('h2', {}, element('bdi', {}, laneName(host)), ' ', element('bdi', {}, words)),
       element('p', { class: 'code' }, `event ${index} · ${type} · ${seconds(at)} s${which}`),
-      element('p', { class: 'debug' }, 'Debug it: ', ...copyable(`${this.#again} --debug --at ${index}`)),
+      this.#again === '' ? '' : element('p', { class: 'debug' }, 'Debug it: ', ...copyable(`${this.#again} --debug --at ${index}`)),
       element('table', { class: 'code' }, element('tbody', {}, ...fields)),
       ...this.#links('Because', 'cause', causesOf(this.#events, event, LINKS_MAX)),
       ...this.#links('Then', 'effect', effectsOf(this.#events, event, LINKS_MAX)),

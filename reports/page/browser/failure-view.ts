@@ -93,7 +93,7 @@ export class FailureView {
       summary(facts, pick),
       ...(facts.history === undefined ? [] : [historyDrawing(facts.history)]),
       element('main', {}, left, right),
-      commandBar(facts.commands),
+      facts.commands.again === '' ? '' : commandBar(facts.commands),
       new CasePanel(facts, onRun).root,
     );
   }
