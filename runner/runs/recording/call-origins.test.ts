@@ -51,6 +51,24 @@ test('a statement has its own line and request, through a new, an idle and a ful
   expect(seen).toEqual(statements.map((event) => `app.js:${/\d+/.exec(textOf(event))?.[0]} POST /${valuesOf(event)}`));
 });
 
+test('statements that one helper sends in the same turn have the lines of its callers', async () => {
+  const file = programs({
+    'app.js': `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
+      const query = (sql) => pool.query(sql);
+      Promise.all([query('select 3'),
+        query('select 4')]).then(() => pool.end());`,
+  });
+  const { trace } = await recorded(async (sim) => {
+    await sim.host('db', postgres({ schema: SCHEMA })).ready;
+    await sim.host('app', file('app.js')).finished;
+  });
+  expect(
+    served(trace, 'db')
+      .map((event) => `${textOf(event)} ${lineOf(event)}`)
+      .sort(),
+  ).toEqual(['select 3 app.js:3', 'select 4 app.js:4']);
+});
+
 test('a Redis command has its line, also if it waited for the connection', async () => {
   const file = programs({
     'app.js': `const redis = new (require('ioredis'))({ host: 'cache' });

@@ -229,7 +229,9 @@ export class CallOrigins {
     const [frame, outer] = frames.filter((one) => authorOf(one) === USER);
     const [line, caller] = frame === undefined ? [] : this.#linesOf(frame, outer);
     if (frame === undefined || line === undefined) return inherited;
-    if (line === inherited?.line && (frame.isAsync() || inherited.call?.turn === this.turn)) return inherited;
+    // Several lines may call one helper in a turn. A deep stack is cut off before the caller.
+    const isSameCall = inherited?.call?.turn === this.turn && (caller === undefined || caller === inherited.caller);
+    if (line === inherited?.line && (frame.isAsync() || isSameCall)) return inherited;
     const call = {
       file: frame.getFileName() ?? '',
       line: frame.getLineNumber() ?? 1,
