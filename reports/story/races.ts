@@ -25,26 +25,33 @@ function mayConflict(one: Happening, other: Happening): boolean {
   return ours.length === 0 || theirs.length === 0 || ours.some((row) => theirs.includes(row));
 }
 
-/** Writes that are looked at for each read. */
-const WRITES_MAX = 50;
+/** Writes that are looked at for each read, and reads that are kept for each actor. */
+const ACCESSES_MAX = 50;
 
 /** In the order of their last writes. A write that has failed changes nothing. */
 export function racesOn(data: string, happenings: readonly Happening[]): readonly Race[] {
   const races: Race[] = [];
-  const latestReads = new Map<Happening | string, Happening>();
+  /** Since the actor's last write, latest first. A read replaces the earlier ones of its rows. */
+  const openReads = new Map<Happening | string, readonly Happening[]>();
   const writes: Happening[] = [];
   for (const one of happenings) {
     const actor = actorOf(one);
     if (one.writes.includes(data) && one.note?.kind !== 'sync') {
-      const read = latestReads.get(actor);
-      const isBetween = (other: Happening): boolean =>
-        read !== undefined && other.index > read.index && actorOf(other) !== actor && mayConflict(read, other);
-      const other = writes.slice(-WRITES_MAX).find(isBetween);
-      if (read !== undefined && other !== undefined) races.push({ data, read, other, write: one });
+      const recent = writes.slice(-ACCESSES_MAX);
+      const [race] = (openReads.get(actor) ?? [])
+        .filter((read, at) => at === 0 || mayConflict(read, one))
+        .flatMap((read): readonly Race[] => {
+          const other = recent.find((write) => write.index > read.index && actorOf(write) !== actor && mayConflict(read, write));
+          return other === undefined ? [] : [{ data, read, other, write: one }];
+        });
+      if (race !== undefined) races.push(race);
       if (one.result?.startsWith('error') !== true) writes.push(one);
-      latestReads.delete(actor);
+      openReads.delete(actor);
     }
-    if (one.reads.includes(data) && one.kind !== 'lock-wait') latestReads.set(actor, one);
+    if (one.reads.includes(data) && one.kind !== 'lock-wait') {
+      const ofOtherRows = (openReads.get(actor) ?? []).filter((read) => !mayConflict(read, one));
+      openReads.set(actor, [one, ...ofOtherRows].slice(0, ACCESSES_MAX));
+    }
   }
   return races;
 }

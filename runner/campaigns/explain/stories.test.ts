@@ -121,6 +121,25 @@ test('a lost update that db.query finds is shown, although its requests end with
   expect(story).toMatch(/read table counter, another request has written to it/);
 });
 
+test('a lost update is shown although its requests read another row before they write', async () => {
+  const server = `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });
+    require('http').createServer(async (request, response) => {
+      const { rows } = await pool.query('select v from t where k = 1');
+      await pool.query('select v from t where k = 2');
+      await pool.query('update t set v = $1 where k = 1', [rows[0].v + 1]);
+      response.end();
+    }).listen(80);`;
+  const app = programs({ 'app.js': server })('app.js');
+  const { story } = await report(async (sim) => {
+    await sim.host('db', postgres({ schema: SCHEMA })).ready;
+    await sim.host('app', app).listening();
+    const together = (host: HostContext) => host.sleep(1_000 - sim.now()).then(() => fetch('http://app'));
+    await Promise.all(['ann', 'ben'].map((name) => sim.host(name, together).finished));
+    sim.assert(false, 'an increment is lost');
+  });
+  expect(story).toMatch(/read table t, another request has written to it/);
+});
+
 test('a kill shows the interrupted request with its statements, and only the fault that is needed', async () => {
   const bank = programs({ 'bank.js': BANK })('bank.js');
   const { story, passingSide, explanation } = await report(
