@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { failsInSandbox, sandboxesContract, type SandboxesUnderTest } from '../../fixtures/sandboxes-contract.js';
-import type { SandboxCommand } from '../../core/ports.js';
+import type { SandboxCommand, SandboxError } from '../../core/ports.js';
 import { writeWasmPrograms } from '../fixtures/wasm-programs.js';
 import type { CommandRunner } from './command-runner.js';
 import { ProcessCommands } from './process-commands.js';
@@ -227,6 +227,37 @@ test('a WebAssembly program sleeps until its first timer, and can be ended meanw
   for (const program of ['nap', 'nap-until']) expect((await sandbox.run(command(program))).exitCode).toBe(42);
   await failsInSandbox('timeout', sandbox.run({ ...command('hibernate'), timeoutMicros: 500_000 }));
   await close();
+});
+
+describe.skipIf(!existsSync('/proc/self/fd'))('a WebAssembly command leaves no file open', () => {
+  async function openFilesIn(directory: string): Promise<readonly string[]> {
+    const descriptors = await readdir('/proc/self/fd');
+    // The descriptor of the listing itself is closed by now.
+    const paths = await Promise.all(descriptors.map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => '')));
+    return paths.filter((path) => path.startsWith(directory));
+  }
+
+  test.each([
+    ['open-return', 0],
+    ['open-exit', 3],
+    ['open-trap', 134],
+    ['open-as-streams', 0],
+    ['open-flood', 'too-large'],
+    ['open-poll', 'timeout'],
+    ['hibernate', 'timeout'],
+    ['private-memory', 134],
+    ['empty-memory', 0],
+    ['unknown-import', 'not-started'],
+  ])('when %s ends with %s', async (program, expected) => {
+    const { sandboxes, directory, close } = await sandboxesOf(wasm);
+    onTestFinished(close);
+    const sandbox = await sandboxes.create();
+    const outcome = await sandbox.run({ ...command(program), ...(expected === 'timeout' ? { timeoutMicros: 500_000 } : {}) }).then(
+      ({ exitCode }) => exitCode,
+      ({ code }: SandboxError) => code,
+    );
+    expect([outcome, await openFilesIn(directory)]).toEqual([expected, []]);
+  });
 });
 
 test('links are not packed, and packed paths stay inside', async () => {

@@ -24,6 +24,11 @@ const ABORTED = 128 + 6;
 const MEGABYTE = 1_048_576;
 /** For the thread around the program. */
 const HEAP_MEGABYTES_MAX = 64;
+/**
+ * How long a stopped program has to reach a WASI call, where its thread closes its files and ends. A thread that is terminated leaves them open:
+ * `node:wasi` does not show their descriptors to other threads.
+ */
+const STOP_MILLIS_MAX = 250;
 const NOTHING = new Uint8Array(0);
 
 export class WasmCommands implements CommandRunner {
@@ -59,6 +64,7 @@ export class WasmCommands implements CommandRunner {
     const { program, args = [], input = NOTHING, timeoutMicros, outputBytesMax } = command;
     const written: Record<1 | 2, Bytes[]> = { 1: [], 2: [] };
     return new Promise((resolve, reject) => {
+      const stop = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
       const thread = new Worker(WASM_THREAD, {
         eval: true,
         execArgv: ['--no-warnings'],
@@ -69,16 +75,24 @@ export class WasmCommands implements CommandRunner {
           args: [program, ...args],
           home,
           input: new Uint8Array(input),
+          stop,
           outputBytesMax,
           writtenBytesMax: this.#fileBytesMax,
         },
       });
+      const exited = new Promise((done) => thread.once('exit', done));
       // The files belong to the thread until it has ended.
       const end = (settle: () => void): void => {
         clearTimeout(deadline);
         signal.removeEventListener('abort', stopped);
         thread.removeAllListeners('message');
-        void thread.terminate().then(settle);
+        Atomics.store(stop, 0, 1);
+        Atomics.notify(stop, 0);
+        const overdue = setTimeout(() => void thread.terminate(), STOP_MILLIS_MAX);
+        void exited.then(() => {
+          clearTimeout(overdue);
+          settle();
+        });
       };
       const fail = (code: ConstructorParameters<typeof SandboxError>[0], why: string): void =>
         end(() => reject(new SandboxError(code, `${program} ${why}`)));

@@ -6,7 +6,7 @@ export const WASM_THREAD = `
 const { openSync } = require('node:fs');
 const { devNull } = require('node:os');
 const { WASI } = require('node:wasi');
-const { parentPort, workerData: { module, args, home, input, outputBytesMax, writtenBytesMax } } = require('node:worker_threads');
+const { parentPort, workerData: { module, args, home, input, stop, outputBytesMax, writtenBytesMax } } = require('node:worker_threads');
 
 const SUCCESS = 0;
 const NOT_SUPPORTED = 58;
@@ -16,15 +16,15 @@ const CLOCK = 0;
 const ABSOLUTE = 1;
 const SUBSCRIPTION_BYTES = 48;
 const EVENT_BYTES = 32;
-const nothing = openSync(devNull, 'r+');
-// A program that closes a standard stream closes one of these.
+const HOME = 3;
+// Node closes what openSync has opened when the thread ends, but not what WASI has opened.
 const wasi = new WASI({
   version: 'preview1',
   args,
   env: {},
   preopens: { '/': home },
   returnOnExit: true,
-  stdin: nothing,
+  stdin: openSync(devNull, 'r+'),
   stdout: openSync(devNull, 'r+'),
   stderr: openSync(devNull, 'r+'),
 });
@@ -33,6 +33,7 @@ let memory;
 let read = 0;
 let output = 0;
 let written = 0;
+let highestFd = HOME;
 
 /** The parts of memory that a list of buffers names. */
 function buffers(list, count) {
@@ -52,6 +53,18 @@ const imports = { ...system };
 for (const name of Object.keys(system)) {
   if (/^(?:sock_|path_link$|path_symlink$|proc_raise$|fd_allocate$)/.test(name)) imports[name] = () => NOT_SUPPORTED;
 }
+imports.path_open = (...given) => {
+  const error = system.path_open(...given);
+  if (error === SUCCESS) highestFd = Math.max(highestFd, new DataView(memory.buffer).getUint32(given.at(-1) >>> 0, true));
+  return error;
+};
+// The standard streams stay open. Node would close their descriptors a second time, when they may belong to another thread.
+const isStream = (fd) => fd >>> 0 < HOME;
+imports.fd_close = (fd) => (isStream(fd) ? SUCCESS : system.fd_close(fd));
+imports.fd_renumber = (from, to) => {
+  if (isStream(from)) return NOT_SUPPORTED;
+  return isStream(to) ? system.fd_close(from) : system.fd_renumber(from, to);
+};
 imports.fd_read = (fd, list, count, to) => {
   if (fd !== 0) return system.fd_read(fd, list, count, to);
   const before = read;
@@ -83,8 +96,11 @@ imports.fd_pwrite = (fd, list, count, offset, to) => {
 };
 imports.fd_filestat_set_size = (fd, length) => (length > BigInt(writtenBytesMax) ? TOO_BIG : system.fd_filestat_set_size(fd, length));
 
+function throwIfStopped() {
+  if (Atomics.load(stop, 0) !== 0) throw new Error('stopped');
+}
+
 // A thread that sleeps in the system's poll_oneoff cannot be ended, but one in Atomics.wait can.
-const asleep = new Int32Array(new SharedArrayBuffer(4));
 imports.poll_oneoff = (subscriptions, events, count, to) => {
   if (count <= 0) return INVALID;
   const view = new DataView(memory.buffer);
@@ -109,7 +125,10 @@ imports.poll_oneoff = (subscriptions, events, count, to) => {
   }
   const first = waits.reduce((least, { nanos }) => (nanos < least ? nanos : least), waits[0].nanos);
   let waited;
-  while ((waited = process.hrtime.bigint() - begin) < first) Atomics.wait(asleep, 0, 0, Math.min(Number(first - waited) / 1e6, 1e6));
+  while ((waited = process.hrtime.bigint() - begin) < first) {
+    Atomics.wait(stop, 0, 0, Math.min(Number(first - waited) / 1e6, 1e6));
+    throwIfStopped();
+  }
   const due = waits.filter(({ nanos }) => nanos <= waited);
   for (const [i, { userData, type, error }] of due.entries()) {
     const at = (events >>> 0) + EVENT_BYTES * i;
@@ -121,18 +140,34 @@ imports.poll_oneoff = (subscriptions, events, count, to) => {
   return answer(to >>> 0, due.length);
 };
 
-let instance;
-try {
-  instance = new WebAssembly.Instance(module, { wasi_snapshot_preview1: imports });
-  memory = instance.exports.memory;
-} catch (error) {
-  parentPort.postMessage({ kind: 'not-started', why: String(error) });
+for (const [name, call] of Object.entries(imports)) {
+  imports[name] = (...given) => {
+    throwIfStopped();
+    return call(...given);
+  };
 }
-if (instance !== undefined) {
+
+let started = false;
+function run() {
+  let instance;
   try {
-    parentPort.postMessage({ kind: 'exit', exitCode: wasi.start(instance) ?? 0 });
+    instance = new WebAssembly.Instance(module, { wasi_snapshot_preview1: imports });
   } catch (error) {
-    parentPort.postMessage({ kind: 'trap', why: String(error) });
+    return { kind: 'not-started', why: String(error) };
+  }
+  memory = instance.exports.memory;
+  if (!(memory instanceof WebAssembly.Memory)) return { kind: 'trap', why: 'the module must export its memory as "memory"' };
+  started = true;
+  try {
+    return { kind: 'exit', exitCode: wasi.start(instance) ?? 0 };
+  } catch (error) {
+    return { kind: 'trap', why: String(error) };
   }
 }
+
+const result = run();
+// WASI rejects every call until it has a memory.
+if (!started) wasi.initialize({ exports: { memory: new WebAssembly.Memory({ initial: 1 }) } });
+for (let fd = HOME; fd <= highestFd; fd++) system.fd_close(fd);
+parentPort.postMessage(result);
 `;
