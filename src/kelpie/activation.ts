@@ -474,10 +474,25 @@ export class Activation {
     this.#deliveryAfterEnd = delivery;
     this.#idle?.clear();
     this.#executor?.end();
-    this.#instance?.onEnd?.();
+    this.#runEndHook();
     this.#host.ended(this);
     for (const pending of this.#queue.splice(0)) this.#settle(pending, delivery);
     this.#wake();
+  }
+
+  /** No caller waits for `onEnd`, so its errors are only emitted. */
+  #runEndHook(): void {
+    const report = (thrown: unknown): void => {
+      const { code, message } = KelpieError.from(thrown);
+      this.#runtime.emitter.emit({ type: 'activate.end-fail', actor: this.actor.key, code }, message);
+    };
+    try {
+      // The type `void` also admits an async function.
+      const returned: unknown = this.#instance?.onEnd?.();
+      if (returned !== undefined) Promise.resolve(returned).catch(report);
+    } catch (error) {
+      report(error);
+    }
   }
 
   #settle(pending: Pending, delivery: Delivery): void {

@@ -256,6 +256,33 @@ describe('an actor', () => {
     // The failed activation released its claim.
     expect(eventsOf(eventLog, 'claim.release').map(({ body }) => body.actor)).toContain('lab:bad');
   });
+
+  test.each<[string, () => unknown]>([
+    [
+      'throws',
+      () => {
+        throw new Error('cleanup failed');
+      },
+    ],
+    ['rejects', () => Promise.reject(new Error('cleanup failed'))],
+  ])('whose onEnd %s is reported, and serves the call that waited for its end', async (_, onEnd) => {
+    let release: (() => void) | undefined;
+    const { result, eventLog } = await lab({
+      nodes: 1,
+      idleMicros: 1_000_000,
+      hooks: { onEnd, onDeactivate: () => (release === undefined ? new Promise<void>((resolve) => (release = resolve)) : undefined) },
+      script: async ({ call, sleep, until }) => {
+        await call('a', 'add');
+        await until(() => release !== undefined);
+        const waiting = call('a', 'add', null, { deadlineMicros: 900_000 });
+        await sleep(100_000);
+        release?.();
+        return waiting;
+      },
+    });
+    expect(result).toEqual(ok(2));
+    expect(eventsOf(eventLog, 'activate.end-fail')[0]?.body).toMatchObject({ actor: 'lab:a', code: 'actor-error' });
+  });
 });
 
 describe('calls between actors', () => {

@@ -32,6 +32,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
   }),
   'member.deposed': () => ({ level: 'warn', text: 'the other members declared this node failed; it gives up its actors' }),
   'member.blocked': ({ reason }) => ({ level: 'error', text: `this node cannot change the list of members: ${String(reason)}` }),
+  'activate.end-fail': ({ actor, code: why }) => ({
+    level: 'warn',
+    text: `onEnd of ${String(actor)} failed (${String(why)}) and does not run again; check that it has freed its resources`,
+  }),
   'invoke.overrun': ({ actor, waitedMicros }) => ({
     level: 'warn',
     text: `code of ${String(actor)} is still running ${Number(waitedMicros) / 1_000_000} s after its call was stopped; it must end when ctx.signal is aborted`,

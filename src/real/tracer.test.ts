@@ -31,6 +31,12 @@ test('events that concern operators have the level and the words for them', () =
   ]);
 });
 
+test('an error of onEnd is a warning with its message', () => {
+  const { tracer, lines } = logged();
+  tracer.emit({ type: 'activate.end-fail', actor: 'cart:a', code: 'actor-error' } as ProgramEvent, 'cleanup failed');
+  expect(lines()).toMatchObject([{ level: 40, notice: expect.stringContaining('onEnd of cart:a failed'), error: 'cleanup failed' }]);
+});
+
 test('text in a line cannot change a terminal', () => {
   const text = 'a\u009b2J\u202e\u001b[2J\n';
   const written: string[] = [];

@@ -27,11 +27,11 @@ export class LogTracer implements Tracer {
     this.log = pino(options, { write: (line) => stream.write(line.replace(UNESCAPED, escaped)) });
   }
 
-  emit(event: ProgramEvent): void {
+  emit(event: ProgramEvent, error?: string): void {
     const notice = noticeOf(event);
     // In a field of its own, so that fields of the event cannot replace those of the logger.
     if (notice === undefined) this.log.debug({ event }, event.type);
-    else this.log[notice.level]({ event, notice: notice.text }, event.type);
+    else this.log[notice.level]({ event, notice: notice.text, error }, event.type);
   }
 
   count(name: string, amount = 1): void {
