@@ -45,7 +45,8 @@ class SingleActivationChecker implements Checker {
 
   #granted(event: TraceEvent, actor: string, grant: Grant): ViolationDetails | undefined {
     const before = this.#newest.get(actor);
-    if (before?.claim === grant.claim) return undefined;
+    // A grant is emitted twice when a response was lost. The name alone does not show that, because two hosts may choose the same one.
+    if (before?.claim === grant.claim && before.node === grant.node && before.token === grant.token) return undefined;
     if (before === undefined || grant.token > before.token) this.#newest.set(actor, grant);
     if (before === undefined) return undefined;
     const inOrder = grant.version < 0 || before.version < 0 || grant.version > before.version === grant.token > before.token;
