@@ -11,7 +11,7 @@ import type { ClaimQueue } from './claim-queue.js';
 import type { ClaimResult, HeldClaim } from './claims.js';
 import type { Deadline } from './deadlines.js';
 import { KelpieError } from './errors.js';
-import { type ExecutionParts, Executor, type Task } from './execution.js';
+import { type ExecutionParts, Executor, runEndHook, type Task } from './execution.js';
 import type { ActorRef, RequestId } from './ids.js';
 import type { MakeCall } from './invocation.js';
 import { copyOf } from './json.js';
@@ -474,25 +474,10 @@ export class Activation {
     this.#deliveryAfterEnd = delivery;
     this.#idle?.clear();
     this.#executor?.end();
-    this.#runEndHook();
+    runEndHook(this.#runtime.emitter, this.actor, this.#instance);
     this.#host.ended(this);
     for (const pending of this.#queue.splice(0)) this.#settle(pending, delivery);
     this.#wake();
-  }
-
-  /** No caller waits for `onEnd`, so its errors are only emitted. */
-  #runEndHook(): void {
-    const report = (thrown: unknown): void => {
-      const { code, message } = KelpieError.from(thrown);
-      this.#runtime.emitter.emit({ type: 'activate.end-fail', actor: this.actor.key, code }, message);
-    };
-    try {
-      // The type `void` also admits an async function.
-      const returned: unknown = this.#instance?.onEnd?.();
-      if (returned !== undefined) Promise.resolve(returned).catch(report);
-    } catch (error) {
-      report(error);
-    }
   }
 
   #settle(pending: Pending, delivery: Delivery): void {

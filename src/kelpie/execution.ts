@@ -9,6 +9,7 @@ import { buggified, mayWait } from './buggify.js';
 import type { Call } from './call.js';
 import type { HeldClaim } from './claims.js';
 import { type CommitParts, type CommitPlan, type CommitResult, type CommitWrites, nextHead, type ResolveCommit } from './commit.js';
+import type { Emitter } from './emitter.js';
 import { KelpieError } from './errors.js';
 import { type ActorRef, commitId, type RequestId } from './ids.js';
 import { Invocation, type InvocationParts, type MakeCall, type RunResult, type StopReason } from './invocation.js';
@@ -466,6 +467,21 @@ export class Executor {
   #stopServing(): Execution {
     this.#leases.expire(this.#held);
     return ENDED;
+  }
+}
+
+/** No caller waits for `onEnd`, so its errors are only emitted. */
+export function runEndHook(emitter: Emitter, actor: ActorRef, instance: Actor<unknown> | undefined): void {
+  const report = (thrown: unknown): void => {
+    const { code, message } = KelpieError.from(thrown);
+    emitter.emit({ type: 'activate.end-fail', actor: actor.key, code }, message);
+  };
+  try {
+    // The type `void` also admits an async function.
+    const returned: unknown = instance?.onEnd?.();
+    if (returned !== undefined) Promise.resolve(returned).catch(report);
+  } catch (error) {
+    report(error);
   }
 }
 
