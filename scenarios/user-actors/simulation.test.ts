@@ -99,7 +99,7 @@ describe('a simulation of actors', () => {
   });
 
   describe('has a caveat with the error', () => {
-    type Hooks = Pick<Parameters<typeof defineActor<'alarm', { rings: unknown }, {}>>[0], 'onReminder' | 'onDeactivate'>;
+    type Hooks = Pick<Parameters<typeof defineActor<'alarm', { rings: unknown }, {}>>[0], 'onReminder' | 'onDeactivate' | 'onEnd'>;
     async function caveatsWith(hooks: Hooks): Promise<readonly string[]> {
       const Alarm = defineActor({
         name: 'alarm',
@@ -123,6 +123,13 @@ describe('a simulation of actors', () => {
       expect(await caveatsWith({ [hook]: broken })).toEqual([
         expect.stringContaining(`${hook} of alarm failed (actor-error: a mistake in #)`),
       ]);
+    });
+
+    test.each<[string, () => unknown]>([
+      ['throws', () => JSON.parse('{')],
+      ['rejects', () => Promise.reject(new TypeError('a mistake'))],
+    ])('when onEnd %s', async (_, onEnd) => {
+      expect(await caveatsWith({ onEnd })).toEqual([expect.stringContaining('onEnd of alarm failed (actor-error: ')]);
     });
 
     test('of a reminder whose state cannot be stored', async () => {

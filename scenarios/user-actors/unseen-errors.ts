@@ -1,5 +1,5 @@
 /**
- * Failures of a user's actors that reach no client: those of reminders and of `onDeactivate`. They are caveats and fail no run, because
+ * Failures of a user's actors that reach no client: those of reminders, `onDeactivate` and `onEnd`. They are caveats and fail no run, because
  * throwing is how a reminder asks for another attempt.
  */
 import type { Caveat } from '../../src/core/run.js';
@@ -7,20 +7,22 @@ import { isRetriable, type KelpieErrorData } from '../../src/kelpie/errors.js';
 import type { ActorRef } from '../../src/kelpie/ids.js';
 import type { CallForReminder } from '../../src/kelpie/reminders/reminders.js';
 
-export type ReportUnseen = (actor: ActorRef, code: 'onReminder' | 'onDeactivate', error: KelpieErrorData) => void;
+export type ReportUnseen = (actor: ActorRef, code: keyof typeof EFFECTS, error: KelpieErrorData) => void;
 
 const MESSAGE_LENGTH_MAX = 200;
 
 const EFFECTS = {
   onReminder: 'Its changes were undone, and the reminder runs again later',
   onDeactivate: 'Its changes were undone',
+  onEnd: 'The activation ended all the same',
 } as const;
 
 /** Ignores the errors that faults cause, as the operations of clients do. */
 export const unseenErrors =
   (caveat: (caveat: Caveat) => void): ReportUnseen =>
   ({ namespace, key }, hook, { code, message, unsure }) => {
-    if (isRetriable(code) || unsure === true) return;
+    // `onEnd` has no context, so Kelpie's faults cause none of its errors.
+    if (hook !== 'onEnd' && (isRetriable(code) || unsure === true)) return;
     // Without ids and numbers, so that a storm lists the same error of many actors and runs once.
     const error = `${code}: ${message
       .replaceAll(key, `${namespace}:ID`)

@@ -12,7 +12,7 @@ import { asJson, type CodeEvent } from './call-events.js';
 import type { ReportUnseen } from './unseen-errors.js';
 
 export const watchedActors = (types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): readonly ActorType[] =>
-  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), types, tracer, report) }));
+  types.map((type) => ({ ...type, create: (actor) => watched(type.create(actor), actor, types, tracer, report) }));
 
 /** The cluster would call it retriable, as during a rolling update, and the run would pass without a single result. Throws UsageError. */
 export function checkServed(types: readonly ActorType[], caller: string, target: ActorRef): void {
@@ -20,7 +20,7 @@ export function checkServed(types: readonly ActorType[], caller: string, target:
   throw new UsageError(`${caller} calls ${target.key}, but the simulation has no such actors; add their type to 'actors'`);
 }
 
-function watched(actor: Actor<unknown>, types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): Actor<unknown> {
+function watched(actor: Actor<unknown>, self: ActorRef, types: readonly ActorType[], tracer: Tracer, report: ReportUnseen): Actor<unknown> {
   const emit = (event: CodeEvent): void => tracer.emit(event);
   const within = async <T>(ctx: ActorContext<unknown>, operation: string, code: (ctx: ActorContext<unknown>) => T): Promise<Awaited<T>> => {
     try {
@@ -46,12 +46,25 @@ function watched(actor: Actor<unknown>, types: readonly ActorType[], tracer: Tra
           });
       }
       const hook = value.bind(target) as (...given: readonly unknown[]) => unknown;
+      if (key === 'onEnd') return watchedEnd(hook, (error) => report(self, key, KelpieError.from(error).toData()));
       // The other hooks take a context first.
-      if (typeof key !== 'string' || !key.startsWith('on') || key === 'onEnd') return hook;
+      if (typeof key !== 'string' || !key.startsWith('on')) return hook;
       return (ctx: ActorContext<unknown>, ...given: readonly unknown[]) => within(ctx, key, (watching) => hook(watching, ...given));
     },
   });
 }
+
+/** The runtime still gets each error, and emits it. */
+const watchedEnd = (onEnd: () => unknown, report: (error: unknown) => void) => (): unknown => {
+  try {
+    const returned = onEnd();
+    if (returned !== undefined) Promise.resolve(returned).catch(report);
+    return returned;
+  } catch (error) {
+    report(error);
+    throw error;
+  }
+};
 
 const textOf = (error: unknown): string => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 
