@@ -66,7 +66,7 @@ export interface ActorContext<State> {
   /** The node's wall clock, which may jump. */
   wallMicros(): Micros;
   /**
-   * Calls another actor and returns its result. The call takes effect at most once, even if this invocation runs again after a conflict.
+   * Calls another actor and returns its result. While its result is kept, the call takes effect at most once, even if this invocation runs again.
    * Transient failures are retried until the deadline of this invocation. Errors: `reentrant` for an actor that waits in this chain of
    * calls, `overloaded` for too many open calls, `too-large` for too deep a chain, and those of the called actor.
    */

@@ -15,7 +15,7 @@ export interface Context<State> extends Omit<ActorContext<State>, 'actor'> {
   readonly self: ActorRef;
   /**
    * Calls another actor: `await ctx.actor(Cart, 'c1').add(item)`. If this operation runs again after a conflict, its calls are
-   * recognised by their order, and each takes effect at most once. They are not rolled back when it throws.
+   * recognised by their order, and each takes effect at most once while its result is kept. They are not rolled back when it throws.
    */
   readonly actor: ActorCalls<ProxyCallOptions>;
 }
