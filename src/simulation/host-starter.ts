@@ -35,6 +35,8 @@ function checkProgramOptions(name: string, { modules = {}, addons = [], ports = 
 }
 
 function checkHostOptions(name: string, program: unknown, options: (HostOptions & ProgramOptions) | undefined): void {
+  if (typeof program !== 'string' && typeof program !== 'function')
+    throw new UsageError(`host '${name}' needs a function or a path as a string, as in sim.host('${name}', './server.js')`);
   checkOptions(`host '${name}'`, options, HOST_OPTIONS);
   if (options === undefined) return;
   if (options.restart !== undefined && !RESTART_POLICIES.includes(options.restart)) {
