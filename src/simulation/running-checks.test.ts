@@ -69,6 +69,14 @@ test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
   ['eventually fails for undefined', (sim) => sim.eventually('never', (() => undefined) as never, WITHIN), /the check returned undefined/],
   ['always refuses a promise', (sim) => sim.always('holds', (async () => false) as never), /cannot wait for a promise/],
   ['assert refuses a function', (sim) => sim.assert(() => false, 'holds'), /call it first/],
+  [
+    'assert refuses a function with a block',
+    (sim) =>
+      sim.assert(() => {
+        return false;
+      }, 'holds'),
+    /call it first/,
+  ],
   ['sometimes refuses a function', (sim) => sim.sometimes('goal', (() => false) as never), /call it first/],
   ['assert refuses a promise', (sim) => sim.assert(Promise.resolve(false), 'holds'), /await it first/],
 ])('%s', async (_name, check, seen) => {
@@ -107,6 +115,14 @@ test.each<[string[], (sim: Sim) => unknown]>([
   [['empty-array/eventually'], (sim) => sim.eventually('has rows', (() => []) as never, WITHIN)],
   [[], (sim) => sim.assert([1], 'has rows')],
   [['function/assert'], (sim) => sim.assert(Math.abs, 'exists')],
+  [
+    ['function/assert'],
+    (sim) =>
+      sim.assert(() => {
+        if (sim.now() > 0) return;
+        sim.heal();
+      }, 'the lock has given a function that releases it'),
+  ],
   [['host-not-awaited'], (sim) => sim.host('client', (host) => host.sleep(5))],
   [[], (sim) => sim.host('client', () => undefined).finished],
 ])('a check that tests nothing has the caveats %j: case %#', async (expected, check) => {

@@ -31,6 +31,12 @@ export const isAssertion = (error: unknown): boolean => (error as Partial<Error>
 const isPromise = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 
+const RETURNS_VALUE = /^(?:async\s*)?(?:\([^)]*\)|\w+)\s*=>\s*[^\s{]|\breturn\b[ \t]*[^\s;}]/;
+
+/** Other functions may be tested for their existence, as the one that releases a lock is. */
+const isInlinePredicate = (value: unknown): boolean =>
+  typeof value === 'function' && value.name === '' && RETURNS_VALUE.test(String(value));
+
 /** `a && b` may give these where its author meant false. A check that only calls assertions may return anything, so they fail no run. */
 const falsyResult = (name: string, seen: unknown): Caveat => ({
   id: `falsy-result/${name}`,
@@ -198,8 +204,7 @@ export class Checks {
   /** Promises, functions and empty results of queries are truthy, whatever they say. */
   #holds(method: string, name: string, condition: unknown): boolean {
     if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
-    // A function with a name may be tested for its existence.
-    if (typeof condition === 'function' && condition.name === '') this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
+    if (isInlinePredicate(condition)) this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
     if (typeof condition === 'function')
       this.#stage.caveat({ id: `function/${method}`, text: `sim.${method} got a function for '${name}', which counts as true. Call it.` });
     if (Array.isArray(condition) && condition.length === 0) {

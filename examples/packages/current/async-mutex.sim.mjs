@@ -13,7 +13,7 @@ export default simulation('async-mutex gives what is free', async (sim) => {
       .acquire(weight)
       .catch(() => []);
     waiting--;
-    sim.assert(release || !free, `${weight} of 2 was free, nobody waited, and the caller timed out`);
+    sim.assert(release !== undefined || !free, `${weight} of 2 was free, nobody waited, and the caller timed out`);
     await sim.sleep(sim.random.int(50));
     release?.();
   };
