@@ -88,7 +88,11 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
   };
   const meter = new PaceMeter(LATENCY_MICROS);
   // A run has its timeout once more after the chaos phase. A host that ends in that time is a client too.
-  const { badInput } = await simulate(plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros }), {
+  const plain = plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros });
+  // A client may end only when its connection times out.
+  const { tcpTimeoutMicros } = simulation.network ?? {};
+  const run = tcpTimeoutMicros === undefined ? plain : { ...plain, network: { ...plain.network, tcpTimeoutMicros } };
+  const { badInput } = await simulate(run, {
     scenario: simulation,
     faults: [],
     recorder,
