@@ -345,6 +345,8 @@ describe('a small description', () => {
     });
     const { output } = project.shell('node quiet.js; rm small.races.accepted.json');
     expect(output.trim().split('\n')).toEqual([
+      // All of its state is ignored.
+      expect.stringContaining('changes nothing that is compared'),
       expect.stringContaining("'read cuont' in 'ignore' matched nothing in any run; did you mean 'read count'?"),
       expect.stringContaining('accepts race/old, which was not found'),
     ]);
