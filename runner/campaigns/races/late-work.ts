@@ -24,6 +24,9 @@ interface LateWork {
   readonly settleMs: number;
 }
 
+/** Of the caveat for a request whose work comes too late. */
+export const lateWorkId = (name: string): string => `races/late-work/${name}`;
+
 const watching = (names: readonly string[]): Serial => ({ ...serialOf(names), readsAtMs: [LONG_SETTLE_MS, WATCH_MS] });
 
 /** The sources that the service has changed between two states. A key that expires is no work. */
@@ -124,7 +127,7 @@ export async function awaitLateWork(
   const missed = (): readonly LateWork[] => all.filter(({ settleMs }) => settleMs > studying.habits.settleMs);
   if (!isFixed && missed().some(({ settleMs }) => settleMs === LONG_SETTLE_MS)) await tryLongWait(studying, requests, comparer);
   return missed().map(({ name, sources, settleMs }) => ({
-    id: `races/late-work/${name}`,
+    id: lateWorkId(name),
     text: `${name} changes ${sources.join(', ')} later than trials wait, so that work is not checked. To check it, run again with 'settleMs: ${settleMs}' in the description.`,
   }));
 }

@@ -8,7 +8,7 @@ import { isReadMethod } from '../../../src/races/protocols.js';
 import { fileSource, keySource, kindOf, readSource } from '../../../src/races/sources.js';
 import { expiresSoon } from '../../../src/races/stores.js';
 import { withLearned } from '../../../src/races/volatile.js';
-import { awaitLateWork, warmedUp } from './late-work.js';
+import { awaitLateWork, lateWorkId, warmedUp } from './late-work.js';
 import { backgroundOf } from './polling.js';
 import { cachesIn, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
@@ -163,10 +163,9 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const seen = { request, result, steps: own, workerSteps, changed, isRepeated, isCounted };
       return profileOf(seen, survey.tables, survey.views);
     });
-  const ineffective = changes.filter(
-    ({ request, result, first: changed }) =>
-      !isReadMethod(request.method) && changed.length === 0 && !result.messages.some(({ isWrite }) => isWrite),
-  );
+  const ineffective = changes
+    .filter(({ request }) => !isReadMethod(request.method) && !caveats.some(({ id }) => id === lateWorkId(request.name)))
+    .filter(({ result, first: changed }) => changed.length === 0 && !result.messages.some(({ isWrite }) => isWrite));
   return {
     habits: studying.habits,
     rules,
