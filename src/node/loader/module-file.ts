@@ -1,12 +1,13 @@
 /** One file of a program, compiled to a function. It has no state of any process, so a thread compiles it once. */
 import { basename } from 'node:path';
 import { compileFunction } from 'node:vm';
-import { library } from './libraries.js';
+import type { Declarations } from './declarations.js';
 import { compileMapped } from './mapped-function.js';
+import { aliasesIn } from './metadata-aliases.js';
 import { commonJsText, esModuleText, hasModuleSyntax, type Links, mayImport, type ModuleText } from './module-text.js';
 import { isPackaged, isTyped } from './resolution.js';
 import type { TransformCache } from './transform-cache.js';
-import { type CompilerOptions, compilesToCommonJs, inlineMap, toJavaScript } from './typescript.js';
+import { type CompilerOptions, compilesToCommonJs, hasMetadata, hasStrictNull, inlineMap, joinedMaps, toJavaScript } from './typescript.js';
 
 type ModuleFunction = (...scope: readonly unknown[]) => (...parameters: readonly unknown[]) => unknown;
 
@@ -29,6 +30,7 @@ export interface Surroundings {
   /** The `type` of the nearest package.json. */
   readonly packageType: unknown;
   compilerOptions(): CompilerOptions;
+  readonly declarations: Declarations;
   readonly cache: TransformCache;
 }
 
@@ -43,11 +45,11 @@ const unmapped = ({ map: _map, ...text }: ModuleText): Transformed => text;
 
 /** @param compiled the map of the compiler, if the module was not written in JavaScript */
 function mapped(text: ModuleText, compiled?: string): Transformed {
-  const map = compiled === undefined ? text.map() : library('@jridgewell/remapping')([text.map(), compiled], () => null, true).toString();
+  const map = compiled === undefined ? text.map() : joinedMaps([text.map(), compiled]);
   return { ...text, map };
 }
 
-function transform(source: string, { real, packageType, compilerOptions, cache }: Surroundings): Transformed {
+function transform(source: string, { real, packageType, compilerOptions, declarations, cache }: Surroundings): Transformed {
   const letter = /\.([cm])[jt]s$/.exec(real)?.[1];
   const type = letter === undefined ? packageType : letter === 'm' ? 'module' : 'commonjs';
   const needsCompiler = isTyped(real) || real.endsWith('.jsx');
@@ -55,10 +57,11 @@ function transform(source: string, { real, packageType, compilerOptions, cache }
   const mayBeModule = type === 'module' || (type !== 'commonjs' && /\b(?:import|export|await)\b/.test(source));
   if (!needsCompiler && !isOwn && !mayBeModule && !mayImport(source)) return unmapped(commonJsText(real, source));
   const options = needsCompiler ? compilerOptions() : {};
-  return cache.get([basename(real), String(type), String(isOwn), JSON.stringify(options), source], (): Transformed => {
+  const aliases = hasMetadata(source, options) ? aliasesIn(real, source, declarations, hasStrictNull(options)) : [];
+  return cache.get([basename(real), String(type), String(isOwn), JSON.stringify([options, aliases]), source], (): Transformed => {
     if (needsCompiler) {
       const isCommonJs = type === 'commonjs' || (type !== 'module' && compilesToCommonJs(options));
-      const { code, map } = toJavaScript(real, source, options, isCommonJs);
+      const { code, map } = toJavaScript(real, source, options, isCommonJs, aliases);
       const isModule = type === 'module' || hasModuleSyntax(real, code);
       return isModule ? mapped(esModuleText(real, code), map) : { ...mapped(commonJsText(real, code), map), code };
     }

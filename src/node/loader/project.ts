@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { loading } from '../../sim/guard/gate.js';
+import { Declarations } from './declarations.js';
 import { library } from './libraries.js';
 import { type ModuleFile, moduleFile } from './module-file.js';
 import { isWithin, Places } from './places.js';
@@ -39,6 +40,10 @@ export class Project {
   readonly places: Places;
   readonly files: ProjectFiles;
   readonly #resolution = new Resolution();
+  readonly #declarations = new Declarations({
+    find: (specifier, from) => this.#resolution.findTypes(specifier, from),
+    read: (real) => readProjectFile(real).toString(),
+  });
   readonly #cache: TransformCache;
   readonly #found = {
     require: new Map<string, Map<string, string | undefined>>(),
@@ -97,7 +102,14 @@ export class Project {
         once(this.#compilerOptions, folder, () => library('get-tsconfig').getTsconfig(folder)?.config.compilerOptions ?? {});
       const isOriginal = source === this.#sources.get(path);
       const packageType = EVALUATED.test(path) ? undefined : this.#manifest(folder)?.type;
-      return moduleFile(path, source, { real, isOriginal, packageType, compilerOptions, cache: this.#cache });
+      return moduleFile(path, source, {
+        real,
+        isOriginal,
+        packageType,
+        compilerOptions,
+        declarations: this.#declarations,
+        cache: this.#cache,
+      });
     });
   }
 

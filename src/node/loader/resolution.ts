@@ -77,6 +77,13 @@ export class Resolution {
       .find((path) => path !== undefined);
   }
 
+  /** The source or the `.d.ts` file that a specifier names in the project or its workspace. */
+  findTypes(specifier: string, from: string): string | undefined {
+    const found = this.find(specifier, from, 'require') ?? this.find(`${specifier.replace(/\.js$/, '')}.d.ts`, from, 'require');
+    const path = found?.replace(/\.([cm]?)js$/, '.d.$1ts');
+    return path !== undefined && isTyped(path) && !isPackaged(path) && existsSync(path) ? path : undefined;
+  }
+
   /** Why `find` has no file. Undefined if it is only missing. */
   failure(specifier: string, from: string, manner: Manner): Failure | undefined {
     const { error = '' } = this.#resolver(manner, importerOf(from, manner), false).resolveFileSync(from, specifier);

@@ -3,6 +3,7 @@ import { basename, extname } from 'node:path';
 import type { BuildFailure, Loader, TransformOptions } from 'esbuild';
 import type { TsConfigJson } from 'get-tsconfig';
 import { library } from './libraries.js';
+import type { Replacement } from './metadata-aliases.js';
 
 export type CompilerOptions = TsConfigJson.CompilerOptions;
 
@@ -24,6 +25,9 @@ const CALLABLE_NAMESPACE = `typeof mod === 'function' && !mod.__esModule ? new P
 export const inlineMap = (map: string): string =>
   `//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
 
+/** @param maps the map of the last transform first */
+export const joinedMaps = (maps: readonly string[]): string => library('@jridgewell/remapping')([...maps], () => null, true).toString();
+
 /** Whether the compiler writes CommonJS for a file of a package that has no `"type": "module"`. */
 export const compilesToCommonJs = ({ module }: CompilerOptions): boolean => COMMONJS_SETTINGS.test(module ?? '');
 
@@ -34,27 +38,41 @@ export const compilesToCommonJs = ({ module }: CompilerOptions): boolean => COMM
 const withCallableNamespaces = (code: string, { esModuleInterop, module }: CompilerOptions): string =>
   (esModuleInterop ?? module?.toLowerCase() !== 'commonjs') ? code : code.replace(TO_NAMESPACE, TO_NAMESPACE + CALLABLE_NAMESPACE);
 
-function withMetadata(path: string, source: string, options: CompilerOptions): string | undefined {
+export const hasMetadata = (source: string, options: CompilerOptions): boolean =>
+  options.experimentalDecorators === true && options.emitDecoratorMetadata === true && DECORATOR.test(source);
+
+export const hasStrictNull = (options: CompilerOptions): boolean => options.strictNullChecks ?? options.strict ?? false;
+
+function withMetadata(path: string, source: string, options: CompilerOptions, aliases: readonly Replacement[]): string | undefined {
+  const text = new (library('magic-string'))(source);
+  for (const alias of aliases) text.update(...alias);
   const assignsFields = !(options.useDefineForClassFields ?? DEFINES_FIELDS.test(options.target ?? 'esnext'));
-  const { code, map, errors } = library('oxc-transform').transformSync(basename(path), source, {
+  const { code, map, errors } = library('oxc-transform').transformSync(basename(path), text.toString(), {
     sourcemap: true,
     jsx: 'preserve',
     helpers: { mode: 'External' as never },
     assumptions: { setPublicClassFields: assignsFields },
     typescript: { onlyRemoveTypeImports: options.verbatimModuleSyntax === true, removeClassFieldsWithoutInitializer: assignsFields },
-    decorator: { legacy: true, emitDecoratorMetadata: true, strictNullChecks: options.strictNullChecks ?? options.strict ?? false },
+    decorator: { legacy: true, emitDecoratorMetadata: true, strictNullChecks: hasStrictNull(options) },
   });
   // esbuild then reports the error, with its line.
-  return errors.length > 0 ? undefined : `${code}\n${inlineMap(JSON.stringify(map))}`;
+  if (errors.length > 0) return undefined;
+  const maps = [JSON.stringify(map), text.generateMap({ source: basename(path), hires: true }).toString()];
+  return `${code}\n${inlineMap(joinedMaps(maps))}`;
 }
 
 /**
  * Throws SyntaxError with file and line.
  * @param isCommonJs whether imports become `require`. A file with top-level await or `import.meta` stays an ES module.
  */
-export function toJavaScript(path: string, source: string, options: CompilerOptions, isCommonJs: boolean): JavaScript {
-  const hasMetadata = options.experimentalDecorators === true && options.emitDecoratorMetadata === true && DECORATOR.test(source);
-  const decorated = hasMetadata ? withMetadata(path, source, options) : undefined;
+export function toJavaScript(
+  path: string,
+  source: string,
+  options: CompilerOptions,
+  isCommonJs: boolean,
+  aliases: readonly Replacement[],
+): JavaScript {
+  const decorated = hasMetadata(source, options) ? withMetadata(path, source, options, aliases) : undefined;
   const hasMarkup = path.endsWith('x');
   const loader = decorated === undefined ? extname(path).replace(/^\.[cm]?/, '') : hasMarkup ? 'jsx' : 'js';
   const settings: TransformOptions = {
@@ -77,7 +95,7 @@ export function toJavaScript(path: string, source: string, options: CompilerOpti
   } catch (error) {
     const [first] = (error as Partial<BuildFailure>).errors ?? [];
     if (first === undefined) throw error;
-    if (isCommonJs && TOP_LEVEL_AWAIT.test(first.text)) return toJavaScript(path, source, options, false);
+    if (isCommonJs && TOP_LEVEL_AWAIT.test(first.text)) return toJavaScript(path, source, options, false, aliases);
     throw new SyntaxError(`${path}:${first.location?.line ?? 1}:${(first.location?.column ?? 0) + 1}: ${first.text}`);
   }
 }
