@@ -1,6 +1,7 @@
 /** One file of a program, compiled to a function. It has no state of any process, so a thread compiles it once. */
 import { basename } from 'node:path';
 import { compileFunction } from 'node:vm';
+import { buildMapOf } from './build-map.js';
 import type { Declarations } from './declarations.js';
 import { compileMapped } from './mapped-function.js';
 import { aliasesIn } from './metadata-aliases.js';
@@ -49,7 +50,7 @@ function mapped(text: ModuleText, compiled?: string): Transformed {
   return { ...text, map };
 }
 
-function transform(source: string, { real, packageType, compilerOptions, declarations, cache }: Surroundings): Transformed {
+function transform(source: string, { real, isOriginal, packageType, compilerOptions, declarations, cache }: Surroundings): Transformed {
   const letter = /\.([cm])[jt]s$/.exec(real)?.[1];
   const type = letter === undefined ? packageType : letter === 'm' ? 'module' : 'commonjs';
   const needsCompiler = isTyped(real) || real.endsWith('.jsx');
@@ -58,7 +59,8 @@ function transform(source: string, { real, packageType, compilerOptions, declara
   if (!needsCompiler && !isOwn && !mayBeModule && !mayImport(source)) return unmapped(commonJsText(real, source));
   const options = needsCompiler ? compilerOptions() : {};
   const aliases = hasMetadata(source, options) ? aliasesIn(real, source, declarations, hasStrictNull(options)) : [];
-  return cache.get([basename(real), String(type), String(isOwn), JSON.stringify([options, aliases]), source], (): Transformed => {
+  const built = isOwn && isOriginal && !needsCompiler ? buildMapOf(real, source) : undefined;
+  return cache.get([basename(real), String(type), String(isOwn), JSON.stringify([options, aliases, built]), source], (): Transformed => {
     if (needsCompiler) {
       const isCommonJs = type === 'commonjs' || (type !== 'module' && compilesToCommonJs(options));
       const { code, map } = toJavaScript(real, source, options, isCommonJs, aliases);
@@ -67,7 +69,7 @@ function transform(source: string, { real, packageType, compilerOptions, declara
     }
     const isModule = type === 'module' || (mayBeModule && hasModuleSyntax(real, source));
     const text = isModule ? esModuleText(real, source) : commonJsText(real, source);
-    return isOwn ? mapped(text) : unmapped(text);
+    return isOwn ? mapped(text, built) : unmapped(text);
   });
 }
 

@@ -1,0 +1,26 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type BuildOptions, buildSync } from 'esbuild';
+import { expect, test } from 'vitest';
+import { printedBy, projectWith } from './fixtures/projects.js';
+
+function built(options: BuildOptions = {}): string {
+  const root = projectWith({ 'src/main.ts': 'interface Gone {}\n\n\nconsole.log(/\\/app\\S+?:\\d+/.exec(new Error().stack)[0]);' });
+  buildSync({ entryPoints: [join(root, 'src/main.ts')], outdir: join(root, 'dist'), sourcemap: true, ...options });
+  return root;
+}
+
+test.each<BuildOptions>([{}, { sourcemap: 'inline' }, { bundle: true, minify: true }])(
+  'a program built with %j has the lines of its source',
+  async (options) => expect(await printedBy(join(built(options), 'dist/main.js'))).toEqual(['/app/src/main.ts:4']),
+);
+
+test.each([
+  ['its map is missing', (root: string) => rmSync(join(root, 'dist/main.js.map'))],
+  ['its map is damaged', (root: string) => writeFileSync(join(root, 'dist/main.js.map'), '{"sources":')],
+  ['its source is missing', (root: string) => rmSync(join(root, 'src/main.ts'))],
+])('a built program keeps its own lines if %s', async (_, damage) => {
+  const root = built();
+  damage(root);
+  expect(await printedBy(join(root, 'dist/main.js'))).toEqual(['/app/dist/main.js:1']);
+});
