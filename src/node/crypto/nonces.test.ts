@@ -16,7 +16,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
       for (const options of all) {
         const key = { key: privateKey.export({ type: 'pkcs8', format: 'pem' }), ...options };
         const signatures = [crypto.sign('sha384', data, key), await require('util').promisify(crypto.sign)('sha384', data, key),
-          Buffer.from(crypto.createSign('RSA-SHA384').update('da').update('7461', 'hex').sign(key, 'hex'), 'hex')];
+          Buffer.from(crypto.createSign('RSA-SHA384').update('da').update('7461', 'hex').sign(key, 'hex'), 'hex'), new crypto.Sign('sha384').end(data).sign(key)];
         console.log(signatures.map((one) => crypto.verify('sha384', data, { key: publicKey, ...options }, made(one))), signatures[0].equals(signatures[1]));
       }
     }`,

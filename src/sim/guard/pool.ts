@@ -200,7 +200,7 @@ export const poolSections: readonly Section[] = [
     ...eachRule(POOL_CRYPTO, (name) => byCounterpart('crypto', name, `${name}Sync`)),
     ...eachRule(POOL_WITH_CALLBACK, (name) => byCounterpart('crypto', name, name)),
     sign: { ...signInPool, passes: (args) => !hasCallback(args) && running()?.provide === undefined, serve: serveSign },
-    createSign: { kind: 'provided', api: 'crypto.createSign', remedy: signInPool.remedy },
+    ...eachRule(['createSign', 'Sign'], () => ({ kind: 'provided', api: 'crypto.createSign', remedy: signInPool.remedy })),
   }),
   {
     name: 'SubtleCrypto.prototype',
