@@ -3,9 +3,10 @@ import { RollingHash } from './trace.js';
 
 /**
  * Stack frames, as lines, which may begin with a color, or inside of a JSON string. They name the simulator's own frames, which depend on the command, and on whether source maps
- * are read.
+ * are read. A frame has a location, which tells it from an indented line like `at noon`.
  */
-const STACK_FRAME = /(?:\n|^)(?: *\p{Cc}\[\d+m)* +(?:at |\.\.\. \d+ lines matching cause stack trace).*|\\n +at (?:[^"\\]|\\[^n])*/gu;
+const STACK_FRAME =
+  /(?:\n|^)(?: *\p{Cc}\[\d+m)* +(?:at (?=.*(?:[/\\]|\.[a-z]+\W*\w*:\d|\]:\d|node:|<anonymous>|\((?:native|index \d+|unknown location)\)))|\.\.\. \d+ lines matching cause stack trace).*|\\n +at (?:[^"\\]|\\[^n])*/gu;
 
 /** A printed line without its stack frames. */
 export const comparableOutput = (text: string): string => text.replace(STACK_FRAME, '');
