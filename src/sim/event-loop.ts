@@ -30,6 +30,9 @@ const DOUBLINGS_MAX = 9;
 const costOf = (count: number, { free, doublesEvery }: Spin): Micros =>
   count <= free ? 0 : 2 ** Math.min(Math.floor(count / doublesEvery), DOUBLINGS_MAX);
 
+/** The time that the nth turn takes in a loop that only yields. */
+export const turnCost = (count: number): Micros => costOf(count, TURNS);
+
 /** Names the event that ends a computation. */
 const COMPUTED = 'computed';
 const LATE_TIMER = 'late timer';
@@ -107,7 +110,7 @@ export class EventLoop implements Loop {
     const now = this.now();
     if (this.#checkAt === undefined || this.#checkAt < now) {
       this.#busyTurns = this.#phase === 'check' ? this.#busyTurns + 1 : 0;
-      this.#checkAt = now + costOf(this.#busyTurns, TURNS);
+      this.#checkAt = now + turnCost(this.#busyTurns);
     }
     return this.#checkAt - now;
   }

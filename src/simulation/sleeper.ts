@@ -4,6 +4,7 @@
  */
 import type { Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
+import { turnCost } from '../sim/event-loop.js';
 import { micros } from './sim.js';
 
 /** Most microtasks between two tasks that wake together. */
@@ -30,18 +31,26 @@ export function sleeper({ clock, random }: Pick<Platform, 'clock' | 'random'>): 
     }),
   );
   const wakes = new Map<number, Promise<void>>();
+  /** How often in a row `sleep(0)` was called as soon as the last one had ended. Like a chain of immediates, this must let time pass. */
+  let [spins, spunAt] = [0, -1];
   return async (ms) => {
     if (typeof ms !== 'number' || !Number.isFinite(ms) || ms < 0)
       throw new UsageError(`sleep takes milliseconds from 0, not ${String(ms)}`);
-    const at = clock.monotonicMicros() + micros(ms);
+    const [now, isYield] = [clock.monotonicMicros(), micros(ms) === 0];
+    if (isYield && now !== spunAt) spins = 0;
+    const at = now + (isYield ? turnCost(spins) : micros(ms));
     let wake = wakes.get(at);
     if (wake === undefined) {
-      wake = clock.sleep(micros(ms)).then(() => void wakes.delete(at));
+      wake = clock.sleep(at - now).then(() => {
+        wakes.delete(at);
+        if (isYield) spins++;
+      });
       wakes.set(at, wake);
     }
     await wake;
     const { loopTurns, microtasks } = turns.pick(delays);
     for (let left = loopTurns; left > 0; left--) await clock.sleep(0);
     for (let left = microtasks; left > 0; left--) await Promise.resolve();
+    if (isYield) spunAt = clock.monotonicMicros();
   };
 }
