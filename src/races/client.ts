@@ -1,5 +1,6 @@
 /** Sends one request to the service, on a connection of its own. */
 import http from 'node:http';
+import type { JsonValue } from '../simulation/sim.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './definition.js';
 import { structured } from './sources.js';
 
@@ -11,6 +12,13 @@ function encoded(body: unknown): readonly [body: string | Uint8Array | undefined
   if (typeof body === 'string' || body instanceof Uint8Array) return [body, {}];
   if (body instanceof URLSearchParams) return [body.toString(), { 'content-type': 'application/x-www-form-urlencoded' }];
   return [JSON.stringify(body), { 'content-type': 'application/json' }];
+}
+
+/** A redirect has its result in `Location`. The app's own origin is left out, since it differs between instances. */
+export function contentOf({ body, headers: { location } }: RaceResponse, apps: readonly string[]): JsonValue {
+  if (typeof location !== 'string') return body as JsonValue;
+  const target = location.replace(/^https?:\/\/([^/:]+)(?::\d+)?/, (origin, host: string) => (apps.includes(host) ? '' : origin));
+  return { location: target, ...(body !== '' && { body: body as JsonValue }) };
 }
 
 export interface Exchange {

@@ -1,6 +1,6 @@
 /** Plays one trial against the running service. */
 import type { ProgramEvent, Random, Tracer } from '../core/ports.js';
-import type { JsonValue } from '../simulation/sim.js';
+import { contentOf } from './client.js';
 import type { RacesDefinition } from './definition.js';
 import { isConflict } from './judge.js';
 import {
@@ -58,10 +58,11 @@ function start(stage: Stage, sent: Sent, aim?: Parameters<Tap['begin']>[0], isRe
   const exchange = stage.service.send(sent);
   let isDone = false;
   stage.tap.openRequests++;
-  const result = exchange.response.then(({ status, body }): Result => {
+  const result = exchange.response.then((response): Result => {
     isDone = true;
     stage.tap.openRequests--;
-    return { name: sent.name, status, body: body as JsonValue, durationMs: performance.now() - begunMs, messages };
+    const body = contentOf(response, stage.tap.apps);
+    return { name: sent.name, status: response.status, body, durationMs: performance.now() - begunMs, messages };
   });
   return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };
 }

@@ -8,8 +8,8 @@ import { messageOf } from '../core/values.js';
 import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { RedisMethods } from '../servers/redis/handle.js';
 import { PROGRAM_OPTIONS } from '../simulation/host-starter.js';
-import type { JsonValue, Sim } from '../simulation/sim.js';
-import { type Exchange, send } from './client.js';
+import type { Sim } from '../simulation/sim.js';
+import { contentOf, type Exchange, send } from './client.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from './definition.js';
 import { type NamedRequests, requestsOf } from './named-requests.js';
 import type { Fact, Habits, Sent } from './plan.js';
@@ -127,8 +127,8 @@ export class Service {
     // Last, since they may fill caches.
     tap.begin();
     for (const name of habits.reads) {
-      const { status, body } = await this.send({ name }).response;
-      facts.push([readSource(name), { status, body: body as JsonValue }]);
+      const response = await this.send({ name }).response;
+      facts.push([readSource(name), { status: response.status, body: contentOf(response, tap.apps) }]);
     }
     return facts;
   }

@@ -126,3 +126,10 @@ test('a request that is redirected before it changes anything is a caveat', () =
   expect(races('return 302;').caveats).toEqual([expect.stringMatching(/^add \(POST \/\) gets 302, but changes nothing/)]);
   expect(races("await redis.incr('n'); return 302;").caveats).toEqual([]);
 });
+
+test('redirects are compared by their targets', () => {
+  const booking = (isWinner: string) =>
+    races(`response.setHeader('location', 'http://' + request.headers.host + (${isWinner} ? '/booked' : '/sold-out')); return 303;`).found;
+  expect(booking("!(await redis.get('seat')) && (await redis.set('seat', 1))")).toEqual(['warning: stale check']);
+  expect(booking("(await redis.setnx('seat', 1))")).toEqual([]);
+});

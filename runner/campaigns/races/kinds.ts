@@ -45,6 +45,8 @@ const KINDS = {
   'visible intermediate state': 'Put all writes of the first request into one transaction.',
   'read after the write':
     'This is harmless if the value is only displayed. If it must be unique, take it from the write itself (returning).',
+  'stale check':
+    'Each request responded as if it had come first. If only one may succeed, as with a booking, this is a bug: put the condition into the write (update ... where, SET NX) and check its result.',
   'unhandled conflict':
     'Retry the transaction, or respond with 409, when the database reports a deadlock, a serialization failure or a duplicate key.',
   'write after a rejection': "This is harmless if the data only records the rejection, as a metric does. Then add it to 'ignore'.",
@@ -143,6 +145,12 @@ function ofRace({ trial, profiles }: Experiment, objection: Objection, sources: 
   return reverse === 'race' ? { kind, culprit: held } : { kind: reverse, culprit: other };
 }
 
+function readsOnlyBeforeWriting({ touches }: Profile): boolean {
+  const write = touches.findIndex(({ message }) => message.isWrite);
+  const read = touches.findLastIndex(({ message, reads }) => !message.isWrite && reads.size > 0 && !LOCKS_OR_ENDS.test(message.text));
+  return read !== -1 && read < write;
+}
+
 /** Whether a request was rejected while the first was held, and its repetition then succeeded. */
 function isUnlockedIn({ trial: { sent } }: Experiment, { outcome: { results } }: Objection): boolean {
   const [first, second, third] = results;
@@ -190,7 +198,7 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
       if (others.every(({ writes }) => writes.size === 0)) return 'visible intermediate state';
       return outcome.results.some(({ status }) => status >= 400) ? 'different response' : 'overwritten value';
     },
-    bodies: () => 'read after the write',
+    bodies: () => (experiment.profiles.every(readsOnlyBeforeWriting) ? 'stale check' : 'read after the write'),
     recorded: () => 'write after a rejection',
     rejected: () => 'unhandled conflict',
     'repaired-by-retry': () => 'half done until retried',
