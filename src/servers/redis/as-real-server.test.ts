@@ -428,6 +428,7 @@ function exchanging(send: (bytes: Buffer) => void): { readonly exchange: Exchang
 const REAL_PROCESS = {
   step: () => true,
   expiresAfter: () => undefined,
+  caveat: () => undefined,
   ambient: {
     wallMicros: () => Date.now() * 1_000,
     after: (micros: number, callback: () => void) => {

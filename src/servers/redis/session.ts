@@ -9,6 +9,7 @@ import type { RedisState } from './redis-state.js';
 import { WatchedKeys } from './watched-keys.js';
 import type { Connection, Peer } from './connection.js';
 import { NEED_MEMORY, OTHER_WRITES, OUT_OF_MEMORY } from './eviction.js';
+import { GapError, notingGaps } from './gaps.js';
 import { eventOfCommand } from './keyspace-events.js';
 
 const SHOWN_MAX = 128;
@@ -38,7 +39,7 @@ interface Planned {
 const unknownCommand = (name: string, args: readonly string[]): ReplyError => {
   let shown = '';
   for (const argument of args) if (shown.length < SHOWN_MAX) shown += `'${argument.slice(0, SHOWN_MAX - shown.length)}' `;
-  return new ReplyError(`ERR unknown command '${name.slice(0, SHOWN_MAX)}', with args beginning with: ${shown}`);
+  return new GapError(`ERR unknown command '${name.slice(0, SHOWN_MAX)}', with args beginning with: ${shown}`, name.toUpperCase());
 };
 
 const find = (commands: Commands, name: string): Command | undefined =>
@@ -53,7 +54,8 @@ function planned(words: readonly string[]): Planned {
   const [part] = args;
   if (command.parts !== undefined && part !== undefined) {
     command = find(command.parts, part);
-    if (command === undefined) throw new ReplyError(`ERR unknown subcommand '${part}'. Try ${first.toUpperCase()} HELP.`);
+    if (command === undefined)
+      throw new GapError(`ERR unknown subcommand '${part}'. Try ${first.toUpperCase()} HELP.`, `${first} ${part}`.toUpperCase());
     name += `|${part.toLowerCase()}`;
     args.shift();
   }
@@ -245,7 +247,7 @@ export class Session implements Connection {
 
   #run(words: readonly string[]): Reply | typeof WAITING {
     try {
-      const plan = planned(words);
+      const plan = notingGaps(this.state.process, () => planned(words));
       this.#admit(plan);
       if (this.protocol === 2 && this.isSubscribed && !WHILE_SUBSCRIBED.has(plan.name)) {
         const allowed = '(P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context';
@@ -316,7 +318,7 @@ export class Session implements Connection {
 
   /** Runs a command of a script or of a file. Throws ReplyError if there is no such command. */
   runNow(words: readonly string[]): Reply {
-    const plan = planned(words);
+    const plan = notingGaps(this.state.process, () => planned(words));
     if (this.#isOutOfMemory && NEED_MEMORY.has(plan.name)) return new ReplyError(OUT_OF_MEMORY);
     const reply = this.#runPlanned(plan, false);
     this.state.process.calls?.ranCommand(words, reply === WAITING ? '' : shownReply(reply), true);

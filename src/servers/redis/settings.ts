@@ -1,4 +1,5 @@
 /** The settings of `CONFIG`. Each one that can be set has an effect, and all others are rejected. */
+import { GapError } from './gaps.js';
 import { ReplyError } from './reply.js';
 
 export const DATABASES = 16;
@@ -37,6 +38,7 @@ interface Values {
 }
 
 class Invalid extends Error {}
+class Unsupported extends Invalid {}
 
 function invalid(why: string): never {
   throw new Invalid(why);
@@ -58,7 +60,7 @@ const integerFrom =
 
 function classesOf(text: string): string {
   if (!/^[Ag$lshzxeKEtmdn]*$/.test(text)) invalid("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
-  if (text.includes('m')) invalid('the simulated Redis has no events for missed keys');
+  if (text.includes('m')) throw new Unsupported('the simulated Redis has no events for missed keys');
   const given = text.replaceAll('A', () => ALL_CLASSES);
   return `${ALL_CLASSES}nKE`.replaceAll(/./g, (letter) => (given.includes(letter) ? letter : ''));
 }
@@ -137,14 +139,15 @@ export class Settings {
     for (const [given, text] of pairs) {
       const name = given.toLowerCase();
       if (!Object.hasOwn(values, name) && !Object.hasOwn(this.#fixed, name)) {
-        throw new ReplyError(`ERR Unknown option or number of arguments for CONFIG SET - '${given}'`);
+        throw new GapError(`ERR Unknown option or number of arguments for CONFIG SET - '${given}'`, `CONFIG SET ${name}`);
       }
       try {
         if (Object.hasOwn(values, name)) values[name] = PARSERS[name as keyof Values](text, values[name] as never);
-        else if (text.toLowerCase() !== this.#fixed[name]) invalid('the simulated Redis cannot change it while it runs');
+        else if (text.toLowerCase() !== this.#fixed[name]) throw new Unsupported('the simulated Redis cannot change it while it runs');
       } catch (error) {
         if (!(error instanceof Invalid)) throw error;
-        throw new ReplyError(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${error.message}`);
+        const message = `ERR CONFIG SET failed (possibly related to argument '${name}') - ${error.message}`;
+        throw error instanceof Unsupported ? new GapError(message, `CONFIG SET ${name}`) : new ReplyError(message);
       }
     }
     this.values = values as unknown as Values;

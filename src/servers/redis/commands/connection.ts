@@ -1,6 +1,7 @@
 /** What clients ask when they connect, and about the server. */
 import { syntaxError } from '../arguments.js';
 import { type Call, command, type Commands, container, WAITING } from '../command.js';
+import { notingGaps } from '../gaps.js';
 import { glob } from '../glob.js';
 import { OK, type Reply, ReplyError } from '../reply.js';
 import { usedBytes } from '../eviction.js';
@@ -90,7 +91,7 @@ const config = container({
   }),
   SET: command(-4, ({ args, state }) => {
     if (args.left % 2 === 1) throw syntaxError();
-    state.settings.set(Array.from({ length: args.left / 2 }, () => [args.next(), args.next()]));
+    notingGaps(state.process, () => state.settings.set(Array.from({ length: args.left / 2 }, () => [args.next(), args.next()])));
     state.applySettings();
     return OK;
   }),

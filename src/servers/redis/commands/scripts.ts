@@ -1,6 +1,7 @@
 /** Lua scripts. One script runs at a time, and nothing else meanwhile. */
 import { createHash } from 'node:crypto';
 import { type Call, command, type Commands, container } from '../command.js';
+import { gapInScript, noteGap } from '../gaps.js';
 import { int64Of, LIBRARIES, randomIn, seededRandom } from '../lua/libraries.js';
 import { Lua } from '../lua/lua.js';
 import { formatNumber, LuaError, luaList, type LuaValue, numberOf, textOf } from '../lua/values.js';
@@ -137,9 +138,11 @@ class Scripts {
     }
   }
 
-  load(source: string): string {
+  load({ args, state }: Call): string {
+    const source = args.next();
     const digest = sha1(source);
     if (!this.#compiled.has(digest)) {
+      noteGap(state.process, gapInScript(source));
       try {
         this.#compiled.set(digest, this.#lua.compile(source));
         this.#sources.set(digest, source);
@@ -200,11 +203,11 @@ function scriptsOf({ state }: Call): Scripts {
 export const scripts: Commands = {
   EVAL: command(-3, (call) => {
     const own = scriptsOf(call);
-    return own.evaluate(own.load(call.args.next()), call);
+    return own.evaluate(own.load(call), call);
   }),
   EVALSHA: command(-3, (call) => scriptsOf(call).evaluate(call.args.next(), call)),
   SCRIPT: container({
-    LOAD: command(3, (call) => scriptsOf(call).load(call.args.next())),
+    LOAD: command(3, (call) => scriptsOf(call).load(call)),
     EXISTS: command(-3, (call) => call.args.rest().map((digest) => (scriptsOf(call).has(digest) ? 1 : 0))),
     FLUSH: command(-2, (call) => {
       scriptsOf(call).clear();

@@ -1,0 +1,34 @@
+import { Redis } from 'ioredis';
+import { createClient } from 'redis';
+import { expect, test } from 'vitest';
+import { draw } from '../../../runner/cases/draw.js';
+import { simulation } from '../../node/simulation.js';
+import { simulate } from '../../sim/simulate.js';
+import { redis } from './server.js';
+
+async function gapsOf(client: () => Promise<unknown>) {
+  const scenario = simulation('gaps', async (sim) => {
+    await sim.host('redis', redis()).listening();
+    await sim.host('client', client).finished;
+  });
+  const { run } = await simulate(draw(1, scenario, { faults: [] }), { scenario, faults: [] });
+  expect(run.verdict).toBe('pass');
+  return (run.caveats ?? []).map(({ id }) => id.replace('redis/unsupported/', ''));
+}
+
+test.each([
+  [['json.get', 'a'], ['JSON.GET']],
+  [['client', 'tracking', 'on'], ['CLIENT TRACKING']],
+  [['config', 'set', 'hz', '5'], ['CONFIG SET hz']],
+  [['config', 'set', 'appendonly', 'yes'], ['CONFIG SET appendonly']],
+  [['eval', "return redis.pcall('geopos', 'a')", '0'], ['GEOPOS']],
+  [['eval', '#!lua\nreturn 1', '0'], ['#!lua']],
+  [['config', 'set', 'timeout', 'soon'], []],
+  [['get'], []],
+])('a client that catches the error of %j leaves the caveats %j', async ([name, ...args], expected) =>
+  expect(await gapsOf(() => new Redis({ host: 'redis' }).call(name, ...args).catch(() => undefined))).toEqual(expected),
+);
+
+test.each([2, 3] as const)('the handshake of node-redis with RESP%i leaves no caveat', async (RESP) =>
+  expect(await gapsOf(async () => (await createClient({ url: 'redis://redis', RESP }).connect()).ping())).toEqual([]),
+);
