@@ -62,7 +62,9 @@ function webKey({ ambient, receiver, args }: Call): unknown {
   if (/^(?:AES-|HMAC$)/i.test(algorithm.name)) {
     // The usual key of HMAC is one block of its hash.
     const bits = algorithm.length ?? (/384|512/.test(hashOf(algorithm)) ? 1_024 : 512);
-    return subtle.importKey('raw', Buffer.from(ambient.random.bytes(bits / 8)), algorithm, isExtractable, [...usages]);
+    // Newer algorithms take only the newer name of this format.
+    const format = /^AES-OCB$/i.test(algorithm.name) ? ('raw-secret' as 'raw') : 'raw';
+    return subtle.importKey(format, Buffer.from(ambient.random.bytes(bits / 8)), algorithm, isExtractable, [...usages]);
   }
   const type = WEB_TYPES.find(([names]) => names.test(algorithm.name))?.[1] ?? algorithm.name.toLowerCase();
   const key = loading(() => privateKey(ambient.random, type, algorithm));
