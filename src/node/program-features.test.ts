@@ -65,6 +65,7 @@ test.each([
   ['process.exitCode = 1', {}, ['exit-code/one']],
   ['process.exit(3)', {}, ['exit-code/one']],
   ['process.exit(0)', {}, []],
+  ["try { require('fs').promises.lchmod('a', 0) } catch {}", {}, ['refused/fs.promises.lchmod']],
   ['', { env: { TZ: 'JST-9' } }, ['time-zone/JST-9']],
   ['', { env: { TZ: 'europe/berlin' } }, ['time-zone/europe/berlin']],
   ["for (const name of ['', 'UTC', 'UTC0', ':Asia/Tokyo', 'America/Port-au-Prince']) process.env.TZ = name", {}, []],

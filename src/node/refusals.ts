@@ -20,6 +20,7 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [/^worker_threads\.|^BroadcastChannel/, 'send messages through parentPort or a MessageChannel'],
   [/^a transfer of/, 'send its chunks as messages'],
   [/^dgram\./, "UDP is not simulated; replace the module that uses it with the option 'modules'"],
+  [/^fs\..*glob/, 'use fs.readdir, or a package such as glob'],
   [/^SQLite/, 'use the package node-sqlite3-wasm, whose files are on the simulated disk'],
   [/^net\./, 'use a port or a path, not a descriptor or a handle'],
   [/^the native addon/, "if it only computes, name its package in the option 'addons'; otherwise replace it with the option 'modules'"],

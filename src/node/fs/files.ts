@@ -5,6 +5,7 @@ import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import type { Session } from '../../sim/disk/session.js';
 import type { LowerDirectory } from '../../sim/disk/tree.js';
 import { WORKING_DIRECTORY } from '../loader/places.js';
+import { refusalOf } from '../refusals.js';
 import { UMASK } from './contents.js';
 import { type FsProcess, simulatedFs } from './simulated-fs.js';
 
@@ -39,6 +40,7 @@ export function filesOf(
     umask: () => surroundings.umask,
     randomBytes: (length) => running.ambient.random.bytes(length),
     hold: (resource) => running.hold(resource),
+    refusal: (api) => refusalOf(running, api),
     warn: (message, type, code) => running.ambient.settings?.warn?.(message, type, code),
     installed: Object.fromEntries(Object.entries(files).map(([path, content]) => [resolve(WORKING_DIRECTORY, path), content])),
   });

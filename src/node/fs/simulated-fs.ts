@@ -37,6 +37,8 @@ export interface FsProcess extends Partial<Pick<Context, 'umask' | 'readInput' |
   readonly installed?: Readonly<Record<string, string | Uint8Array>>;
   /** Keeps the process running, for a watcher. */
   readonly hold?: (resource: string) => () => void;
+  /** Makes the error of a function that the simulated disk lacks. */
+  readonly refusal?: (api: string) => Error;
   /** Takes what the program writes to the descriptors 1 and 2. When absent, it is dropped. */
   print?(stream: 'stdout' | 'stderr', bytes: Uint8Array): void;
 }
@@ -98,8 +100,8 @@ export function simulatedFs({ disk, clock, workingDirectory, installed = {}, hol
     ...{ open, close, fstat, fsync, fdatasync, ftruncate, fchmod, fchown, futimes },
   };
 
-  const fs: Record<string, unknown> = { ...refusals.fs };
-  const promises: Record<string, unknown> = { ...refusals.promises };
+  const fs = refusalsOf('fs', own.refusal);
+  const promises = refusalsOf('fs.promises', own.refusal);
   for (const functions of [onPaths, onDescriptors]) {
     for (const [name, steps] of Object.entries(functions)) {
       fs[name] = forms.withCallback(steps, name === 'opendir' ? 'callback' : 'cb');
@@ -232,20 +234,20 @@ const unlessAbsent =
     }
   };
 
+const functionsOf = (real: object): readonly string[] => Object.keys(real).filter((name) => typeof Reflect.get(real, name) === 'function');
+const NODES_FUNCTIONS = { fs: functionsOf(nodeFs), 'fs.promises': functionsOf(nodeFs.promises) };
+
+const unavailable = (api: string): Error =>
+  stateError('ERR_FEATURE_UNAVAILABLE_ON_PLATFORM', `${api} is not available on the simulated disk: use other functions of fs`);
+
 /** Functions that refuse everything that Node has. Those that the simulated disk can do replace them. */
-function refusalsOf(real: object, prefix: string): Readonly<Record<string, Func>> {
-  const refusing = Object.keys(real).filter((name) => typeof Reflect.get(real, name) === 'function');
-  return Object.fromEntries(
-    refusing.map((name) => [
+const refusalsOf = (module: keyof typeof NODES_FUNCTIONS, refusal = unavailable): Record<string, unknown> =>
+  Object.fromEntries(
+    NODES_FUNCTIONS[module].map((name) => [
       name,
-      () => {
-        throw stateError(
-          'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM',
-          `${prefix}.${name} is not available on the simulated disk: use other functions of fs`,
-        );
+      // No arrow function, since some are called with `new`.
+      function refused(): never {
+        throw refusal(`${module}.${name}`);
       },
     ]),
   );
-}
-
-const refusals = { fs: refusalsOf(nodeFs, 'fs'), promises: refusalsOf(nodeFs.promises, 'fs.promises') };
