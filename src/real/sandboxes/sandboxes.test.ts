@@ -244,6 +244,7 @@ describe.skipIf(!existsSync('/proc/self/fd'))('a WebAssembly command leaves no f
     ['open-as-streams', 0],
     ['open-flood', 'too-large'],
     ['open-poll', 'timeout'],
+    ['open-spin', 'timeout'],
     ['hibernate', 'timeout'],
     ['private-memory', 134],
     ['empty-memory', 0],
@@ -257,6 +258,19 @@ describe.skipIf(!existsSync('/proc/self/fd'))('a WebAssembly command leaves no f
       ({ code }: SandboxError) => code,
     );
     expect([outcome, await openFilesIn(directory)]).toEqual([expected, []]);
+  });
+
+  test('when its sandbox ends while it computes, and closes none of another sandbox', async () => {
+    const { sandboxes, directory, close } = await sandboxesOf(wasm);
+    onTestFinished(close);
+    const [first, second] = [await sandboxes.create(), await sandboxes.create()];
+    const ended = [first, second].map((one) => failsInSandbox('ended', one.run(command('open-spin'))));
+    await expect.poll(() => openFilesIn(directory), { timeout: 10_000 }).toHaveLength(8);
+    await first.destroy();
+    expect(await openFilesIn(join(directory, second.id))).toHaveLength(4);
+    await second.destroy();
+    await Promise.all(ended);
+    expect(await openFilesIn(directory)).toEqual([]);
   });
 });
 

@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
 import { type Bytes, type SandboxCommand, SandboxError } from '../../core/ports.js';
 import { withMemoryBound } from '../wasm-memory.js';
+import { closeFilesIn } from './close-files.js';
 import type { CommandRunner, Finished } from './command-runner.js';
 import type { WasmSettings } from './sandbox-settings.js';
 import { WASM_THREAD } from './wasm-thread.js';
@@ -15,7 +16,7 @@ declare const WebAssembly: { compile(bytes: Uint8Array): Promise<object> };
 
 type Message =
   | { readonly kind: 'written'; readonly fd: 1 | 2; readonly bytes: Uint8Array }
-  | { readonly kind: 'too-large' }
+  | { readonly kind: 'too-large' | 'timeout' }
   | { readonly kind: 'exit'; readonly exitCode: number }
   | { readonly kind: 'trap' | 'not-started'; readonly why: string };
 
@@ -24,10 +25,7 @@ const ABORTED = 128 + 6;
 const MEGABYTE = 1_048_576;
 /** For the thread around the program. */
 const HEAP_MEGABYTES_MAX = 64;
-/**
- * How long a stopped program has to reach a WASI call, where its thread closes its files and ends. A thread that is terminated leaves them open:
- * `node:wasi` does not show their descriptors to other threads.
- */
+/** How long the thread of a stopped program has to close its files and end, before it is terminated. */
 const STOP_MILLIS_MAX = 250;
 const NOTHING = new Uint8Array(0);
 
@@ -76,6 +74,7 @@ export class WasmCommands implements CommandRunner {
           home,
           input: new Uint8Array(input),
           stop,
+          endNanos: process.hrtime.bigint() + BigInt(Math.ceil(timeoutMicros)) * 1_000n,
           outputBytesMax,
           writtenBytesMax: this.#fileBytesMax,
         },
@@ -89,8 +88,9 @@ export class WasmCommands implements CommandRunner {
         Atomics.store(stop, 0, 1);
         Atomics.notify(stop, 0);
         const overdue = setTimeout(() => void thread.terminate(), STOP_MILLIS_MAX);
-        void exited.then(() => {
+        void exited.then((exitCode) => {
           clearTimeout(overdue);
+          if (exitCode !== 0) closeFilesIn(home);
           settle();
         });
       };
@@ -99,7 +99,8 @@ export class WasmCommands implements CommandRunner {
       const finish = (exitCode: number, errors: readonly Bytes[]): void =>
         end(() => resolve({ exitCode, output: Buffer.concat(written[1]), errors: Buffer.concat(errors) }));
       const stopped = (): void => fail('ended', 'was ended with its sandbox');
-      const deadline = setTimeout(() => fail('timeout', `has not ended within ${timeoutMicros} µs`), Math.ceil(timeoutMicros / 1_000));
+      const late = (): void => fail('timeout', `has not ended within ${timeoutMicros} µs`);
+      const deadline = setTimeout(late, Math.ceil(timeoutMicros / 1_000));
       signal.addEventListener('abort', stopped);
       thread.on('message', (message: Message) => {
         switch (message.kind) {
@@ -107,6 +108,8 @@ export class WasmCommands implements CommandRunner {
             return void written[message.fd].push(message.bytes);
           case 'too-large':
             return fail('too-large', `has written more than ${outputBytesMax} bytes`);
+          case 'timeout':
+            return late();
           case 'exit':
             return finish(message.exitCode, written[2]);
           case 'trap':

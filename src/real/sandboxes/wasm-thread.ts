@@ -5,8 +5,9 @@
 export const WASM_THREAD = `
 const { openSync } = require('node:fs');
 const { devNull } = require('node:os');
+const { runInNewContext } = require('node:vm');
 const { WASI } = require('node:wasi');
-const { parentPort, workerData: { module, args, home, input, stop, outputBytesMax, writtenBytesMax } } = require('node:worker_threads');
+const { parentPort, workerData: { module, args, home, input, stop, endNanos, outputBytesMax, writtenBytesMax } } = require('node:worker_threads');
 
 const SUCCESS = 0;
 const NOT_SUPPORTED = 58;
@@ -147,7 +148,6 @@ for (const [name, call] of Object.entries(imports)) {
   };
 }
 
-let started = false;
 function run() {
   let instance;
   try {
@@ -157,17 +157,25 @@ function run() {
   }
   memory = instance.exports.memory;
   if (!(memory instanceof WebAssembly.Memory)) return { kind: 'trap', why: 'the module must export its memory as "memory"' };
-  started = true;
   try {
-    return { kind: 'exit', exitCode: wasi.start(instance) ?? 0 };
+    // This timeout interrupts a program that only computes, and leaves the thread alive to close its files.
+    const timeout = Math.max(1, Math.ceil(Number(endNanos - process.hrtime.bigint()) / 1e6));
+    const start = () => wasi.start(instance);
+    return { kind: 'exit', exitCode: runInNewContext('start()', { start }, { timeout }) ?? 0 };
   } catch (error) {
+    if (error?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return { kind: 'timeout' };
     return { kind: 'trap', why: String(error) };
   }
 }
 
 const result = run();
-// WASI rejects every call until it has a memory.
-if (!started) wasi.initialize({ exports: { memory: new WebAssembly.Memory({ initial: 1 }) } });
-for (let fd = HOME; fd <= highestFd; fd++) system.fd_close(fd);
+try {
+  // WASI rejects every call until it has a memory.
+  wasi.initialize({ exports: { memory: new WebAssembly.Memory({ initial: 1 }) } });
+} catch (error) {
+  if (error.code !== 'ERR_WASI_ALREADY_STARTED') throw error;
+}
+// The timeout may have interrupted path_open before it noted the next descriptor.
+for (let fd = HOME; fd <= highestFd + 1; fd++) system.fd_close(fd);
 parentPort.postMessage(result);
 `;
