@@ -1,6 +1,7 @@
 /** Bugs that users plant in actors, and how a simulation finds them. */
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
 import { faults } from '../../faults/index.js';
 import { draw } from '../../runner/cases/draw.js';
 import { runHere } from '../../runner/testing/run-here.js';
@@ -99,7 +100,10 @@ describe('a simulation of actors', () => {
   });
 
   describe('has a caveat with the error', () => {
-    type Hooks = Pick<Parameters<typeof defineActor<'alarm', { rings: unknown }, {}>>[0], 'onReminder' | 'onDeactivate' | 'onEnd'>;
+    type Hooks = Pick<
+      Parameters<typeof defineActor<'alarm', { rings: unknown }, {}>>[0],
+      'onReminder' | 'onDeactivate' | 'onEnd' | 'stateSchema'
+    >;
     async function caveatsWith(hooks: Hooks): Promise<readonly string[]> {
       const Alarm = defineActor({
         name: 'alarm',
@@ -135,6 +139,13 @@ describe('a simulation of actors', () => {
     test('of a reminder whose state cannot be stored', async () => {
       expect(await caveatsWith({ onReminder: (ctx) => void (ctx.state.rings = 1n) })).toEqual([
         expect.stringContaining('state of alarm:ID'),
+      ]);
+    });
+
+    test('of a schema that strips a written field', async () => {
+      const stateSchema = z.object({ rings: z.union([z.number(), z.object({})]) });
+      expect(await caveatsWith({ stateSchema, onReminder: (ctx) => void (ctx.state.rings = { loud: true }) })).toEqual([
+        expect.stringContaining("stateSchema of alarm strips the field 'loud'"),
       ]);
     });
 

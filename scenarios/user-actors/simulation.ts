@@ -32,7 +32,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { type CallArguments, callText, CODE_SENTENCES } from './call-events.js';
 import type { ActorSimulationOptions, ClientOperation } from './options.js';
 import { recordedClient, type SharedRequest } from './recorded-client.js';
-import { unseenErrors, watchedDelivery } from './unseen-errors.js';
+import { unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
 import { checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
@@ -126,7 +126,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const { kelpie } = stage.parts;
       const report = unseenErrors((caveat) => stage.caveat(caveat));
       await serveKelpie(
-        platform,
+        { ...platform, tracer: watchedTracer(platform.tracer, (caveat) => stage.caveat(caveat)) },
         { ...stage, parts: { ...kelpie, callForReminder: watchedDelivery(kelpie.callForReminder, report) } },
         {
           actors: watchedActors(actors, platform.tracer, report),

@@ -2,6 +2,8 @@
  * Failures of a user's actors that reach no client: those of reminders, `onDeactivate` and `onEnd`. They are caveats and fail no run, because
  * throwing is how a reminder asks for another attempt.
  */
+import type { ProgramEvent, Tracer } from '../../src/core/ports.js';
+import type { KelpieEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { Caveat } from '../../src/core/run.js';
 import { isRetriable, type KelpieErrorData } from '../../src/kelpie/errors.js';
 import type { ActorRef } from '../../src/kelpie/ids.js';
@@ -44,3 +46,20 @@ export const watchedDelivery =
     void delivery.then((answer) => answer.ok || report(call.actor, 'onReminder', answer.error));
     return delivery;
   };
+
+/** A simulated node has no log, so its warning about stripped fields becomes a caveat. */
+export const watchedTracer = (tracer: Tracer, caveat: (caveat: Caveat) => void): Tracer => ({
+  count: (...given) => tracer.count(...given),
+  emit(event: ProgramEvent, error) {
+    tracer.emit(event, error);
+    const body = event as KelpieEvent;
+    if (body.type !== 'state.stripped') return;
+    const namespace = body.actor.slice(0, body.actor.indexOf(':'));
+    // Without its path, which may contain ids.
+    const field = body.field.slice(body.field.lastIndexOf('.') + 1);
+    caveat({
+      id: `stripped-field/${namespace}/${field}`,
+      text: `stateSchema of ${namespace} strips the field '${field}', so each activation drops it. Add it to the schema.`,
+    });
+  },
+});

@@ -20,6 +20,8 @@ function unshared(value: unknown): unknown {
 export class ActorMemory {
   /** The state that the actor's code reads and changes. */
   state: unknown;
+  /** An activation reports only its first write of a field that the schema strips. */
+  hasReportedStripped = false;
   readonly initial: () => unknown;
   /** JSON text of the committed state; undefined when none is stored. */
   #committed: string | undefined;

@@ -4,6 +4,7 @@ import { callsThrough } from './calls.js';
 import { KelpieClient } from './client.js';
 import { type Context, defineActor, operation } from './define-actor.js';
 import { KelpieError, type KelpieErrorData } from './errors.js';
+import { eventsOf } from './fixtures/lab.js';
 import { simulateCluster, type Stage } from './fixtures/simulated-cluster.js';
 import { actorRef } from './ids.js';
 import { KelpieNode } from './node.js';
@@ -82,6 +83,32 @@ async function outcomeOfCode(code: (ctx: Context<{ at?: Date | undefined }>) => 
 }
 
 describe('a defined actor', () => {
+  test('reports a field that its schema strips, at the first write and when it is dropped', async () => {
+    const Notes = defineActor({
+      name: 'notes',
+      idleMicros: 1_000_000,
+      state: () => ({ notes: [] as object[] }),
+      stateSchema: z.object({ notes: z.array(z.object({ text: z.string() })) }),
+      operations: { add: (ctx) => ctx.state.notes.push({ text: 'a', by: 'ann' }), first: (ctx) => ctx.state.notes[0] },
+    });
+    const { result, eventLog } = await simulateCluster({
+      nodes: 1,
+      serve: (platform) => new KelpieNode(platform, { parts: correctParts, actors: [Notes] }).run(),
+      async script({ platform }) {
+        const notes = callsThrough(new KelpieClient(platform, { nodes: ['n1'] }), platform.clock).actor(Notes, 'n');
+        await notes.add();
+        await notes.add();
+        await platform.clock.sleep(5_000_000);
+        return notes.first();
+      },
+    });
+    expect(result).toEqual({ text: 'a' });
+    expect(eventsOf(eventLog, 'state.stripped').map(({ body }) => body)).toMatchObject([
+      { field: 'notes.0.by', isLost: false },
+      { field: 'notes.0.by', isLost: true },
+    ]);
+  });
+
   test('commits no state that its schema would refuse after a reload', async () => {
     expect(await outcomeOfCode((ctx) => void (ctx.state.at = new Date(0)))).toMatch(
       /^actor-error: .* at: .*expected date, received string/,

@@ -6,6 +6,7 @@ import { KelpieError, refuseUnknownOptions } from './errors.js';
 import { type ActorRef, actorRef } from './ids.js';
 import { type Json, toJsonText } from './json.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
+import { type StripReporter, strippedField } from './stripped-fields.js';
 import { type OptionNames, wrongField } from '../core/options.js';
 import { isObject } from '../core/values.js';
 
@@ -37,7 +38,10 @@ export interface ActorOptions<Name extends string, State, Operations> extends Ho
   readonly name: Name;
   /** The state of an actor that has none stored. Plain JSON. */
   readonly state: () => State;
-  /** Checks the state as JSON, in which a `Date` is a string: when the actor becomes active, where it fills in defaults, and before each commit. */
+  /**
+   * Checks the state as JSON, in which a `Date` is a string, before each commit and on activation. On activation its output replaces the state:
+   * defaults are filled in, and fields that it strips are lost, with a warning. A strict schema fails the call that writes such a field.
+   */
   readonly stateSchema?: Schema<unknown, NoInfer<State>>;
   readonly operations: Operations;
 }
@@ -118,7 +122,7 @@ export function defineActor<const Name extends string, State, Operations extends
     const context = new ActorCode(ctx);
     const answer = await code(context.context);
     // `undefined` deletes the state.
-    if (stateSchema !== undefined && context.usedState && ctx.state !== undefined) await fittingState(stateSchema, ctx);
+    if (stateSchema !== undefined && context.usedState && ctx.state !== undefined) await fittingState(stateSchema, ctx, false);
     return answer;
   };
 
@@ -147,7 +151,7 @@ export function defineActor<const Name extends string, State, Operations extends
       ? {}
       : {
           async onActivate(ctx) {
-            ctx.state = await fittingState(stateSchema, ctx);
+            ctx.state = await fittingState(stateSchema, ctx, true);
             await hooks.onActivate?.(ctx);
           },
         }),
@@ -171,10 +175,18 @@ function checkFields(options: ActorOptions<string, unknown, unknown>): void {
 }
 
 /** Checks what the next activation will load. A `Date` that passed `z.date()` would come back as a string, and fail every activation. */
-function fittingState<State>(schema: Schema<unknown, State>, { actor, state }: ActorContext<State>): Promise<State> {
+async function fittingState<State>(
+  schema: Schema<unknown, State>,
+  ctx: ActorContext<State> & Partial<StripReporter>,
+  replacesState: boolean,
+): Promise<State> {
+  const { actor, state } = ctx;
   const what = `the state of ${actor.key}`;
   const stored: unknown = state === undefined ? undefined : JSON.parse(toJsonText(state, what));
-  return checkedBy(schema, stored, `${what}, as JSON,`, 'actor-error');
+  const output = await checkedBy(schema, stored, `${what}, as JSON,`, 'actor-error');
+  const stripped = strippedField(stored, output);
+  if (stripped !== undefined) ctx.reportStripped?.(stripped, replacesState);
+  return output;
 }
 
 /** One run of an actor's code. */

@@ -14,6 +14,7 @@ import { MESSAGE_BYTES_MAX } from './limits.js';
 import type { InvocationReminderParts, InvocationReminders, MakeReminders, ReminderChanges } from './reminders/invocation-reminders.js';
 import type { Runtime } from './runtime.js';
 import type { ReadParts } from './sealed.js';
+import type { StripReporter } from './stripped-fields.js';
 
 /** A call that an actor makes to another one. */
 export interface OutgoingCall {
@@ -65,7 +66,7 @@ export interface InvocationParts extends ReadParts, InvocationReminderParts {
 
 const CALL_OPTIONS: OptionNames<CallOptions> = { timeoutMicros: true };
 
-export class Invocation implements ActorContext<unknown> {
+export class Invocation implements ActorContext<unknown>, StripReporter {
   readonly actor: ActorRef;
   readonly request: RequestId | null;
   readonly view: StoreView;
@@ -199,6 +200,13 @@ export class Invocation implements ActorContext<unknown> {
 
   wallMicros(): Micros {
     return this.#runtime.platform.clock.wallMicros();
+  }
+
+  reportStripped(field: string, isLost: boolean): void {
+    const { memory } = this.#options;
+    if (memory.hasReportedStripped) return;
+    memory.hasReportedStripped = !isLost;
+    this.#runtime.emitter.emit({ type: 'state.stripped', actor: this.actor.key, field, isLost });
   }
 
   async call(address: ActorRef, operation: string, payload: Json, options: CallOptions = {}): Promise<Json> {

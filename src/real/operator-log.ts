@@ -36,6 +36,10 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
     level: 'warn',
     text: `onEnd of ${String(actor)} failed (${String(why)}) and does not run again; check that it has freed its resources`,
   }),
+  'state.stripped': ({ actor, field, isLost }) => ({
+    level: 'warn',
+    text: `stateSchema strips the field ${String(field)} of ${String(actor)}, so ${isLost === true ? 'this' : 'the next'} activation drops it; add it to the schema, or remove it in migrate`,
+  }),
   'invoke.overrun': ({ actor, waitedMicros }) => ({
     level: 'warn',
     text: `code of ${String(actor)} is still running ${Number(waitedMicros) / 1_000_000} s after its call was stopped; it must end when ctx.signal is aborted`,
