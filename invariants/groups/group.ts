@@ -87,6 +87,8 @@ function memberOf(invariant: Invariant, groupTypes: readonly string[]): Invarian
   return {
     ...invariant,
     eventTypes: [...eventTypes, 'log'],
+    // `eventsArrive` checks this for the whole group.
+    allowsNoEvents: true,
     start(...settings) {
       const checker = invariant.start(...settings);
       let hasSeen = false;

@@ -79,6 +79,7 @@ const INVARIANT_FIELDS: OptionNames<Invariant> = {
   spec: true,
   whenUnknown: true,
   eventTypes: true,
+  allowsNoEvents: true,
   start: true,
 };
 const FAULT_FIELDS: OptionNames<Fault> = {
@@ -149,6 +150,7 @@ export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>
  *   statement: 'no server reports that it has oversold',
  *   kind: 'always',
  *   eventTypes: ['oversold'],
+ *   allowsNoEvents: true,
  *   start: () => ({ observe: ({ at, node, index }) => ({ expected: 'no such event', seen: 'one', atMicros: at, nodes: [node], event: index }) }),
  * });
  */

@@ -7,6 +7,7 @@ import { SIMULATION_OPTIONS, withSettings } from '../../src/simulation/settings.
 import type { SimulationOptions } from '../../src/simulation/sim.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
+import { IdleInvariants } from '../runs/idle-invariants.js';
 import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
@@ -60,16 +61,20 @@ export function checkOf(
   return async (test) => {
     const { file, signal } = test;
     const caveats = new CaveatCounts();
+    const idle = new IdleInvariants();
     const context = {
       directory: dirname(file),
       signal,
-      onRun: (run: Run) => caveats.add(run.caveats),
+      onRun: (run: Run) => {
+        caveats.add(run.caveats);
+        idle.add(run);
+      },
       onSlowFailure: (run: Run) => console.warn(earlyMessage(name, run)),
     };
     tuneEngine(1);
     const failure = await checkSeeds(await withFreshModules(await besideTest(file), file), options, process.env, context);
     if (failure === undefined) {
-      for (const caveat of caveats.all()) console.warn(caveatMessage(name, caveat));
+      for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(caveatMessage(name, caveat));
       return;
     }
     const again = test.again(failure.file === undefined ? failure.seed : undefined);

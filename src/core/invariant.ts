@@ -35,6 +35,8 @@ export interface Invariant<Body extends ProgramEvent = ProgramEvent | WorldEvent
   readonly whenUnknown?: string;
   /** The event types that the checker reads. By default all except packets. */
   readonly eventTypes?: readonly Body['type'][];
+  /** Correct runs may have no event of `eventTypes`. Without this, a storm or test in which none occurred has a caveat. */
+  readonly allowsNoEvents?: boolean;
   /**
    * The arguments are for invariants that bound how long something may take.
    * @param knobs the values drawn for this run.

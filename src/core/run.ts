@@ -244,6 +244,8 @@ export interface Run {
   /** Of a run that did not finish in time: the TCP clients that still waited for a response, in one sentence each. */
   readonly waiting?: readonly string[];
   readonly judgements: Readonly<Record<string, Judgement>>;
+  /** Ids of the invariants that got no event, except those with `allowsNoEvents`. Absent if there are none. */
+  readonly idleInvariants?: readonly string[];
   readonly simMicros: Micros;
   readonly events: number;
   readonly traceEvents: number;

@@ -26,7 +26,9 @@ export function checkInput(run: Case, scenario: RunnableScenario, faults: readon
     }
     if (!isWhole(atMicros, 0)) refuse(`${field}.atMicros`, `must be a whole number of microseconds from 0, not ${String(atMicros)}`);
   }
-  for (const { id, eventTypes } of scenario.invariants) {
+  for (const invariant of scenario.invariants) {
+    const { id, eventTypes } = invariant;
+    if (typeof invariant.start !== 'function') refuse(`start of invariant '${id}'`, 'must be a function that returns { observe }');
     if (typeof eventTypes === 'string') refuse(`eventTypes of invariant '${id}'`, `must be an array, such as ['${String(eventTypes)}']`);
   }
   const known = new Map(faults.map((fault) => [fault.id, fault]));

@@ -45,6 +45,7 @@ interface Entry {
   readonly checker: Checker;
   readonly eventTypes: readonly string[] | undefined;
   judgement: Judgement;
+  isIdle: boolean;
 }
 
 /** Describes what a checker returned, if that is no violation. */
@@ -70,6 +71,7 @@ export class InvariantChecker {
       checker: invariant.start(knobs, messageMicros),
       eventTypes: invariant.eventTypes,
       judgement: 'unknown',
+      isIdle: invariant.allowsNoEvents !== true && (invariant.eventTypes?.length ?? 0) > 0,
     }));
     this.#route = batch === 1 ? new Subscribers(this.#checkers) : new EventBatch(batch);
   }
@@ -114,7 +116,13 @@ export class InvariantChecker {
     return Object.fromEntries(this.#checkers.map(({ invariant, judgement }) => [invariant.id, judgement]));
   }
 
+  /** Ids of the invariants that expect events and got none. */
+  idle(): string[] {
+    return this.#checkers.filter(({ isIdle }) => isIdle).map(({ invariant }) => invariant.id);
+  }
+
   #check(entry: Entry, event: TraceEvent): void {
+    entry.isIdle = false;
     if (entry.judgement === 'violated') return;
     const violation = entry.checker.observe(event);
     if (violation !== undefined) this.#broken(entry, 'observe', violation);

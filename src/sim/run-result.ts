@@ -42,6 +42,7 @@ export function resultOf(input: ResultInput): Run {
   const reason = violations.length > 0 ? undefined : ended?.reason;
   const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ expected }) => expected.endsWith(WITHOUT_FAULTS));
   const waiting = isLate ? input.tcp.waiting() : [];
+  const idleInvariants = invariants.idle();
   return {
     seed: run.seed,
     scenario: run.scenario,
@@ -53,6 +54,7 @@ export function resultOf(input: ResultInput): Run {
     pending: input.pending,
     ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
+    ...(idleInvariants.length === 0 ? {} : { idleInvariants }),
     simMicros: kernel.now(),
     events: kernel.eventsRun,
     traceEvents: kernel.traceEvents,

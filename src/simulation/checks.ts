@@ -17,6 +17,7 @@ export const statedChecks: Invariant<CheckEvent> = {
   whenUnknown:
     'a history could not be judged, because the search reached its bound; record fewer concurrent operations for each key, and read each key at the end',
   eventTypes: ['check.failed', 'history.undecided'],
+  allowsNoEvents: true,
   start() {
     let isUndecided = false;
     return {

@@ -31,6 +31,7 @@ export interface SeedResult {
   readonly reached: readonly string[];
   /** Goals that an open-ended scenario stated in this run and did not reach. Other scenarios declare theirs. */
   readonly missed?: readonly string[] | undefined;
+  readonly idleInvariants?: Run['idleInvariants'] | undefined;
   readonly caveats?: Run['caveats'] | undefined;
   /** Result of the determinism check: null without one, empty when both runs were equal, else a report of the difference. */
   readonly twin: string | null;
@@ -60,6 +61,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   fired: z.array(z.string()),
   reached: z.array(z.string()),
   missed: z.array(z.string()).optional(),
+  idleInvariants: z.array(z.string()).optional(),
   caveats: z.array(z.strictObject({ id: z.string(), text: z.string() })).optional(),
   twin: z.string().nullable(),
   tried: z.array(z.string()).optional(),
@@ -82,6 +84,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     drawn: run.faults.map(({ id }) => id),
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
     reached: Object.keys(run.sometimes).filter((name) => (run.sometimes[name] ?? 0) > 0),
+    ...(run.idleInvariants === undefined ? {} : { idleInvariants: run.idleInvariants }),
     ...(run.caveats === undefined ? {} : { caveats: run.caveats }),
     twin: null,
   };

@@ -12,6 +12,7 @@ import { type FiredRun, RUNS_WITHOUT_FAULT_MAX, type FaultEffect } from './fault
 import { StepTally } from './step-coverage.js';
 import type { SeedResult } from './seed-result.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
+import { IdleInvariants } from '../../runs/idle-invariants.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
 import type { Stopped } from './storm-options.js';
 
@@ -52,6 +53,7 @@ export class Tally {
   readonly #firedAt = new Map<string, readonly FiredRun[]>();
   readonly #missed = new Set<string>();
   readonly #caveats = new CaveatCounts();
+  readonly #idle = new IdleInvariants();
   readonly #tried = new Set<string>();
   readonly #steps = new StepTally();
   #guidedRuns = 0;
@@ -83,6 +85,7 @@ export class Tally {
     for (const name of result.reached) count(this.#reached, name);
     for (const name of result.missed ?? []) this.#missed.add(name);
     this.#caveats.add(result.caveats);
+    this.#idle.add(result);
     for (const name of result.tried ?? []) this.#tried.add(name);
     this.#steps.add(result.steps, this.#scenarios.size > 1 ? `${result.scenario}, ` : '');
     if (result.case !== undefined) this.#guidedRuns++;
@@ -120,7 +123,7 @@ export class Tally {
     const untried = this.#tried.size === 0 ? undefined : untriedOf(scenarios, this.#tried);
     const goals = [...scenarios.flatMap((one) => Object.keys(one.sometimes ?? {})), ...this.#reached.keys(), ...this.#missed];
     const sometimes = Object.fromEntries([...new Set(goals)].sort().map((name) => [name, this.#reached.get(name) ?? 0]));
-    const caveats = this.#caveats.all();
+    const caveats = [...this.#caveats.all(), ...this.#idle.caveats(scenarios)];
     const steps = this.#steps.figures();
     return {
       scenarios: [...this.#scenarios].map(([id, { seeds, failed }]) => ({ id, seeds, failed })),
