@@ -1,7 +1,7 @@
 /** Definitions of scenarios, invariants and faults by users. They complete what users leave out, and translate former names. */
 import { type Fault, type FaultParams, judging, type JudgingFault, striking, type StrikingFault } from '../../src/core/fault.js';
 import type { Invariant } from '../../src/core/invariant.js';
-import { type Scenario, serverIds } from '../../src/core/scenario.js';
+import type { Scenario } from '../../src/core/scenario.js';
 import {
   type AcceptedInvariant,
   type AcceptedScenario,
@@ -10,17 +10,23 @@ import {
   currentScenario,
   type FormerFaultFields,
 } from '../cases/former-names.js';
-import type { ProgramEvent } from '../../src/core/ports.js';
-import type { Seam } from '../../src/core/seams.js';
+import { completeBudget } from '../cases/given-budget.js';
+import type { Workload } from '../../src/core/run.js';
+import type { Micros, ProgramEvent } from '../../src/core/ports.js';
+import type { Budget, Seam } from '../../src/core/seams.js';
 import type { WorldEvent } from '../../src/core/trace.js';
 import { type OptionNames, wrongField } from '../../src/core/options.js';
 import { UsageError } from '../../src/core/usage-error.js';
 
 /** Fields that `defineScenario` completes. */
-type Completed = 'budget' | 'convergenceMicros' | 'draw' | 'invariants' | 'offers' | 'parts' | 'serve' | 'summary';
+type Completed = 'convergenceMicros' | 'draw' | 'invariants' | 'offers' | 'parts' | 'serve' | 'summary';
 
 /** A scenario as users write it. Fields with a usual value may be left out. */
-export type ScenarioInput<Parts> = Omit<AcceptedScenario<Parts>, Completed> & Partial<Pick<AcceptedScenario<Parts>, Completed>>;
+export type ScenarioInput<Parts> = Omit<AcceptedScenario<Parts>, Completed | 'budget'> &
+  Partial<Pick<AcceptedScenario<Parts>, Completed>> & {
+    /** What the system must survive. `nodes` and `chaosMicros` default to those of the run, and a limit that is left out is 0. */
+    budget?(workload: Workload, chaosMicros: Micros): Partial<Budget>;
+  };
 
 const SCENARIO_FIELDS: OptionNames<Scenario> = {
   id: true,
@@ -111,8 +117,7 @@ function checkFields(...given: Parameters<typeof wrongField>): void {
 }
 
 const CONVERGENCE_MICROS = 60_000_000;
-const SKEW_MICROS_MAX = 500_000;
-const DRIFT_PPM_MAX = 500;
+const usualBudget = (): Partial<Budget> => ({ downMax: 1, clockSkewMicrosMax: 500_000, clockDriftPpmMax: 500 });
 
 /**
  * Defines a scenario. `Parts` are the parts of the program under test, which a known bug may replace. By default there are one server and
@@ -122,6 +127,9 @@ const DRIFT_PPM_MAX = 500;
  */
 export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>): Scenario<Parts> => {
   checkFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, runsKelpie: true, name: true });
+  const { budget = usualBudget } = scenario;
+  if (typeof budget !== 'function')
+    throw new UsageError(`the budget of scenario '${scenario.id}' must be a function, as in budget: () => ({ downMax: 1 })`);
   return currentScenario<Scenario<Parts>>({
     summary: scenario.id,
     offers: ['network', 'disk', 'process', 'clock', 'schedule', 'database'],
@@ -129,16 +137,11 @@ export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>
     parts: undefined as Parts,
     convergenceMicros: CONVERGENCE_MICROS,
     draw: () => ({ nodes: scenario.serve === undefined ? 0 : 1, clients: 1, operations: [] }),
-    budget: (workload, chaosMicros) => ({
-      nodes: serverIds(workload),
-      downMax: 1,
-      lyingDisksMax: 0,
-      clockSkewMicrosMax: SKEW_MICROS_MAX,
-      clockDriftPpmMax: DRIFT_PPM_MAX,
-      chaosMicros,
-    }),
     serve: () => Promise.resolve(),
     ...scenario,
+    budget(workload, chaosMicros) {
+      return completeBudget(scenario.id, budget.call(this, workload, chaosMicros), workload, chaosMicros);
+    },
   });
 };
 
