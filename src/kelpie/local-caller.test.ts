@@ -83,3 +83,22 @@ test('a call without a key is repeated until its actor has an owner again', asyn
   });
   expect(answers).toEqual([1, 2]);
 });
+
+test('a call that repeats the id of a running one keeps its own deadline', async () => {
+  const callers = new Map<string, LocalCaller>();
+  let end: (() => void) | undefined;
+  const { result } = await lab({
+    operations: { slow: () => new Promise((resolve) => void (end = () => resolve('done'))) },
+    services: () => [{ name: 'caller', start: (access) => void callers.set(access.runtime.node, new LocalCaller(access)) }],
+    async script({ owner, until }) {
+      const call = (node: string, deadlineMicros: number) =>
+        callers.get(node)?.invoke(labActor('a'), 'slow', null, { requestId: 'r', deadlineMicros }).then(codeOf);
+      const first = call('n1', 20_000_000);
+      await until(() => end !== undefined);
+      const second = await call(owner('a'), 100_000);
+      end?.();
+      return [second, await first];
+    },
+  });
+  expect(result).toEqual(['unknown timeout', 'done']);
+});

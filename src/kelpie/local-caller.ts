@@ -5,6 +5,7 @@
 import type { Micros } from '../core/ports.js';
 import { digestOf } from './agents/idempotency.js';
 import { checkPayload } from './call-messages.js';
+import { type Answer, type Call, failure } from './call.js';
 import type { CallResult } from './client.js';
 import { checkTimeout } from './deadlines.js';
 import { isTransient, KelpieError, type KelpieErrorData } from './errors.js';
@@ -26,6 +27,9 @@ export interface LocalCallOptions {
   /** Limit over all attempts. As long as an invocation may take when absent. */
   readonly deadlineMicros?: Micros;
 }
+
+/** The runtime gets this long after a deadline to report the timeout itself, because it may know that nothing took effect. */
+const GRACE_MICROS: Micros = 20_000;
 
 export class LocalCaller {
   readonly #access: NodeAccess;
@@ -60,7 +64,7 @@ export class LocalCaller {
     let unsure = false;
     let last: KelpieErrorData;
     for (let tries = 1; ; tries++) {
-      const answer = await dispatcher.dispatch({ mayRepeat: mayRepeat || tries > 1, ...call });
+      const answer = await this.#attempt({ mayRepeat: mayRepeat || tries > 1, ...call });
       if (answer.ok) return { kind: 'ok', result: answer.result };
       last = answer.error;
       // An attempt without a certain answer may take effect later, whatever later attempts return.
@@ -74,5 +78,19 @@ export class LocalCaller {
     return unsure
       ? { kind: 'unknown', error: KelpieError.fromData(last).asUnsure() }
       : { kind: 'error', error: KelpieError.fromData(last) };
+  }
+
+  /** A call with a chosen id may join an open call with that id, and would then wait until that call's deadline. */
+  #attempt(call: Call): Promise<Answer> {
+    const { dispatcher, runtime } = this.#access;
+    const answer = dispatcher.dispatch(call);
+    if (call.chosenId !== true || dispatcher.closed) return answer;
+    return new Promise((resolve, reject) => {
+      const late = runtime.deadlines.at(call.deadlineMicros + GRACE_MICROS, () => {
+        const message = `request ${call.request} of ${call.actor.key} has not ended in time; repeat it with the same id to get its result`;
+        resolve(failure({ code: 'timeout', message, unsure: true }));
+      });
+      answer.finally(() => late.clear()).then(resolve, reject);
+    });
   }
 }
