@@ -487,3 +487,7 @@ test.each(['wait=0', 'respond-async, wait=0'])('a message with Prefer: %s is sto
   await ask('POST', '/v1/agents', { id: 'impatient', name: 'I' });
   expect((await ask('POST', '/v1/agents/impatient/messages', { text: 'hello' }, { prefer })).status).toBe(202);
 });
+
+test('a call of an actor ignores Prefer: wait=0', async () => {
+  expect((await ask('POST', '/v1/actors/lab/impatient/add', 1, { prefer: 'wait=0' })).status).toBe(200);
+});

@@ -51,11 +51,11 @@ export function messageRoutes(app: FastifyInstance, front: FrontAccess): void {
     const { agent } = request.params;
     const { text } = fieldsOf(request.body, 'a message', ['text']);
     const { agents } = front.serving();
-    const { storeMicros } = preferencesOf(request, settings.requestMicrosMax);
+    const { waitMicros } = preferencesOf(request, settings.requestMicrosMax);
     // A request that is rejected for this header must not have stored its message.
     turnsAfterOf(request);
     // The agent checks that it is a text.
-    const accepted = valueOf(await agents.send(agent, text as string, { ...keyOf(request), deadlineMicros: storeMicros }));
+    const accepted = valueOf(await agents.send(agent, text as string, { ...keyOf(request), deadlineMicros: waitMicros }));
     return follow(request, reply, agents, agent, accepted);
   });
 

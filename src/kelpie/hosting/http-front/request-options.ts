@@ -15,20 +15,16 @@ export function keyOf({ headers }: FastifyRequest): { readonly key?: string } {
 }
 
 /** `Prefer: wait=SECONDS` and `Prefer: respond-async`, as in RFC 7240. Parameters and other preferences are ignored, as it demands. */
-export function preferencesOf(
-  { headers }: FastifyRequest,
-  microsMax: Micros,
-): { readonly waitMicros: Micros; readonly isAsync: boolean; readonly storeMicros: Micros } {
+export function preferencesOf({ headers }: FastifyRequest, microsMax: Micros): { readonly waitMicros: Micros; readonly isAsync: boolean } {
   const preferences = String(headers.prefer ?? '')
     .split(',')
     .map((one) => one.replace(/;.*/, '').trim().toLowerCase());
   const seconds = preferences.flatMap((one) => /^wait *= *"?(\d{1,9})"?$/.exec(one)?.[1] ?? [])[0];
   const waitMicros = seconds === undefined ? microsMax : Math.min(microsMax, Number(seconds) * 1_000_000);
-  // With wait=0, the sender of a message wants it stored and does not wait for the agent.
+  // With wait=0, the sender of a message wants it stored and does not wait for the agent. As a time limit, no request could meet it.
   return {
-    waitMicros: Math.max(1, waitMicros),
+    waitMicros: waitMicros || microsMax,
     isAsync: waitMicros === 0 || preferences.includes('respond-async'),
-    storeMicros: waitMicros || microsMax,
   };
 }
 
