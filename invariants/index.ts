@@ -1,4 +1,12 @@
-/** All invariants. A test fails if one is missing here. */
+/**
+ * All invariants. A test fails if one is missing here.
+ *
+ * Bounds on time and work come from fixed limits, the run's settings and the longest latency of its network. Timeouts and retry delays are also
+ * checked under faults that do not delay timers; `bookkeeping/undisturbed.ts` says when the tightest bounds apply.
+ *
+ * Known gaps: no invariant bounds the agent settings `sweepMicros`, `askMicros` and `drainMicros`, the time between agent steps, or the journal's
+ * size. Invariants trust the runtime's counts of missed heartbeats and attempts to join, and `memory-returns` sees only collections with a gauge.
+ */
 import { activationFindsCommits } from './safety/activation-finds-commits.js';
 import { actorLinearizability } from './responses/actor-linearizability.js';
 import { agentLinearizability } from './responses/agent-linearizability.js';

@@ -1,6 +1,6 @@
 /**
  * An fsync fails, and the kernel then treats the dirty pages as clean: the next fsync succeeds without writing them (PostgreSQL's
- * "fsyncgate", 2018).
+ * "fsyncgate", 2018). Each page and the new length may then be missing from the disk, as on ext4 and XFS.
  */
 import { judging } from '../../src/core/fault.js';
 import { hits, LONG_EPISODE, parameters, rate, servers } from '../parameters.js';

@@ -11,7 +11,10 @@ import type { PeerAddress } from '../../real/tcp-transport.js';
 import { nodeProgram } from './node-program.js';
 import { type NodeEnd, serveNode } from './serve-node.js';
 
-/** The settings of `kelpie-node`, with actors as values. Relative paths start from the current directory. */
+/**
+ * The settings of `kelpie-node`, with actors as values. Relative paths start from the current directory. For stack traces that name source
+ * files, as those of `kelpie-node` do, run `node --enable-source-maps`.
+ */
 export interface NodeOptions extends Omit<NodeSettings, 'actors'> {
   /** Types of actors, or paths of modules that export `actors`. */
   readonly actors: readonly (ActorType | string)[];

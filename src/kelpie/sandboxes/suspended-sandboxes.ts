@@ -1,6 +1,7 @@
 /**
  * Snapshots of the kind `suspend`: the files of ended sandboxes on the disk of their node, so that the next command need not read them from the
  * database. The database has them too, so a disk that fails or lies only costs time. A file has its header as one line of JSON, then the bytes.
+ * It stays until the actor's next command or the end of its activation, and after a restart for up to `leaseMicros` + `idleMicros`.
  */
 import { sha256 as hash } from '@noble/hashes/sha2.js';
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
