@@ -27,6 +27,19 @@ interface Table {
 const pathOf = ({ schema, name }: Table): string => `${identifier(schema)}.${identifier(name)}`;
 const nameOf = ({ schema, name }: Table): string => (schema === 'public' ? name : `${schema}/${name}`);
 
+const STRING_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?[\d.]{16,}(?:e[+-]?\d+)?/gi;
+
+/** A `numeric` or `bigint` that JavaScript would round becomes a string, or amounts with 18 decimals could differ unseen. */
+function parseExactly(json: string): JsonValue {
+  const exact = json.replace(STRING_OR_LONG_NUMBER, (token) => {
+    if (!/^[-\d.]+$/.test(token)) return token;
+    const digits = token.includes('.') ? token.replace(/\.?0*$/, '') : token;
+    const isExact = digits.replace(/^[-0.]+|\./g, '').length < 16 || String(Number(digits)) === digits;
+    return isExact ? digits : `"${digits}"`;
+  });
+  return JSON.parse(exact) as JsonValue;
+}
+
 /** The rows of the tables that requests have created, as for a new tenant. Their names may have ids. */
 function newRows(server: PostgresMethods, prefix: string, layout: Layout | undefined): readonly Fact[] {
   const query = <Row>(sql: string): Row[] => server.query<Row>(sql, [], { database: layout?.database ?? MAIN_DATABASE });
@@ -34,8 +47,8 @@ function newRows(server: PostgresMethods, prefix: string, layout: Layout | undef
   return query<Table>(TABLES)
     .filter((table) => !known.has(pathOf(table)))
     .flatMap((table) =>
-      query<{ row: JsonValue }>(`select to_json(t.*) as row from ${pathOf(table)} t`).map(
-        ({ row }): Fact => [prefix + patternOf(nameOf(table)), row],
+      query<{ row: string }>(`select to_json(t.*)::text as row from ${pathOf(table)} t`).map(
+        ({ row }): Fact => [prefix + patternOf(nameOf(table)), parseExactly(row)],
       ),
     );
 }
@@ -98,13 +111,14 @@ export function postgresStore(
         const spread = layout.sequences.map((name) => `select setval(${name}, ${FIRST_RANGE + RANGE * (++ranges % RANGES)});`);
         const sql = spread.join('') + NOW;
         const [{ since = 0 } = {}] = server.query<{ since?: number }>(sql, [], { database: layout.database });
-        dumps.push([layout, `select to_json(array[${layout.tables.map((table) => rowsOf(table, since)).join()}]) as rows`]);
+        dumps.push([layout, `select to_json(array[${layout.tables.map((table) => rowsOf(table, since)).join()}])::text as rows`]);
       }
     },
     facts: () => [
       ...dumps.flatMap(([{ database, tables }, sql]) => {
-        const [dump] = server.query<{ rows: readonly (readonly JsonValue[] | null)[] }>(sql, [], { database });
-        return tables.flatMap(({ source }, at) => (dump?.rows[at] ?? []).flatMap((row) => withBossJob([source, row])));
+        const [dump] = server.query<{ rows: string }>(sql, [], { database });
+        const rows = parseExactly(dump?.rows ?? '[]') as readonly (readonly JsonValue[] | null)[];
+        return tables.flatMap(({ source }, at) => (rows[at] ?? []).flatMap((row) => withBossJob([source, row])));
       }),
       ...(dumps.length === 0 ? [undefined] : dumps.map(([layout]) => layout)).flatMap((layout) => newRows(server, prefix, layout)),
     ],
