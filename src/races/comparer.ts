@@ -9,7 +9,7 @@ import { RollingHash } from '../core/trace.js';
 import { WALL_EPOCH_MICROS } from '../sim/clock.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact, Rules } from './plan.js';
-import { daysAhead, LOG_FILES } from './sources.js';
+import { DAY_MS, daysAhead, LOG_FILES } from './sources.js';
 import { SPREAD_ID } from './stores.js';
 
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT/g;
@@ -18,6 +18,7 @@ const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${SPREAD_ID.s
 const GENERATED_KEY = /^(?=.*\d)[\w-]{12,}$/;
 /** Three years. */
 const EPOCH_DISTANCE_MS_MAX = 3 * 365 * 86_400_000;
+const [SLOT_MS, HOUR_MS] = [300_000, 3_600_000];
 const ROUNDS = 4;
 /** In a masked value, an id stands between two of these. JSON escapes the character everywhere else. */
 const MARK = '\u0001';
@@ -48,9 +49,14 @@ export function render(value: Masked, colorOf: Colors = classOf): string {
     .join()}}`;
 }
 
-/** Runs take different times, so only the day is compared. The day before the run, on which the schema was made, counts as the same. */
+/**
+ * Runs take different times, so only the day is compared. The day before the run, on which the schema was made, counts as the same.
+ * A round time of a later day is an appointment and stays, except in the hour after midnight UTC: all runs take place in that hour, so a
+ * deadline that is rounded to minutes ends there.
+ */
 function dayAt(ms: number): string {
   const days = daysAhead(ms - WALL_EPOCH_MICROS / 1_000);
+  if (days > 0 && ms % SLOT_MS === 0 && ms % DAY_MS > HOUR_MS) return `${new Date(ms).toISOString().slice(0, 16)}Z`;
   return Number.isNaN(days) || days === 0 || days === -1 ? '<time>' : `<time ${days > 0 ? '+' : ''}${days} d>`;
 }
 
