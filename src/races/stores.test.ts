@@ -22,3 +22,13 @@ test('a GraphQL query does not count as a call, and a mutation does', () => {
     0, 0, 1, 1, 1,
   ]);
 });
+
+test.each([
+  [{ 'paypal-request-id': 'k' }, {}, 1],
+  [{}, { idempotency_key: 'k' }, 1],
+  [{}, { idempotencyKey: null }, 2],
+  [{ 'x-request-id': 'k' }, {}, 2],
+])('two calls with the headers %j and the body %j count as %i', (headers, body, count) => {
+  const call = ['bank', { method: 'POST', path: '/pay', headers: new Map(Object.entries(headers)), body: JSON.stringify(body) }] as const;
+  expect(callFacts([call, call])).toHaveLength(count);
+});

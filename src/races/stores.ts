@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { isUtf8 } from 'node:buffer';
 import type { RunningProcess } from '../core/environment.js';
+import { isObject } from '../core/values.js';
 import type { RedisMethods, RedisValue } from '../servers/redis/handle.js';
 import type { Session } from '../sim/disk/session.js';
 import type { JsonValue } from '../simulation/sim.js';
@@ -21,6 +22,8 @@ export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d37\d{4}(?![\da-zA-Z])/;
 const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
 const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
+/** Providers also take a key under a name of their own, or as a field of the body. */
+const KEY_OF_CALL = /idempoten(?:cy|ce)[_-]?(?:key|token)$|^paypal-request-id$/i;
 
 /** Runs a command, and writes each byte of its reply that is not ASCII as `\xNN`. */
 const ESCAPED_REPLY = String.raw`local function escaped(reply)
@@ -167,11 +170,13 @@ export function callFacts(calls: readonly (readonly [peer: string, call: Call])[
   const keys = new Set<string>();
   return calls.flatMap(([peer, { method, path, headers, body }]): readonly Fact[] => {
     if (isReadMethod(method) || FETCHES_TOKEN.test(path) || isGraphQlQuery(body)) return [];
-    const key = [...headers].find(([name, value]) => IDEMPOTENCY_KEY.test(name) && value !== '')?.[1];
+    const content = structured(body, headers.get('content-type'));
+    const fields = [...headers, ...(isObject(content) ? Object.entries(content) : [])];
+    const [key] = fields.flatMap(([name, value]) => (KEY_OF_CALL.test(name) && typeof value === 'string' && value !== '' ? [value] : []));
     // To repeat a PUT or a DELETE changes nothing.
     const identity = key === undefined && !/^(?:PUT|DELETE)$/.test(method) ? undefined : `${method} ${peer}${path} ${key ?? body}`;
     if (identity !== undefined && keys.has(identity)) return [];
     if (identity !== undefined) keys.add(identity);
-    return [[callSource(method, peer, path), { path: partsOf(path), body: structured(body, headers.get('content-type')) } as JsonValue]];
+    return [[callSource(method, peer, path), { path: partsOf(path), body: content } as JsonValue]];
   });
 }
