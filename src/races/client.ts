@@ -1,17 +1,17 @@
 /** Sends one request to the service, on a connection of its own. */
 import http from 'node:http';
 import type { JsonValue } from '../simulation/sim.js';
+import { decoded, encoded } from './bodies.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './definition.js';
 import { structured } from './sources.js';
 
 /** Longer than any lock timeout that a service is likely to have. */
 const RESPONSE_TIMEOUT_MS = 120_000;
 
-function encoded(body: unknown): readonly [body: string | Uint8Array | undefined, headers: RaceHeaders] {
-  if (body === undefined || body === null) return [undefined, {}];
-  if (typeof body === 'string' || body instanceof Uint8Array) return [body, {}];
-  if (body instanceof URLSearchParams) return [body.toString(), { 'content-type': 'application/x-www-form-urlencoded' }];
-  return [JSON.stringify(body), { 'content-type': 'application/json' }];
+/** With names in lower case. A `Headers` or a `Map` has no properties, and would otherwise count as empty. */
+export function plainHeaders(headers: RaceHeaders = {}): RaceHeaders {
+  const entries = Symbol.iterator in headers ? [...(headers as Iterable<readonly [string, string]>)] : Object.entries(headers);
+  return Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), value]));
 }
 
 /** A redirect has its result in `Location`. The app's own origin is left out, since it differs between instances. */
@@ -28,14 +28,13 @@ export interface Exchange {
 }
 
 export function send(url: URL, [method, path, given, headers]: RaceRequest): Exchange {
-  const [body, usual] = encoded(given);
   const request = http.request({
     host: url.hostname,
     port: url.port,
     method: method.toUpperCase(),
     // What is encoded already stays so.
     path: url.pathname.replace(/\/$/, '') + path.replace(/[^!-~]+/g, encodeURIComponent),
-    headers: { ...usual, ...(body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }), ...headers },
+    headers: plainHeaders(headers),
     agent: false,
   });
   const timer = setTimeout(() => request.destroy(new Error(`no response in ${RESPONSE_TIMEOUT_MS / 1_000} s`)), RESPONSE_TIMEOUT_MS);
@@ -45,11 +44,20 @@ export function send(url: URL, [method, path, given, headers]: RaceRequest): Exc
       const parts: Buffer[] = [];
       message.on('data', (part: Buffer) => parts.push(part));
       message.on('error', failed).on('end', () => {
-        const text = Buffer.concat(parts).toString();
+        const text = decoded(Buffer.concat(parts), message.headers['content-encoding']);
         resolve({ status: message.statusCode ?? 0, headers: message.headers, body: structured(text, message.headers['content-type']) });
       });
     });
   }).finally(() => clearTimeout(timer));
-  request.end(body);
+  encoded(given).then(
+    ([body, type]) => {
+      const usual = { 'content-type': type, 'content-length': body === undefined ? undefined : Buffer.byteLength(body) };
+      // With the header Expect, Node has sent them already.
+      for (const [name, value] of request.headersSent ? [] : Object.entries(usual))
+        if (value !== undefined && !request.hasHeader(name)) request.setHeader(name, value);
+      request.end(body);
+    },
+    (error: Error) => request.destroy(error),
+  );
   return { response, disconnect: () => void request.destroy(new Error('the client has disconnected')) };
 }

@@ -10,7 +10,7 @@ import type { HostProgram } from '../simulation/sim.js';
 
 export type RaceHeaders = Readonly<Record<string, string>>;
 
-/** A body other than a string, bytes or `URLSearchParams` is sent as JSON. */
+/** A body other than a string, bytes, a `Blob`, `FormData` or `URLSearchParams` is sent as JSON. */
 export type RaceRequest = readonly [method: string, path: string, body?: unknown, headers?: RaceHeaders];
 
 export interface RaceResponse {
@@ -31,7 +31,7 @@ type FromSetup<Setup, T> = T | ((setup: Setup) => T);
 export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   /** The entry module of the service. */
   readonly app: string;
-  /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens. */
+  /** Where requests go, such as `http://app:3000/api`. It names the host of the app. By default, the first port on which the app listens, even on `localhost`. */
   readonly url?: string;
   /** The other hosts, by name. They start before the app. An entry module that nothing connects to is a worker, and is killed too, unless it has `outside: true`. */
   readonly hosts?: Readonly<Record<string, RaceHost>>;

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
+import { plainHeaders } from './client.js';
 import { checkRequest, type RaceHeaders, type RaceRequest, type RacesDefinition } from './definition.js';
 import { readDocument } from './imported/document.js';
 import { harRequests } from './imported/har.js';
@@ -16,9 +17,6 @@ export interface NamedRequests {
   readonly unusable: readonly string[];
 }
 
-const inLowerCase = (headers: RaceHeaders = {}): RaceHeaders =>
-  Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
-
 /** Throws UsageError. */
 export function requestsOf(definition: RacesDefinition, setup: unknown, directory: string, url: URL): NamedRequests {
   const valueOf = <T extends object>(option: string, given: T | ((setup: unknown) => T) | undefined): Partial<T> => {
@@ -27,7 +25,7 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
     return value;
   };
   const { openapi, har } = definition;
-  const common = inLowerCase(valueOf('headers', definition.headers) as RaceHeaders);
+  const common = plainHeaders(valueOf('headers', definition.headers) as RaceHeaders);
   const imported = [
     ...(openapi === undefined
       ? []
@@ -37,7 +35,7 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
   const requests = new Map<string, RaceRequest>();
   const facts: RequestFacts[] = [];
   const add = (name: string, [method, path, body, headers]: RaceRequest, isImported: boolean): void => {
-    const all = isImported ? { ...inLowerCase(headers), ...common } : { ...common, ...inLowerCase(headers) };
+    const all = isImported ? { ...plainHeaders(headers), ...common } : { ...common, ...plainHeaders(headers) };
     requests.set(name, [method, path, body, all]);
     const route = routeOf(method, path);
     // GraphQL and RPC have one path for everything.

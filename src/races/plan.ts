@@ -159,6 +159,7 @@ export interface Survey {
   readonly unusable: readonly string[];
   /** Requests of the setup with a status from 400, which may be intended. */
   readonly rejectedInSetup: readonly string[];
+  readonly portAdvice: readonly string[];
   readonly tables: readonly string[];
   readonly views: readonly string[];
   /** At the beginning, in the middle and at the end. */

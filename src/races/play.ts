@@ -176,6 +176,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
     requests,
     unusable,
     rejectedInSetup: service.rejectedInSetup,
+    portAdvice: service.portAdvice,
     tables: service.tables,
     views: service.views,
     states,

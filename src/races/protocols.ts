@@ -2,6 +2,7 @@
 import { RollingHash } from '../core/trace.js';
 import { Fields, MessageReader } from '../servers/postgres/messages.js';
 import { CommandReader } from '../servers/redis/command-reader.js';
+import { decoded } from './bodies.js';
 import { END_OF_MAIL, mailsIn, SMTP_GREETING } from './mail.js';
 import type { Message } from './plan.js';
 import { patternOf } from './sources.js';
@@ -166,7 +167,7 @@ export function* callsIn(bytes: Buffer): Generator<Call> {
       ? chunkedBody(text, start)
       : ([text.slice(start, start + length), start + length] as const);
     if (found === undefined || found[1] > text.length) return;
-    yield { method, path, headers, body: Buffer.from(found[0], 'latin1').toString() };
+    yield { method, path, headers, body: decoded(Buffer.from(found[0], 'latin1'), headers.get('content-encoding')) };
     text = text.slice(found[1]);
   }
 }

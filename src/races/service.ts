@@ -64,6 +64,15 @@ export class Service {
     return this.#named;
   }
 
+  /** A possible reason for a failing request: without `url`, the first port may be that of the metrics. */
+  get portAdvice(): readonly string[] {
+    const [first, ...others] = this.#in.tap.ports;
+    if (this.#definition.url !== undefined || others.length === 0) return [];
+    return [
+      `Requests go to port ${first}, but the app also listens on ${others.join(', ')}. To choose, set url: 'http://app:${others[0]}'.`,
+    ];
+  }
+
   get tables(): readonly string[] {
     return [...this.#stores.values()].flatMap(({ tables = [] }) => tables);
   }
@@ -243,9 +252,8 @@ export class Service {
       await this.#warmUp();
       return setup;
     } catch (error) {
-      throw new UsageError(
-        `setUp has failed: ${messageOf(error)}${last === '' ? '' : `\nIts last request: ${last.slice(0, RESPONSE_LENGTH_MAX)}`}`,
-      );
+      const details = last === '' ? [] : [`Its last request: ${last.slice(0, RESPONSE_LENGTH_MAX)}`, ...this.portAdvice];
+      throw new UsageError([`setUp has failed: ${messageOf(error)}`, ...details].join('\n'));
     }
   }
 }

@@ -25,8 +25,8 @@ export class Tap {
   readonly workers = new Set<string>();
   /** The latest of each host. */
   readonly incarnations = new Map<string, number>();
-  /** The first port on which the app has listened. */
-  port: number | undefined;
+  /** Those on which the app has listened, in that order. */
+  readonly ports = new Set<number>();
   /** When a program has last sent something that is no background work. */
   activeAtMs = 0;
   /** The message that is being handed to the network at this moment. */
@@ -54,6 +54,10 @@ export class Tap {
     this.#background = new Set(background);
     this.#shared = new Set(shared);
     this.nowMs = nowMs;
+  }
+
+  get port(): number | undefined {
+    return [...this.ports][0];
   }
 
   get isWaitingForServer(): boolean {
@@ -90,9 +94,11 @@ export class Tap {
       if (!this.apps.includes(connection.remote.node)) this.#watch(process, connection, args.at(-1) as TcpHandler);
       return connection;
     };
-    tcp.listen = (...args) => {
-      const listener = listen(...args);
-      if (node === this.apps[0] && typeof listener.port === 'number') this.port ??= listener.port;
+    tcp.listen = (port, accept, options) => {
+      // Such an app has a proxy on its machine in production. Fastify listens there by default.
+      const isLocal = this.apps.includes(node) && options?.address === '127.0.0.1';
+      const listener = listen(port, accept, isLocal ? { ...options, address: '0.0.0.0' } : options);
+      if (node === this.apps[0] && typeof listener.port === 'number') this.ports.add(listener.port);
       return listener;
     };
   }

@@ -183,7 +183,7 @@ const withoutEffect = ({ request, result }: Pick<Alone, 'request' | 'result'>): 
 });
 
 /** A request of a file is left out. One that the user has written is a mistake. */
-function refuse(failing: readonly Alone[], { rejectedInSetup }: Survey, notTried: string[]): void {
+function refuse(failing: readonly Alone[], { rejectedInSetup, portAdvice }: Survey, notTried: string[]): void {
   notTried.push(...failing.filter(({ request }) => request.isImported).map((one) => `${responseText(one)} when it is sent alone`));
   const own = failing.filter(({ request }) => !request.isImported);
   if (own.length === 0) return;
@@ -192,6 +192,7 @@ function refuse(failing: readonly Alone[], { rejectedInSetup }: Survey, notTried
     ...own.map((one) => `  ${responseText(one)}`),
     ...rejectedInSetup.map((one) => `The setup was rejected too: ${one}`),
     "Correct the request, or send what it needs in 'setUp'.",
+    ...portAdvice,
   ];
   throw withOutput(lines.join('\n'), own[0]?.output ?? []);
 }
