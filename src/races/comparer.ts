@@ -8,14 +8,11 @@
 import { RollingHash } from '../core/trace.js';
 import { WALL_EPOCH_MICROS } from '../sim/clock.js';
 import type { JsonValue } from '../simulation/sim.js';
+import { GENERATED_KEY, generalized, ID } from './generated-names.js';
 import type { Fact, Rules } from './plan.js';
 import { DAY_MS, daysAhead, LOG_FILES } from './sources.js';
-import { SPREAD_ID } from './stores.js';
 
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT/g;
-const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${SPREAD_ID.source}`, 'gi');
-/** A key of an object that is data and no field name. */
-const GENERATED_KEY = /^(?=.*\d)[\w-]{12,}$/;
 /** Three years. */
 const EPOCH_DISTANCE_MS_MAX = 3 * 365 * 86_400_000;
 const [SLOT_MS, HOUR_MS] = [300_000, 3_600_000];
@@ -141,13 +138,19 @@ export function pathsIn(value: JsonValue, path: string): readonly string[] {
   return [path, ...below];
 }
 
+interface Forms {
+  readonly general: Fact;
+  readonly masked: Masked;
+  readonly shape: string;
+}
+
 export class Comparer {
   readonly rules: Rules;
   readonly #volatile: ReadonlySet<string>;
   readonly #names: ReadonlySet<string>;
   readonly #isIgnored: (path: string) => boolean;
   readonly #isIgnoredField: (path: string) => boolean;
-  readonly #known = new WeakMap<Fact, { readonly masked: Masked; readonly shape: string }>();
+  readonly #known = new WeakMap<Fact, Forms>();
 
   constructor(rules: Rules) {
     this.rules = rules;
@@ -158,9 +161,12 @@ export class Comparer {
     this.#isIgnoredField = matcherOf(rules.ignored.filter((pattern) => !LOG_FILES.includes(pattern)));
   }
 
-  /** Without the facts of ignored sources. */
+  /** With generated names as ids, and without the facts of sources that are ignored under either name. */
   compared(facts: readonly Fact[]): readonly Fact[] {
-    return facts.filter(([source]) => !this.#isIgnored(source));
+    return facts
+      .filter(([source]) => !this.#isIgnored(source))
+      .map((fact) => this.#of(fact).general)
+      .filter(([source]) => !this.#isIgnored(source));
   }
 
   masked(fact: Fact): Masked {
@@ -201,12 +207,13 @@ export class Comparer {
     return [...new Set([...this.minus(left, right), ...this.minus(right, left)].map(([source]) => source))].sort();
   }
 
-  #of(fact: Fact): { readonly masked: Masked; readonly shape: string } {
+  #of(fact: Fact): Forms {
     let known = this.#known.get(fact);
     if (known === undefined) {
-      const masked = this.#mask(fact[1], fact[0]);
-      known = { masked, shape: `${fact[0]} ${render(masked)}` };
-      this.#known.set(fact, known);
+      const general = generalized(fact, this.rules.generated);
+      const masked = this.#mask(general[1], general[0]);
+      known = { general, masked, shape: `${general[0]} ${render(masked)}` };
+      this.#known.set(fact, known).set(general, known);
     }
     return known;
   }

@@ -81,6 +81,15 @@ const HABITS = z.strictObject({
   transient: NAMES,
 });
 
+const GENERATED_NAMES = z.strictObject({
+  /** Sources in which `#` also stands for any word of this length. */
+  sources: z.array(z.tuple([z.string(), z.int()]).readonly()).readonly(),
+  /** Sources that look like one of those, but are the same in every run. */
+  fixed: NAMES,
+  /** Paths of objects with generated field names. */
+  maps: NAMES,
+});
+
 /** How outcomes are compared. A path is a source with the fields below it, such as `users.settings.theme`. */
 const RULES = z.strictObject({
   /** Paths whose values differ between equal serial runs. */
@@ -91,6 +100,7 @@ const RULES = z.strictObject({
   journals: NAMES,
   /** Patterns of paths that are never compared. */
   ignored: NAMES,
+  generated: GENERATED_NAMES.optional(),
 });
 
 export const PLAN = z.strictObject({
@@ -106,6 +116,7 @@ export type Serial = z.infer<typeof SERIAL>;
 export type Sent = z.infer<typeof SENT>;
 export type MessageName = z.infer<typeof MESSAGE_NAME>;
 export type Habits = z.infer<typeof HABITS>;
+export type GeneratedNames = z.infer<typeof GENERATED_NAMES>;
 export type Rules = z.infer<typeof RULES>;
 
 /** One row, key, file, call or response. Its source is the table, or a pattern such as `redis user:#` or `call POST bank/charges`. */

@@ -15,12 +15,15 @@ import {
   type Trial,
 } from './plan.js';
 import { type Service, sleep } from './service.js';
+import { FIRST_RANGE } from './stores.js';
 import { LOOK_MS, type Tap } from './tap.js';
 
 /** Long enough to see twice what a service does every 30 s. */
 const IDLE_MS = 64_000;
 /** Runs differ by a random wait, so that whatever depends on the time shows as volatile. */
 const SHIFT_MS_MAX = 2_000;
+/** Likewise for what is derived from an id, such as an invoice number. A killed request may use up an id. */
+const ID_SHIFT_MAX = 1_000;
 /** After a response, while another request is held. */
 const AFTERMATH_MS = 20;
 
@@ -192,7 +195,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
 export async function play(stage: Stage, trial: Trial): Promise<Observation> {
   const { service, random } = stage;
   await sleep(Math.ceil(stage.earliestMs) + random.int(4 * SHIFT_MS_MAX));
-  await service.start(trial.instances);
+  await service.start(trial.instances, FIRST_RANGE + random.fork('ids').int(ID_SHIFT_MAX));
   for (const name of trial.before) {
     await service.send({ name }).response;
     await service.settle();

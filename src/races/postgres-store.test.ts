@@ -15,7 +15,7 @@ test.each([
     const db = sim.host('db', postgres({ schema }));
     await db.ready;
     const store = postgresStore(db, '', new Map());
-    store.prepare({} as never);
+    store.prepare({} as never, 1);
     db.query('create schema tenant_7; create table tenant_7.orders as select 2 as n');
     return store.facts();
   });

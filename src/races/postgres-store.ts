@@ -103,12 +103,12 @@ export function postgresStore(
       const [{ since = 0 } = {}] = server.query<{ since?: number }>(NOW, [], { database: MAIN_DATABASE });
       return () => postgresSnapshot(server, known.get(server.name) ?? [], since);
     },
-    prepare() {
+    prepare(_habits, firstId) {
       const layouts = known.get(server.name) ?? layoutsOf(server, prefix);
       known.set(server.name, layouts);
       let ranges = 0;
       for (const layout of layouts) {
-        const spread = layout.sequences.map((name) => `select setval(${name}, ${FIRST_RANGE + RANGE * (++ranges % RANGES)});`);
+        const spread = layout.sequences.map((name) => `select setval(${name}, ${firstId + RANGE * (++ranges % RANGES)});`);
         const sql = spread.join('') + NOW;
         const [{ since = 0 } = {}] = server.query<{ since?: number }>(sql, [], { database: layout.database });
         dumps.push([layout, `select to_json(array[${layout.tables.map((table) => rowsOf(table, since)).join()}])::text as rows`]);

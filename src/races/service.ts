@@ -82,7 +82,7 @@ export class Service {
   }
 
   /** Throws UsageError if it does not start, or the setup fails. */
-  async start(instances: number): Promise<void> {
+  async start(instances: number, firstId: number): Promise<void> {
     const { snapshot, directory, habits } = this.#in;
     await this.#startOthers();
     // In turn, because an app may migrate its database when it starts.
@@ -95,7 +95,7 @@ export class Service {
         : this.#setUpFor(snapshot));
     this.#named = requestsOf(this.#definition, setup, directory, this.#urls[0] as URL);
     await this.settle();
-    for (const store of this.#stores.values()) store.prepare(habits);
+    for (const store of this.#stores.values()) store.prepare(habits, firstId);
   }
 
   send({ name, isSecond }: Sent): Exchange {

@@ -34,8 +34,8 @@ end
 return escaped(redis.call(unpack(ARGV)))`;
 
 export interface Store {
-  /** Called after the setup. */
-  prepare(habits: Habits): void;
+  /** Called after the setup. @param firstId where the first range of ids begins in this run */
+  prepare(habits: Habits, firstId: number): void;
   facts(): readonly Fact[];
   /** Called before the setup. Returns the function that takes a snapshot after it, if it can. */
   beginSnapshot(): () => Restoring | undefined;
@@ -108,18 +108,18 @@ export function redisStore({ command }: RedisMethods): Store {
     const prefixes = eachKey(queuePrefixOf).filter((prefix) => prefix !== undefined);
     return (key) => prefixes.find((prefix) => key.startsWith(prefix));
   }
-  function spread(counter: string): void {
-    if (!counters.has(counter)) command('SET', counter, FIRST_RANGE + RANGE * (RANGES + (counters.size % 20)));
+  function spread(counter: string, firstId: number): void {
+    if (!counters.has(counter)) command('SET', counter, firstId + RANGE * (RANGES + (counters.size % 20)));
     counters.add(counter);
   }
   return {
     beginSnapshot: () => () => redisSnapshot({ command } as RedisMethods, eachKey),
-    prepare(habits) {
+    prepare(habits, firstId) {
       ({ transient } = habits);
-      for (const key of habits.counters) spread(key);
+      for (const key of habits.counters) spread(key, firstId);
       eachKey((key) => {
         const prefix = queuePrefixOf(key);
-        if (prefix !== undefined) spread(`${prefix}id`);
+        if (prefix !== undefined) spread(`${prefix}id`, firstId);
       });
     },
     facts() {

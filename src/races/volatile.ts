@@ -1,7 +1,8 @@
 /** Learns which values a service generates, from runs that did the same with different seeds. */
 import { eachLeaf, shapeOfLeaf } from './comparer.js';
+import { generalized, learnedNames } from './generated-names.js';
 import type { Fact, Outcome, Rules } from './plan.js';
-import { responseSource } from './sources.js';
+import { kindOf, responseSource } from './sources.js';
 
 /** A shorter random string may be equal to another by accident. */
 const NAME_LENGTH_MIN = 12;
@@ -24,25 +25,33 @@ export function differingPaths(left: readonly Fact[], right: readonly Fact[]): r
   return [...valuesByPath(left)].filter(([path, values]) => (others.get(path) ?? values) !== values).map(([path]) => path);
 }
 
-/** Runs that took different courses show nothing about single values. */
-const courseOf = ({ results, state }: Outcome): string =>
-  JSON.stringify([results.map(({ status }) => status), state.map(([source]) => source).sort()]);
+/** Pairs each run with the first of its group that took the same course. Runs that took different ones show nothing about single values. */
+function pairsOf(
+  groups: readonly (readonly Outcome[])[],
+  factsOf: (outcome: Outcome) => readonly Fact[],
+  classOf: (source: string) => string,
+): readonly (readonly [readonly Fact[], readonly Fact[]])[] {
+  return groups.flatMap((group) => {
+    const firsts = new Map<string, readonly Fact[]>();
+    return group.flatMap((outcome) => {
+      const facts = factsOf(outcome);
+      const course = JSON.stringify([outcome.results.map(({ status }) => status), facts.map(([source]) => classOf(source)).sort()]);
+      const first = firsts.get(course) ?? facts;
+      firsts.set(course, first);
+      return first === facts ? [] : [[first, facts] as const];
+    });
+  });
+}
 
 /** @param groups each with outcomes of one serial trial */
 export function withLearned(rules: Rules, groups: readonly (readonly Outcome[])[]): Rules {
-  const volatile = new Set(rules.volatile);
-  for (const group of groups) {
-    const firsts = new Map<string, Outcome>();
-    for (const outcome of group) {
-      const first = firsts.get(courseOf(outcome)) ?? outcome;
-      firsts.set(courseOf(outcome), first);
-      if (first !== outcome) for (const path of differingPaths(allFacts(first), allFacts(outcome))) volatile.add(path);
-    }
-  }
+  const generated = learnedNames(pairsOf(groups, allFacts, kindOf), rules.generated);
+  const factsOf = (outcome: Outcome): readonly Fact[] => allFacts(outcome).map((fact) => generalized(fact, generated));
+  const volatile = new Set([...rules.volatile, ...pairsOf(groups, factsOf, String).flatMap((pair) => differingPaths(...pair))]);
   const names = new Set(rules.names);
   for (const outcome of groups.flat()) {
     const paths = new Map<string, Set<string>>();
-    for (const [source, value] of allFacts(outcome)) {
+    for (const [source, value] of factsOf(outcome)) {
       eachLeaf(value, source, (leaf, path) => {
         if (typeof leaf === 'string' && leaf.length >= NAME_LENGTH_MIN && !/^[\d.]*$/.test(leaf) && volatile.has(path))
           paths.set(leaf, (paths.get(leaf) ?? new Set<string>()).add(path));
@@ -50,5 +59,5 @@ export function withLearned(rules: Rules, groups: readonly (readonly Outcome[])[
     }
     for (const shared of paths.values()) if (shared.size > 1) for (const path of shared) names.add(path);
   }
-  return { ...rules, volatile: [...volatile].sort(), names: [...names].sort() };
+  return { ...rules, ...(generated && { generated }), volatile: [...volatile].sort(), names: [...names].sort() };
 }

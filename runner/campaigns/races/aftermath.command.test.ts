@@ -133,3 +133,6 @@ test('redirects are compared by their targets', () => {
   expect(booking("!(await redis.get('seat')) && (await redis.set('seat', 1))")).toEqual(['warning: stale check']);
   expect(booking("(await redis.setnx('seat', 1))")).toEqual([]);
 });
+
+test('a value that is derived from a new id may differ after a kill has used one up', () =>
+  expect(races("await redis.set('link:' + (await redis.incr('next_id')).toString(36), 1);").found).toEqual([]));
