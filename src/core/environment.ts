@@ -20,6 +20,8 @@ export interface Names {
   addressOf(node: NodeId): string;
   /** The machine with this name or address. As in DNS, letter case does not matter. */
   find(nameOrAddress: string): NodeId | undefined;
+  /** A program wanted to reach this, and `find` had nothing. Unless such a host starts later, the run gets a caveat. */
+  missed(nameOrAddress: string): void;
 }
 
 /** What a process has changed in objects that all processes share. It is in place only while the process runs. */

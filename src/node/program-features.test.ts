@@ -65,6 +65,11 @@ test.each([
   ['process.exitCode = 1', {}, ['exit-code/one']],
   ['process.exit(3)', {}, ['exit-code/one']],
   ['process.exit(0)', {}, []],
+  ["fetch('https://mail.example').catch(() => {})", {}, ['unknown-host/mail.example']],
+  ["require('net').connect(6379).on('error', () => {})", {}, ['closed-port/one:6379']],
+  ["require('net').connect(6379).on('error', () => {})", { ports: { 6379: 'cache' } }, ['unknown-host/cache']],
+  ["require('net').connect(6379).on('error', () => require('net').createServer().listen(6379))", {}, []],
+  ["require('http').createServer().listen(80); fetch('https://one').catch(() => {})", {}, ['closed-port/one:443']],
   ["try { require('fs').promises.lchmod('a', 0) } catch {}", {}, ['refused/fs.promises.lchmod']],
   ['', { env: { TZ: 'JST-9' } }, ['time-zone/JST-9']],
   ['', { env: { TZ: 'europe/berlin' } }, ['time-zone/europe/berlin']],
@@ -85,6 +90,16 @@ test.each([
   });
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: (run) => void runs.push(run) });
   expect(runs.map(({ verdict, caveats = [] }) => [verdict, caveats.map(({ id }) => id)])).toEqual([['pass', ids]]);
+});
+
+test('a host that starts after its name was looked up is no caveat', async () => {
+  const runs: Run[] = [];
+  const scenario = simulation('tried', async (sim) => {
+    await fetch('http://late').catch(() => undefined);
+    await sim.host('late', async () => 0).finished;
+  });
+  await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: (run) => void runs.push(run) });
+  expect(runs.map(({ caveats }) => caveats)).toEqual([undefined]);
 });
 
 test('a pending call of foundationdb keeps the program running', async () => {

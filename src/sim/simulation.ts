@@ -485,7 +485,7 @@ export class Simulation<Parts> {
       counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],
       faults: this.#plan.reports(),
       sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
-      caveats: [...this.#caveats.values()],
+      caveats: [...this.#caveats.values(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
       files: new Map([...this.#files].map(([path, digests]) => [path, [...digests].sort().join('+')])),
       outputHash: this.#output.digest(),
       choices: this.#buggify.named(),

@@ -45,7 +45,10 @@ function respond(process: RunningProcess, request: Request, outcome: () => Outco
 function find(process: RunningProcess, name: string): { readonly address: string } | 'unknown' | 'failed' {
   if (LOCALHOST.test(name)) return { address: '127.0.0.1' };
   const node = process.names.find(name);
-  if (node === undefined) return 'unknown';
+  if (node === undefined) {
+    process.names.missed(name);
+    return 'unknown';
+  }
   return node !== process.node && process.lookupFails(node) ? 'failed' : { address: process.names.addressOf(node) };
 }
 

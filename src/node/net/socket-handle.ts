@@ -320,7 +320,7 @@ export class SocketHandle implements TcpHandler {
     const address = given === '::' ? '::1' : given === '0.0.0.0' ? '127.0.0.1' : given;
     const [host, otherPort = port] = (isLoopback(address) ? this.#host.program?.ports?.[port] : undefined)?.split(':') ?? [];
     const node = host === undefined ? machineAt(this.process, address) : names.find(host);
-    if (node === undefined) return undefined;
+    if (node === undefined) return void names.missed(host ?? address);
     return { node, port: Number(otherPort), address: host === undefined ? address : names.addressOf(node) };
   }
 

@@ -5,6 +5,7 @@
 import { type Micros, type NodeId, PortError, type Random } from '../../core/ports.js';
 import type { ListenOptions, TcpAddress, TcpConnection, TcpHandler, TcpListener, TcpPort, TcpStack } from '../../core/tcp.js';
 import type { Host, Incarnation, PacketLink } from '../host.js';
+import { ClosedPorts } from './closed-ports.js';
 import { End, type Stacks } from './end.js';
 import { Backoff, OPENING } from './outbox.js';
 import { machineOf } from './wire.js';
@@ -51,6 +52,12 @@ function covers({ address: bound, isV6Only }: Bound, address: string): boolean {
   return bound === '0.0.0.0' ? !isV6 : bound === address;
 }
 
+/** Keeps nothing of the listener's process. */
+const taking =
+  ({ port, address, isV6Only = false }: Listening) =>
+  (to: TcpAddress): boolean =>
+    to.port === port && covers({ address, isV6Only }, to.address);
+
 const overlap = (one: Bound, other: Bound): boolean => covers(one, other.address) || covers(other, one.address);
 
 export class SimTcp implements Stacks {
@@ -58,6 +65,7 @@ export class SimTcp implements Stacks {
   readonly link: PacketLink;
   readonly timeoutMicros: Micros | undefined;
   readonly hasPower: TcpOptions['hasPower'];
+  readonly closedPorts = new ClosedPorts();
   readonly #onListen: TcpOptions['onListen'];
   readonly #machines = new Map<NodeId, Ports>();
   #segments = 0;
@@ -184,6 +192,7 @@ export class SimTcp implements Stacks {
       close: () => void listeners.delete(listener),
     };
     if (owner.alive) listeners.add(listener);
+    this.closedPorts.listened(node, taking(listener));
     this.#onListen?.(owner.node);
     return listener;
   }
@@ -221,6 +230,7 @@ export class SimTcp implements Stacks {
     const arrived = (): void => {
       if (!this.hasPower(to)) return dropped(true);
       const listener = this.#listenerAt(client.remote);
+      if (listener === undefined) this.closedPorts.refused(client.remote, client.isLoopback);
       client.isPeerSecure = listener?.isSecure === true;
       // On loopback the whole handshake is one system call.
       if (client.isLoopback && client.isOpen && client.peer === undefined) this.accept(client);
