@@ -52,8 +52,15 @@ const JSON_TOKEN = /(?:[\s,]|\/\/[^\n]*)*([[\]{}:]|"(?:[^"\\]|\\[\s\S])*"|[^\s,:
 const NUMBER = /^[+-]?\d+(\.\d+)?([eE][+-]?\d+)?[NM]?$/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', b: '\b', f: '\f', '"': '"', '\\': '\\', '/': '/' };
 const CHARACTERS: Readonly<Record<string, string>> = { newline: '\n', space: ' ', tab: '\t', return: '\r' };
-/** What every operation has: the field `type` in a map, and in a tuple its type after the process. */
-const OPERATION = /[:"]type\b|\[\s*[^\s,[\]]+[\s,]+(?::|":?)(?:invoke|ok|fail|info)\b/g;
+/** What every operation has: its type, in the field `type` of a map or after the process in a tuple. Errors have a field `type` too. */
+const OPERATION = /(?:[:"]type\b[\s,:"]+|\[\s*[^\s,[\]]+[\s,]+(?::|":?))(?:invoke|ok|fail|info)\b/g;
+/** A map that is not indented is not part of the value before it. */
+const NEXT_ENTRY = /\n[{#][^\n]*[:"]type\b/;
+/** The text up to the opening bracket of a list in the field `history`. */
+const HISTORY_FIELD = /[:"]history[\s,:"]*[[(]$/;
+const HISTORY_FIELD_LENGTH_MAX = 80;
+
+const operationsIn = (text: string): number => text.match(OPERATION)?.length ?? 0;
 
 /** Throws EdnError. */
 export const parseEdn = (text: string): EdnDocument => new Reader(text, false, { at: 0, line: 1 }).document();
@@ -70,17 +77,25 @@ class Reader {
   /** The bracket that ended the last collection; empty at the end of the text. */
   #closing = '';
   #cut: number | undefined;
+  /** Whether the first value of the file is being read. Only that can be a map around the history. */
+  #isFirst: boolean;
+  /** The list in the field `history` of that map, and where it ends. */
+  #wrapped: { readonly history: readonly EdnValue[]; readonly end: number } | undefined;
 
   constructor(text: string, isJson: boolean, { at, line }: Start) {
     this.#text = text;
     this.#isJson = isJson;
     this.#at = at;
     this.#line = line;
+    this.#isFirst = text.slice(0, at).trim() === '';
   }
 
   document(): EdnDocument {
     const values: EdnValue[] = [];
-    for (let value = this.#whole(0); value !== undefined; value = this.#whole(0)) values.push(value);
+    for (let value = this.#whole(0); value !== undefined; value = this.#whole(0)) {
+      values.push(value);
+      this.#isFirst = false;
+    }
     if (this.#closing !== '') throw new EdnError(this.#line, `'${this.#closing}' has no opening bracket`);
     return { values, lines: this.#lines, cut: this.#cut };
   }
@@ -92,12 +107,16 @@ class Reader {
     try {
       return this.#value(depth);
     } catch (error) {
+      if (!(error instanceof EndError)) throw error;
+      const wrapped = depth === 0 && this.#isFirst ? this.#wrapped : undefined;
+      const rest = this.#text.slice(wrapped?.end ?? begin);
+      const [blanks = ''] = /^(?:[\s,]|(?:;|\/\/)[^\n]*)*/.exec(rest) ?? [];
       // With another operation behind it, the value lacks a bracket or a quote, and the rest of the file must not be ignored.
-      if (!(error instanceof EndError) || (this.#text.slice(begin).match(OPERATION) ?? []).length > 1) throw error;
-      this.#cut = line + newlines(/^[\s,]*/.exec(this.#text.slice(begin))?.[0] ?? '');
+      if (operationsIn(rest) > (wrapped === undefined ? 1 : 0) || NEXT_ENTRY.test(rest.slice(blanks.length))) throw error;
+      this.#cut = wrapped === undefined ? line + newlines(blanks) : (this.#cut ?? this.#line);
       this.#closing = '';
       this.#at = this.#text.length;
-      return undefined;
+      return wrapped && { history: wrapped.history };
     }
   }
 
@@ -153,9 +172,12 @@ class Reader {
   #items(opening: string, depth: number): EdnValue[] {
     const line = this.#line;
     const items: EdnValue[] = [];
-    const isHistory = depth === 0 && opening !== '{';
+    const isWrapped =
+      depth === 1 && this.#isFirst && HISTORY_FIELD.test(this.#text.slice(Math.max(0, this.#at - HISTORY_FIELD_LENGTH_MAX), this.#at));
+    const isHistory = isWrapped || (depth === 0 && opening !== '{');
     const next = (): EdnValue | undefined => (isHistory ? this.#whole(depth + 1) : this.#value(depth + 1));
     for (let item = next(); item !== undefined; item = next()) items.push(item);
+    if (isWrapped) this.#wrapped = { history: items, end: this.#at };
     const expected = CLOSING[opening] ?? '';
     if (this.#closing === expected) {
       this.#closing = '';

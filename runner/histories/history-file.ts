@@ -68,7 +68,7 @@ export function readHistory(sources: readonly HistorySource[]): ReadHistory {
   const positions = positionsOf(files, sources);
   if (positions !== undefined) {
     notes.push('The field time gives the order of the operations, and equal times count as concurrent.');
-  }
+  } else notes.push(...ignoredTimeNotes(sources[0]?.file ?? '', files.flat()));
   const shared = isJoined ? sharedProcesses(files) : new Set<string>();
   const done: Invocation[] = [];
   /** Calls whose answer may be in the next file of the same log. */
@@ -170,7 +170,7 @@ function positionsOf(
     const file = sources[files.findIndex((own) => own.includes(untimed))]?.file ?? '';
     throw misread(file, untimed.line, 'field time is not a number; several files can only be joined by the time of each operation');
   }
-  if (files.length === 1 && (countsUp(events.map(timeOf)) || countsUp(events.map(({ fields }) => numberIn(fields['index']))))) {
+  if (files.length === 1 && (countsUp(events.map(timeOf)) || isIndexed(events))) {
     return undefined;
   }
   const timed = events.map((event) => ({ event, time: timeOf(event) ?? 0 }));
@@ -183,6 +183,17 @@ function positionsOf(
   }
   return positions;
 }
+
+/** Lines that are out of order give a wrong verdict, so the reader must know that their times did not count. */
+function ignoredTimeNotes(file: string, events: readonly HistoryEvent[]): readonly string[] {
+  const untimed = events.find(({ fields }) => numberIn(fields['time']) === undefined);
+  if (untimed === undefined || events.every(({ fields }) => fields['time'] === undefined) || isIndexed(events)) return [];
+  return [
+    `${file}, line ${untimed.line}: field time is ${printable(shown(untimed.fields['time']))}, so all times were ignored and the order of the file was checked. To sort by time, give every entry a number.`,
+  ];
+}
+
+const isIndexed = (events: readonly HistoryEvent[]): boolean => countsUp(events.map(({ fields }) => numberIn(fields['index'])));
 
 const numberIn = (value: EdnValue | undefined): number | bigint | undefined =>
   typeof value === 'number' || typeof value === 'bigint' ? value : undefined;
@@ -269,6 +280,9 @@ const ONLY_EDN = /\bnil\b|[\s[{]:(?!\d|true\b|false\b|null\b)\w/;
 const isJson = (text: string): boolean =>
   JSON_START.test(text) || (JSON_TUPLE.test(text) && !ONLY_EDN.test(text.replace(STRINGS_AND_COMMENTS, '""')));
 
+const cutNote = (file: string, line: number): string =>
+  `${file} ends in the middle of an operation on line ${line}. The operations before it were checked.`;
+
 function entriesOf(file: string, text: string): Entries {
   if (LOG_LINE.test(text.slice(0, 1_000))) {
     throw new UsageError(`${file} is a log, not a history; Jepsen writes the history of the same test to history.edn in this directory`);
@@ -280,7 +294,7 @@ function entriesOf(file: string, text: string): Entries {
     const entries = unwrapped(document);
     if (cut === undefined) return { entries, notes: [] };
     if (entries.length === 0) throw misread(file, cut, 'the file ends in the middle of its first operation; is it complete?');
-    return { entries, notes: [`${file} ends in the middle of an operation on line ${cut}. The operations before it were checked.`] };
+    return { entries, notes: [cutNote(file, cut)] };
   } catch (error) {
     if (error instanceof EdnError) throw misread(file, error.line, error.message);
     throw error;
@@ -341,8 +355,27 @@ function unwrapped({ values, lines }: EdnDocument): readonly Entry[] {
   return entries.map((value) => ({ value, line: lines.get(value) ?? 1 }));
 }
 
+/** Whether the last line of `history.txt` has no line break and lacks part of its value. A number that lacks digits looks complete. */
+function endsWithinLine(lines: readonly string[]): boolean {
+  const valueIn = (line: string): string | undefined => TEXT_LINE.exec(line.trim())?.[4];
+  const last = lines.at(-1) ?? '';
+  if (lines.length === 1 || last.trim() === '') return false;
+  const value = valueIn(last);
+  // What is left of a process and a type. Anything longer is a wrong line.
+  if (value === undefined) return /^\S+(?:\s+:\w*(?:\s+:)?)?$/.test(last.trim());
+  if (value === '') return lines.slice(0, -1).every((line) => valueIn(line) !== '');
+  try {
+    return parseEdn(value).cut !== undefined;
+  } catch (error) {
+    if (error instanceof EdnError) return false;
+    throw error;
+  }
+}
+
 function textEntries(file: string, text: string): Entries {
-  const entries = text.split('\n').flatMap((source, at): Entry[] => {
+  const lines = text.split('\n');
+  const isCut = endsWithinLine(lines);
+  const entries = (isCut ? lines.slice(0, -1) : lines).flatMap((source, at): Entry[] => {
     if (source.trim() === '') return [];
     const [, process = '', type = '', f = '', value = ''] = TEXT_LINE.exec(source.trim()) ?? [];
     if (type === '') throw misread(file, at + 1, 'this is not a line of history.txt; check history.edn of the same directory instead');
@@ -355,5 +388,11 @@ function textEntries(file: string, text: string): Entries {
       throw misread(file, at + 1, `${error.message}; check history.edn of the same directory instead`);
     }
   });
-  return { entries, notes: [`${file} is a short form of a history. Jepsen writes the whole one to history.edn in the same directory.`] };
+  return {
+    entries,
+    notes: [
+      `${file} is a short form of a history. Jepsen writes the whole one to history.edn in the same directory.`,
+      ...(isCut ? [cutNote(file, lines.length)] : []),
+    ],
+  };
 }

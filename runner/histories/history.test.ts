@@ -162,7 +162,7 @@ describe('histories', () => {
     ['[{"type":"invoke"}]\n12', /line 1: .* is not a map/],
     ['{:type :invoke', /line 1: the file ends/],
     ['2026-12-20 10:00:00,123{GMT}\tINFO\t[main] jepsen.core: Running test', /h is a log, not a history; .* history\.edn/],
-    ['0\t:invoke\t:read\tnil\n0\t:ok\t:read\t[1', /line 2: .*check history\.edn of the same directory/],
+    ['0\t:invoke\t:read\tnil\n0\t:ok\t:read\t[1\n', /line 2: .*check history\.edn of the same directory/],
     ['12', /line 1: 12 is not a map/],
   ])('rejects %j', (text, message) => {
     expect(() => check('register', text)).toThrow(expect.objectContaining({ name: 'UsageError', message: expect.stringMatching(message) }));

@@ -5,7 +5,7 @@ import { type Json, valueText } from '../linearizability/value-text.js';
 import { firstValues } from './first-values.js';
 import { type Checked, type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
 import { historyEvidence } from './history-evidence.js';
-import { hasIndependentKeys, keyOf, refusePartialKeys, withoutKey } from './independent-keys.js';
+import { hasIndependentKeys, keyOf, refusePartialKeys, withKeyInResponse, withoutKey } from './independent-keys.js';
 import { keyNames } from './key-names.js';
 import { hasTransactions } from './transaction-history.js';
 import { type Complaint, type HistoryModel, OBJECTS } from './model-functions.js';
@@ -219,7 +219,8 @@ function operationsOf<State, Input>(
     const part = keyName === undefined ? model.part(input) : keyName(keyOf(call));
     operations.push({ client: call.process, input, call: callAt, end, output, part, invocation });
   };
-  invocations.forEach((invocation) => {
+  invocations.forEach((recorded) => {
+    const invocation = withKeyInResponse(recorded);
     const { call, answer } = invocation;
     const known = byName.get(call.f);
     if (known === undefined) {

@@ -63,3 +63,12 @@ export function keyOf({ fields, value }: HistoryEvent): Json {
   if (fields['key'] !== undefined) return fields['key'];
   return Array.isArray(value) ? ((value as readonly Json[])[0] ?? null) : null;
 }
+
+/** A response may leave out the field `key` of its call. Its value is then the result, unless it is a pair that begins with that key. */
+export function withKeyInResponse(invocation: Invocation): Invocation {
+  const { call, answer } = invocation;
+  const { key } = call.fields;
+  if (key === undefined || answer === undefined || answer.fields['key'] !== undefined) return invocation;
+  if (isPair(answer.value) && plainName(answer.value[0]) === plainName(key)) return invocation;
+  return { ...invocation, answer: { ...answer, fields: { ...answer.fields, key } } };
+}
