@@ -10,7 +10,7 @@ import { DEFAULTS, type EventOf, type EventType, INTEGERS, REQUIRED } from './ev
 export interface InvariantGroup<Type extends EventType> extends ReadonlyArray<Invariant> {
   /** The events that a program may emit for this group. */
   readonly eventTypes: readonly Type[];
-  /** Emits an event from this host. Throws UsageError for an event that the group does not read, or that lacks a field. */
+  /** Emits an event from this host. Throws UsageError for an event that the group does not read, or with a missing or invalid field. */
   emit(host: { readonly tracer: Tracer }, event: EventOf<Type>): void;
 }
 
@@ -36,12 +36,21 @@ export function groupOf<const Type extends EventType>(description: GroupDescript
     emit({ tracer }: { readonly tracer: Tracer }, event: ProgramEvent): void {
       if (!eventTypes.some((type) => type === event.type))
         throw new UsageError(`${name} reads no event '${event.type}'; emit one of ${eventTypes.join(', ')}`);
-      const missing = missingField(event);
+      const whole = completed(withoutBigints(event));
+      const wrong = wrongField(whole);
       // An incomplete event fails the run through `eventsArrive`, even if the program catches the error.
-      tracer.emit(completed(event));
-      if (missing !== undefined) throw new UsageError(`${name}.emit: the event ${event.type} needs the field '${missing}'`);
+      tracer.emit(whole);
+      if (wrong !== undefined) throw new UsageError(`${name}.emit: the event ${event.type} needs ${wrong.needed}, and ${wrong.seen}`);
     },
   });
+}
+
+/** A trace has only JSON. A bigint that a number would round becomes a string. */
+function withoutBigints(event: ProgramEvent): ProgramEvent {
+  const plain = { ...event };
+  for (const [field, value] of Object.entries(event) as readonly (readonly [string, unknown])[])
+    if (typeof value === 'bigint') Reflect.set(plain, field, Number.isSafeInteger(Number(value)) ? Number(value) : String(value));
+  return plain;
 }
 
 const requiredOf = ({ type }: ProgramEvent): readonly string[] => (REQUIRED as Readonly<Record<string, readonly string[]>>)[type] ?? [];
@@ -57,8 +66,21 @@ function completed(event: ProgramEvent): ProgramEvent {
   return whole;
 }
 
-const missingField = (event: ProgramEvent): string | undefined =>
-  requiredOf(event).find((field) => Reflect.get(event, field) === undefined);
+/** The first required field of a completed event that the invariants would misread, and so might pass. */
+function wrongField(event: ProgramEvent): { readonly needed: string; readonly seen: string } | undefined {
+  for (const field of requiredOf(event)) {
+    const value: unknown = Reflect.get(event, field);
+    if (value === undefined) return { needed: `the field '${field}'`, seen: 'it is missing' };
+    const kind = unmetKind(field, value);
+    if (kind !== undefined) return { needed: `${kind} in the field '${field}'`, seen: `it is ${JSON.stringify(value)}` };
+  }
+  return undefined;
+}
+
+function unmetKind(field: string, value: unknown): string | undefined {
+  if (INTEGERS.has(field) && !Number.isSafeInteger(value)) return 'an integer below 2^53';
+  return field === 'status' && value !== 'complete' && value !== 'failed' ? "'complete' or 'failed'" : undefined;
+}
 
 /** The event itself, or those that a program has printed as JSON, if they have one of the types. */
 function eventsIn(event: TraceEvent, types: readonly string[]): readonly TraceEvent[] {
@@ -95,7 +117,7 @@ function memberOf(invariant: Invariant, groupTypes: readonly string[]): Invarian
           if (event.body.type !== 'log' && !own.includes(event.body.type)) return checker.observe(event);
           for (const read of eventsIn(event, own)) {
             // `eventsArrive` reports an incomplete event.
-            if (missingField(read.body) !== undefined) continue;
+            if (wrongField(read.body) !== undefined) continue;
             hasSeen = true;
             const violation = checker.observe(read);
             if (violation !== undefined) return violation;
@@ -122,22 +144,25 @@ function eventsArrive({ name, main, others }: GroupDescription<EventType>): Inva
       let hasSeen = false;
       let hasFault = false;
       let isInterrupted = false;
+      let hasEnded = false;
       let last: TraceEvent | undefined;
       return {
         observe(event) {
           last = event;
+          hasEnded ||= event.body.type === 'phase' && Reflect.get(event.body, 'phase') === 'end';
           hasFault ||= event.body.type === 'fault';
           isInterrupted ||= INTERRUPTIONS.includes(event.body.type);
           for (const { body } of eventsIn(event, types)) {
             hasSeen ||= main.some((type) => type === body.type);
-            const missing = missingField(body);
-            if (missing !== undefined) return violationAt(event, `the event ${body.type} has the field '${missing}'`, 'it is missing');
+            const wrong = wrongField(body);
+            if (wrong !== undefined) return violationAt(event, `the event ${body.type} has ${wrong.needed}`, wrong.seen);
           }
           return undefined;
         },
         finish() {
           if (hasSeen) return undefined;
-          if (hasFault && isInterrupted) return 'unknown';
+          // A run that crashed or got stuck has its own verdict, which a violation would hide.
+          if (!hasEnded || (hasFault && isInterrupted)) return 'unknown';
           const seen = `none, so ${name} has checked nothing; call ${name}.emit(host, event), or print the event as a line of JSON`;
           return {
             expected: `an event of the type ${main.join(' or ')}`,

@@ -122,3 +122,29 @@ test.each([
 ])('a wrong option invariants is rejected: %#', (given, message) => {
   expect(() => simulation('groups', { invariants: given as never }, () => undefined)).toThrow(message);
 });
+
+test.each([
+  [98n, 'no-zombie-write', 'at version 100'],
+  [2n ** 60n, 'single-activation-events', '1152921504606846976'],
+])('a bigint is a number if it fits: versions from %s', async (first, invariant, message) => {
+  const run = await runOf(singleActivation, (host) => {
+    singleActivation.emit(host, { type: 'claim.commit', actor: 'lock', claim: 'a', token: 9n, version: first } as never);
+    singleActivation.emit(host, { type: 'claim.commit', actor: 'lock', claim: 'b', token: 10n, version: first + 1n } as never);
+    singleActivation.emit(host, { type: 'commit.done', actor: 'lock', commit: 'c', token: 9n, version: first + 2n } as never);
+  });
+  expect(run.violations[0]).toMatchObject({ invariant, seen: expect.stringContaining(message) as string });
+});
+
+test.each([
+  [{ type: 'commit.done', actor: 'lock', commit: 'c', token: 1, version: '0/FF' }, "an integer below 2^53 in the field 'version'"],
+  [{ type: 'commit.done', actor: 'lock', commit: 'c', token: null, version: 1 }, "an integer below 2^53 in the field 'token'"],
+  [{ type: 'wal.end', id: 1, key: 'a', status: 'done' }, "'complete' or 'failed' in the field 'status'"],
+])('the event %j fails the run, because it could not be checked', async (event, needed) => {
+  const run = await runOf([wal, singleActivation], () => console.log('%j', event));
+  expect(run.violations).toMatchObject([{ expected: `the event ${event.type} has ${needed}` }]);
+});
+
+test('missing events do not hide why the program never emitted one', async () => {
+  expect((await runOf(wal, () => Promise.reject(new Error('no disk')))).verdict).toBe('crash');
+  expect((await runOf(wal, () => new Promise(() => undefined))).verdict).toBe('liveness');
+});
