@@ -10,6 +10,7 @@ import { catalogue } from '../../scenarios/kelpie-catalogue.js';
 import { draw } from './draw.js';
 import type { CaseFile } from './case.js';
 import { bin } from '../fixtures/built.js';
+import { vitestCommand } from '../testing/runner-command.js';
 
 const drawn = draw(7, find('scenario', catalogue.scenarios, 'kelpie-cluster'), { faults: catalogue.faults, only: ['disk/read-fail'] });
 
@@ -76,4 +77,18 @@ describe.each(['replay', 'shrink'])('%s ends with exit code 2 and explains a cas
     expect(stderr).not.toMatch(/^\s+at /m);
     expect(readdirSync(folder)).toEqual(['saved.json']);
   });
+});
+
+test('replay says how to run a case that only its test can open', () => {
+  const saved: CaseFile = {
+    format: 'kelpie-dst-case',
+    version: 1,
+    case: { ...drawn, scenario: 'in-a-test' },
+    expected: { verdict: 'violation', invariant: 'assert', signature: 'assert', traceHash: '0'.repeat(16) },
+    reproduce: vitestCommand('a.test.ts', ['in a test'], 7),
+  };
+  writeFileSync(join(folder, 'saved.json'), JSON.stringify(saved));
+  const { status, stderr } = spawnSync(process.execPath, [bin, 'replay', 'saved.json'], { cwd: folder, encoding: 'utf8' });
+  expect(status).toBe(2);
+  expect(stderr).toMatch(/only the test that saved 'saved.json' can run it.*option keep/);
 });

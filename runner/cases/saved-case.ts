@@ -42,6 +42,12 @@ const hasScenario = ({ catalogue }: Project, file: CaseFile): boolean => catalog
 
 /** Throws UsageError unless exactly one module of the project fits. */
 async function projectOfCase(path: string, file: CaseFile): Promise<Project> {
+  // A test saves its own command where `replay` has no module to load.
+  if (file.module === undefined && file.reproduce.startsWith('KELPIE_SEED=')) {
+    throw new UsageError(
+      `only the test that saved '${path}' can run it, because that test defines the simulation or sets timeoutMs, crashesMax, invariants or specs. Add the file to the test's option keep, or export the simulation with these options from another file and name it by --scenario FILE`,
+    );
+  }
   if (file.module === undefined) return openProject([DEFAULT_SCENARIO]);
   const remedy = 'name the module that has its scenario by --scenario FILE';
   let withoutScenario: Project | undefined;
