@@ -167,7 +167,8 @@ export class Happenings {
       const request = this.at(observed.partner);
       const words = shownText(`responds to ${hostIn(event, 'to')}: ${observed.result}`);
       const response = this.#add(event, 'response', { words, peer: hostIn(event, 'to'), within: request });
-      if (request !== undefined) request.response = response;
+      for (const one of [request, ...(observed.otherPartners ?? []).map((index) => this.at(index))])
+        if (one !== undefined) one.response = response;
     } else this.#addPlain(event);
   }
 

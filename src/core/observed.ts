@@ -35,6 +35,8 @@ export interface Observed extends Access {
   readonly headers?: Readonly<Record<string, string>>;
   /** For an HTTP `handle` event, the index of the client's `request` event. For the `send` of a response, that of its `handle` event. */
   readonly partner?: number | undefined;
+  /** For a `send` with several responses of HTTP/2, the `handle` events of all but the first. */
+  readonly otherPartners?: readonly number[];
   /** What happened after this event and before the next one. */
   readonly notes?: readonly Note[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */

@@ -5,6 +5,7 @@ import { faultBefore, type StepAction } from '../../../faults/step-actions.js';
 import { faultsSentence } from '../../../reports/explanation-text.js';
 import { logsText } from '../../../reports/logs.js';
 import { plainLog } from '../../../reports/plain-log.js';
+import { Happenings } from '../../../reports/story/happenings.js';
 import type { FaultDraw } from '../../../src/core/run.js';
 import type { Step } from '../../../src/core/steps.js';
 import { encodeEvent } from '../../../src/core/trace.js';
@@ -319,4 +320,21 @@ test('a program that fails until its database is there goes on restarting', asyn
   });
   expect(trace.filter(({ body }) => body.type === 'crash').length).toBeGreaterThan(20);
   expect(run.verdict).toBe('pass');
+});
+
+test('requests over HTTP/2 have their statuses, even if one write has several responses', async () => {
+  const path = programs({
+    'h2-server.js': `require('http2').createServer((request, response) => response.writeHead(request.method === 'GET' ? 404 : 201).end()).listen(80);`,
+    'h2-client.js': `const session = require('http2').connect('http://server');
+      const send = (method) => new Promise((done) => session.request({ ':method': method, ':path': '/a' }).on('close', done).resume().end());
+      Promise.all([send('PUT'), send('GET')]).then(() => session.close());`,
+  });
+  const { story, trace } = await report(async (sim) => {
+    await sim.host('server', path('h2-server.js')).listening();
+    await sim.host('client', path('h2-client.js')).finished;
+    sim.assert(false, 'it is lost');
+  });
+  expect(story).toContain('handles PUT /a from client -> 201');
+  expect(story).toContain('handles GET /a from client -> 404');
+  expect(new Happenings(trace).all.filter(({ kind, response }) => kind === 'request' && response !== undefined)).toHaveLength(2);
 });

@@ -1,4 +1,5 @@
 /** Reads HTTP from what a recorded run sends, so that every client and server has its bodies in a report. A message always begins a write. */
+import type { ServerHttp2Stream } from 'node:http2';
 import { isSecretName, MASK } from '../../../reports/credentials.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { headOf } from '../../../src/sim/step-labels.js';
@@ -60,6 +61,10 @@ export class HttpWire {
   readonly #open = new Map<string, TraceEvent>();
   /** By their `request` events. */
   readonly #answers = new Map<TraceEvent, TraceEvent>();
+  /** Exchanges over HTTP/2, written as HTTP/1.1 without headers and bodies. */
+  readonly #overHttp2: Exchange[] = [];
+  /** Those of them whose response has not been sent. */
+  readonly #streams = new Map<Exchange, { readonly connection: string | undefined; readonly stream: ServerHttp2Stream }>();
   #lastWrite: Write | undefined;
 
   asks(event: TraceEvent): void {
@@ -81,6 +86,7 @@ export class HttpWire {
     this.#lastWrite = write;
     const text = headOf(write.bytes, KEPT_MAX);
     const exchanges = this.#exchanges.get(write.connection) ?? [];
+    if (write.isServer) this.#respondsToStreams(event, write);
     if (write.isServer) return this.#responds(event, exchanges, text);
     const [, method, path] = REQUEST_LINE.exec(text) ?? [];
     const last = exchanges.at(-1);
@@ -99,9 +105,20 @@ export class HttpWire {
     if (exchange !== undefined) exchange.handled = event;
   }
 
+  handlesStream(handled: TraceEvent, connection: string | undefined, stream: ServerHttp2Stream): void {
+    const [from, line] = ['from', 'body'].map((field) => String(Reflect.get(handled.body, field)));
+    const same = this.#unsent.filter(({ node, body }) => node === from && Reflect.get(body, 'body') === line);
+    // A client may send the same request to several servers, and may know a server by another name.
+    const asked = same.find(({ body }) => String(Reflect.get(body, 'to')).split(':')[0] === handled.node) ?? same[0];
+    this.#unsent = this.#unsent.filter((one) => one !== asked);
+    const exchange = { request: `${line} HTTP/1.1\r\n`, asked, handled };
+    this.#overHttp2.push(exchange);
+    this.#streams.set(exchange, { connection, stream });
+  }
+
   /** Adds to the events of each exchange what was sent in the end. */
   describe(): void {
-    for (const { request, response, asked, handled, responded } of [...this.#exchanges.values()].flat()) {
+    for (const { request, response, asked, handled, responded } of [...this.#exchanges.values(), this.#overHttp2].flat()) {
       const [, method = '', path = ''] = REQUEST_LINE.exec(request) ?? [];
       const [sent, received] = [parsed(request), parsed(response ?? '')];
       const texts = {
@@ -110,9 +127,23 @@ export class HttpWire {
       };
       const url = [`URL ${handled?.node}${path.split('?')[0]}`];
       for (const event of [asked, asked && this.#answers.get(asked)]) if (event !== undefined) observe(event, texts);
-      if (responded !== undefined) observe(responded, { ...texts, headers: received.headers, partner: handled?.index });
+      if (responded !== undefined) {
+        const { partner, otherPartners = [] } = responded.observed ?? {};
+        if (partner === undefined) observe(responded, { ...texts, headers: received.headers, partner: handled?.index });
+        else if (handled !== undefined) observe(responded, { otherPartners: [...otherPartners, handled.index] });
+      }
       if (handled !== undefined)
         observe(handled, { ...texts, headers: sent.headers, partner: asked?.index, [READING.has(method) ? 'reads' : 'writes']: url });
+    }
+  }
+
+  #respondsToStreams(event: TraceEvent, write: Write): void {
+    for (const [exchange, { connection = write.connection, stream }] of this.#streams) {
+      const isSameProcess = exchange.handled?.node === event.node && exchange.handled.incarnation === event.incarnation;
+      if (!isSameProcess || connection !== write.connection || !stream.headersSent) continue;
+      exchange.response = `HTTP/1.1 ${String(stream.sentHeaders[':status'] ?? 200)}`;
+      exchange.responded = event;
+      this.#streams.delete(exchange);
     }
   }
 

@@ -9,6 +9,7 @@ import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { StepKind } from '../../../src/core/steps.js';
 import { DISK_VERBS, toEach, type TraceEvent } from '../../../src/core/trace.js';
+import { arrivingStream } from '../../../src/node/http/http2.js';
 import { running } from '../../../src/sim/guard/gate.js';
 import { keptBeside } from '../../../src/sim/event-sources.js';
 import type { SimulateOptions, Tracking } from '../../../src/sim/simulate-options.js';
@@ -141,7 +142,9 @@ export class Recording implements CallTracker {
     // The cause of a statement or a command is the write that brought it, or an earlier event that this write caused.
     const arrived = origins.sent.get(kept.sent ?? event.cause);
     if (arrived !== undefined) origins.sent.set(index, arrived);
-    const isCommand = body.type === 'handle' && kept.observed === undefined && arrived !== undefined && !origins.isParsingHttp;
+    const stream = arrivingStream();
+    const isHttp = origins.isParsingHttp || stream !== undefined;
+    const isCommand = body.type === 'handle' && kept.observed === undefined && arrived !== undefined && !isHttp;
     if (isCommand) {
       this.#command = { event, uses: new RedisCommand() };
       // This stays if the server dies before it has a reply.
@@ -156,7 +159,8 @@ export class Recording implements CallTracker {
     const origin = WITHOUT_ORIGIN.has(body.type) ? undefined : origins.here();
     this.#place(event, kept.source ?? emittingLine(event) ?? (body.type === 'fault' ? undefined : origin?.line), origin);
     if (body.type !== 'handle') return;
-    if (arrived !== undefined && origins.isParsingHttp) this.#http.handles(event, arrived);
+    if (stream !== undefined) this.#http.handlesStream(event, arrived?.connection, stream);
+    else if (arrived !== undefined && isHttp) this.#http.handles(event, arrived);
     origins.handles(node, index);
   }
 

@@ -62,10 +62,20 @@ function serveStream(host: Http2Host, stream: http2.ServerHttp2Stream): void {
   sendFilesFrom(() => host.files, stream);
 }
 
+let arriving: http2.ServerHttp2Stream | undefined;
+
+/** The stream whose `handle` event is being emitted. A recording cannot read its status from the wire, where headers are compressed. */
+export const arrivingStream = (): http2.ServerHttp2Stream | undefined => arriving;
+
 function serveSession(host: Http2Host, session: http2.ServerHttp2Session): http2.ServerHttp2Session {
   const from = peerOf(host.process, session.socket);
   return session.prependListener('stream', (stream, headers) => {
-    host.log.handles(from, `${headers[':method'] ?? ''} ${headers[':path'] ?? ''}`, HTTP_REQUEST);
+    arriving = stream;
+    try {
+      host.log.handles(from, `${headers[':method'] ?? ''} ${headers[':path'] ?? ''}`, HTTP_REQUEST);
+    } finally {
+      arriving = undefined;
+    }
     serveStream(host, stream);
   });
 }
