@@ -9,7 +9,7 @@ import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { StepKind } from '../../../src/core/steps.js';
 import { DISK_VERBS, toEach, type TraceEvent } from '../../../src/core/trace.js';
-import { arrivingStream } from '../../../src/node/http/http2.js';
+import { arrivingStream } from '../../../src/node/http/http2-arrival.js';
 import { running } from '../../../src/sim/guard/gate.js';
 import { keptBeside } from '../../../src/sim/event-sources.js';
 import type { SimulateOptions, Tracking } from '../../../src/sim/simulate-options.js';

@@ -12,6 +12,7 @@ import { peerOf } from '../net/addresses.js';
 import { changedInNode, override, symbolOf } from '../net/internals.js';
 import { simulateTls } from '../net/tls.js';
 import { HTTP_REQUEST, type RequestLog } from './http.js';
+import { whileArriving } from './http2-arrival.js';
 import { sendFilesFrom } from './http2-files.js';
 import { makeNative } from './http2-sockets.js';
 import { expectSessions } from './http2-turns.js';
@@ -62,20 +63,10 @@ function serveStream(host: Http2Host, stream: http2.ServerHttp2Stream): void {
   sendFilesFrom(() => host.files, stream);
 }
 
-let arriving: http2.ServerHttp2Stream | undefined;
-
-/** The stream whose `handle` event is being emitted. A recording cannot read its status from the wire, where headers are compressed. */
-export const arrivingStream = (): http2.ServerHttp2Stream | undefined => arriving;
-
 function serveSession(host: Http2Host, session: http2.ServerHttp2Session): http2.ServerHttp2Session {
   const from = peerOf(host.process, session.socket);
   return session.prependListener('stream', (stream, headers) => {
-    arriving = stream;
-    try {
-      host.log.handles(from, `${headers[':method'] ?? ''} ${headers[':path'] ?? ''}`, HTTP_REQUEST);
-    } finally {
-      arriving = undefined;
-    }
+    whileArriving(stream, () => host.log.handles(from, `${headers[':method'] ?? ''} ${headers[':path'] ?? ''}`, HTTP_REQUEST));
     serveStream(host, stream);
   });
 }
