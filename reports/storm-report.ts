@@ -92,7 +92,7 @@ export interface StormReport {
   readonly bug: string | null;
   readonly from: Seed;
   readonly shard: { readonly index: number; readonly of: number };
-  /** Shards whose directories `report` was not given, when it got several. Absent if there are none. */
+  /** Shards whose directories `report` was not given. Absent if there are none. */
   readonly missingShards?: readonly number[];
   /** Runs that were done, and runs of the plan that were not. */
   readonly seeds: number;
@@ -161,11 +161,21 @@ export const lacksFaultEffects = ({ coverage, withoutEffect }: StormReport): boo
 
 /** Why the storm cannot pass even if no run failed. Undefined if it can. */
 export function whyUndecided(storm: StormReport): string | undefined {
-  const { missingShards, seeds, stopped, notRun } = storm;
-  if (missingShards !== undefined) return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
+  const { missingShards, shard, seeds, stopped, notRun } = storm;
+  // The report of a single shard has the exit code of that shard's storm.
+  if (missingShards !== undefined && shard.of === 1)
+    return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
   if (seeds === 0) return 'No run has finished, so nothing was tested.';
   // The user asked for these ends.
   if (stopped === 'budget' || stopped === 'fail-fast') return undefined;
   if (notRun > 0) return `The storm did not finish: ${counted(notRun, 'run')} ${notRun === 1 ? 'has' : 'have'} no result.`;
   return stopped !== null && lacksFaultEffects(storm) ? 'The storm did not finish: it ended before its last check.' : undefined;
 }
+
+/** What `report` says when it gets one shard of several. */
+export const singleShardCaveats = ({ missingShards, shard }: StormReport): readonly string[] =>
+  missingShards === undefined || shard.of === 1
+    ? []
+    : [
+        `This is only shard ${shard.index} of ${shard.of}, and the others are missing. Name the directories of all shards to check the whole storm.`,
+      ];

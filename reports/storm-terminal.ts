@@ -6,6 +6,7 @@ import {
   type FailureGroup,
   faultsText,
   lacksFaultEffects,
+  singleShardCaveats,
   type SpecFigures,
   type StepFigures,
   type StormReport,
@@ -70,6 +71,7 @@ function caveatsOf(storm: StormReport): readonly string[] {
   const undecided = whyUndecided(storm);
   return [
     ...(undecided === undefined ? [] : [undecided]),
+    ...singleShardCaveats(storm),
     ...caveats.map(({ text, runs }) => `in ${counted(runs, 'run')}: ${printable(text)}`),
     ...(lacksFaultEffects(storm)
       ? ['Whether each fault has an effect was not checked: the storm ended early, or a shard had too few seeds.']

@@ -1,5 +1,13 @@
 /** The page of a storm: its failures with their own pages, its coverage, and what further seeds would add. */
-import { failsCoverage, type FailureGroup, type FaultFigures, faultsText, type StormReport, whyUndecided } from '../storm-report.js';
+import {
+  failsCoverage,
+  type FailureGroup,
+  type FaultFigures,
+  faultsText,
+  singleShardCaveats,
+  type StormReport,
+  whyUndecided,
+} from '../storm-report.js';
 import { counted, grouped, percent, printable } from '../text.js';
 import { escaped, htmlOf } from './document.js';
 
@@ -39,6 +47,7 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     `<header class="summary"><h1><b class="${failed === 0 && objection === undefined ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
     `<p>${text(`${grouped(passed)} passed, ${grouped(failed)} failed. Seeds from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, with the known bug ${storm.bug}`}.${storm.notRun === 0 ? '' : ` It ended early: ${counted(storm.notRun, 'run')} not done.`}`)}</p>`,
     ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
+    ...singleShardCaveats(storm).map((caveat) => `<p class="caveat">${text(caveat)}</p>`),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
     `<p class="hint">${text(scenarios)}</p></header>`,
     ...(failures.length === 0 ? [] : [section('Failures, the smallest first', failureTable(failures, pages))]),

@@ -11,6 +11,9 @@ test('a report of several shards is undecided while one is missing', () => {
   const { code, output } = kelpie('report s1 s3 --json');
   expect([code, JSON.parse(output)]).toMatchObject([3, { missingShards: [2] }]);
   expect([kelpie('report s1').code, kelpie('report s1 s2 s3').code]).toEqual([0, 0]);
+  expect(kelpie('report s2').output).toMatch(/caveat +This is only shard 2 of 3, and the others are missing/);
+  expect(JSON.parse(project.read('s2/report.json'))).toMatchObject({ missingShards: [1, 3] });
+  expect(project.read('s2/index.html')).toContain('This is only shard 2 of 3');
 });
 
 test('the command for a nondeterministic run fails too', () => {

@@ -61,7 +61,7 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
   const document = missingShards.length === 0 ? tallied : { ...tallied, missingShards };
   if (json) printJson(stormJson.report(document));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
-  if (!json && missingShards.length === 0 && whyUndecided(document) !== undefined)
+  if (!json && (missingShards.length === 0 || folders.length === 1) && whyUndecided(document) !== undefined)
     printText('\nTo finish the storm, add --resume to its command.\n');
   const folder = out ?? (folders.length === 1 ? folders[0] : undefined);
   if (folder !== undefined) {

@@ -13,7 +13,6 @@ import type { Stopped } from './storm-options.js';
 export interface StoredStorm {
   /** The plan of the whole storm when there are several shards. */
   readonly plan: Plan;
-  /** Empty for a single directory, whose report is that of its shard. */
   readonly missingShards: readonly number[];
   readonly tally: Tally;
   readonly stopped: Stopped | undefined;
@@ -86,7 +85,7 @@ const stoppedOf = (report: Report | undefined, runs: number): Stopped | null =>
 
 function missingShardsOf(plans: readonly Plan[]): readonly number[] {
   const given = new Set(plans.map(({ shard }) => shard.index));
-  const length = plans.length > 1 ? (plans[0]?.shard.of ?? 0) : 0;
+  const length = plans[0]?.shard.of ?? 0;
   return Array.from({ length }, (_, at) => at + 1).filter((index) => !given.has(index));
 }
 
