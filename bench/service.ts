@@ -1,4 +1,10 @@
-/** A user's service, `wallet/`: its runs beside those of the real stack, the time to its first finding, and how its cost grows. */
+/**
+ * A user's service, `wallet/`: its runs beside those of the real stack, the time to its first finding, and how its cost grows.
+ *
+ * The real code bounds its speed. In a CPU profile, the app and Node take 27 %, PostgreSQL 24 %, evaluating the app's modules at each start
+ * 19 %, the garbage collector 11 %, and the rest of the simulator 19 %. The cost grows faster than the clients because they compete for
+ * locks: thirty clients on two rows cause 13 times the events of three, and switching between backends then takes a sixth of the time.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
  * `npm run specs:mutants -- [COUNT] [SEED] [SPEC...]`: changes one line of the rules of each spec at a time, and counts how many changes violate
- * an invariant. Prints the figures of `docs/specs.md`, and to stderr the changes that no invariant notices although they lead to new states.
+ * an invariant. Prints the counts, and to stderr the changes that no invariant notices although they lead to new states.
+ * With `12 1`, 63 of 156 changes violate an invariant, 24 reach more states or a bound unnoticed, and 69 deadlock or reach no more states.
  */
 import { specsNamed } from '../runner/spec-checking/model-checkers/check-all.js';
 import { embeddedChecker } from '../runner/spec-checking/model-checkers/embedded.js';

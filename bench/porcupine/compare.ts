@@ -1,6 +1,7 @@
 /**
  * `npm run bench:porcupine -- CHECKOUT` prints the table of docs/histories.md. Porcupine and the search of this project get the same operations
- * in turn, each in a new process, and must give the same verdicts. It needs Go, and Linux or macOS.
+ * in turn, each in a new process, and must give the same verdicts. Failed operations and reads without a response are left out.
+ * Times include all threads. Porcupine is stopped after 3 s, and such a run is not repeated. It needs Go, and Linux or macOS.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,16 @@
-/** Decides whether the embedded engine may check a model. */
+/**
+ * Decides whether the embedded engine may check a model. Its verdict could differ from TLC's on these, so they are rejected, here or when
+ * they are evaluated:
+ *
+ * - a name that is undefined or defined twice, a missing `EXTENDS`, and integers beyond 32 bits;
+ * - values of different types in one variable, set or comparison. Untyped model values fit every type, and records may differ in fields;
+ * - `CHOOSE` with several candidates that are not numbers or Booleans;
+ * - a variable that may be read before it gets its value, or may get none: `1 = x'`, or an assignment behind `=>`;
+ * - a configuration that replaces a definition, and a second declaration of variables (allowed for runs);
+ * - a subscript outside the specification, such as `ENABLED <<A>>_x`;
+ * - `Nat` and `Int` as sets to enumerate. `x \in Nat` works;
+ * - other modules and parts of `TLC`: `INSTANCE`, `Bags`, `Reals`, `ToString`.
+ */
 import { ModelCheckError } from '../model-check-error.js';
 import { parseConfig, type TlaConfig } from '../tla-config.js';
 import { parseValue } from '../tla-value.js';
