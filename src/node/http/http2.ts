@@ -12,6 +12,7 @@ import { peerOf } from '../net/addresses.js';
 import { changedInNode, override, symbolOf } from '../net/internals.js';
 import { simulateTls } from '../net/tls.js';
 import { HTTP_REQUEST, type RequestLog } from './http.js';
+import { whileArriving } from './http2-arrival.js';
 import { sendFilesFrom } from './http2-files.js';
 import { makeNative } from './http2-sockets.js';
 import { expectSessions } from './http2-turns.js';
@@ -65,7 +66,7 @@ function serveStream(host: Http2Host, stream: http2.ServerHttp2Stream): void {
 function serveSession(host: Http2Host, session: http2.ServerHttp2Session): http2.ServerHttp2Session {
   const from = peerOf(host.process, session.socket);
   return session.prependListener('stream', (stream, headers) => {
-    host.log.handles(from, `${headers[':method'] ?? ''} ${headers[':path'] ?? ''}`, HTTP_REQUEST);
+    whileArriving(stream, () => host.log.handles(from, `${headers[':method'] ?? ''} ${headers[':path'] ?? ''}`, HTTP_REQUEST));
     serveStream(host, stream);
   });
 }
