@@ -320,7 +320,10 @@ export class SocketHandle implements TcpHandler {
     const address = given === '::' ? '::1' : given === '0.0.0.0' ? '127.0.0.1' : given;
     const [host, otherPort = port] = (isLoopback(address) ? this.#host.program?.ports?.[port] : undefined)?.split(':') ?? [];
     const node = host === undefined ? machineAt(this.process, address) : names.find(host);
-    if (node === undefined) return void names.missed(host ?? address);
+    if (node === undefined) {
+      names.missed(host ?? address);
+      return undefined;
+    }
     return { node, port: Number(otherPort), address: host === undefined ? address : names.addressOf(node) };
   }
 
