@@ -45,7 +45,7 @@ const SERIAL = z.strictObject({
   /** The state is read again at these times after the last response. */
   readsAtMs: z.array(z.number().min(0)).readonly().optional(),
 });
-/** Held messages are released together, when the last request has ended or has had `holdMs`. */
+/** Held messages are released together, when the last request has ended or has had `holdMs`. If all are held, their statements overlap. */
 const CONCURRENT = z.strictObject({ kind: z.literal('concurrent'), ...COMMON, holdMs: z.number().min(0) });
 /** One request, and then its retry. A fault of the case does the kill. The response to `lostAt` is lost, or else the client disconnects. */
 const INTERRUPTED = z.strictObject({

@@ -130,6 +130,7 @@ async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): 
   }
   const isBlockedInApp = isHolding && all.at(-1)?.isDone() === false && (tap.isQueued || !tap.isWaitingForServer);
   if (isHolding) emit(stage, { type: 'races.release' });
+  if (sent.every(({ holdAt }) => holdAt !== undefined)) stage.service.overlapNextStatements();
   tap.release();
   return { ...(await outcomeOf(stage, await Promise.all(all.map(({ result }) => result)))), isBlockedInApp };
 }

@@ -1,7 +1,7 @@
 /** Reads the rows of a PostgreSQL host as facts. */
 import { MAIN_DATABASE } from '../servers/postgres/accounts.js';
 import { identifier } from '../servers/postgres/direct-session.js';
-import type { PostgresMethods } from '../servers/postgres/server.js';
+import { overlapNextStatements, type PostgresMethods } from '../servers/postgres/server.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Fact } from './plan.js';
 import { withBossJob } from './queues.js';
@@ -18,6 +18,8 @@ const TABLES = `select n.nspname as schema, c.relname as name from pg_class c jo
 const VIEWS = "select viewname as name from pg_views where schemaname !~ '^(pg_|information_schema$)' order by 1";
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
   where seqincrement > 0 and seqmax >= ${FIRST_RANGE + 300 * RANGE} and seqmin < ${FIRST_RANGE} order by 1`;
+const SMALL_SEQUENCES =
+  'select quote_literal(seqrelid::regclass::text) as literal from pg_sequence where seqincrement > 0 and seqmax = 32767 order by 1';
 
 interface Table {
   readonly schema: string;
@@ -69,6 +71,7 @@ function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
             tables,
             views: query<Table>(VIEWS).map(({ name }) => name),
             sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal),
+            smallSequences: query<{ literal: string }>(SMALL_SEQUENCES).map(({ literal }) => literal),
           },
         ];
   });
@@ -109,11 +112,14 @@ export function postgresStore(
       let ranges = 0;
       for (const layout of layouts) {
         const spread = layout.sequences.map((name) => `select setval(${name}, ${firstId + RANGE * (++ranges % RANGES)});`);
-        const sql = spread.join('') + NOW;
+        // These only differ between seeds, so that their ids are masked.
+        const shifted = layout.smallSequences.map((name) => `select setval(${name}, nextval(${name}) + ${firstId - FIRST_RANGE});`);
+        const sql = [...spread, ...shifted, NOW].join('');
         const [{ since = 0 } = {}] = server.query<{ since?: number }>(sql, [], { database: layout.database });
         dumps.push([layout, `select to_json(array[${layout.tables.map((table) => rowsOf(table, since)).join()}])::text as rows`]);
       }
     },
+    overlap: () => overlapNextStatements(server),
     facts: () => [
       ...dumps.flatMap(([{ database, tables }, sql]) => {
         const [dump] = server.query<{ rows: string }>(sql, [], { database });

@@ -121,6 +121,10 @@ export class Service {
     for (const store of this.#stores.values()) store.expire?.();
   }
 
+  overlapNextStatements(): void {
+    for (const store of this.#stores.values()) store.overlap?.();
+  }
+
   /** Restarts a worker, or else the first instance. */
   async restart(worker: string | undefined): Promise<void> {
     const host = worker === undefined ? this.#in.apps[0] : this.#handles[worker];

@@ -12,6 +12,8 @@ export interface Layout {
   readonly tables: readonly { readonly source: string; readonly path: string; readonly isLarge: boolean }[];
   /** As literals of SQL. */
   readonly sequences: readonly string[];
+  /** Those of `smallserial`, which have no room for a range of their own. */
+  readonly smallSequences: readonly string[];
 }
 
 export type RedisWords = readonly [name: string, ...args: (string | number)[]];

@@ -41,6 +41,8 @@ export interface Store {
   beginSnapshot(): () => Restoring | undefined;
   /** Skips the time that a patient client would wait for the locks of a killed process. */
   expire?(): void;
+  /** Makes the statements that arrive next run at the same time. */
+  overlap?(): void;
   readonly tables?: readonly string[];
   /** Without their schemas. */
   readonly views?: readonly string[];

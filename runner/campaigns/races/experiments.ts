@@ -3,15 +3,14 @@ import { killProcess } from '../../../faults/crash/kill-process.js';
 import type { Random } from '../../../src/core/ports.js';
 import type { FaultDraw } from '../../../src/core/run.js';
 import type { AppStep, Message, MessageName, Sent, Trial } from '../../../src/races/plan.js';
-import { conflict, holdPoints, type Profile } from './profile.js';
+import { kindOf, namesTable } from '../../../src/races/sources.js';
+import { conflict, holdPoints, type Profile, type Touch } from './profile.js';
 
 /** A request that has not ended so long after its usual time waits for the one that is held. */
 const HOLD_MS = 300;
 const RESTART_MICROS = 100_000;
 /** Starts at different moments, for a request that waits for timers or its disk. */
 const OFFSETS_MAX = 6;
-/** PostgreSQL lets two statements overlap in about a third of the seeds. */
-const OVERLAP_SEEDS = 8;
 const READS_WHILE_WRITING =
   /\b(?:select|with)\b[\s\S]*\b(?:insert|(?<!(?:for|key) )update|delete)\b|\b(?:insert|update|delete)\b[\s\S]*\bselect\b|^\s*(?:call|select\s+[\w."]+\s*\()/i;
 
@@ -44,6 +43,23 @@ function offsetsOf({ steps }: Profile): readonly number[] {
   return gaps.filter((_gap, at) => at % Math.ceil(gaps.length / OFFSETS_MAX) === 0);
 }
 
+/** Whether a statement may read and then write: in its own text, or in a trigger. A trigger shows by a change of a table that no statement writes. */
+function hasGapWithin({ message: { protocol, isStep, isWrite, text }, writes }: Touch, { result }: Profile): boolean {
+  const isTriggered = (source: string): boolean =>
+    kindOf(source) === 'table' && !result.messages.some((one) => one.isWrite && namesTable(one.text, source));
+  return protocol === 'sql' && isStep && (READS_WHILE_WRITING.test(text) || (isWrite && [...writes].some(isTriggered)));
+}
+
+/** The statements to run at the same time. The race of `insert ... where not exists` lies within one statement. */
+function overlaps(a: Profile, b: Profile): readonly (readonly Omit<Sent, 'name'>[])[] {
+  const withGaps = (profile: Profile): readonly Touch[] => profile.touches.filter((touch) => hasGapWithin(touch, profile));
+  return withGaps(a).flatMap((own) =>
+    (a === b ? [own] : withGaps(b).filter((other) => conflict(own, other))).map((other) =>
+      [own, other].map(({ message }) => ({ holdAt: nameOf(message) })),
+    ),
+  );
+}
+
 /** Each step of one request is held while the other runs. They also start together, which finds races in memory. */
 export function pair(a: Profile, b: Profile, before: readonly string[] = []): readonly Experiment[] {
   const orders: readonly (readonly [Profile, Profile])[] =
@@ -53,21 +69,11 @@ export function pair(a: Profile, b: Profile, before: readonly string[] = []): re
           [a, b],
           [b, a],
         ];
-  const overlapping =
-    a !== b
-      ? []
-      : a.touches.filter(({ message }) => message.protocol === 'sql' && message.isStep && READS_WHILE_WRITING.test(message.text));
   return [
     ...orders.flatMap((order) => holdPoints(...order).map((message) => concurrent(order, [{ holdAt: nameOf(message) }], before))),
     ...orders.flatMap((order) => offsetsOf(order[0]).map((afterMs) => concurrent(order, [{}, { afterMs }], before))),
     concurrent([a, b], [], before),
-    // The race of `insert ... where not exists` lies within one statement.
-    ...overlapping.flatMap(({ message }) =>
-      Array.from({ length: OVERLAP_SEEDS }, (_, nth) => ({
-        ...concurrent([a, a], [{ holdAt: nameOf(message) }, { holdAt: nameOf(message) }], before),
-        nth,
-      })),
-    ),
+    ...overlaps(a, b).map((sent) => concurrent([a, b], sent, before)),
   ];
 }
 

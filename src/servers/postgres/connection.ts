@@ -19,6 +19,8 @@ const TOO_MANY_CLIENTS = fatal('53300', 'sorry, too many clients already');
 const DELAY = { writes: 3, reads: 12, micros: [250, 1_000, 4_000, 16_000] };
 /** For what one statement runs inside, as a function or a trigger does. Each delay costs a replay. */
 const DELAYS_MAX = 2;
+/** Longer than two messages that were sent together arrive apart, and in sum shorter than a usual `statement_timeout`. */
+const LOCKSTEP = { micros: 16_000, delaysMax: 16 };
 const WRITE_TAG = /^(?:COMMIT|INSERT|UPDATE|DELETE|MERGE|COPY)\b/;
 
 /** These fail while another session is connected to the database, or to its template. */
@@ -58,6 +60,7 @@ export class Connection {
   #hasWritten = false;
   #delays = 0;
   #slowMicros: Micros = 0;
+  #lockstep: 'next' | 'current' | undefined;
   #blockers = '';
 
   constructor(shared: Shared, socket: net.Socket) {
@@ -82,6 +85,11 @@ export class Connection {
   /** The backend rolls back, tells its client, and exits. */
   terminate(): void {
     this.#session?.terminate();
+  }
+
+  /** The next statement waits after each snapshot, including those of its functions and triggers. */
+  slowDownNext(): void {
+    this.#lockstep = 'next';
   }
 
   #judge(operation: SqlOperation): SqlVerdict | undefined {
@@ -123,6 +131,7 @@ export class Connection {
     if (verdict?.kind === 'terminate') this.terminate();
     this.#slowMicros = verdict?.kind === 'delay' ? verdict.micros : 0;
     this.#delays = 0;
+    this.#lockstep = this.#lockstep === 'next' ? 'current' : undefined;
     return true;
   }
 
@@ -194,6 +203,7 @@ export class Connection {
     const slowMicros = this.#slowMicros;
     this.#slowMicros = 0;
     if (slowMicros > 0) return slowMicros;
+    if (this.#lockstep === 'current') return this.#delays++ < LOCKSTEP.delaysMax ? LOCKSTEP.micros : 0;
     if (connections.size < 2 || this.#delays >= DELAYS_MAX || !random.chance(1, isWrite ? DELAY.writes : DELAY.reads)) return 0;
     this.#delays++;
     return random.pick(DELAY.micros);

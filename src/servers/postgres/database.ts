@@ -70,6 +70,10 @@ export class Database {
     });
   }
 
+  overlapNextStatements(): void {
+    for (const connection of this.#connections.values()) connection.slowDownNext();
+  }
+
   #closeSessions(): void {
     for (const { session } of this.#sessions.values()) session.close();
     this.#sessions.clear();

@@ -91,6 +91,14 @@ interface Host {
   server?: Server;
 }
 
+const hostsByHandle = new WeakMap<object, Host>();
+
+/** Statements that arrive together next run in lockstep, so each takes its snapshots before the others commit. */
+export function overlapNextStatements(handle: PostgresMethods): void {
+  const server = hostsByHandle.get(handle)?.server;
+  if (server instanceof Database) server.overlapNextStatements();
+}
+
 /**
  * A program for `sim.host` that is a PostgreSQL server: `sim.host('db', postgres())`. Each connection has its own backend. What was
  * committed survives a crash. Needs the package `@electric-sql/pglite`.
@@ -123,6 +131,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
   const methodsOf = (handle: HostHandle<unknown>): PostgresMethods => {
     const host: Host = {};
     hosts.set(handle.name, host);
+    hostsByHandle.set(handle, host);
     return {
       // If the server resolved it, the caller would go on as that host, and lose its timers and connections in a crash.
       get ready() {

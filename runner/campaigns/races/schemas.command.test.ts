@@ -1,0 +1,42 @@
+/** What `races` finds where the schema does the work. */
+import { afterAll, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const project = new UserProject({});
+afterAll(() => project.remove());
+
+/** @param routes the statements of each request */
+function levels(schema: string, routes: readonly (readonly string[])[], seed = 1): readonly string[] {
+  const requests = Object.fromEntries(routes.map((_, at) => [`request${at}`, ['POST', `/${at}`]]));
+  project.write({
+    'app.js': `import http from 'node:http'; import pg from 'pg';
+      const pool = new pg.Pool({ host: 'db', user: 'postgres' });
+      http.createServer(async ({ url }, response) => {
+        const db = await pool.connect();
+        for (const sql of ${JSON.stringify(routes)}[url.slice(1)]) await db.query(sql);
+        response.end(db.release());
+      }).listen(80);`,
+    'app.races.js': `import { postgres } from 'kelpie-dst';
+      export default { app: './app.js', hosts: { db: postgres(${JSON.stringify({ schema })}) }, requests: ${JSON.stringify(requests)} };`,
+  });
+  const { findings } = JSON.parse(project.shell(`npx kelpie-dst races app.races.js --seed ${seed} --triples 0 --workers 1 --json`).output);
+  return findings.map(({ level }) => level);
+}
+
+test.each([
+  ['(select count(*) from likes)', ['error']],
+  ['n + 1', []],
+])('a trigger that sets a total to %s gives %j', (total, expected) => {
+  const schema = `create table likes (); create table totals as select 0 n;
+    create function f() returns trigger as $$ begin update totals set n = ${total}; return null; end $$ language plpgsql;
+    create trigger counts after insert on likes execute function f()`;
+  expect(levels(schema, [['insert into likes default values']])).toEqual(expected);
+});
+
+test.each([1, 2, 3])('seed %i finds write skew between single statements of two requests', (seed) => {
+  const leave = (id: number) => [`delete from on_call where id = ${id} and (select count(*) from on_call) > 1`];
+  expect(levels('create table on_call as select generate_series(1, 2) id', [leave(1), leave(2)], seed)).toEqual(['error']);
+});
+
+test('a killed transaction may use up an id of smallserial', () =>
+  expect(levels('create table tags (id smallserial)', [['begin', 'insert into tags default values', 'commit']])).toEqual([]));
