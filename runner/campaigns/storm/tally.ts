@@ -199,7 +199,7 @@ export class Tally {
     if (seeds < DECIDING_SEEDS_MIN) {
       return {
         decides: false,
-        rule: `${names} do not fail this storm: it has ${seeds} seeds in a scenario, and the rule begins at ${DECIDING_SEEDS_MIN}`,
+        rule: `${names} do not fail this storm: it has ${seeds} ${seeds === 1 ? 'seed' : 'seeds'} in a scenario, and the rule begins at ${DECIDING_SEEDS_MIN}`,
       };
     }
     const isChosen = catalogue.scenarios.some(({ id, faults }) => scenarios.includes(id) && Array.isArray(faults));
