@@ -4,6 +4,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import type { Micros, Random } from '../../core/ports.js';
 import type { SqlOperation, SqlVerdict } from '../../core/seams.js';
 import { createUser, provideDatabase, UNKNOWN_DATABASE, UNKNOWN_USER } from './accounts.js';
+import { caveatOf } from './caveats.js';
 import type { Cluster } from './engine/cluster.js';
 import { CONNECTIONS_MAX } from './engine/postmaster.js';
 import type { Session } from './engine/world.js';
@@ -222,6 +223,8 @@ export class Connection {
     let hasCommitted = false;
     for (const answer of this.#answers.read(bytes)) {
       const outcome = this.#statements.fromServer(answer);
+      const caveat = caveatOf(answer, outcome);
+      if (caveat !== undefined) this.#shared.process.caveat(caveat);
       if (outcome !== undefined) {
         const begins = outcome.tags.some((tag) => tag === 'BEGIN' || tag === 'START TRANSACTION');
         if (begins) this.#transaction ||= this.#shared.nextTransaction();

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { answer, connect, database, runs } from './fixtures/clients.js';
+
+const DUPLICATE = 'insert into t values (1, 0)';
+
+test.each([
+  [['begin', 'begin'], ['nested-begin']],
+  [['begin', 'commit', 'rollback', 'begin'], []],
+  [['begin', DUPLICATE, 'COMMIT;'], ['commit-rolled-back']],
+  [['begin', DUPLICATE, 'rollback'], []],
+  [['begin', 'savepoint a', DUPLICATE, 'rollback to a', 'commit'], []],
+  [['/* poll */ select * from outbox'], ['invalid-sql/relation "outbox" does not exist']],
+  [["insert into log values ('O'Brien')"], ['invalid-sql/syntax error']],
+  [['select id from "worker".migrations', 'drop table outbox'], []],
+])('a client that ignores the responses to %j leaves the caveats %j', async (statements, expected) => {
+  const [run] = await runs(1, async (sim) => {
+    await database(sim);
+    await sim.host('app', async () => {
+      const client = await connect();
+      for (const sql of statements) await answer(client, sql);
+    }).finished;
+  });
+  expect(run.verdict).toBe('pass');
+  expect((run.caveats ?? []).map(({ id }) => id.replace('postgres/', ''))).toEqual(expected);
+});

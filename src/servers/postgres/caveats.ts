@@ -1,0 +1,37 @@
+/** Responses of PostgreSQL that a client may ignore or catch, so that a run passes although the service does not work. */
+import type { Caveat } from '../../core/run.js';
+import { errorIn, type Message } from './messages.js';
+import type { Outcome } from './statements.js';
+
+const ACTIVE_TRANSACTION = '25001';
+const SYNTAX_ERROR = '42601';
+/** The others are an unknown table, column and function. */
+const INVALID_SQL = [SYNTAX_ERROR, '42P01', '42703', '42883'];
+const USES_DATA = /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(?:select|insert|update|delete|merge|with|call)\b/i;
+/** Migration tools and job queues read their own table to learn whether it exists. */
+const PROBE = /\bfrom\s+\S*(?:migrat|version)/i;
+const COMMITS = /^\s*(?:commit|end)\b[^;]*;?\s*$/i;
+
+const NESTED_BEGIN: Caveat = {
+  id: 'postgres/nested-begin',
+  text: "A client sent BEGIN inside a transaction. Two requests may share a connection, as with pool.query('begin'), and commit or undo each other's work. Give each transaction its own connection, and always end it.",
+};
+
+const FAILED_COMMIT: Caveat = {
+  id: 'postgres/commit-rolled-back',
+  text: 'A client sent COMMIT after an error in its transaction, so PostgreSQL rolled all of it back without a further error. Use a savepoint around a statement whose error is caught.',
+};
+
+/** @param outcome of the statement that the message ends, if any */
+export function caveatOf(message: Message, outcome: Outcome | undefined): Caveat | undefined {
+  if (outcome === undefined) return message.type === 'N' && errorIn(message).code === ACTIVE_TRANSACTION ? NESTED_BEGIN : undefined;
+  const { sql, tags, error } = outcome;
+  if (error === undefined) return tags[0] === 'ROLLBACK' && COMMITS.test(sql) ? FAILED_COMMIT : undefined;
+  if (!INVALID_SQL.includes(error.code) || !USES_DATA.test(sql) || PROBE.test(sql)) return undefined;
+  // The message of a syntax error quotes the SQL, which may contain data.
+  const reason = error.code === SYNTAX_ERROR ? 'syntax error' : error.message;
+  return {
+    id: `postgres/invalid-sql/${reason}`,
+    text: `PostgreSQL rejected a statement: ${reason}. The code that depends on it may be untested. Correct the statement, or the option 'schema'.`,
+  };
+}
