@@ -131,3 +131,31 @@ test('programs of two projects cannot share a machine', async () => {
   const { run } = await runHere(plainCase(scenario), { scenario, faults: [] });
   expect(run.reason).toContain("host 'second' cannot share machine 'first', whose /app is another project");
 });
+
+test.each([
+  ['first', 'TimeoutError'],
+  ['second', 'TimeoutError'],
+  ['apart', 200],
+])('with %s isolated, a request to the second host of a machine gives %s', async (isolated, expected) => {
+  let seen;
+  const scenario = simulation('isolated', { faults: ['network/isolate'] }, async (sim) => {
+    for (const name of ['first', 'apart']) sim.host(name, forever);
+    await sim.host('second', () => void createServer((_, response) => response.end()).listen(80), { machine: 'first' }).listening();
+    await sim.sleep(2_000);
+    const request = () => fetch('http://second/', { signal: AbortSignal.timeout(2_000) });
+    seen = await sim.host('client', () =>
+      request().then(
+        ({ status }) => status,
+        ({ name }) => name,
+      ),
+    ).finished;
+  });
+  await prepareHere(scenario);
+  const fault = {
+    id: 'network/isolate',
+    label: 'cut',
+    params: { startMicros: 1_000_000, durationMicros: 5_000_000, nodes: [isolated], aim: 'nodes' },
+  };
+  await runHere({ ...draw(1, scenario, { faults }), faults: [fault] }, { scenario, faults });
+  expect(seen).toBe(expected);
+});

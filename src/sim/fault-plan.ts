@@ -19,8 +19,11 @@ import { WakeUps, withHost } from './wake-ups.js';
 export type SharedWorld = Omit<World, 'random' | 'after' | 'note'> & {
   /** Whether the budget permits this server to go down now. */
   readonly mayFall: (node: NodeId) => boolean;
-  /** The host whose faults act on the clock and traffic of a machine: its first server. The machine has the name of its first host. */
-  readonly targetOf: (machine: NodeId) => NodeId;
+  /**
+   * The host whose faults act on the clock and traffic of a machine: one that is `named`, or else its first server. The machine has the name of
+   * its first host.
+   */
+  readonly targetOf: (machine: NodeId, named?: unknown) => NodeId;
 };
 
 /** Time from death to the next start, by a supervisor that backs off. */
@@ -243,11 +246,10 @@ export class FaultPlan implements Judge {
     const instances = this.#active.get(event.seam);
     if (instances === undefined) return undefined;
     const now = this.#kernel.now();
-    const aimed = this.#aimed(event);
     const onlyNamed = event.seam === 'service' && (event as ServiceEvent).isUnmarked === true;
     for (const instance of instances) {
       if (onlyNamed && instance.draw.dormant?.unmarked !== true) continue;
-      const verdict = instance.fault.judge?.(aimed, instance.params, instance.random, now - instance.startedAt);
+      const verdict = instance.fault.judge?.(this.#aimed(event, instance), instance.params, instance.random, now - instance.startedAt);
       if (verdict !== undefined && this.#mayAnswer(event, verdict)) {
         instance.fired++;
         this.#lastHolder = instance;
@@ -259,10 +261,12 @@ export class FaultPlan implements Judge {
   }
 
   /** Traffic goes between machines, and faults name servers. */
-  #aimed(event: SeamEvent): SeamEvent {
+  #aimed(event: SeamEvent, { params }: Instance): SeamEvent {
     if (this.#world === undefined || (event.seam !== 'packet' && event.seam !== 'connection')) return event;
-    const from = this.#world.targetOf(event.from);
-    const to = this.#world.targetOf(event.to);
+    // A datagram has the names of its hosts.
+    const named = event.seam === 'packet' && event.carrier === 'datagram' ? undefined : params['nodes'];
+    const from = this.#world.targetOf(event.from, named);
+    const to = this.#world.targetOf(event.to, named);
     return from === event.from && to === event.to ? event : { ...event, from, to };
   }
 

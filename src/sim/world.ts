@@ -47,8 +47,12 @@ export function simulatedWorld(options: WorldOptions): SharedWorld {
     if (budget.downMax > 0 && halted.length >= budget.downMax) for (const { node } of halted) options.caveat(leftDown(node));
     return false;
   };
-  const targetOf = (machine: NodeId): NodeId =>
-    options.shared.get(machine)?.hosts.find(({ node }) => budget.nodes.includes(node))?.node ?? machine;
+  const targetOf = (machine: NodeId, named?: unknown): NodeId => {
+    const hosts = options.shared.get(machine)?.hosts;
+    if (hosts === undefined) return machine;
+    const among = (nodes: unknown): NodeId | undefined => hosts.find(({ node }) => Array.isArray(nodes) && nodes.includes(node))?.node;
+    return among(named) ?? among(budget.nodes) ?? machine;
+  };
   const now = (): Micros => kernel.now();
   const adjustClock = (machine: Machine | undefined, change: string, micros: Micros, apply: (machine: Machine) => void): boolean => {
     // Hosts that share a machine would add up their skews beyond the budget.
