@@ -15,3 +15,8 @@ test.each([
 ])('%s', (text, shown) => expect(withoutPaths(text, ['/srv/ann', '/srv/ann/app', '/'])).toBe(shown));
 
 test('a path in a URL', () => expect(withoutPaths('file:///srv/my%20app/a.ts', ['/srv/my app'])).toBe('./a.ts'));
+
+test.each(['http://db.internal:8080/x', 'https://api.example.js:443', 'POST /v1/actors/cart:17', '/slots/room7/2026-01-01T10:30:00Z'])(
+  '%s is no stack frame',
+  (text) => expect(withoutPaths(text, ['/srv/ann'])).toBe(text),
+);

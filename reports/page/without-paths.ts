@@ -1,7 +1,8 @@
 /** Removes the paths of a machine from a text that is meant for others. */
 
-/** `file.js:12:5` behind an absolute path, as stacks have it. */
-const STACK_FRAME = /(?:file:\/\/\/?|(?<![\w.~/\\-])(?:[A-Za-z]:)?[\\/])[^\s"'()<>:]*[\\/]([^\s"'()<>:\\/]+:\d+(?::\d+)?)/g;
+/** `file.js:12:5` behind an absolute path, as stacks have it. URLs of servers and paths of requests, like `/carts/cart:17`, are data. */
+const STACK_FRAME =
+  /(?:file:\/\/\/?|(?<![\w.~/\\-])(?:[A-Za-z]:)?(?!\/\/)[\\/])[^\s"'()<>:]*[\\/]([^\s"'()<>:\\/]+\.[cm]?[jt]sx?:\d+(?::\d+)?)/g;
 
 /** In JSON, a line break or a colour before a path ends with a letter. */
 const PATH_START = String.raw`(?:(?<![\w.~-])|(?<=\\[nrt]|\[[\d;]*m))`;
