@@ -180,6 +180,9 @@ export function commonJs(host: CommonJsHost, workingDirectory: string): CommonJs
     createRequire: (from: string | URL) => requireOf(moduleAt(pathOf(from).replace(/\/$/, '/_'))),
     _nodeModulePaths: packageFolders,
     _initPaths: () => undefined,
+    _preloadModules: (specifiers?: readonly string[]) => {
+      for (const specifier of specifiers ?? []) moduleAt(`${workingDirectory}/_`).require(specifier);
+    },
     findSourceMap: () => undefined,
     enableCompileCache: () => ({ status: 0 }),
     flushCompileCache: () => undefined,

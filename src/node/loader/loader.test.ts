@@ -83,6 +83,13 @@ const PROJECTS: Readonly<Record<string, Files>> = {
     'outer.cjs': "module.exports = require('./words.txt');",
     'words.txt': 'some words',
   },
+  'a preloaded hook in a package of ES modules': {
+    'main.cjs': `const { Module } = require('module'); Module._preloadModules(); Module._preloadModules([__dirname + '/hook.cjs']);
+      console.log(require('./query.sql'));`,
+    'hook.cjs': "require.extensions['.sql'] = (module, file) => module._compile('module.exports = 7', file);",
+    'query.sql': 'select 7',
+    'package.json': '{ "type": "module" }',
+  },
   'the place and the kind of each file': {
     'main.mjs': `import { createRequire } from 'node:module'; import { relative } from 'node:path'; import { place } from './lib/place.js';
       const require = createRequire(import.meta.url), again = await import('./lib/place.js?again');

@@ -35,6 +35,9 @@ function once<K, V>(known: Map<K, V>, key: K, compute: () => V): V {
 /** Node's names for code that is in no file, and so in no package. */
 const EVALUATED = /\/\[(?:worker )?eval\]$/;
 
+/** Scripts, and files without an extension. What a hook makes of another file, such as `.sql`, is CommonJS in any package. */
+const FOLLOWS_PACKAGE_TYPE = /\.[jt]sx?$|\/[^./]*$/;
+
 /** All paths are those that programs see, unless they are called real. */
 export class Project {
   readonly places: Places;
@@ -101,7 +104,7 @@ export class Project {
       const compilerOptions = (): CompilerOptions =>
         once(this.#compilerOptions, folder, () => library('get-tsconfig').getTsconfig(folder)?.config.compilerOptions ?? {});
       const isOriginal = source === this.#sources.get(path);
-      const packageType = EVALUATED.test(path) ? undefined : this.#manifest(folder)?.type;
+      const packageType = EVALUATED.test(path) || !FOLLOWS_PACKAGE_TYPE.test(path) ? undefined : this.#manifest(folder)?.type;
       return moduleFile(path, source, {
         real,
         isOriginal,
