@@ -114,7 +114,7 @@ function serves({ log, process }: NodeProcess, server: net.Server): () => void {
     server.prependListener('service-command', handles);
   }
   if (isHttp2Server(server)) warnOfNoServiceFaults(process);
-  else injectServiceFaults(process, server);
+  injectServiceFaults(process, server);
   return limitRequests(server);
 }
 

@@ -1,6 +1,8 @@
 /** What each fault of services, connections and processes looks like to ordinary Node programs. */
 import fs from 'node:fs';
 import http from 'node:http';
+import http2 from 'node:http2';
+import https from 'node:https';
 import { text } from 'node:stream/consumers';
 import express from 'express';
 import { describe, expect, test } from 'vitest';
@@ -194,4 +196,16 @@ test('a client that calls a service gets its faults, as a server does', async ()
     }).finished;
   });
   expect(noted).toEqual(['2', '5']);
+});
+
+test('faults change the HTTP/1.1 responses of an HTTP/2 server', async () => {
+  const noted = await notedUnder(['service/rate-limited'], async (sim, note) => {
+    const serve = () => void http2.createSecureServer({ allowHTTP1: true }, (_, response) => void response.end()).listen(443);
+    await sim.host('bank', serve, { outside: true }).listening();
+    const status = () => new Promise((resolve) => https.get('https://bank/', (response) => resolve(response.resume().statusCode)));
+    await sim.host('shop', async () => {
+      for (let order = 0; order < ORDERS; order++) note(String(await status()));
+    }).finished;
+  });
+  expect(noted).toEqual(['200', '429']);
 });

@@ -9,6 +9,7 @@ import { PassThrough, Writable } from 'node:stream';
 import type { RunningProcess } from '../../core/environment.js';
 import type { ServiceVerdict } from '../../core/seams.js';
 import { peerOf } from '../net/addresses.js';
+import { isHttp2Server } from './http2.js';
 
 /** A connection without a response is reset after this time, as by a load balancer. */
 const SILENCE_MICROS = 30_000_000;
@@ -140,7 +141,7 @@ function apply(
   }
 }
 
-/** For a server of HTTP/2, whose responses no fault changes. */
+/** For a server of HTTP/2, where faults change only the responses that `allowHTTP1` permits. */
 export function warnOfNoServiceFaults(process: RunningProcess): void {
   if (!process.isOutside()) return;
   const { node } = process.platform;
@@ -152,7 +153,7 @@ export function warnOfNoServiceFaults(process: RunningProcess): void {
 
 /** Asks the faults about each request of the server. */
 export function injectServiceFaults(process: RunningProcess, server: net.Server): void {
-  if (!(server instanceof http.Server || server instanceof https.Server) || Object.hasOwn(server, 'emit')) return;
+  if (!(server instanceof http.Server || server instanceof https.Server || isHttp2Server(server)) || Object.hasOwn(server, 'emit')) return;
   // Looked up for each call, because packages patch the prototype.
   const emit = (...args: unknown[]): boolean => Reflect.apply((Object.getPrototypeOf(server) as net.Server).emit, server, args) as boolean;
   const judged = (event: unknown, ...args: unknown[]): boolean => {
