@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generate } from 'selfsigned';
@@ -105,4 +105,10 @@ describe('files for TLS are checked before the node starts:', () => {
       'tls.certificate: the file cannot be read',
     );
   });
+});
+
+test('a key in the place of its path is not printed', async () => {
+  const files = await authority.filesFor('n1');
+  const reading = readIdentity({ ...files, key: await readFile(files.key, 'utf8') }, 'n1');
+  await expect(reading).rejects.toThrow(/tls.key: the file must be given by its path, not by its contents$/);
 });

@@ -67,8 +67,11 @@ export async function readAuthority(file: string): Promise<string> {
   return ca;
 }
 
-const textOf = (field: keyof TlsFiles, file: string): Promise<string> =>
-  readText(file).catch((error: unknown) => refuse(field, `cannot be read: ${messageOf(error)}`));
+function textOf(field: keyof TlsFiles, file: string): Promise<string> {
+  // Node's own `tls` takes contents. The error of reading such a path would print a private key.
+  if (/-----BEGIN [A-Z]/.test(file)) refuse(field, 'must be given by its path, not by its contents');
+  return readText(file).catch((error: unknown) => refuse(field, `cannot be read: ${messageOf(error)}`));
+}
 
 /** The names that the certificate of the other side has. */
 export const peerNames = (socket: TLSSocket): readonly string[] => {
