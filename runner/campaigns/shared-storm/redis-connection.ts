@@ -13,6 +13,12 @@ const COMMAND_MS_MAX = 10_000;
 /** Reconnects for some seconds, so that a short network failure does not end a storm. */
 const RECONNECT_EVERY_MS = 500;
 const RECONNECTS_MAX = 10;
+const REMEDIES: readonly (readonly [cause: RegExp, remedy: string])[] = [
+  [/NOAUTH/, 'add user and password to the address'],
+  [/WRONGPASS|NOPERM|ERR AUTH/, 'check user and password in the address'],
+  [/DB index|SELECT is not allowed/, 'change or remove the database number at the end of the address'],
+  [/certificate/i, "check the host name, or set NODE_EXTRA_CA_CERTS to the file of the server's certificate authority"],
+];
 
 /**
  * Throws UsageError when the server does not answer, refuses the connection or cannot keep a storm.
@@ -42,14 +48,16 @@ export async function connected({ url, shown }: RedisAddress, name: string): Pro
     // With a wrong password, the connection succeeds and the first command fails.
     const wrong = whyUnfit(`${await redis.info('server')}\n${await redis.info('memory')}`, name);
     if (wrong !== undefined) throw new UsageError(`--queue: the Redis server at ${shown} ${wrong}`);
+    // After a failed SELECT, ioredis goes on in database 0.
+    const { db = 0 } = redis.options;
+    if (db > 0) await redis.select(db);
     return redis;
   } catch (error) {
     redis.disconnect();
     if (error instanceof UsageError) throw error;
     const { message } = firstError ?? (error as Error);
-    const remedy = /NOAUTH|WRONGPASS|NOPERM|ERR AUTH/.test(message)
-      ? 'add user and password to the address'
-      : "check the address, or start a server there with 'redis-server'";
+    const [, remedy = "check the address, or start a server there with 'redis-server'"] =
+      REMEDIES.find(([cause]) => cause.test(message)) ?? [];
     throw new UsageError(`--queue: the Redis server at ${shown} cannot be used: ${message}; ${remedy}`);
   } finally {
     tooLate.abort();

@@ -245,13 +245,18 @@ describe.skipIf(!hasRedis)(NAME, () => {
     await rejected('its keys have other data', '--queue-name', 'third');
   });
 
+  test('rejects a database that the server lacks', async () => {
+    const { code, stderr } = await kelpie(...PLAIN, '--queue', `redis://127.0.0.1:${server.port}/99`);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('change or remove the database number')]);
+  });
+
   test('explains a wrong password', async () => {
     await server.kill();
     server = await startRedis(['--requirepass', 's3cret']);
     const { code, stderr } = await kelpie(...PLAIN, '--queue', `redis://:wr0ng@127.0.0.1:${server.port}`);
     expect(code).toBe(2);
     expect(stderr).toMatch(
-      /the Redis server at redis:\/\/:\*\*\*@127.0.0.1:\d+ cannot be used: .*WRONGPASS.*; add user and password to the address/,
+      /the Redis server at redis:\/\/:\*\*\*@127.0.0.1:\d+ cannot be used: .*WRONGPASS.*; check user and password in the address/,
     );
     expect(stderr).not.toContain('wr0ng');
     expect((await kelpie(...PLAIN, '--queue', server.url)).stderr).toMatch(/cannot be used: .*NOAUTH/);
