@@ -127,7 +127,9 @@ const usualBudget = (): Partial<Budget> => ({ downMax: 1, clockSkewMicrosMax: 50
  */
 export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>): Scenario<Parts> => {
   checkFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, runsKelpie: true, name: true });
-  const { budget = usualBudget } = scenario;
+  const { budget = usualBudget, buggify } = scenario;
+  if (typeof buggify === 'string' || (Array.isArray(buggify) && buggify.length > 0))
+    throw new UsageError(`buggify of scenario '${scenario.id}' must map names to descriptions, as in { 'commit/wait': 'commits late' }`);
   if (typeof budget !== 'function')
     throw new UsageError(`the budget of scenario '${scenario.id}' must be a function, as in budget: () => ({ downMax: 1 })`);
   return currentScenario<Scenario<Parts>>({

@@ -540,3 +540,6 @@ test.each<readonly [string, (sim: library.Sim) => unknown]>([
 ])('an option that cannot act is refused: %s', async (message, program) => {
   expect(await outcomeOf(program)).toContain(message);
 });
+
+test('buggify points as an array are rejected, because none could fire', () =>
+  expect(() => defineScenario({ id: 'listed', client: async () => undefined, buggify: ['commit/wait'] })).toThrow('must map names'));
