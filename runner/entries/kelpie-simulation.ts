@@ -1,5 +1,6 @@
 /** `kelpie-dst/kelpie/simulation`: runs the actors of a user on a simulated cluster. */
 import { fileOfCaller } from '../../src/node/loader/entry-file.js';
+import { noteDeclared } from '../../src/node/variants.js';
 import { nodeEnvironment } from '../../src/node/environment.js';
 import type { ActorSimulationOptions } from '../../scenarios/user-actors/options.js';
 import { type ActorSimulation, kelpieSimulation as withoutNode } from '../../scenarios/user-actors/simulation.js';
@@ -18,5 +19,6 @@ export type { ClientOperation, SimulatedClient } from '../../scenarios/user-acto
  */
 export function kelpieSimulation<Notes = undefined>(name: string, options: ActorSimulationOptions<Notes>): ActorSimulation {
   const definedIn = fileOfCaller(kelpieSimulation);
-  return { ...withoutNode(name, options), environment: nodeEnvironment, ...(definedIn === undefined ? {} : { definedIn }) };
+  const made = { ...withoutNode(name, options), environment: nodeEnvironment, ...(definedIn === undefined ? {} : { definedIn }) };
+  return noteDeclared(made, definedIn);
 }

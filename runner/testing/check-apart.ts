@@ -3,6 +3,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { isVariant } from '../../src/node/variants.js';
 import type { CheckOptions } from './check.js';
 
 export interface CheckOrder {
@@ -23,6 +24,11 @@ export async function checkApart(simulation: Scenario, test: Omit<CheckOrder, 's
   if (definedIn === undefined || definedIn === test.file) {
     throw new UsageError(
       `check '${summary}': Jest needs the simulation in a module of its own; export it there, and import it in the test`,
+    );
+  }
+  if (isVariant(simulation)) {
+    throw new UsageError(
+      `check '${summary}': Jest can only run an exported simulation, and its module has made another of this name; export each variant with its own name`,
     );
   }
   const unsendable = (['invariants', 'specs'] as const).find((name) => test.options[name] !== undefined);

@@ -71,3 +71,14 @@ test('the replay command works for a simulation outside the project of the test'
   const replay = after('Replay it', shell(inner, 'node --test counter.test.js').output).replace('npx kelpie-dst', `node '${bin}'`);
   expect(shell(inner, replay).output).toContain('reproduced');
 });
+
+test('a variant from a factory is not replaced by the exported simulation of its name', () => {
+  const project = projectOf(
+    "import { check } from 'kelpie-dst'; import { make } from './counter.sim.js'; it('two', () => check(make(['a', 'b'])));",
+  );
+  writeFileSync(join(project, 'counter.sim.js'), `${SIMULATIONS} export const make = (names) => simulation('alone', counting(names));`);
+  expect(shell(project, 'NODE_OPTIONS=--experimental-vm-modules npx jest').output).toContain('export each variant with its own name');
+  const { output } = shell(project, 'npx mocha counter.test.js');
+  expect(output).toContain('an increment is lost');
+  expect(output).not.toContain('Replay it');
+});

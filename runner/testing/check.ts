@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { checkOptions, type OptionNames } from '../../src/core/options.js';
 import type { Run, Seed } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
+import { isVariant } from '../../src/node/variants.js';
 import { SIMULATION_OPTIONS, withSettings } from '../../src/simulation/settings.js';
 import type { SimulationOptions } from '../../src/simulation/sim.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
@@ -48,7 +49,9 @@ export function checkOf(
   seedsOf(options, process.env);
   // A case has its faults and its network, but `replay` would take these settings from the module.
   const isReplayable =
-    isExported && [settings.timeoutMs, settings.crashesMax, settings.invariants, settings.specs].every((one) => one === undefined);
+    isExported &&
+    !isVariant(given) &&
+    [settings.timeoutMs, settings.crashesMax, settings.invariants, settings.specs].every((one) => one === undefined);
   const source = isReplayable ? (given.definedIn ?? given.declaredIn) : undefined;
 
   // The paths of the test's own specs start at its file, which is known only when it runs.
@@ -72,7 +75,8 @@ export function checkOf(
       onSlowFailure: (run: Run) => console.warn(earlyMessage(name, run)),
     };
     tuneEngine(1);
-    const failure = await checkSeeds(await withFreshModules(await besideTest(file), file), options, process.env, context);
+    const own = await besideTest(file);
+    const failure = await checkSeeds(isVariant(given) ? own : await withFreshModules(own, file), options, process.env, context);
     if (failure === undefined) {
       for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(caveatMessage(name, caveat));
       return;

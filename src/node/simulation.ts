@@ -4,6 +4,7 @@ import { type Simulation, simulation as withoutNode } from '../simulation/simula
 import { nodeEnvironment } from './environment.js';
 import { fileOfCaller } from './loader/entry-file.js';
 import { checkNode } from './probes.js';
+import { noteDeclared } from './variants.js';
 
 /**
  * A system under test, described by one function that starts its hosts and says what must hold. Throws UsageError for a wrong option.
@@ -21,5 +22,5 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   const made = second === undefined ? withoutNode(name, first as SimulationProgram) : withoutNode(name, first as SimulationOptions, second);
   const declaredIn = fileOfCaller(simulation);
   // Assigned, because a copy would lose what the first run finds out.
-  return Object.assign(made, { environment: nodeEnvironment }, declaredIn === undefined ? {} : { declaredIn });
+  return Object.assign(noteDeclared(made, declaredIn), { environment: nodeEnvironment }, declaredIn === undefined ? {} : { declaredIn });
 }
