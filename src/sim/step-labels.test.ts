@@ -3,6 +3,8 @@ import { timerName, topicOfBytes, withoutIds } from './step-labels.js';
 
 test.each([
   ['POST /orders/17?x=1 HTTP/1.1\r\n', 'POST /orders'],
+  ['POST /api/v1/charges/ann HTTP/1.1\r\n', 'POST /api/#/charges'],
+  ['POST /orders/17/pay HTTP/1.1\r\n', 'POST /orders/#/pay'],
   ['GET /3f2a9c1e-77aa-4bcd-8123-abcdefabcdef HTTP/1.1\r\n', 'GET /#'],
   ['HTTP/1.1 503 Service Unavailable\r\n', 'response 503'],
   ['Q\0\0\0Acommit\0', 'commit'],

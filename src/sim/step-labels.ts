@@ -8,7 +8,8 @@ const HEAD_BYTES = 64;
 const OBJECT_LENGTH_MAX = 60;
 const WITH_DIGITS = /[a-z]*\d[a-z\d]*(?:-[a-z\d]+)*|[a-f]{8}(?:-[a-f\d]+)+/gi;
 
-const HTTP_REQUEST = /^([A-Z]{3,7} \/[^\s/?]*)/;
+/** Up to the resource, behind prefixes like `/api/v1`, and an action behind its id. Other segments are often names of things. */
+const HTTP_REQUEST = /^([A-Z]{3,7} \/(?:(?:api|v\d[\w.]*)\/)*[^\s/?]*(?:\/[^\s/?]*\d[^\s/?]*\/[a-z_-]+(?=[ /?]))?)/;
 const HTTP_RESPONSE = /^HTTP\/1\.[01] (\d{3})/;
 /** A simple query, or a parse message with the name of its statement. Four bytes of length follow the type. */
 const SQL = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)\s*([a-z]+(?: +[a-z_."]+){0,2})/is;
