@@ -18,6 +18,8 @@ test.each([
   ['https://app/#access_token=abc&state=1', 'https://app/#access_token=***&state=1'],
   ['{"password" : "abc","db.password":"abc"}', '{"password" : "***","db.password":"***"}'],
   [JSON.stringify('{"password":\n  "abc"}'), JSON.stringify('{"password":\n  "***"}')],
+  ['{"token":"12|abc"}', '{"token":"***"}'],
+  ['postgres://app:s3cr... from http://db:54...', 'postgres://app:***... from http://db:54...'],
   ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
   ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
 ])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));
