@@ -64,3 +64,12 @@ test('needs a project', () => {
   writeFileSync(join(folder, 'package.json'), '{');
   expect(kelpie('init')).toMatchObject({ code: 2, stderr: expect.stringMatching(/'package.json' is not JSON/) as string });
 });
+
+test.each([
+  [{}, true],
+  [{ include: ['src'] }, false],
+])('with %j in the tsconfig.json of a build, warns that its output moves: %s', (config, warns) => {
+  writeFileSync(join(folder, 'package.json'), '{}');
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: { outDir: 'dist' }, ...config }));
+  expect(kelpie('init').stdout.includes('to "exclude" in tsconfig.json')).toBe(warns);
+});

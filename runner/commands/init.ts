@@ -74,7 +74,8 @@ function initRaces(directory: string, entry: string): string {
     ...(needsPglite && !packages.includes('@electric-sql/pglite') ? [INSTALL] : []),
     toolCommand('races', `./${path}`),
   ];
-  return `  ${write(join(directory, path), text)}  ${path}\n\nComplete its requests, and try it:\n${commands.map((one) => `  ${one}\n`).join('')}`;
+  const advice = path.endsWith('.ts') ? buildAdvice(directory, JSON.stringify(path)) : '';
+  return `  ${write(join(directory, path), text)}  ${path}\n${advice}\nComplete its requests, and try it:\n${commands.map((one) => `  ${one}\n`).join('')}`;
 }
 
 function init(folder: string): string {
@@ -104,7 +105,20 @@ function init(folder: string): string {
     ['npx', 'kelpie-dst', 'run', '--scenario', './sim/counter.sim.ts'],
     ['npx', 'vitest', 'run', 'sim'],
   ];
-  return [...lines, '\nTry it:\n', ...commands.map((words) => `  ${shellCommand(words)}\n`)].join('');
+  return [
+    ...lines,
+    buildAdvice(folder, '"sim" and "kelpie-dst.config.ts"'),
+    '\nTry it:\n',
+    ...commands.map((words) => `  ${shellCommand(words)}\n`),
+  ].join('');
+}
+
+/** Without `include`, as in a NestJS project, tsc also builds the new files. Its root then moves up, and its output with it. */
+function buildAdvice(folder: string, names: string): string {
+  const configs = ['tsconfig.build.json', 'tsconfig.json'].filter((name) => existsSync(join(folder, name)));
+  const text = configs.map((name) => decodeText(readFileSync(join(folder, name)))).join('\n');
+  if (!/^[^/\n]*"outDir"/m.test(text) || /"(?:include|files)"\s*:/.test(text)) return '';
+  return `\nAdd ${names} to "exclude" in ${configs[0]}. Otherwise your next build can move dist/main.js to dist/src/main.js.\n`;
 }
 
 function manifestOf(folder: string): Manifest {
