@@ -28,6 +28,13 @@ export async function scenariosIn(exported: readonly unknown[], file: string): P
   return scenariosOf(exported, (definition) => [racesScenario(definition, file)]);
 }
 
+/** What a module exports. The named exports of CommonJS are the fields of its default export. */
+export function valuesOf(module: { readonly default?: unknown }): readonly unknown[] {
+  const own: readonly unknown[] = Object.values(module);
+  const isFound = own.some((one) => isConfig(one) || isRaces(one)) || scenariosOf(own, () => []).length > 0;
+  return isFound || !isObject(module.default) ? own : Object.values(module.default);
+}
+
 /** A scenario whose function can be taken from another evaluation of its module. */
 interface OfFunction extends Scenario {
   readonly parts: { readonly program: (...given: readonly unknown[]) => unknown };
@@ -43,7 +50,7 @@ export function withOwnModules(simulation: Scenario, modules: OwnModules): Scena
   const program = async (...given: readonly unknown[]): Promise<unknown> => {
     const exported = await withRealReads(() => modules.exports());
     // CommonJS may assign it to `module.exports`.
-    const found = scenariosOf([...Object.values(exported), exported], ofRaces).find(({ id }) => id === simulation.id);
+    const found = scenariosOf([...valuesOf(exported), exported], ofRaces).find(({ id }) => id === simulation.id);
     if (found === undefined || !isOfFunction(found)) throw new Error(`the module exports simulation '${simulation.id}' only sometimes`);
     return found.parts.program(...given);
   };

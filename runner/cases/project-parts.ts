@@ -9,7 +9,7 @@ import { isObject } from '../../src/core/values.js';
 import { prepareHere } from '../testing/run-here.js';
 import { loadBuiltIn, ownPartsOf } from './built-in.js';
 import type { Config } from './config.js';
-import { isConfig, scenariosIn, withOwnModules } from './exported-scenarios.js';
+import { isConfig, scenariosIn, valuesOf, withOwnModules } from './exported-scenarios.js';
 import { currentScenario } from './former-names.js';
 import { programModules } from './program-bundle.js';
 
@@ -48,7 +48,7 @@ async function exportsOf(
   const configs: ConfigAt[] = [];
   const pathOf = new Map<string, string>();
   for (const { url, path, entry, program, withoutScenarios = false, only } of modules) {
-    const exported = Object.values((await import(url)) as Readonly<Record<string, unknown>>);
+    const exported = valuesOf((await import(url)) as object);
     configs.push(...exported.filter(isConfig).map((config) => ({ ...config, path })));
     if (withoutScenarios) continue;
     const own = entry === undefined || program === undefined ? undefined : await programModules(entry, program);
