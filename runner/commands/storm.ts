@@ -33,6 +33,7 @@ import {
 } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
+import { projectDigest } from '../campaigns/shared-storm/code.js';
 import type { SharedStorm } from '../campaigns/shared-storm/shared-storm.js';
 import { handIn, Shrinkers, stoppedOf } from '../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../campaigns/storm/batches.js';
@@ -339,7 +340,10 @@ async function faultEffectsHere(
 }
 
 async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store | undefined> {
-  if (args.out !== undefined) return args.resume ? Store.resume(args.out, plan, onBatch) : Store.begin(args.out, plan);
+  if (args.out !== undefined) {
+    const code = plan.modules === undefined ? undefined : projectDigest(projectFolder(process.cwd()));
+    return args.resume ? Store.resume(args.out, plan, code, onBatch) : Store.begin(args.out, plan, code);
+  }
   if (args.resume) throw new UsageError('--resume continues the storm in a directory; name it with --out');
   return undefined;
 }

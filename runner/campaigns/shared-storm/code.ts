@@ -32,8 +32,20 @@ export async function ownCode(project?: string): Promise<Code> {
   const specs = await filesOf(packageRoot(), 'specs', /\.(?:tla|cfg)$/);
   const manifest = JSON.parse(await readFile(join(packageRoot(), 'package.json'), 'utf8')) as { readonly version: string };
   const own = [...programs.flat(), ...specs].filter(({ name }) => !SUPPORT.test(name));
-  const ofUser = project === undefined ? [] : sourceFiles((path) => USER_CODE.test(path), project).map((path) => textAt(project, path));
+  const ofUser = project === undefined ? [] : codeIn(project);
   return { release: manifest.version, digest: digestOf([...own, ...ofUser]) };
+}
+
+const codeIn = (project: string): readonly SourceText[] =>
+  sourceFiles((path) => USER_CODE.test(path), project).map((path) => textAt(project, path));
+
+/** Of the sources and the lock file in the directory of a user's project. Undefined if it is too large or partly unreadable. */
+export function projectDigest(project: string): string | undefined {
+  try {
+    return digestOf(codeIn(project));
+  } catch {
+    return undefined;
+  }
 }
 
 interface SourceText {

@@ -16,7 +16,13 @@ import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';
-const HEADER = z.strictObject({ format: z.literal('kelpie-dst-storm'), version: z.literal(VERSION), plan: PLAN_SCHEMA });
+const HEADER = z.strictObject({
+  format: z.literal('kelpie-dst-storm'),
+  version: z.literal(VERSION),
+  plan: PLAN_SCHEMA,
+  /** The digest of the user's project. Absent for built-in scenarios, and before 0.3.0. */
+  code: z.string().optional(),
+});
 export const BATCH_SCHEMA = z.strictObject({ results: z.array(SEED_RESULT_SCHEMA), visits: z.array(VISITS_SCHEMA) });
 
 /** The results of a finished batch, and the states of the specs that it was the first to visit. */
@@ -31,7 +37,7 @@ export class Store {
   }
 
   /** Begins a storm in a folder. Throws UsageError when the folder already has a storm or cannot be written. */
-  static async begin(folder: string, plan: Plan): Promise<Store> {
+  static async begin(folder: string, plan: Plan, code: string | undefined): Promise<Store> {
     const store = new Store(folder);
     if (await exists(store.path('storm.json'))) {
       throw new UsageError(`--out: '${folder}' already has the results of a storm; continue it with --resume, or name another directory`);
@@ -40,24 +46,29 @@ export class Store {
       await mkdir(folder, { recursive: true });
       store.#descriptor = openSync(store.path(RESULTS), 'w');
       // Last, because a folder with it counts as a storm.
-      await writeWhole(store.path('storm.json'), `${JSON.stringify({ format: 'kelpie-dst-storm', version: VERSION, plan })}\n`);
+      await writeWhole(store.path('storm.json'), `${JSON.stringify({ format: 'kelpie-dst-storm', version: VERSION, plan, code })}\n`);
     } catch (error) {
       throw new UsageError(`--out: '${folder}' cannot be written: ${(error as Error).message}; ${remedyOf(error)}`);
     }
     return store;
   }
 
-  /** Continues a storm; `onBatch` gets each stored batch. Throws UsageError when the plan differs or the folder is damaged. */
-  static async resume(folder: string, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store> {
+  /** Continues a storm; `onBatch` gets each stored batch. Throws UsageError when plan or code differ, or the folder is damaged. */
+  static async resume(folder: string, plan: Plan, code: string | undefined, onBatch: (batch: StoredBatch) => void): Promise<Store> {
     const store = new Store(folder);
     if (!(await exists(store.path('storm.json')))) {
       throw new UsageError(`--resume: '${folder}' has no storm; leave --resume out to begin one`);
     }
     const stored = await readHeader(folder);
-    const other = settingThatDiffers(stored, plan);
+    const other = settingThatDiffers(stored.plan, plan);
     if (other !== undefined) {
       throw new UsageError(
         `--resume: the storm in '${folder}' has ${other.name} ${other.there}, and this command has ${other.here}; use the same flags`,
+      );
+    }
+    if (stored.code !== undefined && stored.code !== code) {
+      throw new UsageError(
+        `--resume: the project's source or lock files have changed since the storm in '${folder}' began, so its results are outdated; begin a new storm in another directory`,
       );
     }
     const whole = await readBatches(folder, plan, onBatch);
@@ -77,7 +88,7 @@ export class Store {
     if (!(await exists(join(folder, 'storm.json')))) {
       throw new UsageError(`'${folder}' has no storm; run one with: ${toolCommand('storm', ...flagWords('out', folder))}`);
     }
-    return readHeader(folder);
+    return (await readHeader(folder)).plan;
   }
 
   /** Reads a storm without changing it. Throws UsageError when there is none, or it is damaged. */
@@ -113,12 +124,12 @@ export class Store {
   }
 }
 
-async function readHeader(folder: string): Promise<Plan> {
+async function readHeader(folder: string): Promise<z.infer<typeof HEADER>> {
   const path = join(folder, 'storm.json');
   const parsed = HEADER.safeParse(parseJson(await readFile(path, 'utf8')));
   if (!parsed.success)
     throw new UsageError(`'${path}' is damaged, or another version of kelpie-dst wrote it; begin a new storm in another directory`);
-  return parsed.data.plan;
+  return parsed.data;
 }
 
 /** Resolves to the number of bytes in complete lines. A storm that was killed may have left half a line. */
