@@ -30,7 +30,7 @@ export interface Stage<Parts> {
   readonly parts: Parts;
   /** Starts, stops, crashes and cuts off machines by hand. */
   readonly hosts: Hosts;
-  /** When the faults healed, in simulated time; undefined before. 0 if there are none, or only dormant ones. */
+  /** When the faults healed, in simulated time; undefined before. 0 if there are none, or only dormant ones. A fault at a step may still follow. */
   quietSinceMicros(): Micros | undefined;
   /** Adds a caveat to the result of the run, once for each id. */
   caveat(caveat: Caveat): void;

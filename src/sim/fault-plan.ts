@@ -49,6 +49,8 @@ interface Instance {
   fired: number;
 }
 
+const waitsForSteps = ({ draw, fault }: Instance): boolean => draw.before !== undefined || fault.chooseSteps !== undefined;
+
 interface AtStep {
   readonly step: Step;
   readonly owner: Incarnation;
@@ -71,6 +73,7 @@ export class FaultPlan implements Judge {
   readonly #startOf: (draw: FaultDraw) => Micros;
   #ended = false;
   #quietSince: Micros | undefined;
+  #healedAt: Micros = 0;
   #begunAt: Micros = 0;
   #wakeUps: WakeUps | undefined;
   /** Faults that woke after healing and have not ended. */
@@ -117,7 +120,7 @@ export class FaultPlan implements Judge {
 
   /** Undefined if neither the observer nor a fault needs steps. */
   watchSteps(observer: ((step: Step) => void) | undefined, site?: () => string): Steps | undefined {
-    const isNeeded = this.#instances.some(({ draw, fault }) => draw.before !== undefined || fault.chooseSteps !== undefined);
+    const isNeeded = this.#instances.some(waitsForSteps);
     if (!isNeeded && observer === undefined) return undefined;
     const { calls } = this.#kernel;
     return new Steps(
@@ -215,10 +218,14 @@ export class FaultPlan implements Judge {
     this.#quietSince = this.#kernel.now();
   }
 
-  /** When the last fault healed. 0 in a run without faults, undefined before all have healed. */
+  /**
+   * When the last fault healed. 0 in a run without faults, undefined before all have healed. A step may never come, so a run whose faults
+   * all wait for steps is quiet between them. That holds both for a seed that chooses the steps and for its case, which must run alike.
+   */
   get quietSinceMicros(): Micros | undefined {
     if (this.#late.size > 0) return undefined;
-    return this.#instances.some(({ isAwake }) => isAwake) ? this.#quietSince : 0;
+    if (this.#instances.some((instance) => instance.isAwake && !waitsForSteps(instance))) return this.#quietSince;
+    return this.#instances.some(({ active }) => active) ? undefined : this.#healedAt;
   }
 
   reports(): FaultReport[] {
@@ -362,6 +369,7 @@ export class FaultPlan implements Judge {
   #heal(instance: Instance): void {
     if (!instance.active) return;
     instance.active = false;
+    this.#healedAt = this.#kernel.now();
     const { fault, draw } = instance;
     this.#kernel.emit(undefined, { type: 'fault', fault: fault.id, label: draw.label, action: 'heals' });
     if (fault.seam !== undefined) {

@@ -101,11 +101,12 @@ export class Checks {
     this.#waits.add(wait);
     let quietMicros = 0;
     for (;;) {
-      const [begun, wasQuiet] = [clock.monotonicMicros(), this.#stage.quietSinceMicros() !== undefined];
+      const [begun, since] = [clock.monotonicMicros(), this.#stage.quietSinceMicros()];
       const result = whenReady(check);
       const seen = isPromise(result) ? await result : result;
       if (typeof seen !== 'string' && this.#holds('eventually', name, seen)) return void this.#waits.delete(wait);
-      if (wasQuiet && isPromise(result)) quietMicros += clock.monotonicMicros() - begun;
+      if (since === undefined || since !== this.#stage.quietSinceMicros()) quietMicros = 0;
+      else if (isPromise(result)) quietMicros += clock.monotonicMicros() - begun;
       if (quietMicros >= withinMicros) {
         const message = `${name} within ${withinMicros / 1_000} ${WITHOUT_FAULTS}`;
         this.#fail(
@@ -116,6 +117,8 @@ export class Checks {
         throw new AssertionFailed(message);
       }
       await pause(LOOK_MICROS);
+      // Another fault starts the limit again.
+      if (since !== this.#stage.quietSinceMicros()) quietMicros = 0;
       if (this.#stage.quietSinceMicros() !== undefined) quietMicros += LOOK_MICROS;
     }
   }
