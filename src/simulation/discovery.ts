@@ -76,6 +76,8 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
     if (at <= timeoutMicros) endAt = at;
     if (body.type === 'phase' && 'phase' in body && body.phase === 'chaos') chaosAt = at;
     if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);
+    // A server may exit while its database is starting, and keep running after its restart.
+    if (body.type === 'boot') ended.delete(node);
     if (body.type === 'handle' && outside.has(node)) offers.add('service');
     if (body.type === 'send' && 'port' in body) offers.add('connections');
     if (body.type === 'handle' && 'pid' in body && 'transaction' in body) offers.add('postgres');
