@@ -73,3 +73,8 @@ test.each([
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: { outDir: 'dist' }, ...config }));
   expect(kelpie('init').stdout.includes('to "exclude" in tsconfig.json')).toBe(warns);
 });
+
+test.each(['jest', 'vitest'])('with %s, says whether the test runner must skip the new test', (runner) => {
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ devDependencies: { [runner]: '*' } }));
+  expect(kelpie('init').stdout.includes('testPathIgnorePatterns')).toBe(runner === 'jest');
+});

@@ -37,6 +37,11 @@ const CONFIG = `import { defineConfig } from 'kelpie-dst';
 export default defineConfig({ scenarios: ['**/*.sim.*'] });
 `;
 
+const JEST_ADVICE = `
+Jest cannot run sim/counter.test.ts. Add "/sim/" to its testPathIgnorePatterns, or replace simTest with check,
+as in node_modules/kelpie-dst/docs/test-runners.md.
+`;
+
 interface Manifest {
   readonly version?: string;
   readonly dependencies?: Readonly<Record<string, string>>;
@@ -108,6 +113,7 @@ function init(folder: string): string {
   return [
     ...lines,
     buildAdvice(folder, '"sim" and "kelpie-dst.config.ts"'),
+    installed['jest'] === undefined ? '' : JEST_ADVICE,
     '\nTry it:\n',
     ...commands.map((words) => `  ${shellCommand(words)}\n`),
   ].join('');
