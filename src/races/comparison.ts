@@ -3,6 +3,7 @@ import { type Comparer, MASKED, type Masked, render } from './comparer.js';
 import { type Objection, PROBLEMS } from './judge.js';
 import type { Fact, Outcome, Serial, Trial } from './plan.js';
 import { kindOf, type SourceKind } from './sources.js';
+import { statusOf } from './statuses.js';
 import { responseFacts } from './volatile.js';
 
 export interface ComparedOutcome {
@@ -104,7 +105,7 @@ export function compare(
     return {
       label,
       isWrong: at === all.length - 1,
-      statuses: results.map(({ status }) => (status === 0 ? 'no response' : String(status))),
+      statuses: results.map(statusOf),
       facts: lines.length <= FACTS_MAX + 1 ? lines : [...lines.slice(0, FACTS_MAX), `and ${lines.length - FACTS_MAX} more`],
     };
   });

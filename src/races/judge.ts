@@ -3,17 +3,11 @@ import { canonical } from '../core/trace.js';
 import { Comparer } from './comparer.js';
 import type { Fact, Message, Observation, Outcome, Result, Sent, Serial, Trial } from './plan.js';
 import { keySource, kindOf, namesTable, responseSource } from './sources.js';
+import { isAccepted, isConflict, isRejected, statusOf } from './statuses.js';
 import { neverExpires } from './stores.js';
-
-/** By these a service says: somebody else was faster, try again. */
-const CONFLICT_STATUSES: readonly number[] = [409, 412, 423, 429, 503];
 
 /** An outbox or a job table may record in these that work was interrupted. */
 const ATTEMPT_FIELDS = ['attempts', 'attempt_count', 'attemptCount', 'retries', 'retry_count', 'retryCount', 'last_error', 'lastError'];
-
-export const isConflict = ({ status }: Result): boolean => CONFLICT_STATUSES.includes(status);
-
-export const isSuccess = ({ status }: Pick<Result, 'status'>): boolean => status > 0 && status < 400;
 
 export const PROBLEMS = {
   state: { level: 'error', says: 'left a state that no serial order leaves' },
@@ -114,7 +108,7 @@ const namesOf = (some: readonly { readonly name: string }[]): string =>
     .map(({ name }) => name)
     .sort()
     .join('\n');
-const statusFacts = (results: readonly Result[]): readonly Fact[] => results.map(({ name, status }) => [`status ${name}`, status]);
+const statusFacts = (results: readonly Result[]): readonly Fact[] => results.map((one) => [`status ${one.name}`, statusOf(one)]);
 const withBody = ({ name, body }: Result): Fact => [responseSource(name), body];
 const without = (facts: readonly Fact[], isLeftOut: (source: string) => boolean): readonly Fact[] =>
   facts.filter(([source]) => !isLeftOut(source));
@@ -141,7 +135,7 @@ class Judge {
     const strictly = this.#bodies(results, state, []);
     if (strictly !== 'other') return strictly === 'equal' ? undefined : object(strictly);
     // A rejected request counts as never sent, if it has left nothing behind.
-    const rejections = subsets(results.filter(({ status }) => status >= 400))
+    const rejections = subsets(results.filter(isRejected))
       .slice(1)
       .flatMap((rejected) => {
         const bodies = this.#bodies(
@@ -171,7 +165,7 @@ class Judge {
     const isCall = (source: string): boolean => kindOf(source) === 'call';
     const [isUndone, isDone] = [this.#isAfter(first, [], isCall), this.#isAfter(first, once, isCall)];
     const object = (problem: Problem): Objection => ({ problem, outcome: first, expected: [...this.#of([]), ...this.#of(once)] });
-    const isAcknowledged = once.some(isSuccess);
+    const isAcknowledged = once.some(isAccepted);
     if (!isDone && isUndone && isAcknowledged) return object('lost-after-response');
     const ofRetry = retry && this.#retried(first, retry);
     if (isDone || isUndone || ofRetry?.problem === 'retry-blocked') return ofRetry;
@@ -182,9 +176,10 @@ class Judge {
   #retried(first: Outcome, retry: Outcome): Objection | undefined {
     const [once, twice] = [retry.results, [...retry.results, ...retry.results]];
     const object = (problem: Problem): Objection => ({ problem, outcome: retry, expected: [...this.#of(once), ...this.#of(twice)] });
-    const failure = once.find((one) => !isSuccess(one));
+    const failure = once.find((one) => !isAccepted(one));
     const isUsual =
-      failure === undefined || [once, twice].some((done) => this.#any(done, ({ results }) => results.at(-1)?.status === failure.status));
+      failure === undefined ||
+      [once, twice].some((done) => this.#any(done, ({ results }) => statusOf(results.at(-1)) === statusOf(failure)));
     if (failure !== undefined && (failure.status === 0 || isConflict(failure))) {
       const isLock = (source: string): boolean =>
         kindOf(source) === 'redis' && ![[], once].some((done) => this.#any(done, ({ state }) => state.some(([one]) => one === source)));

@@ -18,6 +18,8 @@ const SENT = z.strictObject({
   isSecond: z.literal(true).optional(),
   /** The next request is sent while this message of it is held back. */
   holdAt: MESSAGE_NAME.optional(),
+  /** That message travels, and its reply is held back instead. */
+  holdsReply: z.literal(true).optional(),
   /** It is sent so long after the request before it. */
   afterMs: z.number().min(0).optional(),
 });
@@ -119,6 +121,8 @@ export type Habits = z.infer<typeof HABITS>;
 export type GeneratedNames = z.infer<typeof GENERATED_NAMES>;
 export type Rules = z.infer<typeof RULES>;
 
+export const isOverlapping = (sent: readonly Sent[]): boolean => sent.every(({ holdAt }) => holdAt !== undefined);
+
 /** One row, key, file, call or response. Its source is the table, or a pattern such as `redis user:#` or `call POST bank/charges`. */
 export type Fact = readonly [source: string, value: JsonValue];
 
@@ -172,7 +176,7 @@ export interface Survey {
   readonly rejectedInSetup: readonly string[];
   readonly portAdvice: readonly string[];
   readonly tables: readonly string[];
-  readonly views: readonly string[];
+  readonly indirect: readonly string[];
   /** At the beginning, in the middle and at the end. */
   readonly states: readonly (readonly Fact[])[];
   /** Those of the app. */

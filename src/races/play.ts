@@ -2,9 +2,9 @@
 import type { ProgramEvent, Random, Tracer } from '../core/ports.js';
 import { contentOf } from './client.js';
 import type { RacesDefinition } from './definition.js';
-import { isConflict } from './judge.js';
 import {
   type Fact,
+  isOverlapping,
   type Message,
   type Observation,
   type Outcome,
@@ -15,6 +15,7 @@ import {
   type Trial,
 } from './plan.js';
 import { type Service, sleep } from './service.js';
+import { isConflict, statusOf } from './statuses.js';
 import { FIRST_RANGE } from './stores.js';
 import { LOOK_MS, type Tap } from './tap.js';
 
@@ -94,7 +95,7 @@ async function serial(
     if (results.length === restartAfter) await stage.service.restart(worker);
     results.push(await start(stage, one).result);
     if (recoveryMs !== undefined && results.length === 1) await sleep(recoveryMs);
-    if (endsAtChange === true && results[0]?.status !== results.at(-1)?.status) break;
+    if (endsAtChange === true && statusOf(results[0]) !== statusOf(results.at(-1))) break;
   }
   if (recoveryMs !== undefined && sent.length === 0) await sleep(recoveryMs);
   if (results.length === restartAfter) {
@@ -116,21 +117,21 @@ async function concurrent(stage: Stage, sent: readonly Sent[], holdMs: number): 
   const all: Started[] = [];
   let isHolding = false;
   for (const one of sent) {
-    const { name, holdAt, afterMs = 0 } = one;
+    const { name, holdAt, holdsReply = false, afterMs = 0 } = one;
     if (afterMs > 0) await sleep(afterMs);
-    const started = start(stage, one, holdAt === undefined ? undefined : { at: holdAt, action: 'hold' });
+    const started = start(stage, one, holdAt === undefined ? undefined : { at: holdAt, action: holdsReply ? 'hold-reply' : 'hold' });
     all.push(started);
     if (holdAt === undefined && !isHolding) continue;
     // The message may follow the response.
     await until(() => tap.isHit || (holdAt === undefined && started.isDone()), holdMs);
-    if (tap.isHit) emit(stage, { type: 'races.hold', name, message: holdAt?.signature ?? '' });
+    if (tap.isHit) emit(stage, { type: 'races.hold', name, message: `${holdsReply ? 'the reply to ' : ''}${holdAt?.signature ?? ''}` });
     else if (started.isDone()) await sleep(AFTERMATH_MS);
     if (holdAt !== undefined && !tap.isHit) stage.onMissed();
     isHolding ||= tap.isHit;
   }
   const isBlockedInApp = isHolding && all.at(-1)?.isDone() === false && (tap.isQueued || !tap.isWaitingForServer);
   if (isHolding) emit(stage, { type: 'races.release' });
-  if (sent.every(({ holdAt }) => holdAt !== undefined)) stage.service.overlapNextStatements();
+  if (isOverlapping(sent)) stage.service.overlapNextStatements();
   tap.release();
   return { ...(await outcomeOf(stage, await Promise.all(all.map(({ result }) => result)))), isBlockedInApp };
 }
@@ -182,7 +183,7 @@ async function idle({ service, tap, definition: { ignore = [], instances = 2, se
     rejectedInSetup: service.rejectedInSetup,
     portAdvice: service.portAdvice,
     tables: service.tables,
-    views: service.views,
+    indirect: service.indirect,
     states,
     messages,
     ofOtherHosts,

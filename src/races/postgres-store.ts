@@ -15,7 +15,17 @@ const NOW = 'select txid_current() % 4294967296 as since';
 const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
 const TABLES = `select n.nspname as schema, c.relname as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
-const VIEWS = "select viewname as name from pg_views where schemaname !~ '^(pg_|information_schema$)' order by 1";
+/** A function that names no relation and calls nothing, such as one that sets `updated_at`, is left out. */
+const INDIRECT = String.raw`with own as (select p.oid, proname, prosrc from pg_proc p join pg_language l on l.oid = prolang
+    where pronamespace::regnamespace::text !~ '^(pg_|information_schema$)' and lanname in ('sql', 'plpgsql')),
+  querying as (select * from own f where prosrc ~* '^$|\m(from|insert|update|execute)\s'
+    or exists (select from own g where strpos(lower(f.prosrc), lower(g.proname) || '(') > 0))
+  select viewname as name from pg_views where schemaname !~ '^(pg_|information_schema$)'
+  union select proname from querying
+  union select relname from pg_class where oid in (
+    select coalesce(tgrelid, adrelid, conrelid) from querying f join pg_depend d on refclassid = 'pg_proc'::regclass and refobjid = f.oid
+    left join pg_trigger t on t.oid = objid left join pg_attrdef a on a.oid = objid left join pg_constraint c on c.oid = objid)
+  order by 1`;
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
   where seqincrement > 0 and seqmax >= ${FIRST_RANGE + 300 * RANGE} and seqmin < ${FIRST_RANGE} order by 1`;
 const SMALL_SEQUENCES =
@@ -69,7 +79,7 @@ function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
           {
             database,
             tables,
-            views: query<Table>(VIEWS).map(({ name }) => name),
+            indirect: query<Table>(INDIRECT).map(({ name }) => name),
             sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal),
             smallSequences: query<{ literal: string }>(SMALL_SEQUENCES).map(({ literal }) => literal),
           },
@@ -99,8 +109,8 @@ export function postgresStore(
     get tables() {
       return dumps.flatMap(([{ tables }]) => tables.map(({ source }) => source));
     },
-    get views() {
-      return dumps.flatMap(([{ views }]) => views);
+    get indirect() {
+      return dumps.flatMap(([{ indirect }]) => indirect);
     },
     beginSnapshot() {
       const [{ since = 0 } = {}] = server.query<{ since?: number }>(NOW, [], { database: MAIN_DATABASE });

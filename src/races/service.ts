@@ -77,8 +77,8 @@ export class Service {
     return [...this.#stores.values()].flatMap(({ tables = [] }) => tables);
   }
 
-  get views(): readonly string[] {
-    return [...this.#stores.values()].flatMap(({ views = [] }) => views);
+  get indirect(): readonly string[] {
+    return [...this.#stores.values()].flatMap(({ indirect = [] }) => indirect);
   }
 
   /** Throws UsageError if it does not start, or the setup fails. */

@@ -8,7 +8,7 @@ import type { RedisMethods } from '../servers/redis/handle.js';
 /** What a database has after the setup. To query the catalog takes a third of a run, so one run does it for all. */
 export interface Layout {
   readonly database: string;
-  readonly views: readonly string[];
+  readonly indirect: readonly string[];
   readonly tables: readonly { readonly source: string; readonly path: string; readonly isLarge: boolean }[];
   /** As literals of SQL. */
   readonly sequences: readonly string[];

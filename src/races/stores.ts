@@ -20,6 +20,7 @@ export const [FIRST_RANGE, RANGE, RANGES] = [700_370_000, 1_000_000, 280];
 export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d37\d{4}(?![\da-zA-Z])/;
 /** A service that fetches an access token twice has done no harm. */
 const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
+const REDIS_DATABASES = 16;
 const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 /** Providers also take a key under a name of their own, or as a field of the body. */
@@ -44,8 +45,8 @@ export interface Store {
   /** Makes the statements that arrive next run at the same time. */
   overlap?(): void;
   readonly tables?: readonly string[];
-  /** Without their schemas. */
-  readonly views?: readonly string[];
+  /** Names, without schemas, through which a statement can reach any table: views, functions, and tables that call such functions. */
+  readonly indirect?: readonly string[];
 }
 
 const pairsOf = (flat: readonly RedisValue[]): Readonly<Record<string, unknown>> =>
@@ -111,14 +112,18 @@ export function redisStore({ command }: RedisMethods): Store {
     return (key) => prefixes.find((prefix) => key.startsWith(prefix));
   }
   function spread(counter: string, firstId: number): void {
-    if (!counters.has(counter)) command('SET', counter, firstId + RANGE * (RANGES + (counters.size % 20)));
     counters.add(counter);
+    command('SET', counter, firstId + RANGE * (RANGES + ([...counters].indexOf(counter) % 20)));
   }
   return {
     beginSnapshot: () => () => redisSnapshot({ command } as RedisMethods, eachKey),
     prepare(habits, firstId) {
       ({ transient } = habits);
-      for (const key of habits.counters) spread(key, firstId);
+      // The commands of a request do not show which database its client has selected.
+      for (let database = 0; database < REDIS_DATABASES && habits.counters.length > 0; database++) {
+        command('SELECT', database);
+        for (const key of habits.counters) spread(key, firstId);
+      }
       eachKey((key) => {
         const prefix = queuePrefixOf(key);
         if (prefix !== undefined) spread(`${prefix}id`, firstId);

@@ -1,6 +1,6 @@
 /**
- * Sits between the programs of a service and their outgoing connections. It notes what they send, holds a chosen message back, or loses its
- * response. A held message delays only its own connection, as a slow network would.
+ * Sits between the programs of a service and their outgoing connections. It notes what they send, holds a chosen message back, or holds or
+ * loses its reply. A held message delays only its own connection, as a slow network would.
  */
 import type { RunningProcess } from '../core/environment.js';
 import type { TcpConnection, TcpHandler } from '../core/tcp.js';
@@ -12,7 +12,7 @@ export const LOOK_MS = 2;
 
 interface Aim {
   readonly at: MessageName;
-  readonly action: 'hold' | 'lose';
+  readonly action: 'hold' | 'hold-reply' | 'lose';
 }
 
 export class Tap {
@@ -141,6 +141,7 @@ export class Tap {
       const action = this.#actionAt(step);
       if (step !== undefined && held.length > 0) this.isQueued = true;
       else if (step !== undefined) this.#waiting.add(connection);
+      if (action === 'hold-reply') this.#pauseUntilRelease(process, connection);
       isLosing ||= action === 'lose';
       if (action === 'hold' || (step !== undefined && held.length > 0)) {
         const writes: (() => void)[] = [];
@@ -166,6 +167,20 @@ export class Tap {
       connection.reset();
       handler.failed('reset');
     };
+  }
+
+  #pauseUntilRelease(process: RunningProcess, connection: TcpConnection): void {
+    const resume = connection.resume.bind(connection);
+    connection.pause();
+    // The socket resumes whenever it wants more data.
+    connection.resume = () => undefined;
+    const look = (): void => {
+      if (!this.#isReleased) return void process.ambient.after(LOOK_MS * 1_000, look);
+      this.activeAtMs = this.nowMs();
+      connection.resume = resume;
+      resume();
+    };
+    look();
   }
 
   /** Returns the step among the messages of one write. */

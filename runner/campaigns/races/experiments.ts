@@ -3,8 +3,8 @@ import { killProcess } from '../../../faults/crash/kill-process.js';
 import type { Random } from '../../../src/core/ports.js';
 import type { FaultDraw } from '../../../src/core/run.js';
 import type { AppStep, Message, MessageName, Sent, Trial } from '../../../src/races/plan.js';
-import { kindOf, namesTable } from '../../../src/races/sources.js';
-import { conflict, holdPoints, type Profile, type Touch } from './profile.js';
+import { SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
+import { ANY, conflict, holdPoints, type Profile, replyPoints, type Touch } from './profile.js';
 
 /** A request that has not ended so long after its usual time waits for the one that is held. */
 const HOLD_MS = 300;
@@ -43,16 +43,15 @@ function offsetsOf({ steps }: Profile): readonly number[] {
   return gaps.filter((_gap, at) => at % Math.ceil(gaps.length / OFFSETS_MAX) === 0);
 }
 
-/** Whether a statement may read and then write: in its own text, or in a trigger. A trigger shows by a change of a table that no statement writes. */
-function hasGapWithin({ message: { protocol, isStep, isWrite, text }, writes }: Touch, { result }: Profile): boolean {
-  const isTriggered = (source: string): boolean =>
-    kindOf(source) === 'table' && !result.messages.some((one) => one.isWrite && namesTable(one.text, source));
-  return protocol === 'sql' && isStep && (READS_WHILE_WRITING.test(text) || (isWrite && [...writes].some(isTriggered)));
+/** Whether a statement may read and then write: in its own text, or in a function or trigger. */
+function hasGapWithin({ message: { protocol, isStep, text }, reads, writes }: Touch): boolean {
+  const isIndirect = reads.has(ANY) && writes.size > 0 && !SQL_ENDS_TRANSACTION.test(text);
+  return protocol === 'sql' && isStep && (READS_WHILE_WRITING.test(text) || isIndirect);
 }
 
 /** The statements to run at the same time. The race of `insert ... where not exists` lies within one statement. */
 function overlaps(a: Profile, b: Profile): readonly (readonly Omit<Sent, 'name'>[])[] {
-  const withGaps = (profile: Profile): readonly Touch[] => profile.touches.filter((touch) => hasGapWithin(touch, profile));
+  const withGaps = (profile: Profile): readonly Touch[] => profile.touches.filter(hasGapWithin);
   return withGaps(a).flatMap((own) =>
     (a === b ? [own] : withGaps(b).filter((other) => conflict(own, other))).map((other) =>
       [own, other].map(({ message }) => ({ holdAt: nameOf(message) })),
@@ -71,6 +70,9 @@ export function pair(a: Profile, b: Profile, before: readonly string[] = []): re
         ];
   return [
     ...orders.flatMap((order) => holdPoints(...order).map((message) => concurrent(order, [{ holdAt: nameOf(message) }], before))),
+    ...orders.flatMap((order) =>
+      replyPoints(...order).map((message) => concurrent(order, [{ holdAt: nameOf(message), holdsReply: true }], before)),
+    ),
     ...orders.flatMap((order) => offsetsOf(order[0]).map((afterMs) => concurrent(order, [{}, { afterMs }], before))),
     concurrent([a, b], [], before),
     ...overlaps(a, b).map((sent) => concurrent([a, b], sent, before)),

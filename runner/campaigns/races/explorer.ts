@@ -5,11 +5,12 @@
 import type { RacesReport, Tried } from '../../../reports/races-report.js';
 import { canonical } from '../../../src/core/trace.js';
 import { Comparer } from '../../../src/races/comparer.js';
-import { type Baseline, baselinesOf, isConflict, judge, type Objection, samplesOfCase, serialOf } from '../../../src/races/judge.js';
+import { type Baseline, baselinesOf, judge, type Objection, samplesOfCase, serialOf } from '../../../src/races/judge.js';
 import type { Message, Outcome, Plan, Serial } from '../../../src/races/plan.js';
 import { jobStateOf } from '../../../src/races/queues.js';
 import { caseOf, type Observed } from '../../../src/races/scenario.js';
 import { kindOf } from '../../../src/races/sources.js';
+import { isConflict, statusOf } from '../../../src/races/statuses.js';
 import { withLearned } from '../../../src/races/volatile.js';
 import { randomOf } from '../../../src/sim/random.js';
 import { CaveatCounts } from '../../runs/caveat-counts.js';
@@ -123,6 +124,7 @@ export class Explorer {
       notCompared: [
         ...ignored.filter((path) => !path.startsWith('file *') && !this.#runs.ignored.unmatched.includes(path)),
         ...new Set(profiles.flatMap(({ result }) => result.messages.filter(leavesNoState).map(({ text }) => text))),
+        ...this.#study.habits.counters.map((key) => `redis ${key}`),
         ...volatile.filter((path) => !names.includes(path) && !path.startsWith('response ')),
         ...journals.filter((source) => !ignored.includes(source)).map((source) => `${source} (after a rejection or interruption)`),
       ],
@@ -150,7 +152,7 @@ export class Explorer {
     const found = await this.#each(repeatable, async (profile) => {
       const trial = repetitionsOf(profile.name, this.#study.habits);
       const { results = [] } = (await this.#observe({ trial })).observation ?? {};
-      return results.at(-1)?.status === results[0]?.status ? 0 : results.length - 1;
+      return statusOf(results.at(-1)) === statusOf(results[0]) ? 0 : results.length - 1;
     });
     const without = repeatable.filter((_, at) => found[at] === 0).map(({ name }) => name);
     if (without.length > 0) this.#notTried.push(`a limit of ${without.join(', ')}: none shows within ${REPEATS_MAX} repetitions`);
@@ -251,7 +253,7 @@ export class Explorer {
       second?.holdAt === undefined &&
       (observation?.isBlockedInApp === true ||
         (usual !== undefined && sent[0] !== usual) ||
-        observation?.results[1]?.status !== profiles[1]?.result.status)
+        statusOf(observation?.results[1]) !== statusOf(profiles[1]?.result))
     );
   }
 

@@ -6,6 +6,7 @@ import type { RaceFinding } from '../../../reports/races-report.js';
 import type { Comparer } from '../../../src/races/comparer.js';
 import { compare } from '../../../src/races/comparison.js';
 import { type Objection, PROBLEMS } from '../../../src/races/judge.js';
+import { isOverlapping } from '../../../src/races/plan.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import type { Experiment } from './experiments.js';
 import { type Diagnosis, diagnose, type Kind, remedyOf } from './kinds.js';
@@ -81,7 +82,9 @@ function howOf({ experiment: { trial, profiles }, observed, objection }: Suspici
   const race =
     first?.holdAt === undefined
       ? `${first?.name} ran together with ${names}`
-      : `${first.name} was held before ${shown(first.holdAt.signature)} while ${names} ran`;
+      : isOverlapping(trial.sent)
+        ? `${first.name} ran ${shown(first.holdAt.signature)} at the same time as a statement of ${names}`
+        : `${first.name} was held before ${first.holdsReply === true ? 'the reply to ' : ''}${shown(first.holdAt.signature)} while ${names} ran`;
   const lost =
     trial.kind === 'lose' && trial.lostAt !== undefined ? `lost the response to ${shown(trial.lostAt.signature)}` : 'lost its client';
   const killed = 'worker' in trial ? `was interrupted by a kill of the host ${trial.worker}` : 'was killed halfway';

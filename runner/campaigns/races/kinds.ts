@@ -1,9 +1,10 @@
 /** Names the kind of bug behind an objection, from what the held request reads before the hold and writes after it. */
 import type { Comparer } from '../../../src/races/comparer.js';
-import { isConflict, type Objection } from '../../../src/races/judge.js';
-import type { Fact } from '../../../src/races/plan.js';
+import type { Objection } from '../../../src/races/judge.js';
+import { type Fact, isOverlapping } from '../../../src/races/plan.js';
 import { jobStateOf } from '../../../src/races/queues.js';
 import { kindOf } from '../../../src/races/sources.js';
+import { isConflict, isRejected } from '../../../src/races/statuses.js';
 import type { Experiment } from './experiments.js';
 import { joined, type Profile, type Touch } from './profile.js';
 
@@ -23,6 +24,8 @@ const KINDS = {
   'stale cache':
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
   'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
+  'race within a statement':
+    'A function or trigger cannot see the uncommitted rows of another transaction. Add a unique or exclusion constraint, or take a lock before it reads.',
   'lock released by another':
     'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
   race: 'Make the steps of the first request atomic with a transaction or a lock.',
@@ -117,16 +120,16 @@ function ofGap(
   const hasMore = (source: string): boolean => serial.every(({ state }) => countIn(outcome.state, source) > countIn(state, source));
   const stored = sources.filter((source) => ['table', 'redis'].includes(kindOf(source)));
   if (sources.some((source) => kindOf(source) === 'call' && hasMore(source))) return 'repeated call';
-  const usesRedis = held.touches.some(({ message }) => message.protocol === 'redis');
+  const hasCache = held.usesCacheInMemory || held.touches.some(({ message }) => message.protocol === 'redis');
   if (stored.length === 0 && sources.length > 0)
-    return sources.every((one) => kindOf(one) === 'read') && usesRedis ? 'stale cache' : 'race in the app';
+    return sources.every((one) => kindOf(one) === 'read') && hasCache ? 'stale cache' : 'race in the app';
   const checks = held.touches
     .slice(0, sent)
     .filter(({ message: { isWrite, text } }) => (isWrite ? /\bselect\b/i.test(text) : !LOCKS_OR_ENDS.test(text)));
   const contested = [...joined(checks).reads].filter((source) => other.writes.has(source));
   if (contested.length === 0) return held.touches.length === 0 ? 'race in the app' : 'race';
   const written = contested.filter((source) => held.writes.has(source));
-  const passes = (results: typeof outcome.results): number => results.filter(({ status }) => status < 400).length;
+  const passes = (results: typeof outcome.results): number => results.filter((one) => !isRejected(one)).length;
   const passedCheck = serial.every(({ results }) => passes(outcome.results) > passes(results));
   const isInserted = written.some((source) => stored.includes(source) && hasMore(source));
   const hasSnapshot = held.touches.some(({ message }) => /repeatable read/i.test(message.text));
@@ -142,7 +145,8 @@ function ofRace({ trial, profiles }: Experiment, objection: Objection, sources: 
   const at = held.touches.findIndex(({ message }) => message.signature === holdAt?.signature && message.occurrence === holdAt.occurrence);
   const kind = ofGap(held, other, at === -1 ? undefined : at + 1, objection, sources);
   const reverse = kind === 'race' ? ofGap(other, held, undefined, objection, sources) : 'race';
-  return reverse === 'race' ? { kind, culprit: held } : { kind: reverse, culprit: other };
+  if (reverse !== 'race') return { kind: reverse, culprit: other };
+  return { kind: kind === 'race' && isOverlapping(trial.sent) ? 'race within a statement' : kind, culprit: held };
 }
 
 function readsOnlyBeforeWriting({ touches }: Profile): boolean {
@@ -196,7 +200,7 @@ export function diagnose(experiment: Experiment, objection: Objection, comparer:
     body() {
       if (held.writes.size === 0) return 'inconsistent read';
       if (others.every(({ writes }) => writes.size === 0)) return 'visible intermediate state';
-      return outcome.results.some(({ status }) => status >= 400) ? 'different response' : 'overwritten value';
+      return outcome.results.some(isRejected) ? 'different response' : 'overwritten value';
     },
     bodies: () => (experiment.profiles.every(readsOnlyBeforeWriting) ? 'stale check' : 'read after the write'),
     recorded: () => 'write after a rejection',

@@ -1,10 +1,11 @@
 /** Work that is left to a timer or a slow worker, such as a write-behind buffer. Trials must wait for it, or they see it only by accident. */
 import type { Caveat } from '../../../src/core/run.js';
 import type { Comparer } from '../../../src/races/comparer.js';
-import { isSuccess, serialOf } from '../../../src/races/judge.js';
+import { serialOf } from '../../../src/races/judge.js';
 import type { Fact, Habits, Observation, RequestFacts, Serial } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
 import { jobStateOf } from '../../../src/races/queues.js';
+import { isSuccess } from '../../../src/races/statuses.js';
 import { expiresSoon } from '../../../src/races/stores.js';
 import { type Idle, isDoneAtResponse, repetitionsOf, type Studying } from './studying.js';
 

@@ -3,9 +3,9 @@ import type { AppStep, Message, RequestFacts, Result } from '../../../src/races/
 import { isReadMethod, SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
 import { keySource, kindOf } from '../../../src/races/sources.js';
 
-/** Resources besides tables, keys and other hosts. `ANY` is what a statement touches that names a view or no table, such as a call of a function. */
+/** Resources besides tables, keys and other hosts. `ANY` is what a statement touches that goes through a view, a function or a trigger, or names no table. */
 const [MEMORY, FILES] = ['(memory)', '(files)'];
-const ANY = '(any)';
+export const ANY = '(any)';
 /** The files that are compared. Reading a file is no step, so every request may read them. */
 const DATA_FILES = '(data files)';
 const WRITTEN_TABLE =
@@ -33,6 +33,8 @@ export interface Profile extends Access, RequestFacts {
   readonly isRepeated: boolean;
   /** Whether a second one changes any state, even a journal or only what a GET shows. */
   readonly isCounted: boolean;
+  /** Whether it fills or changes a copy of stored data in the memory of the app. */
+  readonly usesCacheInMemory: boolean;
 }
 
 export interface Seen {
@@ -44,6 +46,7 @@ export interface Seen {
   readonly changed: readonly string[];
   readonly isRepeated: boolean;
   readonly isCounted?: boolean;
+  readonly usesCacheInMemory?: boolean;
 }
 
 export const joined = (all: readonly Access[]): Access => ({
@@ -51,7 +54,7 @@ export const joined = (all: readonly Access[]): Access => ({
   writes: new Set(all.flatMap(({ writes }) => [...writes])),
 });
 
-function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: readonly string[], views: readonly string[]): Access {
+function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: readonly string[], indirect: readonly string[]): Access {
   if (protocol !== 'sql') {
     const own = new Set(protocol === 'redis' ? keys.map(keySource) : [`host ${peer}`]);
     return { reads: own, writes: isWrite ? own : new Set() };
@@ -61,7 +64,7 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
     return tables.filter((table) => lower.has(table.slice(table.lastIndexOf('/') + 1).toLowerCase()));
   };
   const words: readonly string[] = text.toLowerCase().match(/\w+/g) ?? [];
-  const reads = [...named(words), ...(views.some((view) => words.includes(view.toLowerCase())) ? [ANY] : [])];
+  const reads = [...named(words), ...(indirect.some((name) => words.includes(name.toLowerCase())) ? [ANY] : [])];
   const writes = named([...text.matchAll(WRITTEN_TABLE)].map(([, name = '']) => name));
   return {
     reads: new Set(reads.length === 0 && READS_A_RELATION.test(text) ? [ANY] : reads),
@@ -70,11 +73,11 @@ function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: read
 }
 
 export function profileOf(
-  { request, result, steps, workerSteps = [], changed, isRepeated, isCounted = false }: Seen,
+  { request, result, steps, workerSteps = [], changed, isRepeated, isCounted = false, usesCacheInMemory = false }: Seen,
   tables: readonly string[],
-  views: readonly string[] = [],
+  indirect: readonly string[] = [],
 ): Profile {
-  const direct = result.messages.map((message): Touch => ({ message, ...accessOf(message, tables, views) }));
+  const direct = result.messages.map((message): Touch => ({ message, ...accessOf(message, tables, indirect) }));
   const named = joined(direct).writes;
   // Triggers, functions and scripts write what no message names.
   const hidden = changed.filter((source) => ['table', 'redis'].includes(kindOf(source)) && !named.has(source));
@@ -104,6 +107,7 @@ export function profileOf(
     workerSteps,
     isRepeated,
     isCounted,
+    usesCacheInMemory,
     // A request without a store may also read temporary files.
     reads: new Set([...reads, ...inMemory, ...(hasOwnState ? [FILES] : []), DATA_FILES]),
     writes: new Set([...writes, ...hidden, ...(mayWrite ? inMemory : []), ...(hasFiles ? [FILES] : []), ...dataFiles]),
@@ -122,7 +126,9 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   const steps = held.touches.filter(({ message }) => message.isStep);
   // Then it is not known when the request uses what.
   const isOpaque =
-    other.writes.has(DATA_FILES) || [MEMORY, FILES].some((resource) => held.reads.has(resource) || held.writes.has(resource));
+    (held.usesCacheInMemory && other.usesCacheInMemory) ||
+    other.writes.has(DATA_FILES) ||
+    [MEMORY, FILES].some((resource) => held.reads.has(resource) || held.writes.has(resource));
   // A client of Redis has one connection. Behind its first command that conflicts, both requests go on in lockstep.
   const hasGap = (touch: Touch, at: number): boolean =>
     conflict(joined(steps.slice(at)), other) && conflict(joined(steps.slice(0, touch.message.protocol === 'sql' ? at : at + 1)), other);
@@ -130,6 +136,17 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   // The first trial that fails is the one reported, and a hold directly before a write reads best.
   const rank = ({ isWrite, protocol }: Message): number => (!isWrite ? 2 : protocol === 'redis' ? 1 : 0);
   return points.sort((a, b) => rank(a) - rank(b));
+}
+
+/** The message whose reply is worth holding: after its last one, a request can still put an old value into a cache in memory. */
+export const replyPoints = (held: Profile, other: Profile): readonly Message[] =>
+  held.usesCacheInMemory && other.usesCacheInMemory ? held.result.messages.filter(({ isStep }) => isStep).slice(-1) : [];
+
+/** Whether a GET reads no store, or reads less the second time although it has filled none. */
+export function isServedFromMemory(first: Result, again: Result): boolean {
+  const steps = first.messages.filter(({ isStep }) => isStep);
+  const spared = steps.filter(({ signature }) => !again.messages.some((one) => one.signature === signature));
+  return steps.length === 0 || (spared.some(({ isWrite }) => !isWrite) && !spared.some(({ text }) => SETS.test(text)));
 }
 
 /** Whether the name of a table, in snake or camel case, says that it records attempts. */

@@ -40,3 +40,20 @@ test.each([1, 2, 3])('seed %i finds write skew between single statements of two 
 
 test('a killed transaction may use up an id of smallserial', () =>
   expect(levels('create table tags (id smallserial)', [['begin', 'insert into tags default values', 'commit']])).toEqual([]));
+
+const numbering = (lock: string) => `create table bills (n int);
+  create function next() returns int as '${lock} select coalesce(max(n), 0) + 1 from bills' language sql;`;
+
+test.each([
+  ['insert into bills values (next())', ''],
+  ['insert into bills default values', 'alter table bills alter n set default next()'],
+  ['select * from bill()', "create function bill() returns setof int as 'insert into bills values (next()) returning n' language sql"],
+  [
+    'insert into bills values (0)',
+    `create function f() returns trigger as 'begin new.n := next(); return new; end' language plpgsql;
+     create trigger numbers before insert on bills for each row execute function f()`,
+  ],
+])('a function behind "%s" gives out a number twice', (sql, schema) => expect(levels(numbering('') + schema, [[sql]])).toEqual(['error']));
+
+test('a function that takes a lock first does not', () =>
+  expect(levels(numbering('select pg_advisory_xact_lock(1);'), [['insert into bills values (next())']])).toEqual([]));

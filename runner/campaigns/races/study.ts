@@ -2,22 +2,23 @@
 import type { Caveat } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { Comparer } from '../../../src/races/comparer.js';
-import { isSuccess, serialOf } from '../../../src/races/judge.js';
+import { serialOf } from '../../../src/races/judge.js';
 import type { Fact, Habits, Observation, RequestFacts, Result, Rules, Survey } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
 import { fileSource, keySource, kindOf, readSource } from '../../../src/races/sources.js';
+import { isAccepted, isRejected, isSuccess } from '../../../src/races/statuses.js';
 import { expiresSoon } from '../../../src/races/stores.js';
 import { withLearned } from '../../../src/races/volatile.js';
+import { countersOf } from './counters.js';
 import { awaitLateWork, lateWorkId, warmedUp } from './late-work.js';
 import { backgroundOf } from './polling.js';
-import { cachesIn, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
+import { cachesIn, isServedFromMemory, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
 import { type Alone, isDoneAtResponse, Studying, withOutput } from './studying.js';
 
 /** Seeds of each request twice in turn, from which generated values are learned at first. */
 const FIRST_SAMPLES = 3;
 const READS_MAX = 30;
-const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
 const BODY_LENGTH_MAX = 300;
 
 export interface Study {
@@ -74,9 +75,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     ...studying.habits,
     allowsPrompt: studying.habits.allowsPrompt && working.every(({ result, steps }) => isDoneAtResponse(result, steps)),
     reads: reads.slice(0, READS_MAX).map(({ request }) => request.name),
-    counters: [
-      ...new Set(messages.flatMap(({ text, keys }) => (text.startsWith('incr ') ? keys.filter((key) => GIVES_IDS.test(key)) : []))),
-    ].sort(),
+    counters: await countersOf(studying, working),
     transient: [...new Set(touched)].filter((source) => !kept.has(source)).sort(),
   };
 
@@ -98,7 +97,9 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   if (usable.length === 0)
     throw new UsageError(["the description has no request that can be used; add some to 'requests'", ...notTried].join('\n  '));
 
-  const learned = withLearned(plain.rules, [bases, ...twice]);
+  const ticking = (await Promise.all(usable.map((one) => studying.tickingAfter(one)))).flat();
+  const volatile = [...plain.rules.volatile, ...ticking.flatMap((path) => [path, path.replace(/^read (.*?)\.body/, 'response $1')])];
+  const learned = withLearned({ ...plain.rules, volatile }, [bases, ...twice]);
   const comparer = new Comparer(learned);
   const base = bases[0]?.state ?? [];
   const changes = all.map(({ request, state, result }, at) => {
@@ -137,7 +138,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   };
   const journals = [
     ...changes.flatMap(rateLimitsOf),
-    ...changes.flatMap(({ again, second }) => (again.status >= 400 ? stored(second) : [])),
+    ...changes.flatMap(({ again, second }) => (isRejected(again) ? stored(second) : [])),
     ...ofReads.flatMap(({ second }) => stored(second)),
     ...survey.tables.filter(namesJournal),
     // Such as a count of all requests.
@@ -153,15 +154,20 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       .flatMap(({ kind, object }) => (kind === 'timer' || kind === 'disk' ? [object] : []))
       .filter((one, at, seen) => seen.indexOf(one) !== at),
   );
+  const fromMemory = ofReads
+    .filter(({ result, again }) => isServedFromMemory(result, again))
+    .map(({ request }) => readSource(request.name));
   const profiles = usable
     .filter(({ request }) => only.length === 0 || only.includes(request.name) || isReadMethod(request.method))
     .map(({ request, result, steps, workerSteps }) => {
       const { first: changed = [], second = [], again = result } = changes.find((one) => one.request === request) ?? {};
       const own = steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !timers.has(object));
-      const isRepeated = isSuccess(again) && stored(second).some((source) => !rules.journals.includes(source));
-      const isCounted = isSuccess(again) && second.length > 0;
-      const seen = { request, result, steps: own, workerSteps, changed, isRepeated, isCounted };
-      return profileOf(seen, survey.tables, survey.views);
+      const isRepeated = isAccepted(again) && stored(second).some((source) => !rules.journals.includes(source));
+      const isCounted = isAccepted(again) && second.length > 0;
+      const usesCacheInMemory =
+        result.messages.length > 0 && [readSource(request.name), ...changed].some((one) => fromMemory.includes(one));
+      const seen = { request, result, steps: own, workerSteps, changed, isRepeated, isCounted, usesCacheInMemory };
+      return profileOf(seen, survey.tables, survey.indirect);
     });
   const ineffective = changes
     .filter(({ request }) => !isReadMethod(request.method) && !caveats.some(({ id }) => id === lateWorkId(request.name)))

@@ -5,7 +5,9 @@ import { serialOf } from '../../../src/races/judge.js';
 import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Serial, Survey, Trial } from '../../../src/races/plan.js';
 import { isReadMethod } from '../../../src/races/protocols.js';
 import type { Observed } from '../../../src/races/scenario.js';
-import { LOG_FILES } from '../../../src/races/sources.js';
+import { kindOf, LOG_FILES } from '../../../src/races/sources.js';
+import { statusOf } from '../../../src/races/statuses.js';
+import { differingPaths } from '../../../src/races/volatile.js';
 import { restlessIn } from './polling.js';
 import type { Runs } from './runs.js';
 
@@ -14,6 +16,8 @@ const PERIOD_SHARE_MAX = 0.5;
 const POLLING_SAMPLES = 6;
 /** A request is repeated so often to find a limit. */
 export const REPEATS_MAX = 25;
+/** Changes a number of seconds, however it is rounded. */
+const TICK_MS = 1_100;
 const REASON_LINES_MAX = 10;
 
 export interface Alone {
@@ -75,8 +79,8 @@ export class Studying {
     this.#seed = seed;
   }
 
-  run(trial: Trial, nth = 0): Promise<Observed> {
-    return this.#runs.observe({ trial, habits: this.habits }, this.#seed + nth);
+  run(trial: Trial, nth = 0, habits: Partial<Habits> = {}): Promise<Observed> {
+    return this.#runs.observe({ trial, habits: { ...this.habits, ...habits } }, this.#seed + nth);
   }
 
   /** Watches the service without requests. */
@@ -123,7 +127,7 @@ export class Studying {
     const writing = all.filter(({ request }) => !isReadMethod(request.method));
     const limits = async (): Promise<string> => {
       const runs = await Promise.all(writing.map(({ request }) => this.run(repetitionsOf(request.name, this.habits))));
-      return JSON.stringify(runs.map(({ observation }) => observation?.results.map(({ status }) => status)));
+      return JSON.stringify(runs.map(({ observation }) => observation?.results.map(statusOf)));
     };
     const afterSetup = await limits();
     this.habits = { ...this.habits, usesSnapshot: true };
@@ -139,6 +143,16 @@ export class Studying {
     if (replaced.length === 0) return false;
     const again = comparer.differing(state, (await this.serial([name, name])).state);
     return replaced.some((source) => !again.includes(source));
+  }
+
+  /** The fields of GET responses that count time since this request, such as a remaining TTL. */
+  async tickingAfter({ request: { name }, state }: Alone): Promise<readonly string[]> {
+    if (this.habits.reads.length === 0 || this.habits.reads.includes(name)) return [];
+    const readsAfter = async (recoveryMs: number): Promise<readonly Fact[]> =>
+      (await this.run({ ...serialOf([name]), recoveryMs })).observation?.state.filter(([source]) => kindOf(source) === 'read') ?? [];
+    const later = await readsAfter(TICK_MS);
+    const paths = differingPaths(state, later);
+    return paths.length === 0 ? [] : differingPaths(later, await readsAfter(2 * TICK_MS)).filter((path) => paths.includes(path));
   }
 
   async alone(request: RequestFacts): Promise<Alone> {

@@ -1,0 +1,46 @@
+/** What `races` learns from responses: caches in memory, errors in bodies, and values that count time. */
+import { afterAll, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const project = new UserProject({});
+afterAll(() => project.remove());
+
+/** The bodies of two routes, which return their responses. Each has its own connection. */
+function races(post: string, get?: string): readonly string[] {
+  project.write({
+    'app.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+      const clients = { GET: new Redis('redis://redis/2'), POST: new Redis('redis://redis/2') };
+      let cached;
+      const routes = { async POST(redis) { ${post} }, async GET(redis) { ${get} } };
+      http.createServer(async ({ method }, response) => response.end(JSON.stringify(await routes[method](clients[method])))).listen(80);`,
+    'app.races.js': `import { redis } from 'kelpie-dst';
+      export default { app: './app.js', instances: 1, hosts: { redis: redis() }, requests: { add: ['POST', '/'], ${get ? "show: ['GET', '/']" : ''} } };`,
+  });
+  const { findings } = JSON.parse(project.shell('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json').output);
+  return findings.map(({ level, kind }) => `${level}: ${kind}`);
+}
+
+test('a slow reply puts an old value into a cache in memory, unless the cache holds the promise', () => {
+  const add = "await redis.incr('n'); cached = undefined;";
+  expect(races(add, "return cached ??= await redis.mget('n');")).toEqual(['error: stale cache']);
+  expect(races(add, "return cached ??= redis.mget('n');")).toEqual([]);
+});
+
+test('an error in the body marks a limit', () =>
+  expect(races("if (await redis.get('sold') >= 3) return { errors: [{ message: 'sold out' }] }; await redis.incr('sold');")).toEqual([
+    'error: check then update',
+  ]));
+
+test('a conflict in the body is no lost update', () => {
+  const add = "if (cached) return { ok: false }; cached = true; await redis.incr('n'); cached = false;";
+  expect(races(add)).toEqual(['warning: unhandled conflict']);
+});
+
+test('a remaining TTL may differ after a kill', () =>
+  expect(races("await redis.setex('code', 600, 1);", "return { left: await redis.ttl('code') };")).toEqual([]));
+
+test('a counter that names keys may skip a number, unless it has a limit', () => {
+  const add = (limit: number) => `const n = await redis.incr('count'); if (n <= ${limit}) await redis.set('seat:' + n, 1);`;
+  expect(races(add(Number.POSITIVE_INFINITY))).toEqual([]);
+  expect(races(add(100))).toEqual(['error: partial write']);
+});
