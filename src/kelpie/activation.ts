@@ -421,7 +421,7 @@ export class Activation {
     const callPrefix = callPrefixOf(call);
     const task = { call, operation, callPrefix, deadlineMicros: call.deadlineMicros };
     const done = await (due === undefined
-      ? // Each run gets a copy: the caller may be on this node and still use what it has sent, and an earlier run may have changed it.
+      ? // Each run gets a copy: an earlier run may have changed its argument.
         executor.execute({ code: (ctx) => instance.invoke(ctx, operation, copyOf(call.payload)), ...task })
       : serveReminder(this.#runtime, executor, instance, { due, task, hook: (code) => this.#hook(operation, callPrefix, code) }));
     switch (done.kind) {

@@ -3,7 +3,7 @@ import type { Micros } from '../core/ports.js';
 import type { Answer, Call, DueReminder } from './call.js';
 import { isKelpieErrorCode, KelpieError, type KelpieErrorData } from './errors.js';
 import { type ActorKey, operationName, parseActorKey, reminderName, requestId } from './ids.js';
-import { checkTextBytes, type Json } from './json.js';
+import { checkTextBytes, type Json, toJsonText } from './json.js';
 import type { KeyedRequest } from './keyed-request.js';
 import { CALL_DEPTH_MAX, HOPS_MAX, INVOCATION_MICROS_MAX, MESSAGE_BYTES_MAX } from './limits.js';
 
@@ -113,5 +113,9 @@ export function decodeAnswer(body: unknown): Answer {
   };
 }
 
-/** Errors: `too-large`. */
-export const checkPayload = (text: string): void => checkTextBytes(text, MESSAGE_BYTES_MAX, 'the payload');
+/** Returns a copy, because the caller may change its object while the call waits or is retried. Errors: `invalid-argument`, `too-large`. */
+export function checkedPayload(payload: Json, what = 'the payload'): Json {
+  const text = toJsonText(payload, what);
+  checkTextBytes(text, MESSAGE_BYTES_MAX, what);
+  return typeof payload === 'object' ? (JSON.parse(text) as Json) : payload;
+}

@@ -3,12 +3,12 @@
  * once although messages and nodes fail.
  */
 import type { Micros, NodeId, Platform } from '../core/ports.js';
-import { checkPayload, decodeAnswer, encodeCall, INVOKE } from './call-messages.js';
+import { checkedPayload, decodeAnswer, encodeCall, INVOKE } from './call-messages.js';
 import { Deadlines } from './deadlines.js';
 import { Emitter } from './emitter.js';
 import { isFromNodeWithoutType, isTransient, KelpieError, type KelpieErrorData, unserved } from './errors.js';
 import { type ActorRef, nodeId, operationName, type RequestId, requestId } from './ids.js';
-import { type Json, toJsonText } from './json.js';
+import type { Json } from './json.js';
 import { INVOCATION_MICROS_MAX, OUTCOME_KEPT_MICROS, REQUEST_ID_BYTES_ROOT_MAX, RPC_MICROS_MAX } from './limits.js';
 import { ADMIN, encodeOrder, expectSuccess } from './migration/messages.js';
 import { pauseMicros } from './retry.js';
@@ -83,9 +83,9 @@ export class KelpieClient {
    * Calls an actor. Failures of the cluster are results; only a call that can never be sent rejects. Errors: `invalid-argument`,
    * `too-large`.
    */
-  async invoke(actor: ActorRef, operation: string, payload: Json, options: ClientCallOptions = {}): Promise<CallResult> {
+  async invoke(actor: ActorRef, operation: string, argument: Json, options: ClientCallOptions = {}): Promise<CallResult> {
     operationName(operation);
-    checkPayload(toJsonText(payload, 'the payload'));
+    const payload = checkedPayload(argument);
     this.#calls += 1;
     const request = requestId(options.requestId ?? `${this.#name}-${this.#calls}`, REQUEST_ID_BYTES_ROOT_MAX);
     const total = checkDuration('deadlineMicros', options.deadlineMicros ?? this.#deadlineMicros, OUTCOME_KEPT_MICROS);

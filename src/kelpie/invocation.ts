@@ -8,9 +8,9 @@ import { givenToCode } from './context-errors.js';
 import { checkTimeout } from './deadlines.js';
 import { KelpieError, refuseUnknownOptions } from './errors.js';
 import { type ActorKey, type ActorRef, completeRef, operationName, type RequestId, requestId } from './ids.js';
-import { checkTextBytes, type Json, toJsonText } from './json.js';
+import type { Json } from './json.js';
 import { type InvocationKv, type MakeKv, StoreView } from './kv.js';
-import { MESSAGE_BYTES_MAX } from './limits.js';
+import { checkedPayload } from './call-messages.js';
 import type { InvocationReminderParts, InvocationReminders, MakeReminders, ReminderChanges } from './reminders/invocation-reminders.js';
 import type { Runtime } from './runtime.js';
 import type { ReadParts } from './sealed.js';
@@ -237,7 +237,7 @@ export class Invocation implements ActorContext<unknown>, StripReporter {
   }
 
   /** Checks a call against the limits, and numbers it. */
-  #nextCall(address: ActorRef, operation: string, payload: Json, options: CallOptions): OutgoingCall {
+  #nextCall(address: ActorRef, operation: string, argument: Json, options: CallOptions): OutgoingCall {
     this.#check();
     const { chain, callPrefix, deadlineMicros, mayRepeat, callsOpen } = this.#options;
     const { config, emitter, platform } = this.#runtime;
@@ -245,7 +245,7 @@ export class Invocation implements ActorContext<unknown>, StripReporter {
     operationName(operation);
     refuseUnknownOptions('ctx.call', options, CALL_OPTIONS);
     const timeoutMicros = checkTimeout(options.timeoutMicros ?? config.invocationMicros);
-    checkTextBytes(toJsonText(payload, 'the payload of a call'), MESSAGE_BYTES_MAX, 'the payload of a call');
+    const payload = checkedPayload(argument, 'the payload of a call');
     if (chain.includes(target.key)) {
       emitter.emit({ type: 'call.reject', actor: this.actor.key, target: target.key, chain });
       throw new KelpieError('reentrant', `${[...chain, target.key].join(' -> ')}: ${target.key} waits in this chain of calls`, { chain });

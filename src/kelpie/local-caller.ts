@@ -4,13 +4,13 @@
  */
 import type { Micros } from '../core/ports.js';
 import { digestOf } from './agents/idempotency.js';
-import { checkPayload } from './call-messages.js';
+import { checkedPayload } from './call-messages.js';
 import { type Answer, type Call, failure } from './call.js';
 import type { CallResult } from './client.js';
 import { checkTimeout } from './deadlines.js';
 import { isTransient, KelpieError, type KelpieErrorData } from './errors.js';
 import { type ActorRef, operationName, requestId } from './ids.js';
-import { type Json, toJsonText } from './json.js';
+import type { Json } from './json.js';
 import type { KeyedRequest } from './keyed-request.js';
 import { REQUEST_ID_BYTES_ROOT_MAX } from './limits.js';
 import type { NodeAccess } from './node-service.js';
@@ -39,11 +39,11 @@ export class LocalCaller {
   }
 
   /** Failures of the cluster are results; only a call that can never be sent rejects. Errors: `invalid-argument`, `too-large`. */
-  async invoke(actor: ActorRef, operation: string, payload: Json, options: LocalCallOptions = {}): Promise<CallResult> {
+  async invoke(actor: ActorRef, operation: string, argument: Json, options: LocalCallOptions = {}): Promise<CallResult> {
     const { dispatcher, runtime } = this.#access;
     const { config, platform } = runtime;
     const { clock, random } = platform;
-    checkPayload(toJsonText(payload, 'the payload'));
+    const payload = checkedPayload(argument);
     const micros = checkTimeout(options.deadlineMicros ?? config.invocationMicros, 'deadlineMicros');
     const caller = dispatcher.callName();
     const { key, requestId: given } = options;

@@ -1,7 +1,7 @@
 /** A node of a Kelpie cluster: it assembles the parts, registers, serves, and stops gracefully. */
 import type { Micros, Platform } from '../core/ports.js';
 import type { ActorType } from './actor.js';
-import { checkPayload, decodeCall, encodeAnswer, INVOKE } from './call-messages.js';
+import { checkedPayload, decodeCall, encodeAnswer, INVOKE } from './call-messages.js';
 import { failure } from './call.js';
 import { ClusterClock } from './cluster-clock.js';
 import { kelpieConfig, type KelpieConfig } from './config.js';
@@ -11,7 +11,7 @@ import { Emitter } from './emitter.js';
 import { KelpieError, shuttingDown } from './errors.js';
 import { actorRef, type ActorRef, nodeId, operationName, requestId } from './ids.js';
 import type { Intake } from './intake.js';
-import { type Json, toJsonText } from './json.js';
+import type { Json } from './json.js';
 import type { TaskLane } from './lane.js';
 import type { LeaseJudge } from './lease-judge.js';
 import { HeldLeases } from './lease-renewal.js';
@@ -172,8 +172,8 @@ export class KelpieNode {
   }
 
   /** Calls an actor from the node's own program. Errors: any `KelpieError`. */
-  async invoke(actor: ActorRef, operation: string, payload: Json, options: InvokeOptions = {}): Promise<Json> {
-    checkPayload(toJsonText(payload, 'the payload'));
+  async invoke(actor: ActorRef, operation: string, argument: Json, options: InvokeOptions = {}): Promise<Json> {
+    const payload = checkedPayload(argument);
     const { config, platform } = this.#runtime;
     const answer = await this.#dispatcher.dispatch({
       actor,

@@ -297,3 +297,25 @@ describe('a client', () => {
     await expect(client.migrate(client.actor('counter', 'a') as never, 'n1', { deadlineMicros: 1 })).rejects.toThrow('use actorRef');
   });
 });
+
+describe('an argument that its caller changes after the call', () => {
+  const sendThree = (send: (item: { count: number }) => Promise<number>): Promise<number[]> => {
+    const item = { count: 0 };
+    return Promise.all([1, 2, 3].map((count) => send(Object.assign(item, { count }))));
+  };
+  const Echo = defineActor({ name: 'echo', state: () => 0, operations: { echo: (_, item: { count: number }) => item.count } });
+
+  test('arrives unchanged on the same node', async () => {
+    const Relay = defineActor({ name: 'relay', state: () => 0, operations: { relay: (ctx) => sendThree(ctx.actor(Echo, 'a').echo) } });
+    const node = await start({ ...optionsOf(0), actors: [Echo, Relay] });
+    expect(await sendThree(node.actor(Echo, 'a').echo)).toEqual([1, 2, 3]);
+    expect(await node.actor(Relay, 'a').relay()).toEqual([1, 2, 3]);
+  });
+
+  test('arrives unchanged when a client retries', async () => {
+    const node = await start({ ...optionsOf(0), actors: [Echo], kelpie: { pendingPerActor: 1 } });
+    const client = await connect({ nodes: { n1: node.address } });
+    open.push({ stop: () => client.close() });
+    expect(await sendThree(client.actor(Echo, 'a').echo)).toEqual([1, 2, 3]);
+  });
+});
