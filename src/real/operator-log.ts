@@ -23,7 +23,7 @@ export interface Notice {
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Events of the runtime that concern operators. */
-const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
+const NOTICES: Readonly<Record<string, (fields: Fields) => Notice | undefined>> = {
   'node.register-fail': ({ reason }) => ({ level: 'warn', text: `this node cannot start yet and tries again: ${String(reason)}` }),
   'member.join': ({ how }) => ({ level: 'info', text: `this node is a member of the cluster (${String(how)})` }),
   'member.state': ({ member, from, to }) => ({
@@ -32,6 +32,21 @@ const NOTICES: Readonly<Record<string, (fields: Fields) => Notice>> = {
   }),
   'member.deposed': () => ({ level: 'warn', text: 'the other members declared this node failed; it gives up its actors' }),
   'member.blocked': ({ reason }) => ({ level: 'error', text: `this node cannot change the list of members: ${String(reason)}` }),
+  // An activation for a reminder has no caller who would see this. Other codes are temporary, or deliberate rejections.
+  'activate.fail': ({ actor, code: why }) =>
+    why === 'actor-error' || why === 'corrupted'
+      ? {
+          level: 'warn',
+          text: `${String(actor)} cannot be activated (${why}), so its calls fail and its reminders wait; check its stored state, migrate, stateSchema and onActivate`,
+        }
+      : undefined,
+  'deactivate.done': ({ actor, outcome }) =>
+    outcome === 'failed'
+      ? {
+          level: 'warn',
+          text: `onDeactivate of ${String(actor)} failed, so its changes were not saved; check whether it throws or times out`,
+        }
+      : undefined,
   'activate.end-fail': ({ actor, code: why }) => ({
     level: 'warn',
     text: `onEnd of ${String(actor)} failed (${String(why)}) and does not run again; check that it has freed its resources`,

@@ -319,3 +319,33 @@ describe('an argument that its caller changes after the call', () => {
     expect(await sendThree(client.actor(Echo, 'a').echo)).toEqual([1, 2, 3]);
   });
 });
+
+test('a node logs the failures of hooks that no caller sees', async () => {
+  const Broken = defineActor({
+    name: 'broken',
+    state: () => false,
+    idleMicros: 1,
+    operations: {
+      arm(ctx, failsToActivate: boolean) {
+        ctx.state = failsToActivate;
+        return ctx.reminders.set('r', { afterMicros: 300_000 });
+      },
+    },
+    onActivate(ctx) {
+      if (ctx.state) throw new Error('no connection');
+    },
+    onDeactivate: () => Promise.reject(new Error('no flush')),
+    onReminder: () => Promise.reject(new Error('no invoice')),
+  });
+  const lines: string[] = [];
+  const node = await start({ ...optionsOf(0), ...logged(lines), actors: [Broken] });
+  await node.actor(Broken, 'a').arm(true);
+  await node.actor(Broken, 'b').arm(false);
+  for (const line of [
+    /onDeactivate of broken:a failed/,
+    /broken:a cannot be activated.*no connection/,
+    /reminder r of broken:b.*no invoice/,
+  ]) {
+    await expect.poll(() => lines.join(''), { timeout: 10_000 }).toMatch(line);
+  }
+});

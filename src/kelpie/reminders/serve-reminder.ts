@@ -42,15 +42,18 @@ export async function serveReminder(
   if (done.kind === 'done' && done.commit !== null) emitter.count('reminders');
   if (done.kind !== 'failed') return done;
   emitter.count('reminders.failed');
-  emitter.emit({
-    type: 'reminder.fail',
-    actor: actor.key,
-    request,
-    name,
-    plannedBy,
-    failures: due.failures + 1,
-    code: done.error.code,
-  });
+  emitter.emit(
+    {
+      type: 'reminder.fail',
+      actor: actor.key,
+      request,
+      name,
+      plannedBy,
+      failures: due.failures + 1,
+      code: done.error.code,
+    },
+    done.error.message,
+  );
   // Code that was stopped may still run.
   await executor.codeEnded;
   await executor.execute(hook((ctx) => remindersOf(ctx).postpone(due, done.error)));
