@@ -293,9 +293,9 @@ function drawKnobs(random: Random, ranges: Readonly<Record<string, KnobRange>>):
   const changes = random.fork('turned').chance(1, 4);
   const knobs: Record<string, number> = {};
   for (const name of Object.keys(ranges).sort()) {
-    const { min, max, normal } = ranges[name] as KnobRange; // the name is a key of ranges
+    const { min, max, normal, isFixed = false } = ranges[name] as KnobRange; // the name is a key of ranges
     const own = random.fork(`knob ${name}`);
-    knobs[name] = changes && own.chance(1, 2) ? own.pick([min, max, own.between(min, max), own.between(min, max)]) : normal;
+    knobs[name] = changes && !isFixed && own.chance(1, 2) ? own.pick([min, max, own.between(min, max), own.between(min, max)]) : normal;
   }
   return knobs;
 }

@@ -1,7 +1,7 @@
 /** A client of the simulated cluster that records its calls as a history, by which invariants and models judge them. */
 import type { AgentCaller } from '../../src/kelpie/agents/agent-service.js';
-import type { KelpieClient } from '../../src/kelpie/client.js';
-import { KELPIE_ERROR_CODES, isRetriable, type KelpieErrorCode } from '../../src/kelpie/errors.js';
+import type { CallResult, KelpieClient } from '../../src/kelpie/client.js';
+import { KELPIE_ERROR_CODES, isRetriable, KelpieError, type KelpieErrorCode } from '../../src/kelpie/errors.js';
 import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros, Platform } from '../../src/core/ports.js';
 import { asJson, type CallArguments } from './call-events.js';
@@ -43,7 +43,7 @@ export function recordedClient(
       const args: CallArguments = { actor: actor.key, operation, argument: asJson(payload) };
       const call = { kind: `${actor.namespace}.${operation}`, args: { ...args }, writes: [], refusals: REFUSALS, actor: actor.key };
       if (!isRepeated) emit({ type: 'op.invoke', op, client: node, ...call });
-      const result = await client.invoke(actor, operation, payload, { deadlineMicros, ...options });
+      const result = await client.invoke(actor, operation, payload, { deadlineMicros, ...options }).catch(unsent);
       shared.open -= 1;
       shared.mayHaveEffect ||= result.kind !== 'error';
       // A repetition may take effect in place of a first call that failed.
@@ -56,4 +56,10 @@ export function recordedClient(
       return result;
     },
   };
+}
+
+/** The client rejects a call that it cannot send, such as one that is too large. Its operation must end in the history too. */
+function unsent(error: unknown): CallResult {
+  if (error instanceof KelpieError) return { kind: 'error', error };
+  throw error;
 }

@@ -178,3 +178,35 @@ describe('a simulation of actors', () => {
     expect(() => kelpieSimulation('it', { ...right, actors: [other] })).toThrow('has a model of counter and no such actors; it has other');
   });
 });
+
+describe('correct actors pass', () => {
+  const counter = counterWith((state, amount) => Promise.resolve((state.sum += amount)));
+
+  test('with as many concurrent calls as a real node allows', async () => {
+    const Fan = defineActor({
+      name: 'fan',
+      state: () => 0,
+      operations: { out: (ctx) => Promise.all(Array.from({ length: 10 }, (_, i) => ctx.actor(counter, `c${i}`).add(1))) },
+    });
+    const scenario = kelpieSimulation('fan-out', {
+      actors: [counter, Fan],
+      faults: 'none',
+      operations: { out: ({ actor }) => actor(Fan, 'a').out() },
+    });
+    // This seed lowers `callsInFlight` in Kelpie's own scenarios.
+    expect(seenIn(await runHere(draw(12, scenario, { faults }), { scenario, faults }))).toBeUndefined();
+  });
+
+  test('when a client catches the error of a call that cannot be sent', async () => {
+    const simulation = kelpieSimulation('unsent', {
+      ...addTo(counter),
+      operations: {
+        add: ({ actor }) =>
+          actor(counter, 'a')
+            .add(Number.NaN)
+            .catch(() => undefined),
+      },
+    });
+    expect(seenIn(await firstFailure(simulation, 2))).toBeUndefined();
+  });
+});

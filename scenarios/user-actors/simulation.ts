@@ -108,7 +108,8 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     sentences: SENTENCES,
     ...(options.faults === undefined ? {} : { faults: options.faults }),
     chaosMicros: KELPIE_CHAOS_MICROS,
-    knobs: KELPIE_KNOBS,
+    // With a lower limit than that of real nodes, an operation that makes several calls at once could never succeed.
+    knobs: { ...KELPIE_KNOBS, callsInFlight: { ...KELPIE_KNOBS.callsInFlight, isFixed: true } },
     buggify: BUGGIFY_POINTS,
     variants: KELPIE_VARIANTS,
     parts: { kelpie: correctParts, program: () => options as unknown as Program },

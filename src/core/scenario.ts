@@ -40,6 +40,8 @@ export interface KnobRange {
   readonly min: number;
   readonly max: number;
   readonly normal: number;
+  /** Seeds always use `normal`. A case file may still set another value in the range. */
+  readonly isFixed?: boolean;
 }
 
 /** Whether an event reaches the goal. Called for events of `eventTypes` (all by default), except packets. */
