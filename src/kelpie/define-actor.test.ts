@@ -195,6 +195,7 @@ describe('a defined actor', () => {
     [{ state: { items: [] } }, 'state of cart must be a function'],
     [{ operations: undefined }, 'operations of cart must be an object'],
     [{ stateSchema: { type: 'object' } }, 'stateSchema of cart is not a Standard Schema'],
+    [{ version: Number.NaN }, 'version of cart must be a number'],
     [{ onActivate: 'load' }, 'onActivate of cart must be a function'],
   ])('is refused with the fields %j', (fields, message) => {
     expect(() => defineActor({ name: 'cart', state: () => null, operations: {}, ...fields } as never)).toThrow(message);

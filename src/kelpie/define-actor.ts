@@ -161,12 +161,13 @@ export function defineActor<const Name extends string, State, Operations extends
 
 /** For programs without types, which would otherwise learn of these mistakes at the first call. Errors: `invalid-argument`. */
 function checkFields(options: ActorOptions<string, unknown, unknown>): void {
-  const { name, state, stateSchema, operations } = options;
+  const { name, state, stateSchema, operations, version = 0 } = options;
   const refuse = (field: string, expected: string): never => {
     throw new KelpieError('invalid-argument', `defineActor: ${field} of ${name} must be ${expected}`);
   };
   if (typeof state !== 'function') refuse('state', 'a function that returns the initial state, as in state: () => ({ count: 0 })');
   if (!isObject(operations)) refuse('operations', 'an object of functions, as in operations: { add: (ctx) => ++ctx.state.count }');
+  if (version === null || Number.isNaN(Number(version))) refuse('version', 'a number');
   checkIsSchema(stateSchema, `defineActor: stateSchema of ${name}`);
   for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder'] as const) {
     const given: unknown = options[hook];
