@@ -292,7 +292,7 @@ async function stormOn(
     });
     const commands = saved.map((path, at) => replayCommandOf(path, project.moduleOf(tally.examples()[at]?.scenario ?? '')));
     const index = await writeStormPage(store.folder, report);
-    if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])])}${pageText(index)}`);
+    if (!args.json) printText(`${savedText(store.folder, commands, [...(shrinkers?.others ?? [])], signal.aborted)}${pageText(index)}`);
   }
   if (!args.json) printText(continuation(report, store?.folder));
   return signal.aborted ? EXIT.interrupted : exitCodeOf(report);
@@ -348,11 +348,11 @@ async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: Stored
   return undefined;
 }
 
-function savedText(folder: string, saved: readonly string[], shrinkers: readonly string[]): string {
+function savedText(folder: string, saved: readonly string[], shrinkers: readonly string[], isInterrupted: boolean): string {
   if (saved.length === 0) return `\nReports are in ${folder}\n`;
   return [
     '',
-    `Reports are in ${folder}. The smallest failure of each group; the .txt beside it explains it:`,
+    `Reports are in ${folder}. The smallest failure of each group; ${isInterrupted ? 'its replay' : 'the .txt beside it'} explains it:`,
     ...saved.map((command) => `  ${command}`),
     ...(shrinkers.length === 0
       ? []

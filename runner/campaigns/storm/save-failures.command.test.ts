@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { UserProject } from '../../fixtures/user-project.js';
@@ -12,6 +12,9 @@ const project = new UserProject({
   'leaks.js': simulationOf(
     "sim.host('a', (host) => host.handle(() => 0)); await sim.host('b', (host) => host.request('a', (globalThis.runs = (globalThis.runs ?? 0) + 1))).finished;",
   ),
+  // Interrupts the storm once it has saved a case, which is before it explains the case.
+  'interrupt.cjs': `if (require('node:worker_threads').isMainThread)
+    setInterval(() => require('node:fs').existsSync('stopped/failures') && process.emit('SIGINT'), 1).unref();`,
   'own/failures/notes.md': 'mine',
   'own/failures/07-outage.json': '{}',
 });
@@ -44,4 +47,22 @@ test('replay and shrink do not blame changed code for a saved nondeterminism', (
 test('state that survives a run is found even if the second process repeats every seed in the same order', () => {
   const { code, output } = kelpie('storm --scenario ./leaks.js --seeds 3 --workers 1 --check-determinism');
   expect([code, output]).toEqual([1, expect.stringContaining('nondeterminism')]);
+}, 120_000);
+
+test('an interrupted storm names no report that it did not write', () => {
+  const { code, output } = project.shell(
+    'NODE_OPTIONS=--require=./interrupt.cjs node_modules/.bin/kelpie-dst storm --scenario ./fails.js --seeds 1 --out stopped',
+  );
+  expect([code, savedIn('stopped')]).toEqual([130, ['01-assert-wrong.json']]);
+  expect(output).not.toContain('.txt');
+}, 120_000);
+
+test('report rejects shards that ran different sources', () => {
+  const shard = (index: number) => kelpie(`storm --scenario ./fails.js --seeds 3 --shard ${index}/3 --no-shrink --out shard-${index}`);
+  shard(1);
+  shard(2);
+  writeFileSync(join(project.directory, 'added.js'), '');
+  shard(3);
+  expect(kelpie('report shard-1 shard-2').code).toBe(1);
+  expect(kelpie('report shard-1 shard-2 shard-3')).toEqual({ code: 2, output: expect.stringContaining("'shard-3' ran different source") });
 }, 120_000);

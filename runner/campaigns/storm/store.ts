@@ -83,17 +83,17 @@ export class Store {
     return store;
   }
 
-  /** The plan of the storm in a folder. Throws UsageError when there is none. */
-  static async planIn(folder: string): Promise<Plan> {
+  /** The plan of the storm in a folder, and the digest of its project. Throws UsageError when there is none. */
+  static async headerIn(folder: string): Promise<{ readonly plan: Plan; readonly code?: string | undefined }> {
     if (!(await exists(join(folder, 'storm.json')))) {
       throw new UsageError(`'${folder}' has no storm; run one with: ${toolCommand('storm', ...flagWords('out', folder))}`);
     }
-    return (await readHeader(folder)).plan;
+    return readHeader(folder);
   }
 
   /** Reads a storm without changing it. Throws UsageError when there is none, or it is damaged. */
   static async read(folder: string, onBatch: (batch: StoredBatch) => void): Promise<void> {
-    await readBatches(folder, await Store.planIn(folder), onBatch);
+    await readBatches(folder, (await Store.headerIn(folder)).plan, onBatch);
   }
 
   path(name: string): string {

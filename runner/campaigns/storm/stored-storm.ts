@@ -40,8 +40,12 @@ type Report = z.infer<typeof REPORT>;
 
 /** Throws UsageError when a folder has no storm or is damaged, and when the storms are not shards of one storm. */
 export async function readStorms(folders: readonly string[]): Promise<StoredStorm> {
-  const plans = await Promise.all(folders.map((folder) => Store.planIn(folder)));
+  const headers = await Promise.all(folders.map((folder) => Store.headerIn(folder)));
+  const plans = headers.map((header) => header.plan);
   const plan = wholePlan(folders, plans);
+  const [first, other] = new Map(headers.flatMap(({ code }, at) => (code === undefined ? [] : [[code, folders[at]]]))).values();
+  if (other !== undefined)
+    throw new UsageError(`the shards in '${first}' and '${other}' ran different source or lock files; run all shards on the same commit`);
   const tally = new Tally(plan.scenarios);
   const done = new Set<number>();
   const runsIn: number[] = [];
