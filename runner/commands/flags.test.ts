@@ -5,6 +5,7 @@ test('a flag that is given twice is rejected, because one value would be ignored
   expect(once('seed')('1')).toBe('1');
   expect(once('seed')(undefined)).toBeUndefined();
   expect(() => once('seed')(['1', '2'])).toThrow('--seed is given 2 times (1, 2); give it once');
+  expect(() => once('queue')(['redis://a', 'redis://:s3cret@b'])).toThrow('(redis://a, redis://***@b)');
   expect(() => once('seed')('')).toThrow('--seed is empty');
 });
 

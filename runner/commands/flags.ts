@@ -9,7 +9,11 @@ export function once(flag: string): (value: string | readonly string[] | undefin
       if (value === '') throw new UsageError(`--${flag} is empty; give it a value or leave it out`);
       return value;
     }
-    throw new UsageError(`--${flag} is given ${value.length} times (${value.join(', ')}); give it once`);
+    const withoutPasswords = value
+      .join('\n')
+      .replace(/:\/\/.*@/g, '://***@')
+      .replaceAll('\n', ', ');
+    throw new UsageError(`--${flag} is given ${value.length} times (${withoutPasswords}); give it once`);
   };
 }
 

@@ -6,6 +6,7 @@ test.each([
   ['redis://10.0.0.7:6379/3', 'redis://10.0.0.7:6379/3'],
   ['rediss://me:s3cret@redis.example:6380/0', 'rediss://me:***@redis.example:6380/0'],
   ['redis://:s3cret@[::1]:6379/', 'redis://:***@[::1]:6379/'],
+  ['redis://s3cret@host', 'redis://***@host'],
 ])('reads %s', (text, shown) => {
   expect(redisAddress(text)).toEqual({ url: text, shown });
 });

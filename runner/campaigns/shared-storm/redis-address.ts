@@ -33,6 +33,8 @@ function whyWrong({ protocol, hostname, pathname, search, hash }: URL): string |
 function masked(url: URL): string {
   const shown = new URL(url);
   if (shown.password !== '') shown.password = '***';
+  // For redis-cli, a single word before the @ is the password.
+  else if (shown.username !== '') shown.username = '***';
   // They may contain a password too.
   return Object.assign(shown, { search: '', hash: '' }).href;
 }
