@@ -161,6 +161,11 @@ describe('a wrong mapping is rejected:', () => {
     const tracker = new Tracker(door, mapping);
     expect(() => tracker.step(tracker.begin(), see('Shut'))).toThrow('reports the step Shut, and also lists it as hidden');
   });
+  test("one key of a user's mapping for two observations in the same state", () => {
+    const tracker = new Tracker(door, { ...mapping, model: { module: mapping.module, source: '', configName: '', config: '' } });
+    tracker.step(tracker.begin(), see('Open'));
+    expect(() => tracker.step(tracker.begin(), { ...see('Lock'), key: 'Open' })).toThrow('uses the key Open for two observations');
+  });
   test('one key for two observations', () => {
     const tracker = new Tracker(door, mapping);
     const { next } = tracker.step(tracker.begin(), see('Open'));

@@ -125,6 +125,8 @@ export class Tracker {
 
   /** Throws RangeError when the observation names a hidden step, or one that the module does not have. The mapping is wrong then. */
   step(candidates: CandidateStates, observation: Observation): Answer {
+    // A user's mapping may reuse a key for other steps, which a cached answer would hide. Built-in mappings skip this for speed.
+    if (this.mapping.model !== undefined) this.#meaningOf(observation);
     if (candidates.generation === this.#generation) {
       const known = candidates.answers.get(observation.key);
       if (known !== undefined) return known;
