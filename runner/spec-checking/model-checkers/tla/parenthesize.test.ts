@@ -109,6 +109,7 @@ test.each([
   ['a \\X b \\X c', '\\X c', 'product of three sets'],
   ['a + => b', '=> b', 'expected an expression'],
   ['a $$ b', '$$', 'expected the next definition'],
+  ['label :: a', '::', 'TLA+ that only TLC reads'],
   ['(a', '====', "found '===='"],
   ['IF a THEN b', '====', "expected 'ELSE'"],
   ['a (* b', '(* b', 'this comment has no end'],

@@ -149,7 +149,8 @@ class Parser {
 
   #unexpected(expected: string): TlaSyntaxError {
     const { text, from } = this.#here();
-    return new TlaSyntaxError(`expected ${expected}, but found '${text}'`, from);
+    const why = 'this is a syntax error, or TLA+ that only TLC reads, such as a proof, a label or a new infix operator';
+    return new TlaSyntaxError(`expected ${expected}, but found '${text}'; ${why}`, from);
   }
 
   /** An expression that ends with the last token that was read. */
