@@ -278,3 +278,11 @@ test.each([
   expect([code, stdout]).toEqual([3, expect.stringMatching(/: unknown\n {2}No operation succeeded/)]);
   expect(JSON.parse(checkHistory(file, '--model', model, '--json').stdout)).toMatchObject({ verdict: 'unknown', operations: 1 });
 });
+
+test.each([
+  ['register', ':read :result 7', 3],
+  ['mutex', ':acquire', 0],
+])('a history of a %s without the field value passes only if its model needs none', (model, operation, code) => {
+  const file = written('no-value.edn', ...['invoke', 'ok'].map((type) => `{:process 0 :type :${type} :f ${operation}}`));
+  expect(checkHistory(file, '--model', model).code).toBe(code);
+});

@@ -15,7 +15,7 @@ import { anomalyReport } from '../histories/anomaly-report.js';
 import { checkInThreads } from '../histories/check-in-threads.js';
 import { EdnError, parseEdn, parseJsonValues } from '../histories/edn.js';
 import { readHistory } from '../histories/history-file.js';
-import { type HistoryReport, uncheckedReport } from '../histories/history-report.js';
+import { type HistoryReport, uncheckedReport, whyUnchecked } from '../histories/history-report.js';
 import { sourcesOf } from '../histories/history-sources.js';
 import { orderReport } from '../histories/order-report.js';
 import { printJson, printText } from '../output/print.js';
@@ -83,8 +83,8 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
   const checked = areTransactions(name, invocations)
     ? transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first })
     : orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
-  const isUnchecked = checked.verdict === 'yes' && !invocations.some(({ answer }) => answer?.type === 'ok');
-  const report = isUnchecked ? uncheckedReport(title, checked, notes) : checked;
+  const unchecked = checked.verdict === 'yes' ? whyUnchecked(name, invocations) : undefined;
+  const report = unchecked === undefined ? checked : uncheckedReport(title, checked, notes, unchecked);
   if (html !== undefined) await writeResult(html, 'page', historyPage(report.page, await pageAssets()));
   if (json) printJson(jsonDocument(report.document));
   else printText(`${report.text}${html === undefined ? '' : pageText(html)}`);

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import type { HistoryResult } from '../../reports/page/history-page.js';
 import { printable } from '../../reports/text.js';
+import type { Invocation } from '../../src/checkers/histories/history.js';
 
 /** The names of the files without their folders, which a page does not show to others. */
 export const shortTitle = (title: string): string =>
@@ -19,10 +20,27 @@ export interface HistoryReport {
   readonly page: HistoryResult;
 }
 
-/** For a history in which no operation succeeded. Every model allows it, so a pass would say nothing about the system. */
-export function uncheckedReport(title: string, { document }: HistoryReport, fileNotes: readonly string[]): HistoryReport {
-  const reason = 'no operation succeeded';
-  const notes = [...fileNotes, 'No operation succeeded, so no result was checked. Record a history in which clients get responses.'];
+const UNCHECKED = {
+  'no operation succeeded': 'No operation succeeded, so no result was checked. Record a history in which clients get responses.',
+  'no entry has a value': 'No entry has the field value, so no result was checked. Record inputs and results in that field.',
+} as const;
+
+type Unchecked = keyof typeof UNCHECKED;
+
+/** Why a pass of this history would say nothing about the system. */
+export function whyUnchecked(model: string, invocations: readonly Invocation[]): Unchecked | undefined {
+  if (!invocations.some(({ answer }) => answer?.type === 'ok')) return 'no operation succeeded';
+  const hasValue = invocations.some(({ call, answer = call }) => 'value' in call.fields || 'value' in answer.fields);
+  return hasValue || model === 'mutex' ? undefined : 'no entry has a value';
+}
+
+export function uncheckedReport(
+  title: string,
+  { document }: HistoryReport,
+  fileNotes: readonly string[],
+  reason: Unchecked,
+): HistoryReport {
+  const notes = [...fileNotes, UNCHECKED[reason]];
   return {
     verdict: 'unknown',
     document: { ...document, verdict: 'unknown', reason, notes },
