@@ -62,9 +62,15 @@ function completed(event: ProgramEvent): ProgramEvent {
     const value: unknown = Reflect.get(event, field);
     const isInteger = INTEGERS.has(field) && typeof value === 'string' && /^-?\d+$/.test(value) && Number.isSafeInteger(Number(value));
     if (isInteger) Reflect.set(whole, field, Number(value));
+    if (field === 'key') Reflect.set(whole, field, keyOf(value));
+    if (KEY_LISTS.has(field) && Array.isArray(value)) Reflect.set(whole, field, value.map(keyOf));
   }
   return whole;
 }
+
+const KEY_LISTS: ReadonlySet<string> = new Set(['keys', 'writes']);
+
+const keyOf = (value: unknown): unknown => (typeof value === 'number' ? String(value) : value);
 
 /** The first required field of a completed event that the invariants would misread, and so might pass. */
 function wrongField(event: ProgramEvent): { readonly needed: string; readonly seen: string } | undefined {
@@ -79,6 +85,9 @@ function wrongField(event: ProgramEvent): { readonly needed: string; readonly se
 
 function unmetKind(field: string, value: unknown): string | undefined {
   if (INTEGERS.has(field) && !Number.isSafeInteger(value)) return 'an integer below 2^53';
+  if (KEY_LISTS.has(field) && !Array.isArray(value)) return 'an array of keys';
+  // The invariants compare these by identity, so equal objects would differ.
+  if ((field === 'state' || field === 'value') && typeof value === 'object' && value !== null) return 'a checksum or null';
   return field === 'status' && value !== 'complete' && value !== 'failed' ? "'complete' or 'failed'" : undefined;
 }
 
@@ -142,6 +151,7 @@ function eventsArrive({ name, main, others }: GroupDescription<EventType>): Inva
     statement: `The program emits the events that the invariants of ${name} check.`,
     kind: 'always',
     eventTypes: [...types, ...INTERRUPTIONS, 'fault', 'log', 'phase'],
+    allowsNoEvents: true,
     start() {
       let hasSeen = false;
       let hasFault = false;

@@ -139,12 +139,24 @@ test.each([
   [{ type: 'commit.done', actor: 'lock', commit: 'c', token: 1, version: '0/FF' }, "an integer below 2^53 in the field 'version'"],
   [{ type: 'commit.done', actor: 'lock', commit: 'c', token: null, version: 1 }, "an integer below 2^53 in the field 'token'"],
   [{ type: 'wal.end', id: 1, key: 'a', status: 'done' }, "'complete' or 'failed' in the field 'status'"],
+  [{ type: 'wal.cleanup', keys: 'ab' }, "an array of keys in the field 'keys'"],
+  [{ type: 'activate.load', actor: 'a', token: 1, state: { count: 1 } }, "a checksum or null in the field 'state'"],
 ])('the event %j fails the run, because it could not be checked', async (event, needed) => {
-  const run = await runOf([wal, singleActivation], () => console.log('%j', event));
+  const run = await runOf('state' in event ? actorState : [wal, singleActivation], () => console.log('%j', event));
   expect(run.violations).toMatchObject([{ expected: `the event ${event.type} has ${needed}` }]);
 });
 
 test('missing events do not hide why the program never emitted one', async () => {
   expect((await runOf(wal, () => Promise.reject(new Error('no disk')))).verdict).toBe('crash');
   expect((await runOf(wal, () => new Promise(() => undefined))).verdict).toBe('liveness');
+});
+
+test('keys may be numbers', async () => {
+  const run = await runOf(wal, () => {
+    console.log('%j', { type: 'wal.append', id: 1, key: 7 });
+    console.log('%j', { type: 'wal.end', id: 1, key: 7, status: 'complete' });
+    console.log('%j', { type: 'wal.cleanup', keys: [7] });
+    console.log('%j', { type: 'wal.append', id: 2, key: 7 });
+  });
+  expect(run.verdict).toBe('pass');
 });
