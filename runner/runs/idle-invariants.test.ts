@@ -14,8 +14,13 @@ const reading = (type: string): Invariant => ({
   start: () => ({ observe: () => undefined }),
 });
 
-test('a storm reports an invariant that got no event in any run of any scenario', async () => {
-  const invariants = [reading('sold'), reading('slod'), { ...reading('oversold'), allowsNoEvents: true }];
+test('a storm reports an invariant that got no event in any run of any scenario, and a misspelled type beside valid ones', async () => {
+  const invariants = [
+    reading('sold'),
+    reading('slod'),
+    { ...reading('oversold'), allowsNoEvents: true },
+    { ...reading('mixed'), eventTypes: ['sold', 'othr', 'refunded'] },
+  ];
   const scenarios = ['sold', 'other'].map((id) =>
     defineScenario({ id, invariants, client: async ({ tracer, random }) => tracer.emit({ type: random.pick([id, 'none']) }) }),
   );
@@ -28,7 +33,10 @@ test('a storm reports an invariant that got no event in any run of any scenario'
     }
   }
   const { caveats } = tally.report(plan, { ...catalogue, scenarios }, { stopped: undefined, wallMs: 1, runs: 16, commandOf: () => '' });
-  expect(caveats).toMatchObject([{ id: 'idle-invariant/slod', runs: 16 }]);
+  expect(caveats).toMatchObject([
+    { id: 'idle-invariant/slod', runs: 16 },
+    { id: 'unseen-event-type/mixed/othr', runs: 8 },
+  ]);
 });
 
 test('a passing test prints it', async () => {

@@ -246,6 +246,8 @@ export interface Run {
   readonly judgements: Readonly<Record<string, Judgement>>;
   /** Ids of the invariants that got no event, except those with `allowsNoEvents`. Absent if there are none. */
   readonly idleInvariants?: readonly string[];
+  /** The types of events that invariants could read. Absent unless one has several `eventTypes` and no `allowsNoEvents`. */
+  readonly eventTypes?: readonly string[];
   readonly simMicros: Micros;
   readonly events: number;
   readonly traceEvents: number;

@@ -57,6 +57,8 @@ function wrongResult(result: unknown): string | undefined {
 
 export class InvariantChecker {
   readonly violations: Violation[] = [];
+  /** The types of all events so far. Collected only if a valid entry of `eventTypes` could hide a misspelled one. */
+  readonly seenTypes: Set<string> | undefined;
   readonly #checkers: readonly Entry[];
   /** Takes the events to the checkers: at once, or later. */
   readonly #route: Subscribers<Entry> | EventBatch;
@@ -73,11 +75,13 @@ export class InvariantChecker {
       judgement: 'unknown',
       isIdle: invariant.allowsNoEvents !== true && (invariant.eventTypes?.length ?? 0) > 0,
     }));
+    this.seenTypes = this.#checkers.some(({ isIdle, eventTypes = [] }) => isIdle && eventTypes.length > 1) ? new Set() : undefined;
     this.#route = batch === 1 ? new Subscribers(this.#checkers) : new EventBatch(batch);
   }
 
   /** Passes an event to every checker of its type whose invariant still holds. */
   observe(event: TraceEvent): void {
+    this.seenTypes?.add(event.body.type);
     const route = this.#route;
     if (route instanceof Subscribers) for (const entry of route.of(event.body.type)) this.#check(entry, event);
     else if (route.add(event)) this.catchUp();

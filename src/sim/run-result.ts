@@ -55,6 +55,7 @@ export function resultOf(input: ResultInput): Run {
     ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
     ...(idleInvariants.length === 0 ? {} : { idleInvariants }),
+    ...(invariants.seenTypes === undefined ? {} : { eventTypes: [...invariants.seenTypes] }),
     simMicros: kernel.now(),
     events: kernel.eventsRun,
     traceEvents: kernel.traceEvents,

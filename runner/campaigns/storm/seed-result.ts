@@ -32,6 +32,7 @@ export interface SeedResult {
   /** Goals that an open-ended scenario stated in this run and did not reach. Other scenarios declare theirs. */
   readonly missed?: readonly string[] | undefined;
   readonly idleInvariants?: Run['idleInvariants'] | undefined;
+  readonly eventTypes?: Run['eventTypes'] | undefined;
   readonly caveats?: Run['caveats'] | undefined;
   /** Result of the determinism check: null without one, empty when both runs were equal, else a report of the difference. */
   readonly twin: string | null;
@@ -62,6 +63,7 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   reached: z.array(z.string()),
   missed: z.array(z.string()).optional(),
   idleInvariants: z.array(z.string()).optional(),
+  eventTypes: z.array(z.string()).optional(),
   caveats: z.array(z.strictObject({ id: z.string(), text: z.string() })).optional(),
   twin: z.string().nullable(),
   tried: z.array(z.string()).optional(),
@@ -85,6 +87,7 @@ export function resultOf(run: Run, position: number): SeedResult {
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
     reached: Object.keys(run.sometimes).filter((name) => (run.sometimes[name] ?? 0) > 0),
     ...(run.idleInvariants === undefined ? {} : { idleInvariants: run.idleInvariants }),
+    ...(run.eventTypes === undefined ? {} : { eventTypes: run.eventTypes }),
     ...(run.caveats === undefined ? {} : { caveats: run.caveats }),
     twin: null,
   };
