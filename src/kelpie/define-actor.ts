@@ -161,7 +161,8 @@ export function defineActor<const Name extends string, State, Operations extends
 
 /** For programs without types, which would otherwise learn of these mistakes at the first call. Errors: `invalid-argument`. */
 function checkFields(options: ActorOptions<string, unknown, unknown>): void {
-  const { name, state, stateSchema, operations, version = 0 } = options;
+  const { name, state, stateSchema, operations } = options;
+  const { version = 0 }: { readonly version?: unknown } = options;
   const refuse = (field: string, expected: string): never => {
     throw new KelpieError('invalid-argument', `defineActor: ${field} of ${name} must be ${expected}`);
   };
