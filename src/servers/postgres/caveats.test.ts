@@ -12,6 +12,12 @@ test.each([
   [['/* poll */ select * from outbox'], ['invalid-sql/relation "outbox" does not exist']],
   [["insert into log values ('O'Brien')"], ['invalid-sql/syntax error']],
   [['select id from "worker".migrations', 'drop table outbox'], []],
+  [['select from pgboss.version', 'select from schemaversion', 'select from goose_db_version'], []],
+  [['select from conversions'], ['invalid-sql/relation "conversions" does not exist']],
+  [['select from document_versions'], ['invalid-sql/relation "document_versions" does not exist']],
+  [['select oid from pg_class, pg_type'], ['invalid-sql/column reference "oid" is ambiguous']],
+  [['create table u (a int)', 'insert into u values (1) on conflict (a) do nothing'], [expect.stringContaining('ON CONFLICT')]],
+  [['begin', DUPLICATE, "/* service='shop' */ commit"], ['commit-rolled-back']],
 ])('a client that ignores the responses to %j leaves the caveats %j', async (statements, expected) => {
   const [run] = await runs(1, async (sim) => {
     await database(sim);

@@ -5,12 +5,15 @@ import type { Outcome } from './statements.js';
 
 const ACTIVE_TRANSACTION = '25001';
 const SYNTAX_ERROR = '42601';
-/** The others are an unknown table, column and function. */
-const INVALID_SQL = [SYNTAX_ERROR, '42P01', '42703', '42883'];
+/**
+ * The others are an unknown table, column and function; an ambiguous column, function and parameter; a wrong GROUP BY; a wrong or unknown type;
+ * and an ON CONFLICT without its constraint.
+ */
+const INVALID_SQL = [SYNTAX_ERROR, '42P01', '42703', '42883', '42702', '42725', '42P08', '42803', '42804', '42P18', '42P10'];
 const USES_DATA = /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(?:select|insert|update|delete|merge|with|call)\b/i;
 /** Migration tools and job queues read their own table to learn whether it exists. */
-const PROBE = /\bfrom\s+\S*(?:migrat|version)/i;
-const COMMITS = /^\s*(?:commit|end)\b[^;]*;?\s*$/i;
+const PROBE = /\bfrom\s+\S*(?:migrat|(?:\b|schema_?|db_)version)/i;
+const COMMITS = /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(?:commit|end)\b[^;]*;?\s*$/i;
 
 const NESTED_BEGIN: Caveat = {
   id: 'postgres/nested-begin',
