@@ -29,11 +29,14 @@ export function createUser(cluster: Cluster, name: string): void {
   asSuperuser(cluster, (session) => session.run(`create role ${identifier(name)} login superuser`));
 }
 
-/** Returns the name under which the client finds it. */
-export function provideDatabase(cluster: Cluster, name: string): string {
+/** Returns the name under which the client finds it. @param provided gets that name, and the name of the main database */
+export function provideDatabase(cluster: Cluster, name: string, provided: Set<string>): string {
   return asSuperuser(cluster, (session) => {
     const main = mainName(session);
+    // A migration program may have named it before the run.
+    if (main !== undefined && main !== MAIN_DATABASE) provided.add(main);
     if (name === MAIN_DATABASE) return main ?? name;
+    provided.add(name);
     // ALTER DATABASE would refuse while clients are connected.
     if (main === MAIN_DATABASE) session.run(`update pg_database set datname = $1 where oid = ${MAIN_OID}`, [name]);
     else session.run(`create database ${identifier(name)} template ${SCHEMA_TEMPLATE} strategy file_copy`);

@@ -194,8 +194,7 @@ export class Connection {
       return message;
     }
     if (code !== UNKNOWN_DATABASE) return undefined;
-    const database = provideDatabase(cluster, parameters['database'] || user);
-    this.#shared.provided.add(database);
+    const database = provideDatabase(cluster, parameters['database'] || user, this.#shared.provided);
     return { type: 'begin', message: startup({ ...parameters, database }, protocol) };
   }
 

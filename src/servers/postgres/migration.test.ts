@@ -65,3 +65,21 @@ test.each(['steps', 'node_modules/steps'])('migrations that a program finds in %
   project.write({ 'steps/2.js': "export default 'insert into t values (5)';" });
   expect(sum()).toBe('7');
 });
+
+test('query() has a caveat if a client gets a copy of the database that the migration has named', () => {
+  const project = new UserProject({
+    'connect.js': `import pg from 'pg';
+      const client = new pg.Client('postgres://postgres@db/' + process.argv[2]);
+      await client.connect();
+      await client.end();`,
+    'app.sim.js': `import { postgres, simulation } from 'kelpie-dst';
+      export default simulation('two names', async (sim) => {
+        const db = sim.host('db', postgres({ schema: { program: './connect.js', args: ['shop_dev'] } }));
+        await db.ready;
+        await sim.host('app', './connect.js', { args: ['shop'] }).finished;
+        db.query('select 1');
+      });`,
+  });
+  onTestFinished(() => project.remove());
+  expect(project.shell('npx kelpie-dst run --scenario ./app.sim.js --seed 0 --json').output).toContain('postgres/several-databases/db');
+});

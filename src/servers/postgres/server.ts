@@ -50,7 +50,7 @@ const QUERY_OPTIONS: OptionNames<QueryOptions> = { database: true };
 
 const severalDatabases = (host: string): Caveat => ({
   id: `postgres/several-databases/${host}`,
-  text: `Clients use several databases on '${host}', and query() reads only the one that was named first, which can vary by seed. Set its option 'database'.`,
+  text: `Clients or migrations use several databases on '${host}', and query() reads only the one that was named first, which can vary by seed. Set its option 'database'.`,
 });
 
 type Server = Database | SingleSessionServer;
