@@ -14,6 +14,7 @@ test('a file that undoes a migration is left out, and one whose name only ends w
     'V1.1__e.sql',
     'V2__f.sql',
     'V2_1__g.sql',
+    'R__view.sql',
   ];
   const back = ['1.down.sql', '2-a-down.sql', '3/down.sql', '4_b_down.sql', '6.undo.c.sql', 'U1__d.sql'];
   const project = projectWith(Object.fromEntries([...back, ...forward].map((name) => [`sql/${name}`, name])));

@@ -8,7 +8,7 @@ import type { ServerError } from '../messages.js';
 export interface SchemaFiles {
   /**
    * SQL files, or directories whose `.sql` files run in the order of their paths, with numbers compared by value. Relative to the file
-   * that calls `postgres()`. Down migrations are skipped.
+   * that calls `postgres()`. Down migrations are skipped, and Flyway's `R__` files run last.
    */
   readonly files: string | readonly string[];
 }
@@ -43,6 +43,8 @@ const MARK_START = String.raw`^[ \t]*--[- \t]*`;
 const OF_NODE_PG_MIGRATE = new RegExp(String.raw`${MARK_START}up[ \t]+migration`, 'im');
 /** Those of Flyway and Postgrator. */
 const UNDO_FILE = /(?:^|[/\\])(?:U\d[\d._]*__|\d+\.undo\.)[^/\\]*$/;
+/** Flyway runs these after all versioned migrations. */
+const REPEATABLE_FILE = /(?:^|[/\\])R__[^/\\]*$/;
 /** For what works in psql or a migration tool, by a pattern of the error. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^role .* does not exist/, 'create the role first, or dump with --no-owner --no-privileges'],
@@ -83,7 +85,8 @@ function filesAt(given: string, directory: string): readonly string[] {
   if (names.length === 0) throw new UsageError(`the schema '${given}' of postgres() is a directory without .sql files: ${path}`);
   // So that V2 comes before V10, and V2__a before V2.1__b.
   const key = (name: string): string => name.replace(/(\bV\d[\d._]*?)__/, '$1 ').replace(/\d+/g, (digits) => digits.padStart(20, '0'));
-  return names.sort((a, b) => (key(a) < key(b) ? -1 : 1)).map((name) => join(path, name));
+  const rank = (name: string): number => Number(REPEATABLE_FILE.test(name));
+  return names.sort((a, b) => rank(a) - rank(b) || (key(a) < key(b) ? -1 : 1)).map((name) => join(path, name));
 }
 
 /** Matches the way back within a file of dbmate, node-pg-migrate, goose or sql-migrate. It may stand first. */
