@@ -75,6 +75,7 @@ test.each([
   ['', { env: { TZ: 'europe/berlin' } }, ['time-zone/europe/berlin']],
   ["for (const name of ['', 'UTC', 'UTC0', ':Asia/Tokyo', 'America/Port-au-Prince']) process.env.TZ = name", {}, []],
   ['', { env: { NODE_OPTIONS: '--max-old-space-size=64 --conditions dev --import tsx' } }, ['node-options/--conditions']],
+  ['', { env: { NODE_OPTIONS: '--max-http-header-size=80000' } }, ['node-options/--max-http-header-size=80000']],
   ["setTimeout(() => { throw new Error('soon'); }, 50)", { restart: 'on-failure' }, ['restarted/one']],
   ["process.on('SIGTERM', () => process.exit(143)); setInterval(() => 0, 100)", {}, []],
   ["require('http2').createServer().listen(80)", { outside: true }, ['service/http2/one']],

@@ -9,6 +9,8 @@ const WITHOUT_EFFECT =
   /^--(?:max[-_].*[-_]size|stack[-_](?:size|trace[-_]limit)|inspect.*|no-warnings|no-deprecation|trace-.*|disable-warning|enable-source-maps|experimental-(?:strip|transform)-types)(?:=|$)/;
 /** TypeScript needs no hook here. */
 const TYPESCRIPT_HOOK = /^(?:tsx|ts-node)(?:\/|$)/;
+/** It decides which requests get status 431. A child may start with it, but not unnoticed. */
+const HEADER_LIMIT = /^--max[-_]http[-_]header[-_]size/;
 const WITH_VALUE = /^(?:-r|--require|--import|-e|--eval)(?==|$)/;
 
 export interface CommandLine {
@@ -19,6 +21,13 @@ export interface CommandLine {
   readonly rest: readonly string[];
 }
 
+function noteIgnored(running: RunningProcess, place: string, flag: string): void {
+  running.caveat({
+    id: `node-options/${flag}`,
+    text: `${place} of ${running.platform.node} has the flag ${flag}, which is not simulated. The program ran without it.`,
+  });
+}
+
 function parse(words: readonly string[], unsupported: (flag: string) => void): CommandLine {
   const rest = [...words];
   const required: Preload[] = [];
@@ -26,7 +35,7 @@ function parse(words: readonly string[], unsupported: (flag: string) => void): C
   let source: string | undefined;
   while (rest[0]?.startsWith('-') === true && rest[0] !== '--') {
     const word = rest.shift() ?? '';
-    if (WITHOUT_EFFECT.test(word)) continue;
+    if (WITHOUT_EFFECT.test(word) && !HEADER_LIMIT.test(word)) continue;
     const [flag] = WITH_VALUE.exec(word) ?? [];
     if (flag === undefined) {
       unsupported(word);
@@ -45,19 +54,15 @@ function parse(words: readonly string[], unsupported: (flag: string) => void): C
 /** Throws the refusal of a flag that cannot be followed. */
 export function commandLineOf(running: RunningProcess, words: readonly string[]): CommandLine {
   return parse(words, (flag) => {
-    throw refusalOf(running, `the flag ${flag} of node`);
+    if (!HEADER_LIMIT.test(flag)) throw refusalOf(running, `the flag ${flag} of node`);
+    noteIgnored(running, 'A child', flag);
   });
 }
 
 /** The modules that a value of `NODE_OPTIONS` preloads. It is often copied from production, so a flag that cannot be followed is only a caveat. */
 export function preloadsIn(running: RunningProcess, options: string): readonly Preload[] {
   const words = (options.match(/(?:"[^"]*"|[^\s"])+/g) ?? []).map((word) => word.replaceAll('"', ''));
-  const { preloads, rest } = parse(words, (flag) =>
-    running.caveat({
-      id: `node-options/${flag}`,
-      text: `NODE_OPTIONS of ${running.platform.node} has the flag ${flag}, which is not simulated. The program ran without it.`,
-    }),
-  );
+  const { preloads, rest } = parse(words, (flag) => noteIgnored(running, 'NODE_OPTIONS', flag));
   // The value of an unknown flag ends the flags of a command line.
   return rest.length === 0
     ? preloads
