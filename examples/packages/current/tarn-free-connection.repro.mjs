@@ -18,3 +18,5 @@ first.promise.catch(() => {});
 pool.release(connection);
 first.abort();
 await second.promise.catch((error) => console.log(`${error.message}; free: ${pool.numFree()}`));
+// The pool's timer would keep the process running.
+process.exit();

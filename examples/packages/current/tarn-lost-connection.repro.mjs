@@ -19,3 +19,5 @@ for (let turn = 0; turn < 3; turn++) await Promise.resolve();
 next.abort();
 await next.promise.catch((error) => console.log(`the only caller was ${error.message}`));
 await pool.acquire().promise.catch((error) => console.log(`${error.message}; used: ${pool.numUsed()}`));
+// The pool's timer would keep the process running.
+process.exit();
