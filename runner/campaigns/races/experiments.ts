@@ -12,7 +12,7 @@ const RESTART_MICROS = 100_000;
 /** Starts at different moments, for a request that waits for timers or its disk. */
 const OFFSETS_MAX = 6;
 const READS_WHILE_WRITING =
-  /\b(?:select|with)\b[\s\S]*\b(?:insert|(?<!(?:for|key) )update|delete)\b|\b(?:insert|update|delete)\b[\s\S]*\bselect\b|^\s*(?:call|select\s+[\w."]+\s*\()/i;
+  /\b(?:select|with)\b[\s\S]*\b(?:insert|(?<!(?:for|key) )update|delete)\b|\b(?:insert|update|delete)\b[\s\S]*\bselect\b|^\s*(?:call|do\b|merge\b|update\b[\s\S]*\bfrom\b|delete\b[\s\S]*\busing\b|select\s+[\w."]+\s*\()/i;
 
 export interface Experiment {
   readonly trial: Trial;

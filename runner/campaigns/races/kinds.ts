@@ -25,7 +25,7 @@ const KINDS = {
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
   'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
   'race within a statement':
-    'A function or trigger cannot see the uncommitted rows of another transaction. Add a unique or exclusion constraint, or take a lock before it reads.',
+    'A statement, function or trigger cannot see the uncommitted rows of another transaction. Add a unique or exclusion constraint, or take a lock before it reads.',
   'lock released by another':
     'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
   race: 'Make the steps of the first request atomic with a transaction or a lock.',

@@ -62,3 +62,6 @@ test('the names of journals may be in camel case, as Prisma writes them', () => 
   const journals = ['login_attempts', 'LoginAttempt', 'ActivityLog', 'logs'];
   expect([...journals, 'Catalog', 'blogs', 'Auditorium'].filter(namesJournal)).toEqual(journals);
 });
+
+test('a request that lists keys meets one that adds a key', () =>
+  expect(conflict(profile(['KEYS seat:*']), profile(['SET seat:a']))).toBe(true));

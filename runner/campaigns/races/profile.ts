@@ -11,6 +11,7 @@ const DATA_FILES = '(data files)';
 const WRITTEN_TABLE =
   /\b(?:insert\s+into|delete\s+from|merge\s+into|truncate(?:\s+table)?|(?<!\b(?:for|key|do)\s)update)\s+(?:only\s+)?(?:"?\w+"?\.)?"?(\w+)/gi;
 const SETS = /^(?:set|setex|psetex|hset|hmset) /;
+const LISTS_KEYS = /^(?:keys|scan) /;
 const COUNTS = /^(?:incr|incrby|zadd|eval) /;
 const READS_A_RELATION = /\bfrom\b|^\s*(?:call|execute|select\s+[\w."]+\s*\()/i;
 
@@ -55,6 +56,7 @@ export const joined = (all: readonly Access[]): Access => ({
 });
 
 function accessOf({ protocol, text, keys, peer, isWrite }: Message, tables: readonly string[], indirect: readonly string[]): Access {
+  if (protocol === 'redis' && LISTS_KEYS.test(text)) return { reads: new Set([ANY]), writes: new Set() };
   if (protocol !== 'sql') {
     const own = new Set(protocol === 'redis' ? keys.map(keySource) : [`host ${peer}`]);
     return { reads: own, writes: isWrite ? own : new Set() };

@@ -57,3 +57,9 @@ test.each([
 
 test('a function that takes a lock first does not', () =>
   expect(levels(numbering('select pg_advisory_xact_lock(1);'), [['insert into bills values (next())']])).toEqual([]));
+
+test.each([
+  'merge into t using (values (1)) v (n) on t.n = v.n when not matched then insert values (1)',
+  'update t set n = old.n + 1 from t old',
+  'do $$ begin perform from t where n = 1; if not found then insert into t values (1); end if; end $$',
+])('"%s" races with itself', (sql) => expect(levels('create table t as select 0 n', [[sql]])).toEqual(['error']));
