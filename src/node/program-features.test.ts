@@ -194,6 +194,19 @@ test('the transports of pino run', async () => {
   expect(lines.toSorted()).toEqual(['hello!', '{"level":30,"msg":"hello"}']);
 });
 
+test.each(['fail()', 'setTimeout(fail, 1000)'])("pino's last line before %s is not lost in its transport", async (call) => {
+  const entry = entryWithPackages(`import pino from 'pino';
+    const log = pino({ base: null, timestamp: false, transport: { targets: [{ target: 'pino/file' }, { target: 'pino/file', options: { destination: 'log' } }] } });
+    const fail = () => process.exit(log.fatal('no database') ?? 1);
+    ${call};`);
+  const lines = await resultOf(async (sim) => {
+    const host = sim.host('app', entry);
+    await host.finished;
+    return host.logs;
+  });
+  expect(lines).toContain('{"level":60,"msg":"no database"}');
+});
+
 const entryWithPackages = (text: string) => join(projectWith({ 'main.mjs': text, ...PACKAGES }), 'main.mjs');
 const isOldNode = Number.parseInt(process.versions.node, 10) < 24;
 

@@ -14,7 +14,7 @@ type Destination = Writable & { flushSync?(): void };
 type Build = (workerData: unknown) => Destination | Promise<Destination>;
 
 /** @param load imports a module in the process */
-export function threadStream(load: (path: string) => Promise<object>): unknown {
+export function threadStream(load: (path: string) => Promise<object>, owner: Pick<NodeJS.Process, 'once' | 'stderr'>): unknown {
   return class ThreadStream extends EventEmitter {
     ready = false;
     closed = false;
@@ -22,9 +22,15 @@ export function threadStream(load: (path: string) => Promise<object>): unknown {
     #destination: Destination | undefined;
     /** What was written before the transport had been loaded. */
     #early: string[] = [];
+    /** What the running callback has written. Even `flushSync` does not finish a write that has begun. */
+    #unflushed: string[] = [];
 
     constructor({ filename, workerData }: Options) {
       super();
+      // No transport runs after the exit, and these lines often say why the program failed.
+      owner.once('exit', (code) => {
+        for (const text of code === 0 ? [] : [...this.#early, ...this.#unflushed]) owner.stderr.write(text);
+      });
       this.#open(filename, workerData).catch((error: unknown) => process.nextTick(() => this.emit('error', error)));
     }
 
@@ -35,6 +41,7 @@ export function threadStream(load: (path: string) => Promise<object>): unknown {
     write(text: string): boolean {
       if (this.#destination === undefined) this.#early.push(text);
       else this.#destination.write(text);
+      if (this.ready && this.#unflushed.push(text) === 1) queueMicrotask(() => void this.#unflushed.splice(0));
       return true;
     }
 

@@ -66,7 +66,7 @@ export function builtinModules({ process, files, agents, running, patches, child
     url: () => urlsFrom(directory),
     foundationdb: () => foundationdb(running.platform.database, () => running.hold()),
     sqlite: (nodes) => sqliteOf(nodes as Sqlite, running, files),
-    'thread-stream': () => threadStream(load),
+    'thread-stream': () => threadStream(load, process.object),
   };
   return (name) => {
     const bare = name.replace(/^node:/, '');
