@@ -4,6 +4,7 @@ import type { Random } from '../../../src/core/ports.js';
 import type { FaultDraw } from '../../../src/core/run.js';
 import type { AppStep, Message, MessageName, Sent, Trial } from '../../../src/races/plan.js';
 import { SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
+import { kindOf, namesTable } from '../../../src/races/sources.js';
 import { ANY, conflict, holdPoints, type Profile, replyPoints, type Touch } from './profile.js';
 
 /** A request that has not ended so long after its usual time waits for the one that is held. */
@@ -44,14 +45,17 @@ function offsetsOf({ steps }: Profile): readonly number[] {
 }
 
 /** Whether a statement may read and then write: in its own text, or in a function or trigger. */
-function hasGapWithin({ message: { protocol, isStep, text }, reads, writes }: Touch): boolean {
+function hasGapWithin({ message: { protocol, isStep, isWrite, text }, reads, writes }: Touch, { result }: Profile): boolean {
+  // A trigger behind a cascade shows only by a change of a table that no statement writes.
+  const isTriggered = (source: string): boolean =>
+    kindOf(source) === 'table' && !result.messages.some((one) => one.isWrite && namesTable(one.text, source));
   const isIndirect = reads.has(ANY) && writes.size > 0 && !SQL_ENDS_TRANSACTION.test(text);
-  return protocol === 'sql' && isStep && (READS_WHILE_WRITING.test(text) || isIndirect);
+  return protocol === 'sql' && isStep && (READS_WHILE_WRITING.test(text) || isIndirect || (isWrite && [...writes].some(isTriggered)));
 }
 
 /** The statements to run at the same time. The race of `insert ... where not exists` lies within one statement. */
 function overlaps(a: Profile, b: Profile): readonly (readonly Omit<Sent, 'name'>[])[] {
-  const withGaps = (profile: Profile): readonly Touch[] => profile.touches.filter(hasGapWithin);
+  const withGaps = (profile: Profile): readonly Touch[] => profile.touches.filter((touch) => hasGapWithin(touch, profile));
   return withGaps(a).flatMap((own) =>
     (a === b ? [own] : withGaps(b).filter((other) => conflict(own, other))).map((other) =>
       [own, other].map(({ message }) => ({ holdAt: nameOf(message) })),

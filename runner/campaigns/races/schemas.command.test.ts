@@ -63,3 +63,11 @@ test.each([
   'update t set n = old.n + 1 from t old',
   'do $$ begin perform from t where n = 1; if not found then insert into t values (1); end if; end $$',
 ])('"%s" races with itself', (sql) => expect(levels('create table t as select 0 n', [[sql]])).toEqual(['error']));
+
+test('a trigger races even if only a cascade reaches its table', () => {
+  const schema = `create table users (id int primary key); create table likes (id int references users on delete cascade);
+    insert into users values (1), (2); insert into likes values (1), (2); create table totals as select 2 n;
+    create function f() returns trigger as $$ begin update totals set n = (select count(*) from likes); return null; end $$ language plpgsql;
+    create trigger counts after delete on likes for each row execute function f()`;
+  expect(levels(schema, [['delete from users where id = 1'], ['delete from users where id = 2']])).toEqual(['error']);
+});
