@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import type { RunningProcess } from '../core/environment.js';
 import { isObject } from '../core/values.js';
 import type { RedisMethods, RedisValue } from '../servers/redis/handle.js';
+import { DATABASES } from '../servers/redis/settings.js';
 import type { Session } from '../sim/disk/session.js';
 import type { JsonValue } from '../simulation/sim.js';
 import { type Fact, type Habits, RETRY_WAITS_MS } from './plan.js';
@@ -20,7 +21,6 @@ export const [FIRST_RANGE, RANGE, RANGES] = [700_370_000, 1_000_000, 280];
 export const SPREAD_ID = /(?<![\da-zA-Z])[789]\d\d37\d{4}(?![\da-zA-Z])/;
 /** A service that fetches an access token twice has done no harm. */
 const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
-const REDIS_DATABASES = 16;
 const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
 export const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 /** Providers also take a key under a name of their own, or as a field of the body. */
@@ -120,7 +120,7 @@ export function redisStore({ command }: RedisMethods): Store {
     prepare(habits, firstId) {
       ({ transient } = habits);
       // The commands of a request do not show which database its client has selected.
-      for (let database = 0; database < REDIS_DATABASES && habits.counters.length > 0; database++) {
+      for (let database = 0; database < DATABASES && habits.counters.length > 0; database++) {
         command('SELECT', database);
         for (const key of habits.counters) spread(key, firstId);
       }

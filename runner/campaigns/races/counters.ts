@@ -3,12 +3,10 @@ import { serialOf } from '../../../src/races/judge.js';
 import type { Fact, Result } from '../../../src/races/plan.js';
 import { partsOf } from '../../../src/races/sources.js';
 import { statusOf } from '../../../src/races/statuses.js';
+import { keysOfCommand, underscored } from './profile.js';
 import type { Alone, Studying } from './studying.js';
 
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;
-
-const incrementedBy = ({ messages }: Result): readonly string[] =>
-  messages.flatMap(({ text, keys }) => (text.startsWith('incr ') ? keys : []));
 
 /** Whether the request writes a key that has the counter's value in its name. */
 function namesKey(counter: string, result: Result | undefined, state: readonly Fact[]): boolean {
@@ -31,8 +29,8 @@ async function isUsedForIds(studying: Studying, counter: string, { request: { na
 export async function countersOf(studying: Studying, requests: readonly Alone[]): Promise<readonly string[]> {
   const found = new Set<string>();
   for (const one of requests) {
-    for (const key of incrementedBy(one.result))
-      if (GIVES_IDS.test(key.replace(/([a-z])([A-Z])/g, '$1_$2')) || (await isUsedForIds(studying, key, one))) found.add(key);
+    for (const key of keysOfCommand('incr', one.result.messages))
+      if (GIVES_IDS.test(underscored(key)) || (await isUsedForIds(studying, key, one))) found.add(key);
   }
   return [...found].sort();
 }

@@ -151,15 +151,19 @@ export function isServedFromMemory(first: Result, again: Result): boolean {
   return steps.length === 0 || (spared.some(({ isWrite }) => !isWrite) && !spared.some(({ text }) => SETS.test(text)));
 }
 
+/** Separates the words of a name in camel case. */
+export const underscored = (name: string): string => name.replace(/([a-z])([A-Z])/g, '$1_$2');
+
+export const keysOfCommand = (command: string, messages: readonly Message[]): readonly string[] =>
+  messages.flatMap(({ text, keys }) => (text.startsWith(`${command} `) ? keys : []));
+
 /** Whether the name of a table, in snake or camel case, says that it records attempts. */
-export const namesJournal = (table: string): boolean =>
-  /audit(?!or)|(?:^|[_/])(?:logs?|attempts?)$/i.test(table.replace(/([a-z])([A-Z])/g, '$1_$2'));
+export const namesJournal = (table: string): boolean => /audit(?!or)|(?:^|[_/])(?:logs?|attempts?)$/i.test(underscored(table));
 
 /** The Redis keys that a request counts up and down again, as a limit on concurrency does. */
 export function slotsIn(messages: readonly Message[]): readonly string[] {
-  const keysOf = (command: string): readonly string[] => messages.flatMap(({ text, keys }) => (text.startsWith(`${command} `) ? keys : []));
-  return keysOf('incr')
-    .filter((key) => keysOf('decr').includes(key))
+  return keysOfCommand('incr', messages)
+    .filter((key) => keysOfCommand('decr', messages).includes(key))
     .map(keySource);
 }
 
