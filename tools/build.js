@@ -22,7 +22,8 @@ const old = join(root, `dist.${process.pid}.old`);
 async function build() {
   const digest = sourceDigest(root, config);
   if (isCurrent(join(root, 'dist'), digest)) return 0;
-  const { status } = spawnSync(process.execPath, [compiler, '-p', config, '--outDir', fresh, '--emitDeclarationOnly'], {
+  // `npm run types` checks the types, which would be most of the build's time.
+  const { status } = spawnSync(process.execPath, [compiler, '-p', config, '--outDir', fresh, '--emitDeclarationOnly', '--noCheck'], {
     cwd: root,
     stdio: 'inherit',
   });
