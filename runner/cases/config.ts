@@ -3,9 +3,11 @@ import type { EventDescriptions } from '../../src/core/event-descriptions.js';
 import type { Fault } from '../../src/core/fault.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import type { KnownBug } from '../../src/core/known-bug.js';
-import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { checkShape, type OptionNames, unknownOptions } from '../../src/core/options.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import type { SpecOptions } from '../../src/core/mapping.js';
+import { ignoredIn, isOn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
+import { ignoredInSpec } from '../../src/simulation/given-specs.js';
 
 /** A spec of the project. Its paths are relative to the config file. */
 export interface ConfigSpec extends SpecOptions {
@@ -27,6 +29,8 @@ export interface Config {
   readonly bugs?: readonly KnownBug[];
   /** Describes the events of the project for reports. */
   readonly events?: EventDescriptions;
+  /** Makes an unknown or unused option an error instead of a caveat, in every simulation that does not set `strict` itself. */
+  readonly strict?: boolean;
 }
 
 export const CONFIG_OPTIONS: OptionNames<Config> = {
@@ -36,14 +40,32 @@ export const CONFIG_OPTIONS: OptionNames<Config> = {
   specs: true,
   bugs: true,
   events: true,
+  strict: true,
 };
 
+/** The results of `defineConfig`, which are configs whatever fields they have. */
+export const definedConfigs = new WeakSet<object>();
+
 /**
- * The config of a project, with its type checked. Throws UsageError for an unknown option.
+ * The config of a project, with its type checked. Throws UsageError for an unknown option if `strict` is set.
  * @example
  * export default defineConfig({ scenarios: ['./sim/bank.sim.ts'] });
  */
 export function defineConfig(config: Config): Config {
-  checkOptions('defineConfig', config, CONFIG_OPTIONS);
-  return config;
+  checkShape('defineConfig', config, CONFIG_OPTIONS);
+  const ignored = unknownOptions('defineConfig', config, CONFIG_OPTIONS);
+  refuseIfStrict(config.strict, ignored);
+  definedConfigs.add(config);
+  return keepIgnored(config, ignored);
+}
+
+/** Gives a scenario the `strict` and the ignored fields of its configs. Throws UsageError if it then is strict and has ignored input. */
+export function applyStrictness(scenario: Scenario, configs: readonly Config[]): void {
+  const strict = scenario.strict ?? configs.some((config) => isOn(config.strict));
+  const specs = configs.flatMap((config) => config.specs ?? []);
+  const inSpecs = specs.flatMap(({ scenarios: _scenarios, ...spec }) => ignoredInSpec('a spec of the config', spec));
+  if (strict && scenario.strict === undefined) Reflect.set(scenario, 'strict', strict);
+  keepIgnored(scenario, [...ignoredIn(...configs), ...inSpecs]);
+  const parts = configs.flatMap(({ invariants = [], faults = [] }) => [...invariants, ...faults]);
+  refuseIfStrict(strict, ignoredIn(scenario, ...(scenario.invariants ?? []), ...parts));
 }

@@ -2,7 +2,7 @@
 import type { Scenario } from '../../src/core/scenario.js';
 import type { OwnModules } from '../../src/node/loader/own-modules.js';
 import { isObject } from '../../src/core/values.js';
-import { type Config, CONFIG_OPTIONS } from './config.js';
+import { type Config, CONFIG_OPTIONS, definedConfigs } from './config.js';
 import { withRealReads } from './top-level-reads.js';
 import { isRaces, type RacesDefinition } from '../../src/races/definition.js';
 
@@ -11,7 +11,7 @@ const isScenario = (value: unknown): value is Scenario => isObject(value) && 'cl
 const hasOnlyOptions = (value: object): boolean =>
   Object.keys(value).length > 0 && Object.keys(value).every((name) => Object.hasOwn(CONFIG_OPTIONS, name));
 export const isConfig = (value: unknown): value is Config =>
-  isObject(value) && !isScenario(value) && ('scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
+  isObject(value) && !isScenario(value) && (definedConfigs.has(value) || 'scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
 
 type OfRaces = (definition: RacesDefinition) => readonly Scenario[];
 

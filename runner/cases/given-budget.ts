@@ -1,11 +1,12 @@
 /** Completes and checks what the `budget` of a user's scenario returns. */
-import { type OptionNames, wrongField } from '../../src/core/options.js';
+import { misspelledFields, type OptionNames } from '../../src/core/options.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { Workload } from '../../src/core/run.js';
 import { serverIds } from '../../src/core/scenario.js';
 import type { Budget } from '../../src/core/seams.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { isObject } from '../../src/core/values.js';
+import { keepIgnored } from '../../src/core/ignored-input.js';
 
 const FIELDS: OptionNames<Budget> = {
   nodes: true,
@@ -25,10 +26,8 @@ const FIELDS: OptionNames<Budget> = {
 /** Throws UsageError, naming the field. */
 export function completeBudget(id: string, given: Partial<Budget>, workload: Workload, chaosMicros: Micros): Budget {
   const owner = `the budget of scenario '${id}'`;
-  if (!isObject(given) || given instanceof Promise)
+  if (!isObject(given) || Array.isArray(given) || given instanceof Promise)
     throw new UsageError(`${owner} must return an object and not be async, as in budget: () => ({ downMax: 1 })`);
-  const wrong = wrongField(owner, given, FIELDS);
-  if (wrong !== undefined) throw new UsageError(wrong);
   const nodes = given.nodes ?? serverIds(workload);
   if (!Array.isArray(nodes)) throw new UsageError(`${owner}: nodes must be an array such as ['n1']; leave it out for all servers`);
   const numberOf = (field: keyof Budget, absent = 0): number => {
@@ -37,7 +36,7 @@ export function completeBudget(id: string, given: Partial<Budget>, workload: Wor
     throw new UsageError(`${owner}: ${field} must be a number from 0, not ${typeof value === 'number' ? value : JSON.stringify(value)}`);
   };
   return {
-    ...given,
+    ...keepIgnored({ ...given }, misspelledFields(owner, given, FIELDS)),
     nodes,
     downMax: numberOf('downMax'),
     lyingDisksMax: numberOf('lyingDisksMax'),

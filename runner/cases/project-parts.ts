@@ -8,7 +8,7 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { isObject } from '../../src/core/values.js';
 import { prepareHere } from '../testing/run-here.js';
 import { loadBuiltIn, ownPartsOf } from './built-in.js';
-import type { Config } from './config.js';
+import { applyStrictness, type Config } from './config.js';
 import { isConfig, scenariosIn, valuesOf, withOwnModules } from './exported-scenarios.js';
 import { currentScenario } from './former-names.js';
 import { programModules } from './program-bundle.js';
@@ -47,10 +47,14 @@ async function exportsOf(
   const scenarios: Scenario[] = [];
   const configs: ConfigAt[] = [];
   const pathOf = new Map<string, string>();
-  for (const { url, path, entry, program, withoutScenarios = false, only } of modules) {
+  // First, because `strict` already holds in the run that prepares a scenario.
+  for (const { url, path } of modules) {
     const exported = valuesOf((await import(url)) as object);
     configs.push(...exported.filter(isConfig).map((config) => ({ ...config, path })));
+  }
+  for (const { url, path, entry, program, withoutScenarios = false, only } of modules) {
     if (withoutScenarios) continue;
+    const exported = valuesOf((await import(url)) as object);
     const own = entry === undefined || program === undefined ? undefined : await programModules(entry, program);
     const found = await scenariosIn(exported, entry ?? resolve(path));
     if (found.length === 0 && !exported.some(isConfig)) {
@@ -64,6 +68,7 @@ async function exportsOf(
       if (pathOf.has(one.id)) throw new UsageError(`'${path}' has a second scenario '${one.id}'; give each a name of its own`);
       pathOf.set(one.id, path);
       if (needed?.includes(one.id) === false) continue;
+      applyStrictness(one, configs);
       // Before it is translated: what a simulation offers and its coverage goals are known only then.
       await prepareHere(one);
       const { mappings, events } = await ownPartsOf(one, resolve(path));

@@ -70,12 +70,14 @@ function filesOf(entry: string, config: string): readonly string[] {
   return files;
 }
 
-/** The config module and the modules that it names. Without a config, the project's simulation files. */
+/** The config module and the modules that it names. Without a config that lists scenarios, the project's simulation files. */
 async function projectModules(): Promise<readonly Module[]> {
   const path = configFile();
   if (path === undefined) return Promise.all(simulationFiles().map(moduleAt));
   const own = await moduleAt(path);
-  const { default: config = {} } = await load<{ readonly default?: Config }>(own);
+  const { default: config = {}, ...others } = await load<{ readonly default?: Config }>(own);
+  const hasOnlySettings = config.scenarios === undefined && !('client' in config) && Object.keys(others).length === 0;
+  if (hasOnlySettings) return [own, ...(await Promise.all(simulationFiles().map(moduleAt)))];
   const files = (config.scenarios ?? []).filter((one) => typeof one === 'string').flatMap((one) => filesOf(one, path));
   return [own, ...(await Promise.all([...new Set(files)].map(moduleAt)))];
 }

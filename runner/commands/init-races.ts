@@ -63,6 +63,7 @@ export function firstRaces(project: string, entry: string, packages: readonly st
     '',
     'export default defineRaces({',
     `  app: ${near(relative(project, real))},`,
+    '  strict: true,',
     ...(hasPostgres && !hasSql
       ? ["  // Unless the service creates its tables: postgres({ schema: { files: './migrations' } }), or { program: './migrate.js' }."]
       : []),

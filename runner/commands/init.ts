@@ -33,8 +33,12 @@ simTest(counter, { seeds: 100 });
 
 const CONFIG = `import { defineConfig } from 'kelpie-dst';
 
-// The simulations that the commands run when none is named.
-export default defineConfig({ scenarios: ['**/*.sim.*'] });
+export default defineConfig({
+  // The simulations that the commands run when none is named.
+  scenarios: ['**/*.sim.*'],
+  // A misspelled option is an error instead of a caveat.
+  strict: true,
+});
 `;
 
 const JEST_ADVICE = `

@@ -15,8 +15,9 @@ import type { Workload } from '../../src/core/run.js';
 import type { Micros, ProgramEvent } from '../../src/core/ports.js';
 import type { Budget, Seam } from '../../src/core/seams.js';
 import type { WorldEvent } from '../../src/core/trace.js';
-import { type OptionNames, wrongField } from '../../src/core/options.js';
+import { misspelledFields, type OptionNames } from '../../src/core/options.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { type Ignored, ignoredField, keepIgnored } from '../../src/core/ignored-input.js';
 
 /** Fields that `defineScenario` completes. */
 type Completed = 'convergenceMicros' | 'draw' | 'invariants' | 'offers' | 'parts' | 'serve' | 'summary';
@@ -41,6 +42,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   startsHosts: true,
   isOpenEnded: true,
   keepsLogs: true,
+  strict: true,
   endsWithClients: true,
   sentences: true,
   peers: true,
@@ -111,9 +113,11 @@ const FAULT_FIELDS: OptionNames<Fault> = {
   held: true,
 };
 
-function checkFields(...given: Parameters<typeof wrongField>): void {
-  const wrong = wrongField(...given);
-  if (wrong !== undefined) throw new UsageError(wrong);
+/** Points that are only listed never fire. */
+function listedPoints(id: string, buggify: unknown): readonly Ignored[] {
+  const isListed = typeof buggify === 'string' || (Array.isArray(buggify) && buggify.length > 0);
+  const text = `buggify of scenario '${id}' has no effect; it must map names to descriptions, as in { 'commit/wait': 'commits late' }`;
+  return isListed ? [ignoredField('defineScenario', 'buggify', text)] : [];
 }
 
 const CONVERGENCE_MICROS = 60_000_000;
@@ -126,10 +130,8 @@ const usualBudget = (): Partial<Budget> => ({ downMax: 1, clockSkewMicrosMax: 50
  * const sleeper = defineScenario({ id: 'sleeper', client: ({ clock }) => clock.sleep(1_000_000) });
  */
 export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>): Scenario<Parts> => {
-  checkFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, runsKelpie: true, name: true });
+  const ignored = misspelledFields('defineScenario', scenario, SCENARIO_FIELDS, { choices: true, runsKelpie: true, name: true });
   const { budget = usualBudget, buggify } = scenario;
-  if (typeof buggify === 'string' || (Array.isArray(buggify) && buggify.length > 0))
-    throw new UsageError(`buggify of scenario '${scenario.id}' must map names to descriptions, as in { 'commit/wait': 'commits late' }`);
   if (typeof budget !== 'function')
     throw new UsageError(`the budget of scenario '${scenario.id}' must be a function, as in budget: () => ({ downMax: 1 })`);
   return currentScenario<Scenario<Parts>>({
@@ -140,7 +142,7 @@ export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>
     convergenceMicros: CONVERGENCE_MICROS,
     draw: () => ({ nodes: scenario.serve === undefined ? 0 : 1, clients: 1, operations: [] }),
     serve: () => Promise.resolve(),
-    ...scenario,
+    ...keepIgnored({ ...scenario }, [...ignored, ...listedPoints(scenario.id, buggify)]),
     budget(workload, chaosMicros) {
       return completeBudget(scenario.id, budget.call(this, workload, chaosMicros), workload, chaosMicros);
     },
@@ -160,8 +162,8 @@ export const defineScenario = <Parts = undefined>(scenario: ScenarioInput<Parts>
  * });
  */
 export const defineInvariant = <Body extends ProgramEvent = ProgramEvent | WorldEvent>(invariant: AcceptedInvariant<Body>): Invariant => {
-  checkFields('defineInvariant', invariant, INVARIANT_FIELDS, { promise: true, hears: true });
-  return currentInvariant(invariant);
+  const ignored = misspelledFields('defineInvariant', invariant, INVARIANT_FIELDS, { promise: true, hears: true });
+  return keepIgnored(currentInvariant(invariant), ignored);
 };
 
 /**
@@ -185,7 +187,7 @@ export function defineFault<Params extends FaultParams>(fault: StrikingFault<Par
 export function defineFault<S extends Seam, Params extends FaultParams>(
   fault: (JudgingFault<S, Params> | StrikingFault<Params>) & FormerFaultFields<Params>,
 ): Fault {
-  checkFields('defineFault', fault, FAULT_FIELDS, { aim: true, brings: true });
-  const current = currentFault(fault);
+  const ignored = misspelledFields('defineFault', fault, FAULT_FIELDS, { aim: true, brings: true });
+  const current = keepIgnored(currentFault(fault), ignored);
   return 'seam' in current ? judging(current.seam, current) : striking(current);
 }

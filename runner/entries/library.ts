@@ -19,9 +19,10 @@ import {
 import { type Case, PROFILES, type Seed } from '../../src/core/run.js';
 import { simulate as simulateCase } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
-import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { checkShape, knownOptions, type OptionNames, unknownOptions } from '../../src/core/options.js';
 import type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
+import { isIgnoredInput, keepIgnored, refuseIfStrict, reportIgnored } from '../../src/core/ignored-input.js';
 
 export { defineFault, defineInvariant, defineScenario, type ScenarioInput } from './definitions.js';
 
@@ -85,12 +86,14 @@ export const draw = (
   options: Omit<DrawOptions, 'faults'> & { readonly faults?: readonly AcceptedFault[] } = {},
 ): Case => {
   // One object may hold the options of both `draw` and `simulate`.
-  checkOptions(
+  const ignored = unknownOptions(
     'draw',
     options,
     DRAW_OPTIONS,
     Reflect.get(options ?? {}, 'scenario') === scenario ? { ...SIMULATE_OPTIONS, ...FORMER_OPTIONS } : {},
   );
+  refuseIfStrict((scenario as Partial<Scenario>).strict, ignored);
+  reportIgnored(ignored);
   checkChoice('profile', options.profile, PROFILES);
   checkChoice('strategy', options.strategy, DRAWN_STRATEGIES);
   const known = (options.faults ?? allFaults).map(currentFault);
@@ -104,7 +107,8 @@ export const draw = (
  * const { run, trace } = await simulate(draw(7, scenario), { scenario, record: true });
  */
 export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Promise<Simulated> {
-  checkOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });
+  checkShape('simulate', options, SIMULATE_OPTIONS);
+  const ignored = unknownOptions('simulate', options, SIMULATE_OPTIONS, { ...FORMER_OPTIONS, ...drawnWith(run, options) });
   const { muted, keeper, explorer, scenario, faults: known = allFaults, ...current } = options;
   const complete = currentScenario<RunnableScenario<Parts>>(checkedScenario(scenario));
   const simulated = (watching: Watching & Pick<SimulateOptions, 'conformance'>): Promise<Simulated> =>
@@ -112,16 +116,22 @@ export function simulate<Parts>(run: Case, options: AcceptedOptions<Parts>): Pro
       ...watching,
       ...(muted === undefined ? {} : { disabled: muted }),
       ...(keeper === undefined ? {} : { keepAlive: keeper }),
-      ...current,
+      ...keepIgnored(knownOptions(current, SIMULATE_OPTIONS), ignored),
       ...(explorer === undefined ? {} : { explorer: currentExplorer(explorer) }),
       scenario: complete,
       faults: known.map((fault) => currentFault(fault)),
-    });
+    }).then(warnOfIgnored);
   if (!('specs' in scenario) || current.conformance !== undefined) return inTurn(() => watched(simulated));
   return inTurn(async () => {
     const conformance = await conformanceOf((await ownPartsOf(scenario as Scenario)).mappings);
     return watched((watching) => simulated({ ...watching, conformance }));
   });
+}
+
+/** No report shows the caveats to a caller of the library. */
+function warnOfIgnored(simulated: Simulated): Simulated {
+  reportIgnored(simulated.run.caveats?.filter(isIgnoredInput) ?? []);
+  return simulated;
 }
 
 /** Checks the fields that a run needs. `defineScenario` fills them in. */

@@ -1,6 +1,6 @@
 /** `kelpie-dst/vitest`: a simulation as one test of Vitest. */
 import { test } from 'vitest';
-import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { knownOptions, type OptionNames, unknownOptions } from '../../src/core/options.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { simulation } from '../../src/node/simulation.js';
@@ -9,6 +9,8 @@ import type { SimulationProgram } from '../../src/simulation/sim.js';
 import { CHECK_OPTIONS, type CheckOptions, checkOf } from '../testing/check.js';
 import { vitestCommand } from '../testing/runner-command.js';
 import { withProgramsKnown } from '../testing/vitest-programs.js';
+import { lateOptions } from '../../src/simulation/settings.js';
+import { keepIgnored } from '../../src/core/ignored-input.js';
 
 // Packages that a test file imports after this one cannot take a real timer out of the simulation.
 keepStandIns();
@@ -41,14 +43,11 @@ export function simTest(name: string, options: SimTestOptions, program: Simulati
 export function simTest(first: Scenario | string, second: SimTestOptions | SimulationProgram = {}, third?: SimulationProgram): void {
   const [options, program] = typeof second === 'function' ? [{}, second] : [second, third];
   const given = scenarioOf(first, program);
-  if (typeof second === 'function' && third !== undefined) {
-    throw new UsageError(`simTest '${given.summary}' takes its options before the function: simTest(name, options, program)`);
-  }
   const name = given.summary;
-  checkOptions(`simTest '${name}'`, options, OPTIONS);
-  const { timeout = TIMEOUT_MS, ...others }: SimTestOptions = options;
+  const ignored = typeof second === 'function' ? lateOptions('simTest', name, third) : unknownOptions(`simTest '${name}'`, options, OPTIONS);
+  const { timeout = TIMEOUT_MS, ...others }: SimTestOptions = knownOptions(options, OPTIONS);
   // Here, so that a wrong option or seed is an error even if a filter skips the test.
-  const run = checkOf('simTest', given, others, typeof first !== 'string');
+  const run = checkOf('simTest', given, keepIgnored(others, ignored), typeof first !== 'string');
   test(name, { timeout }, ({ task, signal }) => {
     const file = task.file.filepath;
     return withProgramsKnown(file, () => run({ file, signal, again: (seed) => vitestCommand(file, namesOf(task), seed) }));

@@ -13,6 +13,8 @@ import type { Model } from '../../src/core/tla.js';
 import { isSimulating, loading } from '../../src/sim/guard/gate.js';
 import { withEmptyRunCheck } from './conformance/empty-runs.js';
 import { loadedMappings, mappingOf } from './spec-mapping.js';
+import { reportIgnored } from '../../src/core/ignored-input.js';
+import { ignoredInSpec } from '../../src/simulation/given-specs.js';
 
 /** A run as a TLA+ module, which contains the spec. TLC violates its invariant `TraceIncomplete` if the spec allows the run. */
 export interface ExportedTrace {
@@ -50,6 +52,7 @@ const loaded = new Map<string, LoadedSpec>();
  */
 export async function loadSpec<Body extends ProgramEvent = ProgramEvent>(options: SpecOptions<Body>): Promise<LoadedSpec> {
   const complete = loading(() => mappingOf('loadSpec', options));
+  reportIgnored(ignoredInSpec('loadSpec', options));
   const digest = loading(() => graphDigest(complete.model));
   const known = isSimulating() ? loaded.get(digest) : undefined;
   if (known !== undefined) return known;

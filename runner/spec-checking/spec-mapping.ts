@@ -18,7 +18,7 @@ export const loadedMappings = new WeakMap<object, Mapping>();
 /** Trackers are kept for each mapping, so a spec must always give the same one. */
 const named = new WeakMap<SpecOptions, Mapping>();
 
-/** Reads the files of a spec. Throws UsageError when one is missing, or for an unknown option. @param caller names the options in errors. */
+/** Reads the files of a spec. Throws UsageError when one is missing. @param caller names the options in errors. */
 export function mappingOf<Body extends ProgramEvent>(caller: string, options: SpecOptions<Body>): Mapping & { readonly model: Model } {
   checkSpec(caller, options);
   const { module: path, config, mapping, allowEmptyRuns = false } = options;

@@ -1,6 +1,6 @@
 /** Runs the seeds of a simulation as the body of a test, and throws if one fails. No test runner is known here. */
 import { dirname } from 'node:path';
-import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { type OptionNames, unknownOptions } from '../../src/core/options.js';
 import type { Run, Seed } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { isVariant } from '../../src/node/variants.js';
@@ -12,6 +12,7 @@ import { IdleInvariants } from '../runs/idle-invariants.js';
 import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
+import { keepIgnored } from '../../src/core/ignored-input.js';
 
 export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults'> {}
 
@@ -43,8 +44,8 @@ export function checkOf(
   isExported: boolean,
 ): (test: CheckingTest) => Promise<void> {
   const name = given.summary;
-  checkOptions(`${caller} '${name}'`, options, CHECK_OPTIONS);
-  const { seeds: _seeds, keep: _keep, ...settings } = options;
+  const ignored = unknownOptions(`${caller} '${name}'`, options, CHECK_OPTIONS);
+  const { seeds: _seeds, keep: _keep, ...settings } = keepIgnored({ ...options }, ignored);
   const scenario = withSettings(`${caller} '${name}'`, given, settings);
   seedsOf(options, process.env);
   // A case has its faults and its network, but `replay` would take these settings from the module.

@@ -12,8 +12,9 @@ import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceValue } from '../../src/core/ports.js';
 import { canonical, type TraceEvent, type WorldEvent } from '../../src/core/trace.js';
 import { answerText, asJson, type CallArguments, callText, type CodeEvent, shortJson } from './call-events.js';
-import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { checkShape, type OptionNames, unknownOptions } from '../../src/core/options.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { ignoredField, keepIgnored } from '../../src/core/ignored-input.js';
 
 /** The state after an operation, and its result. Without the field `answer` any result passes; `answer: undefined` expects none. */
 export interface ModelStep<State> {
@@ -54,14 +55,15 @@ const SHOWN_MAX = 3;
  * const model = actorModel(Counter, { initial: () => 0, operations: { add: (count) => ({ state: count + 1, answer: count + 1 }) } });
  */
 export const actorModel = <Type extends CallableActor, State>(type: Type, options: ActorModelOptions<Type, State>): ActorModel => {
-  checkOptions('actorModel', options, OPTIONS);
+  checkShape('actorModel', options, OPTIONS);
+  const ignored = [...unknownOptions('actorModel', options, OPTIONS)];
   const { namespace } = type;
   const { initial, operations } = options;
   // A plain `ActorType` does not list its operations.
   const { operations: known = operations } = type as Partial<CallableActor>;
-  const unknown = Object.keys(operations).find((name) => !Object.hasOwn(known, name));
-  if (unknown !== undefined) {
-    throw new UsageError(`the model of ${namespace} has the operation ${unknown}, but the actor has only ${Object.keys(known).join(', ')}`);
+  for (const unknown of Object.keys(operations).filter((name) => !Object.hasOwn(known, name))) {
+    const text = `the model of ${namespace} has the operation ${unknown}, but the actor has only ${Object.keys(known).join(', ')}`;
+    ignored.push(ignoredField(`the model of ${namespace}`, unknown, text));
   }
   const steps = new Map<string, Step>(Object.entries(operations));
   const model: SequentialModel<Json, CallArguments, TraceValue | undefined> = {
@@ -82,7 +84,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
     text: (state) => shortJson(state),
     part: ({ actor }) => actor,
   };
-  return {
+  const made: ActorModel = {
     namespace,
     invariant: {
       id: `model-of-${namespace}`,
@@ -92,6 +94,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
       start: () => new ModelChecker(model, ({ actor, operation }) => actor.startsWith(`${namespace}:`) && steps.has(operation)),
     },
   };
+  return keepIgnored(made, ignored);
 };
 
 /** With `answer` under another name, every result would pass. */

@@ -55,4 +55,6 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly sometimes?: Readonly<Record<string, CoverageGoal>>;
   /** Which faults to inject: `swarm` (default), `calm`, `none`, or ids of faults ('kelpie-dst list faults'). */
   readonly faults?: Profile | readonly string[];
+  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
+  readonly strict?: boolean;
 }

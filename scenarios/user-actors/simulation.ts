@@ -35,10 +35,11 @@ import { recordedClient, type SharedRequest } from './recorded-client.js';
 import { unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
 import { checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
-import { checkOptions, type OptionNames } from '../../src/core/options.js';
+import { checkShape, type OptionNames, unknownOptions } from '../../src/core/options.js';
 import { checkFaults } from '../../src/simulation/settings.js';
 import { mappings } from '../../specs/index.js';
 import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
+import { ignoredIn, keepIgnored } from '../../src/core/ignored-input.js';
 
 /** The notes of a user have a type that only the functions of the user know. */
 type Program = ActorSimulationOptions<unknown>;
@@ -60,6 +61,7 @@ const OPTIONS: OptionNames<Program> = {
   clients: true,
   hosts: true,
   notes: true,
+  strict: true,
   setUp: true,
   check: true,
   models: true,
@@ -80,7 +82,7 @@ interface SharedRun {
 /** Throws UsageError for options that would make a run pass without doing anything. */
 export function kelpieSimulation<Notes = undefined>(name: string, options: ActorSimulationOptions<Notes>): ActorSimulation {
   const id = idOf(name);
-  checkOptions(`simulation '${name}'`, options, OPTIONS);
+  checkShape(`simulation '${name}'`, options, OPTIONS);
   checkFaults(`simulation '${name}'`, options.faults);
   checkValues(name, options);
   const sizes: Sizes = { nodes: options.nodes, clients: options.clients, operations: Object.keys(options.operations) };
@@ -92,9 +94,10 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     runs.set(stage, begun);
     return begun;
   };
+  const ignored = [...unknownOptions(`simulation '${name}'`, options, OPTIONS), ...ignoredIn(...options.actors, ...(options.models ?? []))];
   return {
-    id,
-    name,
+    ...keepIgnored({ id, name }, ignored),
+    ...(options.strict === undefined ? {} : { strict: options.strict }),
     summary: name,
     offers: [...KELPIE_OFFERS, 'membership'],
     invariants: [

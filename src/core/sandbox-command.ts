@@ -1,13 +1,14 @@
 /** The check of a command, which simulated and real sandboxes share. */
-import { type OptionNames, wrongOption } from './options.js';
+import { checkOptions, type OptionNames, wrongShape } from './options.js';
 import { type SandboxCommand, SandboxError } from './sandbox-port.js';
 
 const FIELDS: OptionNames<SandboxCommand> = { program: true, args: true, input: true, timeoutMicros: true, outputBytesMax: true };
 
 /** The command, with a string as `input` encoded in UTF-8. Errors: SandboxError `invalid-argument`. */
 export function checkedCommand(command: SandboxCommand): SandboxCommand {
-  const wrong = wrongOption('sandbox.run', command ?? null, FIELDS);
+  const wrong = wrongShape('sandbox.run', command, FIELDS);
   if (wrong !== undefined) throw new SandboxError('invalid-argument', wrong);
+  checkOptions('sandbox.run', command, FIELDS);
   const { program, args, timeoutMicros, outputBytesMax } = command;
   const refuse = (problem: string): never => {
     throw new SandboxError('invalid-argument', `${program}: ${problem}`);

@@ -104,6 +104,8 @@ export interface RunnableScenario<Parts = unknown> {
   readonly isOpenEnded?: boolean;
   /** Keeps what programs print for the report. Otherwise it is printed, except where `startsHosts` is set. */
   readonly keepsLogs?: boolean;
+  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
+  readonly strict?: boolean;
   /** Ends the chaos phase as soon as every client has finished. */
   readonly endsWithClients?: boolean;
   /** What the events of the scenario's own types say in plain words, for reports. `events` can say more about them. */

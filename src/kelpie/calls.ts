@@ -6,7 +6,7 @@ import type { ClientCallOptions } from './client.js';
 import { type ActorRef, completeRef } from './ids.js';
 import type { Json } from './json.js';
 import type { OptionNames } from '../core/options.js';
-import { refuseUnknownOptions } from './errors.js';
+import { checkCallOptions } from './errors.js';
 
 /** Failed actor calls reject with a `KelpieError`, whose `unsure` tells whether the call may have taken effect. */
 export interface Calls {
@@ -21,7 +21,7 @@ const CALL_OPTIONS: OptionNames<ClientCallOptions> = { requestId: true, deadline
 
 export function callsThrough(caller: AgentCaller, clock: Clock): Calls {
   const call: Calls['call'] = async (target, operation, payload, options) => {
-    refuseUnknownOptions(`the call of ${operation}`, options, CALL_OPTIONS);
+    checkCallOptions(`the call of '${operation}'`, options, CALL_OPTIONS);
     const result = await caller.invoke(completeRef(target), operation, payload, options);
     if (result.kind === 'ok') return result.result;
     throw result.error;

@@ -2,13 +2,14 @@
 import type { Actor, ActorContext, ActorType } from './actor.js';
 import { type ActorCalls, actorCalls, type ProxyCallOptions, RESERVED_OPERATIONS } from './actor-proxy.js';
 import { checkTimeout } from './deadlines.js';
-import { KelpieError, refuseUnknownOptions } from './errors.js';
+import { KelpieError, checkCallOptions } from './errors.js';
 import { type ActorRef, actorRef } from './ids.js';
 import { type Json, toJsonText } from './json.js';
 import { checkedBy, checkIsSchema, type Schema } from './schema.js';
 import { type StripReporter, strippedField } from './stripped-fields.js';
-import { type OptionNames, wrongField } from '../core/options.js';
+import { misspelledFields, type OptionNames, wrongShape } from '../core/options.js';
 import { isObject } from '../core/values.js';
+import { type Ignored, ignoredField, keepIgnored } from '../core/ignored-input.js';
 
 /** What the code of an actor may use while it runs. */
 export interface Context<State> extends Omit<ActorContext<State>, 'actor'> {
@@ -105,9 +106,10 @@ type Run = ((ctx: object, argument: unknown) => unknown) & { readonly [ARGUMENT]
 export function defineActor<const Name extends string, State, Operations extends Readonly<Record<string, Operation<State>>>>(
   options: ActorOptions<Name, State, Operations>,
 ): ActorDefinition<Name, State, Operations> {
-  const wrong = wrongField('defineActor', options, FIELDS);
+  const wrong = wrongShape('defineActor', options, FIELDS);
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
   const { name, state, stateSchema, operations, ...others } = options;
+  const ignored = [...misspelledFields(`actor ${name}`, options, FIELDS), ...removeUnusable(name, others)];
   const { namespace } = actorRef(name, 'any');
   checkFields(options as ActorOptions<string, unknown, unknown>);
   const runs = new Map(Object.entries(operations) as unknown as readonly (readonly [string, Run])[]);
@@ -156,24 +158,34 @@ export function defineActor<const Name extends string, State, Operations extends
           },
         }),
   };
-  return { ...others, namespace: namespace as string as Name, operations, create: () => actor };
+  return keepIgnored({ ...others, namespace: namespace as string as Name, operations, create: () => actor }, ignored);
 }
 
 /** For programs without types, which would otherwise learn of these mistakes at the first call. Errors: `invalid-argument`. */
 function checkFields(options: ActorOptions<string, unknown, unknown>): void {
   const { name, state, stateSchema, operations } = options;
-  const { version = 0 }: { readonly version?: unknown } = options;
   const refuse = (field: string, expected: string): never => {
     throw new KelpieError('invalid-argument', `defineActor: ${field} of ${name} must be ${expected}`);
   };
   if (typeof state !== 'function') refuse('state', 'a function that returns the initial state, as in state: () => ({ count: 0 })');
   if (!isObject(operations)) refuse('operations', 'an object of functions, as in operations: { add: (ctx) => ++ctx.state.count }');
-  if (version === null || Number.isNaN(Number(version))) refuse('version', 'a number');
   checkIsSchema(stateSchema, `defineActor: stateSchema of ${name}`);
-  for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder'] as const) {
-    const given: unknown = options[hook];
-    if (given !== undefined && given !== null && typeof given !== 'function') refuse(hook, 'a function');
+}
+
+/** Removes the optional fields whose values cannot act, and returns the reasons. */
+function removeUnusable(name: string, fields: Record<string, unknown>): readonly Ignored[] {
+  const ignored: Ignored[] = [];
+  const remove = (field: string, expected: string): void => {
+    Reflect.deleteProperty(fields, field);
+    ignored.push(ignoredField(`actor ${name}`, field, `defineActor: ${field} of ${name} must be ${expected}, so it has no effect`));
+  };
+  const { version = 0 } = fields;
+  if (version === null || Number.isNaN(Number(version))) remove('version', 'a number');
+  for (const hook of ['onActivate', 'onDeactivate', 'onEnd', 'onReminder']) {
+    const given = fields[hook];
+    if (given !== undefined && given !== null && typeof given !== 'function') remove(hook, 'a function');
   }
+  return ignored;
 }
 
 /** Checks what the next activation will load. A `Date` that passed `z.date()` would come back as a string, and fail every activation. */
@@ -198,7 +210,7 @@ class ActorCode<State> {
 
   constructor(ctx: ActorContext<State>) {
     const actor = actorCalls<ProxyCallOptions>((target, name, argument, options) => {
-      refuseUnknownOptions(`the call of ${name} through ctx.actor`, options, CALL_OPTIONS);
+      checkCallOptions(`the call of '${name}' through ctx.actor`, options, CALL_OPTIONS);
       const micros = options?.deadlineMicros;
       return ctx.call(target, name, argument, micros === undefined ? {} : { timeoutMicros: checkTimeout(micros, 'deadlineMicros') });
     });

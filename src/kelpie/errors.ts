@@ -1,7 +1,7 @@
 /**
  * Errors of Kelpie. Each has a code for callers to switch on, says whether a retry may succeed, and whether the call may have taken effect.
  */
-import { wrongOption } from '../core/options.js';
+import { checkOptions, wrongShape } from '../core/options.js';
 import type { NodeId } from '../core/ports.js';
 import { messageOf } from '../core/values.js';
 
@@ -123,11 +123,12 @@ export class KelpieError extends Error {
   }
 }
 
-/** A misspelled option would otherwise be ignored. Errors: `invalid-argument`. */
-export function refuseUnknownOptions(...options: Parameters<typeof wrongOption>): void {
-  const wrong = wrongOption(...options);
+/** Reports unknown options. Errors: `invalid-argument` for null. */
+export const checkCallOptions: typeof checkOptions = (owner, given, known, tolerated) => {
+  const wrong = given === null ? wrongShape(owner, given, known) : undefined;
   if (wrong !== undefined) throw new KelpieError('invalid-argument', wrong);
-}
+  checkOptions(owner, given, known, tolerated);
+};
 
 /** Whether a retry with the same request id may succeed. */
 export const isRetriable = (code: KelpieErrorCode): boolean => RETRIABLE.has(code);

@@ -6,7 +6,7 @@ import type { ActorContext, ActorKv, CallOptions } from './actor.js';
 import type { HeldClaim } from './claims.js';
 import { givenToCode } from './context-errors.js';
 import { checkTimeout } from './deadlines.js';
-import { KelpieError, refuseUnknownOptions } from './errors.js';
+import { KelpieError, checkCallOptions } from './errors.js';
 import { type ActorKey, type ActorRef, completeRef, operationName, type RequestId, requestId } from './ids.js';
 import type { Json } from './json.js';
 import { type InvocationKv, type MakeKv, StoreView } from './kv.js';
@@ -243,7 +243,7 @@ export class Invocation implements ActorContext<unknown>, StripReporter {
     const { config, emitter, platform } = this.#runtime;
     const target = completeRef(address);
     operationName(operation);
-    refuseUnknownOptions('ctx.call', options, CALL_OPTIONS);
+    checkCallOptions('ctx.call', options, CALL_OPTIONS);
     const timeoutMicros = checkTimeout(options.timeoutMicros ?? config.invocationMicros);
     const payload = checkedPayload(argument, 'the payload of a call');
     if (chain.includes(target.key)) {

@@ -6,7 +6,7 @@ import { type Bytes, DatabaseError, databaseErrorCode, type Micros, type Transac
 import type { ActorKv, KvEntry, ListOptions } from './actor.js';
 import { buggified } from './buggify.js';
 import type { HeldClaim } from './claims.js';
-import { KelpieError, refuseUnknownOptions } from './errors.js';
+import { KelpieError, checkCallOptions } from './errors.js';
 import { checkTextBytes, type Json, toJsonText, utf8 } from './json.js';
 import { nextKey, span } from './keys.js';
 import { KV_KEY_BYTES_MAX, KV_VALUE_BYTES_MAX, TRANSACTION_KEYS_MAX } from './limits.js';
@@ -242,7 +242,7 @@ class BufferedKv implements InvocationKv {
 
   /** Merges buffered and stored keys from `begin` up to `end`, or all keys with the prefix `begin` when there is no end. */
   async #merge(begin: string, end: string | undefined, options: ListOptions, values: boolean): Promise<Found[]> {
-    refuseUnknownOptions(values ? 'kv.range' : 'kv.list', options, { limit: true, reverse: true });
+    checkCallOptions(values ? 'kv.range' : 'kv.list', options, { limit: true, reverse: true });
     this.#check();
     const { limit, reverse = false } = options;
     if (limit !== undefined && (!Number.isSafeInteger(limit) || limit < 1 || limit > TRANSACTION_KEYS_MAX)) {

@@ -1,12 +1,13 @@
 /** What a user writes for `kelpie-dst races`: a service, and requests to it. There is no assertion. */
 import type { ProgramOptions } from '../core/environment.js';
 import type { HostHandle, HostOptions } from '../core/hosts.js';
-import { checkOptions, type OptionNames } from '../core/options.js';
+import { checkShape, type OptionNames, unknownOptions } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { fileOfCaller } from '../node/loader/entry-file.js';
-import { PROGRAM_OPTIONS } from '../simulation/host-starter.js';
+import { PROGRAM_OPTIONS } from '../simulation/host-options.js';
 import type { HostProgram } from '../simulation/sim.js';
+import { type Ignored, refuseIfStrict } from '../core/ignored-input.js';
 
 export type RaceHeaders = Readonly<Record<string, string>>;
 
@@ -64,10 +65,13 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
   readonly settleMs?: number;
+  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
+  readonly strict?: boolean;
 }
 
 const OPTIONS: OptionNames<RacesDefinition> = {
   ...PROGRAM_OPTIONS,
+  strict: true,
   app: true,
   url: true,
   hosts: true,
@@ -97,9 +101,9 @@ export function checkRequest(owner: string, request: unknown): RaceRequest {
   throw new UsageError(`${owner} must look like ${REQUEST_EXAMPLE}, with headers as a fourth item, not ${JSON.stringify(request)}`);
 }
 
-/** Throws UsageError. */
-export function checkDefinition(definition: RacesDefinition): void {
-  checkOptions('the description of races', definition, OPTIONS);
+/** Returns its unknown options. Throws UsageError for a wrong value. */
+export function checkDefinition(definition: RacesDefinition): readonly Ignored[] {
+  checkShape('the description of races', definition, OPTIONS);
   const { app, url, hosts = {}, setUp = [], requests, openapi, har, ignore = [], instances = 2, settleMs = 1 } = definition;
   const need = (isRight: boolean, name: keyof RacesDefinition, wanted: string): void => {
     if (!isRight) throw new UsageError(`the description of races: '${name}' must be ${wanted}, not ${JSON.stringify(definition[name])}`);
@@ -114,6 +118,9 @@ export function checkDefinition(definition: RacesDefinition): void {
   need(Array.isArray(ignore) && ignore.every((name) => typeof name === 'string'), 'ignore', "like ['audit', 'users.last_seen']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
+  const ignored = unknownOptions('the description of races', definition, OPTIONS);
+  refuseIfStrict(definition.strict, ignored);
+  return ignored;
 }
 
 /**

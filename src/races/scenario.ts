@@ -30,6 +30,7 @@ import { Tap } from './tap.js';
 import { withLearned } from './volatile.js';
 import type { Layout, Snapshot } from './snapshot.js';
 import { currentProcess } from '../node/process/current-process.js';
+import { keepIgnored } from '../core/ignored-input.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 3_600_000;
@@ -118,7 +119,7 @@ function stepOf(
 
 /** @param file with the definition */
 export function racesScenario(definition: RacesDefinition, file: string): RacesScenario {
-  checkDefinition(definition);
+  const ignored = checkDefinition(definition);
   const base = simulation(ID, { timeoutMs: TIMEOUT_MS }, () => undefined);
   let current: Current = { apps: [], isRacing: false };
   let known: { readonly key: string; readonly baselines: readonly Baseline[] } | undefined;
@@ -196,7 +197,8 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   }
 
   const scenario: RacesScenario = {
-    ...(base as Scenario),
+    ...keepIgnored(base as Scenario, ignored),
+    ...(definition.strict === undefined ? {} : { strict: definition.strict }),
     parts: { program: () => definition },
     declaredIn: file,
     environment,

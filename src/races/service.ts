@@ -7,7 +7,7 @@ import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { PostgresMethods } from '../servers/postgres/server.js';
 import type { RedisMethods } from '../servers/redis/handle.js';
-import { PROGRAM_OPTIONS } from '../simulation/host-starter.js';
+import { PROGRAM_OPTIONS } from '../simulation/host-options.js';
 import type { Sim } from '../simulation/sim.js';
 import { contentOf, type Exchange, send } from './client.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from './definition.js';

@@ -10,6 +10,7 @@ import type { HostControl } from './hosts.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
 import type { Process } from './process.js';
+import { type Ignored, strictError } from '../core/ignored-input.js';
 
 export interface FailuresOptions {
   readonly kernel: Kernel;
@@ -78,6 +79,20 @@ export class Failures {
     // Node remembers a failed import. Later runs would get its error without a refusal, and could catch it and pass.
     if (api === REFUSED_IMPORT.api) this.badInput = message;
     this.#options.failRun(`${message}\n${stack}`);
+  }
+
+  /** A call got input that has no effect. Returns false if no process made it. A strict run fails even if the program catches the error. */
+  ignored(input: Ignored, isStrict: boolean): boolean {
+    const { kernel, caveat, failRun } = this.#options;
+    if (kernel.current === undefined) return false;
+    if (isStrict) {
+      const error = strictError(input);
+      this.badInput = error.message;
+      failRun(error.message);
+      throw error;
+    }
+    caveat(input);
+    return true;
   }
 
   /** A program has ended itself. Returns false if it starts again. */

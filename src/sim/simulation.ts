@@ -8,7 +8,7 @@ import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { failingOnError, Failures } from './failures.js';
-import { checkBudget, checkInput } from './check-input.js';
+import { checkBudget, checkInput, ignoredParts } from './check-input.js';
 import { FaultPlan } from './fault-plan.js';
 import { startOf } from './fault-start.js';
 import { Guard } from './guard.js';
@@ -29,6 +29,7 @@ import { OutputHash } from '../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
 import { BuggifyPoints } from './buggify-points.js';
+import { isOn, listenForIgnored } from '../core/ignored-input.js';
 
 /** How often convergence is checked after healing. */
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;
@@ -150,6 +151,7 @@ export class Simulation<Parts> {
     this.#kernel.steps = this.#plan.watchSteps(options.onStep, scenario.environment?.callSite);
     this.#budget = scenario.budget(run.workload, run.chaosMicros);
     checkBudget(run, scenario, this.#budget.nodes);
+    for (const input of ignoredParts(run, options, this.#budget)) this.#caveats.set(input.id, input);
     this.#withinBudget = run.profile !== 'beyond-budget';
     const machines = random.fork('machines');
     this.#servers = [];
@@ -204,6 +206,7 @@ export class Simulation<Parts> {
     for (const link of this.#options.heldLinks ?? []) this.#network.links.holdFor(link);
     let ending: Ending;
     this.#rejections.install();
+    listenForIgnored((input) => this.#failures.ignored(input, isOn(this.#scenario.strict)));
     try {
       this.#options.calls?.begin();
       this.#guard.install();
@@ -214,6 +217,7 @@ export class Simulation<Parts> {
         this.#guard.uninstall();
       }
     } finally {
+      listenForIgnored(undefined);
       this.#options.calls?.end();
       this.#rejections.uninstall();
     }

@@ -1,21 +1,26 @@
 /** The option `specs` of a simulation. Its files are read outside of the pure layers, when a run needs them. */
 import type { SpecMapping, SpecOptions } from '../core/mapping.js';
-import { checkOptions, type OptionNames, wrongField } from '../core/options.js';
+import { checkShape, misspelledFields, type OptionNames, unknownOptions } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
+import type { Ignored } from '../core/ignored-input.js';
 
 const SPEC_OPTIONS: OptionNames<SpecOptions> = { module: true, config: true, mapping: true, allowEmptyRuns: true };
 const MAPPING_FIELDS: OptionNames<SpecMapping> = { hidden: true, eventTypes: true, start: true };
 
-/** Throws UsageError for an unknown or missing option. */
+/** Throws UsageError for a missing option. */
 export function checkSpec(owner: string, spec: SpecOptions): void {
-  checkOptions(owner, spec ?? null, SPEC_OPTIONS);
+  checkShape(owner, spec, SPEC_OPTIONS);
   if (typeof spec.module !== 'string' || !spec.module.endsWith('.tla'))
     throw new UsageError(`${owner}: module must be the path of a TLA+ module, such as './Lock.tla', not ${JSON.stringify(spec.module)}`);
-  const wrong = wrongField(`the mapping of ${owner}`, spec.mapping, MAPPING_FIELDS);
-  if (wrong !== undefined) throw new UsageError(wrong);
+  checkShape(`the mapping of ${owner}`, spec.mapping, MAPPING_FIELDS);
   if (typeof spec.mapping.start !== 'function')
     throw new UsageError(`the mapping of ${owner} needs a function start, as in start: (instances) => ({ observe(event) { ... } })`);
 }
+
+export const ignoredInSpec = (owner: string, spec: SpecOptions): readonly Ignored[] => [
+  ...unknownOptions(owner, spec, SPEC_OPTIONS),
+  ...misspelledFields(`the mapping of ${owner}`, spec.mapping, MAPPING_FIELDS),
+];
 
 /** Adds the given specs to those of a scenario. Throws UsageError for anything else. */
 export function withSpecs(owner: string, own: readonly SpecOptions[], given: readonly SpecOptions[]): readonly SpecOptions[] {

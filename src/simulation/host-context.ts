@@ -4,7 +4,7 @@ import type { CheckEvent, HostEvent } from './simulation-events.js';
 import { type HostContext, type JsonValue, micros, REQUEST_TIMEOUT_MS, RequestError } from './sim.js';
 import { headOf } from '../sim/step-labels.js';
 import { sleeper } from './sleeper.js';
-import { type OptionNames, wrongOption } from '../core/options.js';
+import { checkOptions, type OptionNames } from '../core/options.js';
 import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { RunningProcess } from '../core/environment.js';
@@ -164,10 +164,9 @@ export function hostContext(
 
   const timeoutOf = (owner: string, options: RequestOptions | undefined, usualMs: number): number => {
     const timeoutMs = options?.timeoutMs ?? usualMs;
-    const wrong =
-      wrongOption(owner, options, REQUEST_OPTIONS) ??
-      (timeoutMs >= 0 ? undefined : `${owner}: timeoutMs must be a number from 0, not ${String(timeoutMs)}`);
-    if (wrong === undefined) return timeoutMs;
+    checkOptions(owner, options ?? undefined, REQUEST_OPTIONS);
+    if (timeoutMs >= 0) return timeoutMs;
+    const wrong = `${owner}: timeoutMs must be a number from 0, not ${String(timeoutMs)}`;
     failRun('options', 'valid options', wrong);
     throw new UsageError(wrong);
   };

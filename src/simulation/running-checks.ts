@@ -11,6 +11,7 @@ import { RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { WITHOUT_FAULTS } from '../core/invariant.js';
+import { ignoredField, reportIgnored } from '../core/ignored-input.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
@@ -131,9 +132,8 @@ export class Checks {
     if (!CONSISTENCY_MODELS.includes(consistency))
       throw new UsageError(`sim.history knows no consistency model '${consistency}'; choose one of ${CONSISTENCY_MODELS.join(', ')}`);
     if (consistency !== CONSISTENCY_DEFAULT && !TRANSACTION_MODELS.includes(model)) {
-      throw new UsageError(
-        `sim.history checks the model '${model}' for linearizability, so consistency '${consistency}' has no effect; remove it, or use ${TRANSACTION_MODELS.join(' or ')}`,
-      );
+      const text = `sim.history checks the model '${model}' for linearizability, so consistency '${consistency}' has no effect; remove it, or use ${TRANSACTION_MODELS.join(' or ')}`;
+      reportIgnored([ignoredField('sim.history', 'consistency', text)]);
     }
     const history = new RecordedHistory(model, consistency);
     this.#histories.push(history);

@@ -5,8 +5,9 @@ import { type NetworkShape, PROFILES } from '../core/run.js';
 import type { Scenario } from '../core/scenario.js';
 import { UsageError } from '../core/usage-error.js';
 import { withInvariants } from './given-invariants.js';
-import { withSpecs } from './given-specs.js';
+import { ignoredInSpec, withSpecs } from './given-specs.js';
 import { micros, type SimulationOptions } from './sim.js';
+import { type Ignored, ignoredField, ignoredIn, keepIgnored } from '../core/ignored-input.js';
 
 export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   faults: true,
@@ -17,6 +18,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   crashesMax: true,
   invariants: true,
   specs: true,
+  strict: true,
 };
 
 /** Loss is counted in thousandths. */
@@ -41,13 +43,31 @@ function check(owner: string, name: string, value: number | undefined, wanted: s
 export function checkNetwork(owner: string, { latencyMs, lossPercent }: Pick<SimulationOptions, 'latencyMs' | 'lossPercent'>): void {
   check(owner, 'latencyMs', latencyMs, 'a number from 0', (ms) => ms >= 0);
   check(owner, 'lossPercent', lossPercent, 'from 0 to 100', (percent) => percent >= 0 && percent <= 100);
-  check(
-    owner,
-    'lossPercent',
-    lossPercent,
-    `0 or at least ${LOSS_PERCENT_STEP}`,
-    (percent) => percent === 0 || percent >= LOSS_PERCENT_STEP / 2,
-  );
+}
+
+/** A loss that is rounded to none. */
+export function idleLoss(owner: string, lossPercent = 0): readonly Ignored[] {
+  if (!(lossPercent > 0 && lossPercent < LOSS_PERCENT_STEP / 2)) return [];
+  const text = `${owner}: a loss of ${lossPercent} % has no effect; lossPercent must be 0 or at least ${LOSS_PERCENT_STEP}`;
+  return [ignoredField(owner, 'lossPercent', text)];
+}
+
+/** An argument after the function of a simulation, where test runners take a timeout. */
+export function lateOptions(caller: string, name: string, given: unknown): readonly Ignored[] {
+  if (given === undefined) return [];
+  const text = `${caller} '${name}' takes its options before the function, so its last argument has no effect; write ${caller}(name, options, program)`;
+  return [ignoredField(caller, 'options', text)];
+}
+
+/** Programs without types take these numbers from environment variables and JSON, as strings or null. */
+function withNumbers(options: SimulationOptions): SimulationOptions {
+  const converted = { ...options };
+  for (const name of ['timeoutMs', 'lossPercent', 'crashesMax'] as const) {
+    const value: unknown = options[name];
+    const isConvertible = value === null || (typeof value === 'string' && !Number.isNaN(Number(value)));
+    if (isConvertible) converted[name] = Number(value);
+  }
+  return converted;
 }
 
 function checkValues(owner: string, options: SimulationOptions): void {
@@ -55,7 +75,7 @@ function checkValues(owner: string, options: SimulationOptions): void {
   check(owner, 'timeoutMs', options.timeoutMs, 'above 0', (ms) => ms > 0);
   check(owner, 'tcpTimeoutMs', options.tcpTimeoutMs, 'above 0', (ms) => ms > 0);
   checkNetwork(owner, options);
-  check(owner, 'crashesMax', options.crashesMax, 'a whole number from 0', (count) => Number.isInteger(count) && count >= 0);
+  if (options.crashesMax !== Number.POSITIVE_INFINITY) check(owner, 'crashesMax', options.crashesMax, 'a number from 0', (count) => count >= 0);
 }
 
 const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions): Partial<NetworkShape> => ({
@@ -67,11 +87,13 @@ const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions):
 });
 
 /** A copy of the scenario in which the given options replace its own settings. Throws UsageError for a wrong value. */
-export function withSettings<S extends Scenario>(owner: string, scenario: S, options: SimulationOptions): S {
+export function withSettings<S extends Scenario>(owner: string, scenario: S, settings: SimulationOptions): S {
+  const options = withNumbers(settings);
   checkValues(owner, options);
-  const { faults, timeoutMs, crashesMax, invariants, specs } = options;
+  const { faults, timeoutMs, crashesMax, invariants, specs, strict } = options;
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
+    ...(strict === undefined ? {} : { strict }),
     ...(faults === undefined ? {} : { faults }),
     ...(invariants === undefined ? {} : { invariants: withInvariants(owner, scenario.invariants, invariants) }),
     ...(specs === undefined ? {} : { specs: withSpecs(owner, scenario.specs ?? [], specs) }),
@@ -80,5 +102,7 @@ export function withSettings<S extends Scenario>(owner: string, scenario: S, opt
   };
   // Descriptors, because a simulation has getters for what its first run finds out.
   const fields = { ...Object.getOwnPropertyDescriptors(scenario), ...Object.getOwnPropertyDescriptors(changed) };
-  return Object.create(Object.getPrototypeOf(scenario) as object, fields) as S;
+  const copy = Object.create(Object.getPrototypeOf(scenario) as object, fields) as S;
+  const inSpecs = (specs ?? []).flatMap((spec) => ignoredInSpec(`a spec of ${owner}`, spec));
+  return keepIgnored(copy, [...ignoredIn(settings), ...idleLoss(owner, options.lossPercent), ...inSpecs]);
 }

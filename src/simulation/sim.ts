@@ -144,6 +144,8 @@ export interface SimulationOptions {
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
   /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */
   readonly specs?: readonly SpecOptions[];
+  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
+  readonly strict?: boolean;
 }
 
 /** The body of a simulation. */

@@ -16,10 +16,11 @@ import { repeatingRandom } from './repeating-random.js';
 import { micros, type Sim, type SimulationOptions, type SimulationProgram } from './sim.js';
 import { Callers } from './callers.js';
 import { drawValue, FIRST_VALUE, type ValuePath } from './values.js';
-import { checkOptions, type OptionNames } from '../core/options.js';
-import { SIMULATION_OPTIONS, withSettings } from './settings.js';
+import { checkOptions, type OptionNames, unknownOptions } from '../core/options.js';
+import { lateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
 import { ANY_POINT } from '../sim/buggify-points.js';
 import { linkControl } from './links.js';
+import { keepIgnored } from '../core/ignored-input.js';
 
 /** The machine on which the user's function runs. Faults never act on it. */
 const TEST_HOST: NodeId = 'test';
@@ -60,9 +61,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   if (typeof program !== 'function')
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
   const owner = `simulation '${name}'`;
-  if (typeof first === 'function' && second !== undefined)
-    throw new UsageError(`${owner} takes its options before the function: simulation(name, options, program)`);
-  checkOptions(owner, options, SIMULATION_OPTIONS);
+  const ignored = typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
   let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE };
   const checks = new Attached<object, Checks>();
   /** Hosts with `restart: 'always'`. The trace does not show that. */
@@ -145,7 +144,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     client: runTestFunction,
     settled: (stage) => checks.get(stage)?.step(),
   };
-  const scenario = withSettings(owner, defaults, options ?? {});
+  const scenario = withSettings(owner, keepIgnored(defaults, ignored), options ?? {});
   return scenario;
 }
 

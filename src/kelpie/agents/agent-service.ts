@@ -2,11 +2,11 @@
  * The public interface of agents. A successful change is durable, and later calls of `get` and `list` see it on every node. A request with
  * an idempotency key takes effect once, even if another process repeats it.
  */
-import { type OptionNames, wrongOption } from '../../core/options.js';
+import { knownOptions, type OptionNames } from '../../core/options.js';
 import type { Clock, Micros } from '../../core/ports.js';
 import { isObject } from '../../core/values.js';
 import type { CallResult, ClientCallOptions } from '../client.js';
-import { KelpieError } from '../errors.js';
+import { checkCallOptions, KelpieError } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';
 import type { Json } from '../json.js';
 import { INVOCATION_MICROS_MAX } from '../limits.js';
@@ -111,7 +111,7 @@ export class AgentService {
 
   /** Errors: `already-exists`, `idempotency-mismatch`, `invalid-argument`, `too-large`, and those of calls. */
   create(agent: string, spec: AgentSpec, options: AgentCallOptions = {}): Promise<AgentResult<AgentStamp>> {
-    return this.#call(agent, 'create', { ...spec }, options, wrongProfile(spec));
+    return this.#call(agent, 'create', { ...spec }, options, () => checkProfile(spec));
   }
 
   /** Errors: `not-found`, and those of calls. */
@@ -121,7 +121,7 @@ export class AgentService {
 
   /** Errors: `not-found`, `idempotency-mismatch`, `invalid-argument`, `too-large`, and those of calls. */
   update(agent: string, changes: AgentChanges, options: AgentCallOptions = {}): Promise<AgentResult<AgentStamp>> {
-    return this.#call(agent, 'update', { ...changes }, options, wrongProfile(changes));
+    return this.#call(agent, 'update', { ...changes }, options, () => checkProfile(changes));
   }
 
   /**
@@ -140,14 +140,12 @@ export class AgentService {
     page: { readonly after?: string | null; readonly limit?: number } = {},
     options: Omit<AgentCallOptions, 'key'> = {},
   ): Promise<AgentResult<AgentPage>> {
-    const wrong =
-      wrongOption('the page of agents.list', page, { after: true, limit: true }, { agents: true }) ??
-      wrongOption('agents.list', options, CALL_OPTIONS);
-    if (wrong !== undefined) return refused(wrong);
-    this.#lists += 1;
-    const directory = actorRef(AGENT_DIRECTORY, `d${this.#lists % DIRECTORIES}`);
-    const { after = null, limit = 100 } = page;
     try {
+      checkCallOptions('the page of agents.list', page, { after: true, limit: true }, { agents: true });
+      checkCallOptions('agents.list', options, CALL_OPTIONS);
+      this.#lists += 1;
+      const directory = actorRef(AGENT_DIRECTORY, `d${this.#lists % DIRECTORIES}`);
+      const { after = null, limit = 100 } = page;
       return typed(await this.#caller.invoke(directory, 'list', { after, limit }, callOptions(options)));
     } catch (error) {
       return unsent(error);
@@ -173,10 +171,12 @@ export class AgentService {
   ): Promise<AgentResult<MessageView>> {
     const { incarnation, message } = { ...accepted };
     const { turnsAfter, ...rest } = { ...options };
-    const wrong = isObject(accepted)
-      ? wrongOption('agents.message', options, { ...CALL_OPTIONS, turnsAfter: true })
-      : 'agents.message takes the result of agents.send as its second argument: { incarnation, message }';
-    return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, rest, wrong);
+    const check = (): void => {
+      checkCallOptions('agents.message', options, { ...CALL_OPTIONS, turnsAfter: true });
+      if (isObject(accepted)) return;
+      throw new KelpieError('invalid-argument', 'agents.message takes the result of agents.send as its second argument: { incarnation, message }');
+    };
+    return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, knownOptions(rest, CALL_OPTIONS), check);
   }
 
   /**
@@ -207,13 +207,13 @@ export class AgentService {
     operation: string,
     payload: { readonly [field: string]: unknown },
     options: AgentCallOptions,
-    wrongArgument?: string,
+    checkArguments?: () => void,
   ): Promise<AgentResult<T>> {
-    const wrong = wrongArgument ?? wrongOption(`agents.${operation}`, options, CALL_OPTIONS);
-    if (wrong !== undefined) return refused(wrong);
-    const { key } = options;
-    const body = (key === undefined ? payload : { ...payload, key }) as Json;
     try {
+      checkArguments?.();
+      checkCallOptions(`agents.${operation}`, options, CALL_OPTIONS);
+      const { key } = options;
+      const body = (key === undefined ? payload : { ...payload, key }) as Json;
       return typed(await this.#caller.invoke(agentRef(agent), operation, body, callOptions(options)));
     } catch (error) {
       return unsent(error);
@@ -221,18 +221,14 @@ export class AgentService {
   }
 }
 
-/** The message for an unknown field, if there is one. The agent checks the values. */
-const wrongProfile = (profile: AgentChanges | undefined): string | undefined =>
-  wrongOption('an agent', profile, PROFILE_FIELDS, TOLERATED_FIELDS) ??
-  wrongItem('tools', profile?.tools, TOOL_FIELDS) ??
-  wrongItem('blocks', profile?.blocks, BLOCK_FIELDS);
-
-function wrongItem(name: string, items: unknown, known: Readonly<Record<string, true>>): string | undefined {
-  if (!Array.isArray(items)) return undefined;
-  return items.map((item, index) => wrongOption(`${name}[${index}]`, item, known)).find((wrong) => wrong !== undefined);
+/** Reports unknown fields. The agent checks the values. */
+function checkProfile(profile: AgentChanges | undefined): void {
+  checkCallOptions('an agent', profile, PROFILE_FIELDS, TOLERATED_FIELDS);
+  for (const tool of objectsIn(profile?.tools)) checkCallOptions('a tool of an agent', tool, TOOL_FIELDS);
+  for (const block of objectsIn(profile?.blocks)) checkCallOptions('a block of an agent', block, BLOCK_FIELDS);
 }
 
-const refused = (why: string): AgentResult<never> => ({ kind: 'error', error: new KelpieError('invalid-argument', why) });
+const objectsIn = (items: unknown): readonly object[] => (Array.isArray(items) ? items.filter(isObject) : []);
 
 /** Callers reject a call that they can never send, such as one with an illegal id. Other errors are defects, and are thrown again. */
 function unsent(error: unknown): AgentResult<never> {

@@ -1,8 +1,8 @@
 /** The tools that every agent has, as the model sees them. `memory-tools.ts` and `loop.ts` carry them out. */
-import { KelpieError } from '../errors.js';
 import { AGENT_PAUSE_MICROS_MAX } from './agent-state.js';
 import { integer, type JsonSchema, type ModelTool, objectSchema, text } from './tool-schemas.js';
 import { SECOND } from '../../core/time.js';
+import { ignoredField, reportIgnored } from '../../core/ignored-input.js';
 
 const ANYTHING: JsonSchema = {};
 const KEY = text('Name of the value');
@@ -62,11 +62,12 @@ export const BUILT_IN_TOOLS: readonly Required<ModelTool>[] = [
 
 const BY_NAME = new Map(BUILT_IN_TOOLS.map((tool) => [tool.name, tool]));
 
-/** A call of such a name would reach the built-in tool. Errors: `invalid-argument`. */
+/** A call of such a name reaches the built-in tool. */
 export function checkOwnTools(tools: readonly ModelTool[]): void {
-  const taken = tools.find(({ name }) => BY_NAME.has(name));
-  if (taken === undefined) return;
-  throw new KelpieError('invalid-argument', `tools: every agent has a built-in tool ${taken.name}; leave this one out, or rename it`);
+  for (const { name } of tools.filter((tool) => BY_NAME.has(tool.name))) {
+    const text = `tools: every agent has a built-in tool ${name}, which gets the calls of this name; leave this one out, or rename it`;
+    reportIgnored([ignoredField('tools', name, text)]);
+  }
 }
 
 /** The tool with its description and schema. */

@@ -119,7 +119,6 @@ async function withKey(
   return found.answer;
 }
 
-/** Stored tools are not checked again, so that an agent of an earlier version can still be changed. */
 function checkedProfile(before: AgentProfile | undefined, fields: Fields): AgentProfile {
   const profile = changedProfile(before, fields);
   if (fields['tools'] !== undefined) checkOwnTools(profile.tools);

@@ -1,7 +1,7 @@
 /** A client of a Kelpie cluster on a real machine. It loads nothing that only nodes need. */
 import { type Calls, callsThrough } from '../calls.js';
 import { type CallResult, type ClientOptions, KelpieClient } from '../client.js';
-import { KelpieError, type KelpieErrorCode, refuseUnknownOptions } from '../errors.js';
+import { KelpieError, type KelpieErrorCode, checkCallOptions } from '../errors.js';
 import { type ActorRef, completeRef } from '../ids.js';
 import { type Micros, neverBuggify, type NodeId, type Tracer } from '../../core/ports.js';
 import { RealClock } from '../../real/clock.js';
@@ -66,7 +66,7 @@ function checkTls(tls: TlsFiles | undefined): void {
 
 /** Errors: `invalid-argument`. */
 export async function connectFromHere(settings: ConnectOptions): Promise<Client> {
-  refuseUnknownOptions('connect', settings, OPTIONS);
+  checkCallOptions('connect', settings, OPTIONS);
   checkNodes(settings?.nodes);
   const { nodes, tls, secret: untrimmed, ...options } = settings;
   const secret = typeof untrimmed === 'string' ? untrimmed.trim() : untrimmed;
@@ -102,7 +102,7 @@ export async function connectFromHere(settings: ConnectOptions): Promise<Client>
   return {
     ...callsThrough({ invoke: async (...call) => explained(await client.invoke(...call)) }, clock),
     async migrate(actor, to, given) {
-      refuseUnknownOptions('migrate', given, { deadlineMicros: true });
+      checkCallOptions('migrate', given, { deadlineMicros: true });
       const result = explained(await client.migrate(completeRef(actor), to, given));
       if (result.kind !== 'ok') throw result.error;
     },

@@ -17,6 +17,7 @@ import type { NodeConfig } from '../../real/node-config.js';
 import type { RealPlatform } from '../../real/platform.js';
 import type { OpenHttpFront } from './http-front/open-front.js';
 import type { RuntimeSettings } from './runtime-settings.js';
+import { ignoredIn, reportIgnored } from '../../core/ignored-input.js';
 
 /** How a node ended: as it was asked to, or because no member let it into the cluster. */
 export type NodeEnd = StopOutcome | { readonly kind: 'not-admitted'; readonly reason: string };
@@ -51,6 +52,7 @@ export async function serveNode(platform: RealPlatform, { config, settings, acto
     if (!AGENT_SERVICES.includes(name))
       log.warn(`services.${name} is ignored, because agents call only ${AGENT_SERVICES.join(', ')}; rename or remove it`);
   }
+  reportIgnored(ignoredIn(...own));
   const agents = new AgentNode(platform, correctParts, settings.agents);
   const sandboxes = config.sandboxes === undefined ? undefined : new SandboxNode({ ...settings.sandboxPool });
   const actors = [...own, ...agents.actors, ...(sandboxes?.actors ?? [])];

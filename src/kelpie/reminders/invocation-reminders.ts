@@ -7,7 +7,7 @@ import type { Micros } from '../../core/ports.js';
 import type { ActorReminders, Reminder, ReminderOptions } from '../actor.js';
 import type { DueReminder } from '../call.js';
 import type { HeldClaim } from '../claims.js';
-import { KelpieError, refuseUnknownOptions } from '../errors.js';
+import { KelpieError, checkCallOptions } from '../errors.js';
 import { reminderName } from '../ids.js';
 import { checkTextBytes, type Json, toJsonText } from '../json.js';
 import type { StoreView } from '../kv.js';
@@ -98,7 +98,7 @@ class BufferedReminders implements InvocationReminders {
     const { emitter, reminderClock } = this.#runtime;
     check();
     reminderName(name);
-    refuseUnknownOptions(`reminder ${name}`, options, OPTIONS, OF_A_REMINDER);
+    checkCallOptions('reminders.set', options, OPTIONS, OF_A_REMINDER);
     // Without options, the error names `afterMicros`.
     const { payload = null, afterMicros, everyMicros } = { ...options };
     if (!serves) {

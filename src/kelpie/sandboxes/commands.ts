@@ -1,7 +1,7 @@
 /** Commands for the sandboxes of actors, as callers write them, and their outcomes. */
 import type { OptionNames } from '../../core/options.js';
 import { SandboxError, type SandboxErrorCode, type SandboxResult } from '../../core/ports.js';
-import { KelpieError, refuseUnknownOptions } from '../errors.js';
+import { KelpieError, checkCallOptions } from '../errors.js';
 import { type ActorRef, actorRef } from '../ids.js';
 import { type Json, utf8 } from '../json.js';
 import { MESSAGE_BYTES_MAX } from '../limits.js';
@@ -55,7 +55,7 @@ export function outcomeOf({ exitCode, output, errors }: SandboxResult): CommandO
 /** Errors: `invalid-argument`, with the field. */
 export function commandOf(payload: Json): Required<RunCommand> {
   const fields = typeof payload === 'object' && payload !== null && !Array.isArray(payload) ? (payload as Partial<RunCommand>) : {};
-  refuseUnknownOptions('run of a sandbox', fields, FIELDS);
+  checkCallOptions('run of a sandbox', fields, FIELDS);
   const { program, args = [], input = '', timeoutMicros = 30_000_000, outputBytesMax = 100_000, portable = false } = fields;
   const wrong = (field: string, expected: string): KelpieError =>
     new KelpieError(

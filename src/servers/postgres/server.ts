@@ -3,7 +3,7 @@ import net from 'node:net';
 import { dirname } from 'node:path';
 import type { RunningProcess } from '../../core/environment.js';
 import type { HostHandle } from '../../core/hosts.js';
-import { checkOptions, type OptionNames } from '../../core/options.js';
+import { checkOptions, type OptionNames, unknownOptions } from '../../core/options.js';
 import type { Caveat } from '../../core/run.js';
 import { UsageError } from '../../core/usage-error.js';
 import { fileOfCaller } from '../../node/loader/entry-file.js';
@@ -18,6 +18,7 @@ import { checkSchema, isProgram, type Schema, scriptsOf } from './setup/schema.j
 import { scriptSetup } from './setup/scripts.js';
 import { type PostgresInstance, startInstance } from './single-session/instance.js';
 import { SingleSessionServer } from './single-session/session.js';
+import { keepIgnored } from '../../core/ignored-input.js';
 
 const PORT = 5_432;
 
@@ -108,9 +109,9 @@ export function overlapNextStatements(handle: PostgresMethods): void {
  * sim.always('nobody is overdrawn', () => db.query('select from accounts where balance < 0').length === 0);
  */
 export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresMethods> {
-  checkOptions('postgres()', options, OPTIONS);
+  const ignored = unknownOptions('postgres()', options, OPTIONS);
   const { port = PORT, schema } = options;
-  checkSchema(schema);
+  const ignoredInSchema = checkSchema(schema);
   const directory = typeof schema === 'object' ? dirname(fileOfCaller(postgres) ?? '.') : '.';
   const hosts = new Map<string, Host>();
 
@@ -151,5 +152,5 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
       },
     };
   };
-  return Object.assign(program, { methodsOf });
+  return Object.assign(keepIgnored(program, [...ignored, ...ignoredInSchema]), { methodsOf });
 }

@@ -5,7 +5,7 @@ import { APPEND_ONLY, type AppendOnly, AppendOnlyFile, type FileHistory } from '
 import { currentProcess } from '../../node/process/current-process.js';
 import { RedisState } from './redis-state.js';
 import { Session } from './session.js';
-import { checkOptions, type OptionNames } from '../../core/options.js';
+import { type OptionNames, unknownOptions } from '../../core/options.js';
 import type { EventDescription } from '../../core/event-descriptions.js';
 import type { Handled } from '../../simulation/simulation-events.js';
 import type { HostHandle } from '../../core/hosts.js';
@@ -16,6 +16,7 @@ import { MAPPED } from '../../node/net/addresses.js';
 import type { Peer } from './connection.js';
 import { Replica } from './replica.js';
 import { SETTING_NAMES, Settings } from './settings.js';
+import { keepIgnored } from '../../core/ignored-input.js';
 
 const PORT = 6379;
 /** Of keep-alive. */
@@ -65,7 +66,9 @@ function checkValues({ appendOnly, replicaLagMs, config = {} }: RedisOptions): v
       'redis(): after a crash the replica takes over, so appendOnly would have no effect; remove one of the two options',
     );
   }
-  checkOptions('the config of redis()', config, Object.fromEntries(SETTING_NAMES.map((name) => [name, true])));
+  // A real Redis may act on a setting that this one lacks, so it cannot be ignored.
+  const [unknown] = unknownOptions('the config of redis()', config, Object.fromEntries(SETTING_NAMES.map((name) => [name, true])));
+  if (unknown !== undefined) throw new UsageError(unknown.text);
 }
 
 /** Throws UsageError for a wrong value. */
@@ -118,7 +121,7 @@ interface Host extends FileHistory {
  * cache.command('SET', 'stock', 5);
  */
 export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
-  checkOptions('redis()', options, OPTIONS);
+  const ignored = unknownOptions('redis()', options, OPTIONS);
   checkValues(options);
   settingsOf(options);
   const { port = PORT, appendOnly, replicaLagMs } = options;
@@ -149,5 +152,5 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
       host.state?.process.tcp.isListening() === true ? host.state : undefined,
     );
   };
-  return Object.assign(program, { methodsOf, restart: appendOnly === undefined ? 'never' : 'on-failure' } as const);
+  return Object.assign(keepIgnored(program, ignored), { methodsOf, restart: appendOnly === undefined ? 'never' : 'on-failure' } as const);
 }

@@ -1,9 +1,10 @@
 /** The option `schema` of `postgres()`. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { checkOptions, type OptionNames } from '../../../core/options.js';
+import { type OptionNames, unknownOptions } from '../../../core/options.js';
 import { UsageError } from '../../../core/usage-error.js';
 import type { ServerError } from '../messages.js';
+import type { Ignored } from '../../../core/ignored-input.js';
 
 export interface SchemaFiles {
   /**
@@ -52,14 +53,15 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
 ];
 const COPIES_DATA = /^copy .* from stdin\b.*;\r?$/im;
 
-export function checkSchema(schema: unknown): void {
-  if (schema === undefined || typeof schema === 'string') return;
-  checkOptions("the option 'schema' of postgres()", schema, OPTIONS);
+/** Returns its unknown fields. Throws UsageError if it names no schema. */
+export function checkSchema(schema: unknown): readonly Ignored[] {
+  if (schema === undefined || typeof schema === 'string') return [];
+  const ignored = unknownOptions("the option 'schema' of postgres()", schema, OPTIONS);
   const { program, files, args, env } = schema as Partial<SchemaProgram>;
   const paths = program === undefined ? [files].flat() : [program, files ?? []].flat();
-  if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined)) return;
+  if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined)) return ignored;
   throw new UsageError(
-    "the option 'schema' of postgres() must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }",
+ ignored[0]?.text ??    "the option 'schema' of postgres() must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }",
   );
 }
 

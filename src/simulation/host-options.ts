@@ -1,0 +1,71 @@
+/** Checks the options of a host. They are often a row of the user's own table of services, whose `ports` or `machine` may mean something else. */
+import type { ProgramOptions } from '../core/environment.js';
+import type { HostOptions, RestartPolicy } from '../core/hosts.js';
+import { ignoredField, reportIgnored } from '../core/ignored-input.js';
+import { checkOptions, type OptionNames } from '../core/options.js';
+
+type Options = HostOptions & ProgramOptions;
+
+export const PROGRAM_OPTIONS: OptionNames<ProgramOptions> = {
+  env: true,
+  args: true,
+  stdin: true,
+  files: true,
+  modules: true,
+  addons: true,
+  ports: true,
+};
+const HOST_OPTIONS: OptionNames<Options> = { restart: true, outside: true, machine: true, ...PROGRAM_OPTIONS };
+const RESTART_POLICIES: readonly RestartPolicy[] = ['never', 'on-failure', 'always'];
+
+const areTexts = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && Object.values(value).every((one) => typeof one === 'string');
+
+const isForwarding = ([port, to]: readonly [string, string]): boolean => /^[1-9]\d*$/.test(port) && /^[\w.-]+(?::\d+)?$/.test(to);
+
+const SHAPES: Readonly<Record<string, { readonly example: string; fits(value: unknown): boolean }>> = {
+  modules: { example: "{ stripe: './fake-stripe.ts' }", fits: (value) => areTexts(value) && !Array.isArray(value) },
+  stdin: { example: "'a line\\n'", fits: (value) => typeof value === 'string' || value instanceof Uint8Array },
+  addons: { example: "['sharp']", fits: (value) => areTexts(value) && Array.isArray(value) },
+  ports: { example: "{ 5432: 'db', 8081: 'bank:80' }", fits: (value) => areTexts(value) && Object.entries(value).every(isForwarding) },
+};
+
+interface StartingHost {
+  readonly name: string;
+  readonly runsFunction: boolean;
+  /** The hosts before it. */
+  readonly started: readonly string[];
+}
+
+/** Undefined if the option can act. */
+function whyUnused({ name, runsFunction, started }: StartingHost, option: string, value: unknown): string | undefined {
+  if (runsFunction && Object.hasOwn(PROGRAM_OPTIONS, option)) {
+    return `host '${name}' runs a function, so the option '${option}' has no effect; remove it, or start a file, as in sim.host('${name}', './server.js', options)`;
+  }
+  const expected = (what: string): string => `host '${name}': ${option} must ${what}, not ${JSON.stringify(value)}, so it has no effect`;
+  if (option === 'machine' && !started.some((host) => host === value)) return expected('name a host that was started before');
+  const shape = SHAPES[option];
+  return shape === undefined || shape.fits(value) ? undefined : expected(`look like ${shape.example}`);
+}
+
+function policyOf(owner: string, restart: RestartPolicy): RestartPolicy {
+  if (RESTART_POLICIES.includes(restart)) return restart;
+  const text = `${owner}: restart must be one of '${RESTART_POLICIES.join("', '")}'; ${JSON.stringify(restart)} counts as 'on-failure'`;
+  reportIgnored([ignoredField(owner, 'restart', text)]);
+  return 'on-failure';
+}
+
+/** The options that can act. Reports the others. */
+export function usableOptions(host: StartingHost, given: Options = {}): Options {
+  const owner = `host '${host.name}'`;
+  checkOptions(owner, given, HOST_OPTIONS);
+  const usable: Options = {};
+  for (const option of Object.keys(HOST_OPTIONS) as (keyof Options)[]) {
+    const value = given[option] ?? undefined;
+    if (value === undefined) continue;
+    const why = whyUnused(host, option, value);
+    if (why === undefined) Reflect.set(usable, option, value);
+    else reportIgnored([ignoredField(owner, option, why)]);
+  }
+  return usable.restart === undefined ? usable : { ...usable, restart: policyOf(owner, usable.restart) };
+}
