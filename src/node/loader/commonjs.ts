@@ -13,6 +13,8 @@ export interface CommonJsHost {
   /** Runs code as the module, be it CommonJS or an ES module. */
   run(module: OwnModule, source: string, path: string): void;
   addon(path: string): unknown;
+  /** The value of a file that is no code, such as a `.txt` file. Undefined for code. */
+  asset(path: string, from: string): unknown;
   /** Throws the refusal of a function. */
   refuse(api: string): never;
 }
@@ -150,7 +152,10 @@ export function commonJs(host: CommonJsHost, workingDirectory: string): CommonJs
 
     load(filename: string): void {
       this.filename = filename;
-      (Module._extensions[posix.extname(filename)] ?? Module._extensions['.js'])?.(this, filename);
+      const hook = Module._extensions[posix.extname(filename)];
+      const asset = hook === undefined ? host.asset(filename, this.parent?.filename ?? filename) : undefined;
+      if (asset === undefined) (hook ?? Module._extensions['.js'])?.(this, filename);
+      else this.exports = asset;
       this.loaded = true;
     }
 

@@ -1,5 +1,5 @@
 /** Finds an entry module and its project, when a simulation names it. */
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import type { ProgramOptions } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
@@ -7,6 +7,7 @@ import { loading } from '../../sim/guard/gate.js';
 import { pathOf } from './commonjs.js';
 import { Project } from './project.js';
 import { projectFolder } from './project-folder.js';
+import { Resolution } from './resolution.js';
 
 /** Paths are those that the program sees. */
 export interface EntryFile {
@@ -40,7 +41,9 @@ function locate(name: string, called: (...args: never) => unknown, what: string)
   const folders = [...new Set([folderOfCaller(called) ?? process.cwd(), process.cwd()])];
   const found = folders.flatMap((folder) => withSource(resolve(folder, given))).find((path) => existsSync(path));
   if (found === undefined) throw new UsageError(`there is no ${what} '${name}' in ${folders.join(' or ')}`);
-  return realpathSync(found);
+  const file = statSync(found).isDirectory() ? new Resolution().find(found, found, 'bundler') : found;
+  if (file === undefined) throw new UsageError(`the ${what} '${name}' is a directory without an index file; name a file in it`);
+  return realpathSync(file);
 }
 
 /** By their real paths. */

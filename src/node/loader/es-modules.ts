@@ -20,10 +20,16 @@ export interface OtherModule {
   names(): ReadonlySet<string>;
   /** Evaluates it. Returns the function that reads a name. */
   load(): (name: string) => unknown;
+  /** After `load`: the exports that Node does not detect. */
+  furtherNames?(): readonly string[];
+  /** Whether its namespace lists the further names, or only serves them. */
+  readonly listsFurtherNames?: boolean;
 }
 
 export interface WrittenImport {
   readonly json: JsonKeyword;
+  /** The value of its attribute `type`, or empty. */
+  readonly type: string;
   /** Whether it takes a name other than `default`. */
   readonly takesName?: () => boolean;
 }
@@ -32,6 +38,8 @@ export interface EsHost {
   /** The id of the module that a specifier names. Throws if there is none. @param written left out where the program did not write the import */
   locate(specifier: string, from: string, written?: WrittenImport): string;
   open(id: string): Linkable;
+  /** JavaScript imports a name that Node does not find in a module of another kind. */
+  importsUndetected(from: string, name: string): void;
 }
 
 type Setter = (value: unknown) => void;
@@ -120,9 +128,39 @@ class ModuleRecord {
     this.#namespace = namespace;
     for (const name of [...new Set(this.#names(new Set()))].sort()) {
       let binding: Binding | undefined;
-      Object.defineProperty(namespace, name, { enumerable: true, get: () => (binding ??= this.binding(name))?.value });
+      Object.defineProperty(namespace, name, {
+        enumerable: true,
+        get: () => (binding ??= this.binding(name) ?? this.undetected(name))?.value,
+      });
     }
-    return Object.preventExtensions(namespace);
+    if (this.module.links !== undefined || this.#read !== undefined) this.#closeNamespace();
+    return namespace;
+  }
+
+  #closeNamespace(): void {
+    const { module } = this;
+    if (this.#namespace === undefined) return;
+    if (module.links === undefined) {
+      const enumerable = module.listsFurtherNames === true;
+      for (const name of module.furtherNames?.() ?? [])
+        Object.defineProperty(this.#namespace, name, { enumerable, get: () => this.#read?.(name) });
+    }
+    Object.preventExtensions(this.#namespace);
+  }
+
+  /** Like `binding`, but a name that no module declares may come from any CommonJS module that this one passes on. */
+  undetected(name: string, asked: Asked[] = []): Binding | undefined {
+    const { links } = this.module;
+    if (links === undefined) return this.#own(name);
+    if (asked.some((one) => one.record === this && one.name === name)) return undefined;
+    asked.push({ record: this, name });
+    const source = exportsOf(links).get(name);
+    if (typeof source === 'object') return this.needs[source[0]]?.undetected(source[1], asked);
+    const candidates = name === 'default' ? [] : links.stars.flatMap((request) => this.needs[request]?.undetected(name, asked) ?? []);
+    if (candidates.length === 0) return undefined;
+    const first = new Binding();
+    for (const candidate of candidates) candidate.follow((value) => first.set(first.value ?? value));
+    return first;
   }
 
   /** Undefined if the module does not export the name. @param isLenient whether any property of CommonJS exports counts */
@@ -184,6 +222,7 @@ class ModuleRecord {
     }
     const read = module.load();
     this.#read = read;
+    this.#closeNamespace();
     for (const [name, binding] of this.#bindings) binding.set(read(String(name)));
     return undefined;
   }
@@ -250,7 +289,7 @@ export class EsModules {
     const fresh: ModuleRecord[] = [];
     try {
       this.#start(record, fresh);
-      for (const one of fresh) connect(one);
+      for (const one of fresh) connect(one, this.#host);
     } catch (error) {
       for (const one of fresh) this.#records.delete(one.id);
       throw error;
@@ -274,16 +313,22 @@ export class EsModules {
   }
 }
 
-function writtenImport({ jsonKeywords, imports, exports }: Links, request: number): WrittenImport {
+function writtenImport({ jsonKeywords, types, imports, exports }: Links, request: number): WrittenImport {
   const isName = (one: number | Foreign): boolean =>
     typeof one !== 'number' && one[0] === request && one[1] !== 'default' && one[1] !== '*';
-  return { json: jsonKeywords[request] ?? '', takesName: () => imports.some(isName) || exports.some(([, source]) => isName(source)) };
+  return {
+    json: jsonKeywords[request] ?? '',
+    type: types[request] ?? '',
+    takesName: () => imports.some(isName) || exports.some(([, source]) => isName(source)),
+  };
 }
 
-function connect({ id, module, needs, setters }: ModuleRecord): void {
+function connect({ id, module, needs, setters }: ModuleRecord, host: EsHost): void {
   const { links, isTyped } = module as EsModule;
   for (const [index, [request, name]] of links.imports.entries()) {
-    const binding = needs[request]?.binding(name, isTyped);
+    const declared = needs[request]?.binding(name);
+    const binding = declared ?? needs[request]?.undetected(name);
+    if (binding !== declared && !isTyped) host.importsUndetected(id, name);
     if (binding !== undefined) binding.follow(setters[index] as Setter);
     // The metadata of decorators keeps the imports of interfaces.
     else if (!isTyped) {

@@ -8,7 +8,8 @@ import type { Project } from './project.js';
 /** A program that is written for a bundler has hundreds. */
 export const LENIENT_IMPORTS_MAX = 5;
 
-const NEEDS_COMPILER = /\.(?:[cm]?ts|[jt]sx)$/;
+export const needsCompiler = (path: string): boolean => /\.(?:[cm]?ts|[jt]sx)$/.test(path);
+
 /** Whether Node loads TypeScript depends on its version and flags. */
 const IMPORTABLE = /(?:\.[cm]?[jt]s|\.json|\/\.?[^./]+)$/;
 const HAS_ASSERT = Number.parseInt(process.versions.node, 10) < 22;
@@ -22,9 +23,10 @@ export interface Import extends WrittenImport {
 }
 
 /** For the second argument of `import()`. */
-export function jsonKeywordOf(options: unknown): JsonKeyword {
-  const given = options as Partial<Record<JsonKeyword, { readonly type?: unknown }>> | undefined;
-  return (['with', 'assert'] as const).find((keyword) => given?.[keyword]?.type === 'json') ?? '';
+export function attributesOf(options: unknown): WrittenImport {
+  const given = options as Partial<Record<JsonKeyword, { readonly type?: string }>> | undefined;
+  const json = (['with', 'assert'] as const).find((keyword) => given?.[keyword]?.type === 'json') ?? '';
+  return { json, type: given?.with?.type ?? '' };
 }
 
 function remedyOf(project: Project, { name, from, found, json, takesName }: Import): string | undefined {
@@ -37,12 +39,14 @@ function remedyOf(project: Project, { name, from, found, json, takesName }: Impo
   return takesName?.() === true ? 'import only its default export' : undefined;
 }
 
+/** @param what the file does, such as `imports './a'` */
+export const onlyBundled = (file: string, subject: string, what: string, remedy: string): Caveat => ({
+  id: `import/${file}/${subject}`,
+  text: `${file} ${what}, which loads here but not in Node. Unless the program runs through tsx or a bundler, ${remedy}.`,
+});
+
 /** Undefined if Node accepts the import, or if a compiler sees it first. */
 export function lenientImport(project: Project, one: Import): Caveat | undefined {
-  const remedy = NEEDS_COMPILER.test(one.from) ? undefined : remedyOf(project, one);
-  if (remedy === undefined) return undefined;
-  return {
-    id: `import/${one.from}/${one.name}`,
-    text: `${one.from} imports '${one.name}', which loads here but not in Node. Unless the program runs through tsx or a bundler, ${remedy}.`,
-  };
+  const remedy = needsCompiler(one.from) ? undefined : remedyOf(project, one);
+  return remedy === undefined ? undefined : onlyBundled(one.from, one.name, `imports '${one.name}'`, remedy);
 }

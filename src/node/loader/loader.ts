@@ -9,12 +9,14 @@ import type { OwnGlobal } from '../process/own-global.js';
 import { type CommonJs, commonJs, moduleError, type OwnModule, pathOf } from './commonjs.js';
 import { decoratorHelpers } from './decorator-helpers.js';
 import { EsModules, type Linkable, type OtherModule, type WrittenImport } from './es-modules.js';
-import { jsonKeywordOf, LENIENT_IMPORTS_MAX, lenientImport } from './lenient-imports.js';
+import { attributesOf, LENIENT_IMPORTS_MAX, lenientImport, needsCompiler, onlyBundled } from './lenient-imports.js';
 import type { ModuleFile } from './module-file.js';
 import { functionWith } from './module-text.js';
 import { isWithin, WORKING_DIRECTORY } from './places.js';
 import type { Package, Project } from './project.js';
-import { isTyped, type Manner } from './resolution.js';
+import { isPackaged, isTyped, type Manner } from './resolution.js';
+import { type AssetType, assetTypeOf, assetValue, dataModule } from './assets.js';
+import { wantsInnerDefault } from './source-uses.js';
 
 /** What the loader needs of its process. */
 export interface LoadingProcess {
@@ -35,7 +37,7 @@ export interface LoadingProcess {
   /** Makes the files of a package that lies outside the project readable. */
   usesPackage(found: Package): void;
   /** Called with each module that comes from the project. */
-  reads(path: string, source: string): void;
+  reads(path: string, source: string | Uint8Array): void;
   /** Called before a module is evaluated. */
   evaluates(): void;
   refuse(api: string): never;
@@ -46,7 +48,19 @@ const isPath = (specifier: string): boolean => /^(?:\.\.?(?:\/|$)|\/)/.test(spec
 const withoutQuery = (id: string): string => id.replace(/\?.*/, '');
 /** Becomes a query, which also makes a separate module. Names of directories may contain `#`. */
 const FRAGMENT = /^([^?]*\.\w+)(#[^/]*)$/;
+const NO_SCRIPT = /\.(?:json|node)$/;
 const ENDINGS = ['', '.js', '.json', '/index.js'];
+
+type Exports = Readonly<Record<string, unknown>> | undefined;
+
+/** TypeScript with `__esModule` was written with `export default`. */
+const defaultOf = (path: string, exports: Exports): unknown =>
+  isTyped(path) && exports?.__esModule === true ? exports['default'] : exports;
+
+const assetModule = (value: unknown, type: AssetType): OtherModule =>
+  type === 'css'
+    ? exportsOf(() => value)
+    : { names: () => new Set(['default']), load: () => (name) => (name === 'default' ? value : undefined) };
 
 export class Loader {
   readonly #project: Project;
@@ -59,6 +73,11 @@ export class Loader {
   readonly #replacedSoFar = new Set<string>();
   /** Ids of their caveats. */
   readonly #lenientImports = new Set<string>();
+  /** Modules whose exports depend on who imports them, or how. */
+  readonly #views = new Map<string, OtherModule>();
+  /** The code of `data:` URLs, by the paths that stand for them. */
+  readonly #inline = new Map<string, string>();
+  readonly #inlinePaths = new Map<string, string>();
   #entry = '';
   #evaluated: { readonly source: string; readonly path: string } | undefined;
 
@@ -73,13 +92,15 @@ export class Loader {
         source: (path) => this.#source(path),
         run: (module, source, path) => this.#run(module, project.module(path, source)),
         addon: (path) => own.addon(path),
+        asset: (path, from) => this.#asset(path, from, assetTypeOf(path)),
         refuse: (api) => own.refuse(api),
       },
       WORKING_DIRECTORY,
     );
     this.#esModules = new EsModules({
       locate: (specifier, from, written) => this.#imported(specifier, from, written),
-      open: (id) => this.#open(id),
+      open: (id) => this.#views.get(id) ?? this.#open(id),
+      importsUndetected: (from, name) => this.#noteUndetected(withoutQuery(from), name),
     });
   }
 
@@ -132,6 +153,8 @@ export class Loader {
 
   #source(path: string): string {
     if (path === this.#evaluated?.path) return this.#evaluated.source;
+    const inline = this.#inline.get(path);
+    if (inline !== undefined) return inline;
     if (this.#onDisk.has(path)) return this.#own.files.readFileSync(path, 'utf8');
     const source = this.#project.source(path);
     this.#own.reads(path, source);
@@ -143,7 +166,7 @@ export class Loader {
   }
 
   #locate(specifier: string, from: string, manner: Manner): string | undefined {
-    if (specifier === this.#evaluated?.path) return specifier;
+    if (specifier === this.#evaluated?.path || this.#inline.has(specifier)) return specifier;
     const { replaced } = this.#own;
     // A replacement may wrap the original.
     const instead = (id: string): string | undefined => (replaced.get(id) === from ? undefined : replaced.get(id));
@@ -153,18 +176,33 @@ export class Loader {
       return replacement;
     }
     if (isBuiltin(specifier) || this.#own.provides(specifier)) return specifier;
-    const found = this.#project.resolve(specifier, from, manner);
-    if (found === undefined && isPath(specifier)) return this.#findOnDisk(posix.resolve(posix.dirname(from), specifier));
+    const usual = this.#project.resolve(specifier, from, manner);
+    const elsewhere = usual === undefined ? this.#findElsewhere(specifier, from, manner) : undefined;
+    if (elsewhere !== undefined) return elsewhere;
+    const found = usual ?? this.#findAsBundler(specifier, from);
     if (found === undefined) {
-      const failure = this.#project.failure(specifier, from, manner);
+      const failure = isPath(specifier) ? undefined : this.#project.failure(specifier, from, manner);
       if (failure !== undefined) throw moduleError(failure.code, `'${specifier}' ${failure.why}, imported from ${from}`);
-      return manner === 'require' ? this.#search(specifier, from) : undefined;
+      return undefined;
     }
     if (!isPath(specifier) && !isWithin(found, WORKING_DIRECTORY, '/')) {
       const owner = this.#project.packageOf(found);
       if (owner !== undefined) this.#own.usesPackage(owner);
     }
     return instead(found) ?? found;
+  }
+
+  #findElsewhere(specifier: string, from: string, manner: Manner): string | undefined {
+    if (isPath(specifier)) return this.#findOnDisk(posix.resolve(posix.dirname(from), specifier));
+    return manner === 'require' ? this.#search(specifier, from) : undefined;
+  }
+
+  #findAsBundler(specifier: string, from: string): string | undefined {
+    // A bundler sees no computed path. Packages probe with these for the files of the project.
+    const found = posix.isAbsolute(specifier) ? undefined : this.#project.resolve(specifier, from, 'bundler');
+    if (found !== undefined && !needsCompiler(from))
+      this.#note(onlyBundled(from, specifier, `imports '${specifier}'`, `name the file ${found} by its path`));
+    return found;
   }
 
   #search(specifier: string, from: string): string | undefined {
@@ -192,6 +230,8 @@ export class Loader {
   #imported(specifier: string, from: string, written?: WrittenImport): string {
     const isAddress = isPath(specifier) || specifier.startsWith('file:');
     const [, name = specifier, query = ''] = isAddress ? (/^([^?]*)(.*)$/.exec(specifier.replace(FRAGMENT, '$1?$2')) ?? []) : [];
+    const inline = this.#pathOfData(specifier);
+    if (inline !== undefined) return inline;
     if (/^(?:data|https?):/.test(specifier)) this.#own.refuse(`import of a ${specifier.split(':')[0]} URL`);
     const [path, importer] = [isPath(name) ? unescape(name) : pathOf(name), withoutQuery(from)];
     const found = this.#locate(path, importer, 'import');
@@ -199,8 +239,82 @@ export class Loader {
       throw moduleError('ERR_MODULE_NOT_FOUND', `Cannot find ${isAddress ? 'module' : 'package'} '${specifier}' imported from ${from}`);
     }
     if (!found.startsWith('/')) return found.replace(/^(?:node:)?/, isBuiltin(found) ? 'node:' : '');
-    if (written !== undefined) this.#compareWithNode(path, importer, found, written);
-    return found + query;
+    if (written === undefined) return found + query;
+    const type = assetTypeOf(found, written.type);
+    if (type !== undefined) return this.#view(`${found}?${type}`, () => assetModule(this.#asset(found, importer, type), type));
+    this.#compareWithNode(path, importer, found, written);
+    // Packages are written for Node, and probe for what it exports.
+    const file = isPackaged(importer) || NO_SCRIPT.test(found) ? undefined : this.#file(found);
+    if (file === undefined || file.links !== undefined) return found + query;
+    return this.#view(`${found}?${importer}`, () => this.#commonJsFor(importer, specifier, file));
+  }
+
+  #pathOfData(specifier: string): string | undefined {
+    const data = dataModule(specifier);
+    if (data === undefined) return undefined;
+    const path = this.#inlinePaths.get(specifier) ?? `${WORKING_DIRECTORY}/[data ${this.#inline.size}]${data.extension}`;
+    this.#inlinePaths.set(specifier, path);
+    this.#inline.set(path, data.source);
+    return path;
+  }
+
+  #view(id: string, make: () => OtherModule): string {
+    if (!this.#views.has(id)) this.#views.set(id, make());
+    return id;
+  }
+
+  #asset(path: string, from: string, type: AssetType | undefined): unknown {
+    if (type === undefined) return undefined;
+    this.#note(onlyBundled(from, path, `imports ${path} as ${type}`, 'read the file with fs'));
+    if (this.#onDisk.has(path)) return assetValue(type, path, this.#own.files.readFileSync(path));
+    const content = this.#project.bytes(path);
+    this.#own.reads(path, content);
+    return assetValue(type, path, content);
+  }
+
+  /** A CommonJS file as one file of the project imports it, which may be written for a bundler. */
+  #commonJsFor(importer: string, specifier: string, file: ModuleFile): OtherModule {
+    const names = (): ReadonlySet<string> => this.#project.exportNames(file);
+    let exports: Exports;
+    const read = (name: string): unknown => {
+      if (name === 'default') return this.#defaultFor(importer, specifier, file.path, exports);
+      if (!needsCompiler(importer) && !names().has(name)) this.#noteUndetected(importer, name);
+      return exports?.[name];
+    };
+    return {
+      names,
+      load: () => {
+        exports = this.#commonJs.load(file.path, false) as Exports;
+        return read;
+      },
+      // With `then`, `import()` would take the namespace for a promise.
+      furtherNames: () => Object.keys(exports ?? {}).filter((name) => name !== 'then' && !names().has(name)),
+      listsFurtherNames: needsCompiler(importer),
+    };
+  }
+
+  #defaultFor(importer: string, specifier: string, path: string, exports: Exports): unknown {
+    const isAmbiguous = exports?.__esModule === true && 'default' in exports && !isTyped(path) && !this.#project.isDeclaredModule(importer);
+    if (!isAmbiguous) return defaultOf(path, exports);
+    const isCompiled = needsCompiler(importer);
+    if (!wantsInnerDefault(this.#project.defaultUses(this.#file(importer), specifier), exports, isCompiled)) return exports;
+    if (!isCompiled)
+      this.#note(onlyBundled(importer, specifier, `uses exports.default of '${specifier}' as its default import`, 'add `.default`'));
+    return exports['default'];
+  }
+
+  #noteUndetected(from: string, name: string): void {
+    this.#note(onlyBundled(from, name, `imports the name '${name}' from CommonJS`, 'read it from the default import'));
+  }
+
+  #noteSyntax({ path, syntaxError }: ModuleFile): void {
+    if (syntaxError !== undefined) this.#note(onlyBundled(path, 'syntax', `has syntax (${syntaxError})`, 'correct it'));
+  }
+
+  #note(caveat: Caveat): void {
+    if (this.#lenientImports.size === LENIENT_IMPORTS_MAX) return;
+    this.#lenientImports.add(caveat.id);
+    this.#own.caveat(caveat);
   }
 
   #compareWithNode(name: string, from: string, loaded: string, written: WrittenImport): void {
@@ -208,15 +322,13 @@ export class Loader {
     // Node would load the original of a module that the option `modules` replaces.
     const found = this.#onDisk.has(loaded) ? loaded : this.#project.resolve(name, from, 'import');
     const caveat = found === undefined ? undefined : lenientImport(this.#project, { name, from, found, ...written });
-    if (caveat === undefined) return;
-    this.#lenientImports.add(caveat.id);
-    this.#own.caveat(caveat);
+    if (caveat !== undefined) this.#note(caveat);
   }
 
   #scope(path: string, record?: object): readonly unknown[] {
     const { object: global, bind } = this.#own.global;
     const ownImport = (specifier: unknown, options?: unknown): Promise<object> =>
-      this.#esModules.import(String(specifier), path, { json: jsonKeywordOf(options) });
+      this.#esModules.import(String(specifier), path, attributesOf(options));
     ownImport.Function = functionWith(ownImport);
     this.#own.evaluates();
     return [bind, global, global, decoratorHelpers, ownImport, record];
@@ -227,6 +339,7 @@ export class Loader {
   }
 
   #run(module: OwnModule, file: ModuleFile): void {
+    this.#noteSyntax(file);
     if (file.links !== undefined) module.exports = this.#esModules.require(file.path);
     else file.instantiate(...this.#scope(file.path)).call(module.exports, ...this.#parameters(module, file.path));
   }
@@ -234,20 +347,21 @@ export class Loader {
   #open(id: string): Linkable {
     const path = withoutQuery(id);
     if (!path.startsWith('/')) return exportsOf(() => this.provided(id), id);
-    if (/\.(?:json|node)$/.test(path)) return exportsOf(() => this.#commonJs.load(path, false));
+    if (NO_SCRIPT.test(path)) return exportsOf(() => this.#commonJs.load(path, false));
     const file = this.#file(path);
     if (file.links === undefined) {
       const load = (): ((name: string) => unknown) => {
-        const exports = this.#commonJs.load(path, false) as Readonly<Record<string, unknown>> | undefined;
-        // It was written with `export default`.
-        const hasOwnDefault = isTyped(path) && exports?.__esModule === true;
-        return (name) => (name === 'default' && !hasOwnDefault ? exports : exports?.[name]);
+        const exports = this.#commonJs.load(path, false) as Exports;
+        return (name) => (name === 'default' ? defaultOf(path, exports) : exports?.[name]);
       };
       return { names: () => this.#project.exportNames(file), load };
     }
+    this.#noteSyntax(file);
+    const needed = isTyped(path) || isPackaged(path) ? [] : this.#project.commonJsVariables(file);
+    for (const name of needed) this.#note(onlyBundled(path, name, `uses ${name} in an ES module`, 'derive it from import.meta.url'));
     // Tools that run TypeScript give it `require` and `__dirname` in any kind of module.
     const parameters = (): readonly unknown[] =>
-      isTyped(path) ? this.#parameters(this.#commonJs.moduleAt(path, id === this.#entry), path) : [];
+      isTyped(path) || needed.length > 0 ? this.#parameters(this.#commonJs.moduleAt(path, id === this.#entry), path) : [];
     return {
       links: file.links,
       isTyped: isTyped(path),

@@ -22,6 +22,8 @@ export interface ModuleFile {
   readonly links: Links | undefined;
   /** JavaScript of a CommonJS file, in which the names of its exports are found. */
   readonly commonJs: string | undefined;
+  /** Why Node rejects the syntax of a JavaScript file that a compiler has made loadable. */
+  readonly syntaxError?: string;
 }
 
 export interface Surroundings {
@@ -50,27 +52,33 @@ function mapped(text: ModuleText, compiled?: string): Transformed {
   return { ...text, map };
 }
 
-function transform(source: string, { real, isOriginal, packageType, compilerOptions, declarations, cache }: Surroundings): Transformed {
+function transform(
+  source: string,
+  { real, isOriginal, packageType, compilerOptions, declarations, cache }: Surroundings,
+  needsCompiler: boolean,
+): Transformed {
   const letter = /\.([cm])[jt]s$/.exec(real)?.[1];
   const type = letter === undefined ? packageType : letter === 'm' ? 'module' : 'commonjs';
-  const needsCompiler = isTyped(real) || real.endsWith('.jsx');
   const isOwn = !isPackaged(real);
   const mayBeModule = type === 'module' || (type !== 'commonjs' && /\b(?:import|export|await)\b/.test(source));
   if (!needsCompiler && !isOwn && !mayBeModule && !mayImport(source)) return unmapped(commonJsText(real, source));
   const options = needsCompiler ? compilerOptions() : {};
   const aliases = hasMetadata(source, options) ? aliasesIn(real, source, declarations, hasStrictNull(options)) : [];
   const built = isOwn && isOriginal && !needsCompiler ? buildMapOf(real, source) : undefined;
-  return cache.get([basename(real), String(type), String(isOwn), JSON.stringify([options, aliases, built]), source], (): Transformed => {
-    if (needsCompiler) {
-      const isCommonJs = type === 'commonjs' || (type !== 'module' && compilesToCommonJs(options));
-      const { code, map } = toJavaScript(real, source, options, isCommonJs, aliases);
-      const isModule = type === 'module' || hasModuleSyntax(real, code);
-      return isModule ? mapped(esModuleText(real, code), map) : { ...mapped(commonJsText(real, code), map), code };
-    }
-    const isModule = type === 'module' || (mayBeModule && hasModuleSyntax(real, source));
-    const text = isModule ? esModuleText(real, source) : commonJsText(real, source);
-    return isOwn ? mapped(text, built) : unmapped(text);
-  });
+  return cache.get(
+    [basename(real), String(type), String(isOwn), JSON.stringify([options, aliases, built, needsCompiler]), source],
+    (): Transformed => {
+      if (needsCompiler) {
+        const isCommonJs = type === 'commonjs' || (type !== 'module' && compilesToCommonJs(options));
+        const { code, map } = toJavaScript(real, source, options, isCommonJs, aliases);
+        const isModule = type === 'module' || hasModuleSyntax(real, code);
+        return isModule ? mapped(esModuleText(real, code), map) : { ...mapped(commonJsText(real, code), map), code };
+      }
+      const isModule = type === 'module' || (mayBeModule && hasModuleSyntax(real, source));
+      const text = isModule ? esModuleText(real, source) : commonJsText(real, source);
+      return isOwn ? mapped(text, built) : unmapped(text);
+    },
+  );
 }
 
 /**
@@ -90,7 +98,22 @@ function compile({ real, isOriginal }: Surroundings, { text, map }: Transformed)
 
 /** Throws SyntaxError with file and line. Reads the real disk, so call it while `loading`. */
 export function moduleFile(path: string, source: string, surroundings: Surroundings): ModuleFile {
-  const transformed = transform(source, surroundings);
+  const { real, isOriginal } = surroundings;
+  try {
+    return compiledFile(path, source, surroundings, isTyped(real) || real.endsWith('.jsx'));
+  } catch (error) {
+    if (!(error instanceof SyntaxError) || !isOriginal || !/\.[cm]?js$/.test(real)) throw error;
+    // A bundler also accepts decorators, `using`, and `import` in a CommonJS file.
+    try {
+      return { ...compiledFile(path, source, surroundings, true), syntaxError: error.message.replace(`${real}:`, 'line ') };
+    } catch {
+      throw error;
+    }
+  }
+}
+
+function compiledFile(path: string, source: string, surroundings: Surroundings, needsCompiler: boolean): ModuleFile {
+  const transformed = transform(source, surroundings, needsCompiler);
   const { links, code = source } = transformed;
   return { path, source, instantiate: compile(surroundings, transformed), links, commonJs: links === undefined ? code : undefined };
 }

@@ -30,6 +30,8 @@ export interface Links {
   readonly requests: readonly string[];
   /** For each request, the keyword before its attribute `type: 'json'`. Empty if it has none. */
   readonly jsonKeywords: readonly JsonKeyword[];
+  /** For each request, the value of its attribute `type`. Empty if it has none. */
+  readonly types: readonly string[];
   /** In the order of the setters that the module hands over. */
   readonly imports: readonly Foreign[];
   /** Exported names, each with the index of its getter, or with the name that it passes on. */
@@ -140,6 +142,7 @@ class Rewriting {
   readonly #program: Program;
   readonly #requests: string[] = [];
   readonly #jsonKeywords: JsonKeyword[] = [];
+  readonly #types: string[] = [];
   /** By the name of the variable. */
   readonly #imports = new Map<string, Foreign>();
   /** The variable of each exported name, or what it passes on. */
@@ -171,6 +174,7 @@ class Rewriting {
     const links: Links = {
       requests: this.#requests,
       jsonKeywords: this.#jsonKeywords,
+      types: this.#types,
       imports: [...this.#imports.values()],
       exports,
       stars: this.#stars,
@@ -190,8 +194,10 @@ class Rewriting {
   }
 
   #request({ value, end }: StringLiteral, attributes: readonly ImportAttribute[]): number {
-    const known = this.#requests.indexOf(value);
+    const type = attributes.find((one) => nameOf(one.key) === 'type')?.value.value ?? '';
+    const known = this.#requests.findIndex((request, at) => request === value && this.#types[at] === type);
     if (known !== -1) return known;
+    this.#types.push(type);
     const json = attributes.find((one) => nameOf(one.key) === 'type' && one.value.value === 'json');
     this.#jsonKeywords.push(json === undefined ? '' : this.#code.slice(end, json.start).includes('assert') ? 'assert' : 'with');
     return this.#requests.push(value) - 1;

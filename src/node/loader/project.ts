@@ -10,6 +10,7 @@ import { ProjectFiles, readProjectFile } from './project-files.js';
 import { type Failure, type Manner, Resolution } from './resolution.js';
 import { TransformCache } from './transform-cache.js';
 import type { CompilerOptions } from './typescript.js';
+import { commonJsVariables, defaultUses } from './source-uses.js';
 
 interface Manifest {
   readonly folder: string;
@@ -52,7 +53,11 @@ export class Project {
     require: new Map<string, Map<string, string | undefined>>(),
     import: new Map<string, Map<string, string | undefined>>(),
     exact: new Map<string, Map<string, string | undefined>>(),
+    bundler: new Map<string, Map<string, string | undefined>>(),
   };
+  readonly #bytes = new Map<string, Buffer>();
+  readonly #defaultUses = new Map<ModuleFile, Map<string, readonly string[]>>();
+  readonly #variables = new Map<ModuleFile, readonly string[]>();
   readonly #failures = new Map<string, Failure | undefined>();
   readonly #sources = new Map<string, string>();
   readonly #modules = new Map<string, Map<string, ModuleFile>>();
@@ -114,6 +119,24 @@ export class Project {
         cache: this.#cache,
       });
     });
+  }
+
+  bytes(path: string): Buffer {
+    return once(this.#bytes, path, () => readProjectFile(this.#real(path)));
+  }
+
+  /** Whether the extension or the package declares the file an ES module. Bundlers then give it default imports as Node does. */
+  isDeclaredModule(path: string): boolean {
+    return /\.m[jt]s$/.test(path) || this.#manifest(dirname(this.#real(path)))?.type === 'module';
+  }
+
+  defaultUses(file: ModuleFile, specifier: string): readonly string[] {
+    const known = once(this.#defaultUses, file, () => new Map<string, readonly string[]>());
+    return once(known, specifier, () => defaultUses(file.path, file.source, specifier));
+  }
+
+  commonJsVariables(file: ModuleFile): readonly string[] {
+    return once(this.#variables, file, () => commonJsVariables(file.path, file.source));
   }
 
   /** The names that Node lets an ES module import from a CommonJS file. */

@@ -4,8 +4,8 @@ import { dirname, resolve } from 'node:path';
 import type { NapiResolveOptions, ResolverFactory } from 'oxc-resolver';
 import { library } from './libraries.js';
 
-/** `exact` is `import` as in Node itself, which completes no path. */
-export type Manner = 'require' | 'import' | 'exact';
+/** `exact` is `import` as in Node itself, which completes no path. `bundler` finds more than the others, and is tried last. */
+export type Manner = 'require' | 'import' | 'exact' | 'bundler';
 
 const NODES_EXTENSIONS = ['.js', '.json', '.node'];
 const OWN_FILES: NapiResolveOptions = {
@@ -16,6 +16,11 @@ const OWN_FILES: NapiResolveOptions = {
 const SOURCES_FIRST: NapiResolveOptions = {
   extensions: ['.ts', '.tsx', '.js', '.jsx', '.json', '.node'],
   extensionAlias: { '.js': ['.ts', '.tsx', '.js'], '.mjs': ['.mts', '.mjs'], '.cjs': ['.cts', '.cjs'] },
+};
+const AS_BUNDLER: NapiResolveOptions = {
+  conditionNames: ['node', 'module'],
+  mainFields: ['main', 'module'],
+  extensionAlias: { ...SOURCES_FIRST.extensionAlias, '.jsx': ['.jsx', '.ts', '.tsx'] },
 };
 const BY_IMPORTER = { package: {}, javascript: OWN_FILES, typescript: SOURCES_FIRST } as const;
 
@@ -33,12 +38,12 @@ function pipeAt(specifier: string, from: string): string | undefined {
   return specifier.startsWith('.') && existsSync(path) && statSync(path).isFIFO() ? path : undefined;
 }
 
-/** The paths that the nearest tsconfig.json gives to a specifier. None if it cannot be read. */
+/** The paths that the nearest tsconfig.json or jsconfig.json gives to a specifier. None if it cannot be read. */
 function aliasesOf(specifier: string, from: string): readonly string[] {
   const { getTsconfig, createPathsMatcher } = library('get-tsconfig');
   try {
-    const tsconfig = getTsconfig(dirname(from));
-    return (tsconfig === null ? undefined : createPathsMatcher(tsconfig)?.(specifier)) ?? [];
+    const configs = ['tsconfig.json', 'jsconfig.json'].flatMap((name) => getTsconfig(dirname(from), name) ?? []);
+    return configs.flatMap((config) => createPathsMatcher(config)?.(specifier) ?? []);
   } catch {
     return [];
   }
@@ -63,6 +68,7 @@ export class Resolution {
 
   /** Undefined if there is no such file. @param from the real path of the importing file */
   find(specifier: string, from: string, manner: Manner): string | undefined {
+    if (manner === 'bundler') return this.#findAsBundler(specifier, from);
     const importer = importerOf(from, manner);
     const by = (tried: Manner, hasPaths: boolean): string | undefined =>
       this.#resolver(tried, importer, hasPaths).resolveFileSync(from, specifier).path;
@@ -75,6 +81,12 @@ export class Resolution {
     return aliasesOf(specifier, from)
       .map((path) => this.#resolver(manner, importer, false).resolveFileSync(from, path).path)
       .find((path) => path !== undefined);
+  }
+
+  #findAsBundler(specifier: string, from: string): string | undefined {
+    const names = [...(isPackaged(from) ? [] : aliasesOf(specifier, from)), specifier];
+    const resolver = this.#resolver('bundler', 'typescript', false);
+    return names.map((name) => resolver.resolveFileSync(from, name).path).find((path) => path !== undefined);
   }
 
   /** The source or the `.d.ts` file that a specifier names in the project or its workspace. */
@@ -103,6 +115,7 @@ export class Resolution {
       extensions: NODES_EXTENSIONS,
       nodePath: false,
       ...BY_IMPORTER[importer],
+      ...(manner === 'bundler' ? AS_BUNDLER : {}),
       ...(hasPaths ? { tsconfig: 'auto' } : {}),
     });
     this.#resolvers.set(key, resolver);
