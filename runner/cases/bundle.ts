@@ -1,10 +1,11 @@
 /** Turns a user's module, TypeScript or JavaScript, with all files that it imports into one module that worker threads can load. */
 import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { Plugin } from 'esbuild';
+import type { Metafile, Plugin } from 'esbuild';
 import { compileError } from '../../src/node/loader/bundling.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { writeWhole } from '../files/write-whole.js';
@@ -89,7 +90,7 @@ export async function bundle(path: string): Promise<URL> {
   const { build } = await import('esbuild');
   let code: Uint8Array;
   try {
-    const { outputFiles } = await build({
+    const { outputFiles, metafile } = await build({
       entryPoints: [entry],
       bundle: true,
       platform: 'node',
@@ -98,6 +99,7 @@ export async function bundle(path: string): Promise<URL> {
       sourcemap: 'inline',
       sourcesContent: false,
       write: false,
+      metafile: true,
       logLevel: 'silent',
       // Node loads packages as usual. The user's own files are bundled, including those behind `paths` and `imports`.
       packages: 'external',
@@ -107,12 +109,28 @@ export async function bundle(path: string): Promise<URL> {
       // Source maps name files relative to the bundle.
       outfile: join(folder, 'module.mjs'),
     });
+    noteBundled(metafile);
     code = outputFiles[0]?.contents ?? new Uint8Array();
   } catch (error) {
     throw compileError(path, error);
   }
-  const digest = createHash('sha256').update(code).digest('hex').slice(0, 16);
-  const file = join(folder, `${digest}.mjs`);
-  if (!existsSync(file)) await writeWhole(file, code);
-  return pathToFileURL(file);
+  return pathToFileURL(await storeBundle(folder, 'mjs', code));
+}
+
+/** Stores a bundle under its digest, and returns the path. A restored cache may have a damaged file of that name, which is replaced. */
+export async function storeBundle(folder: string, extension: string, content: Uint8Array): Promise<string> {
+  const digest = createHash('sha256').update(content).digest('hex').slice(0, 16);
+  const file = join(folder, `${digest}.${extension}`);
+  const stored = await readFile(file).catch(() => undefined);
+  if (stored?.equals(content) !== true) await writeWhole(file, content);
+  return file;
+}
+
+const bundled = new Set<string>();
+
+/** The absolute paths of the files that this thread has bundled. */
+export const bundledFiles = (): ReadonlySet<string> => bundled;
+
+export function noteBundled({ inputs }: Metafile): void {
+  for (const path of Object.keys(inputs)) bundled.add(resolve(path));
 }

@@ -1,12 +1,9 @@
 /** Bundles a user's module with its packages, so that threads can evaluate all of it anew for each run. */
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
 import { type Bundle, Bundling } from '../../src/node/loader/bundling.js';
 import { OwnModules } from '../../src/node/loader/own-modules.js';
-import { writeWhole } from '../files/write-whole.js';
-import { bundleFolder, ownExports } from './bundle.js';
+import { bundleFolder, noteBundled, ownExports, storeBundle } from './bundle.js';
 import { ownPlaces } from './own-places.js';
 
 /** This package is the same for the program and the tool. */
@@ -25,7 +22,9 @@ export async function bundleProgram(entry: string): Promise<string | undefined> 
   let bundle: Bundle | undefined;
   while (bundle === undefined) {
     try {
-      bundle = bundling.result(await build({ ...bundling.options, plugins: [oneCopy, ownPlaces] }));
+      const built = await build({ ...bundling.options, metafile: true, plugins: [oneCopy, ownPlaces] });
+      noteBundled(built.metafile);
+      bundle = bundling.result(built);
     } catch (error) {
       try {
         bundling.retry(error);
@@ -34,10 +33,7 @@ export async function bundleProgram(entry: string): Promise<string | undefined> 
       }
     }
   }
-  const text = JSON.stringify(bundle);
-  const file = join(bundleFolder(entry), `${createHash('sha256').update(text).digest('hex').slice(0, 16)}.json`);
-  if (!existsSync(file)) await writeWhole(file, text);
-  return file;
+  return storeBundle(bundleFolder(entry), 'json', Buffer.from(JSON.stringify(bundle)));
 }
 
 /** The modules of a bundle that `bundleProgram` has written. */
