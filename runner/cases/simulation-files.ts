@@ -1,8 +1,9 @@
 /** Finds a project's source files, and among them those that hold simulations: `*.sim.ts`, `*.sim.mjs` and the like. */
 import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { isWithin } from '../../src/node/loader/places.js';
 
 const SIMULATION_FILE = /\.sim\.[cm]?[jt]sx?$/;
 const PACKAGES = new Set(['node_modules', 'bower_components', 'jspm_packages']);
@@ -38,10 +39,19 @@ function outputsOf(directory: string, names: readonly string[]): readonly string
 const isCompiled = (name: string, names: readonly string[]): boolean =>
   name.endsWith('js') && ['ts', 'tsx', 'jsx', 'js.map'].some((ending) => names.includes(name.replace(/js$/, ending)));
 
-/** The sorted absolute paths of the project's source files that `accepts` takes. Throws UsageError when there are too many directories. */
-export function sourceFiles(accepts: (path: string) => boolean, root = projectFolder(process.cwd())): readonly string[] {
+/**
+ * The sorted absolute paths of the project's source files that `accepts` takes. Throws UsageError when there are too many directories.
+ * @param loaded files that runs have loaded. Build output and hidden directories that contain one count as sources.
+ */
+export function sourceFiles(
+  accepts: (path: string) => boolean,
+  root = projectFolder(process.cwd()),
+  loaded: readonly string[] = [],
+): readonly string[] {
+  const isInUse = (directory: string): boolean => loaded.some((path) => isWithin(path, directory));
   const found: string[] = [];
   const outputs = new Set<string>();
+  const isInOutput = (directory: string): boolean => [...outputs].some((output) => isWithin(directory, output) && isInUse(output));
   const directories = [root];
   for (const directory of directories) {
     if (directories.length > DIRECTORIES_MAX) {
@@ -50,11 +60,17 @@ export function sourceFiles(accepts: (path: string) => boolean, root = projectFo
     const entries = orElse<Dirent[]>(() => readdirSync(directory, { withFileTypes: true }), []);
     const names = entries.map(({ name }) => name);
     for (const output of outputsOf(directory, names)) outputs.add(output);
-    for (const entry of entries.filter(({ name }) => !name.startsWith('.'))) {
+    const takesCompiled = loaded.some((path) => dirname(path) === directory && isCompiled(basename(path), names)) || isInOutput(directory);
+    for (const entry of entries) {
       const path = join(directory, entry.name);
+      const isHidden = entry.name.startsWith('.');
       if (entry.isDirectory()) {
-        if (!PACKAGES.has(entry.name) && !outputs.has(path)) directories.push(path);
-      } else if (accepts(path) && !isCompiled(entry.name, names) && orElse(() => statSync(path).isFile(), false)) found.push(path);
+        const isGenerated = isHidden || outputs.has(path);
+        if (!PACKAGES.has(entry.name) && (!isGenerated || isInUse(path))) directories.push(path);
+        continue;
+      }
+      const isSource = !isHidden && accepts(path) && (takesCompiled || !isCompiled(entry.name, names));
+      if (isSource && orElse(() => statSync(path).isFile(), false)) found.push(path);
     }
   }
   return found.sort((a, b) => (a < b ? -1 : 1));

@@ -1,5 +1,5 @@
 /** `storm`: runs many seeds on worker threads and groups their failures. */
-import { BUILT_IN_URL } from '../cases/built-in.js';
+import { BUILT_IN_URL, DEFAULT_SCENARIO } from '../cases/built-in.js';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -33,7 +33,7 @@ import {
 } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
-import { projectDigest } from '../campaigns/shared-storm/code.js';
+import { projectDigests } from '../campaigns/shared-storm/code.js';
 import type { SharedStorm } from '../campaigns/shared-storm/shared-storm.js';
 import { handIn, Shrinkers, stoppedOf } from '../campaigns/shared-storm/sharing.js';
 import { batchSize } from '../campaigns/storm/batches.js';
@@ -54,11 +54,11 @@ import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { writeStormPage } from '../pages/storm-file.js';
 import { WatchedPool } from '../runs/watched-pool.js';
-import { printJson, printText } from '../output/print.js';
+import { printError, printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
 import { ownStream } from '../output/program-output.js';
 import type { Command } from './command.js';
-import { openWithNotice } from './built-in-notice.js';
+import { openWithNotice, printBuiltInNotice } from './built-in-notice.js';
 import { replayCommandOf } from '../cases/case-module.js';
 import type { Stopped } from '../campaigns/storm/storm-options.js';
 import { codeCoverageText } from '../../reports/code-coverage.js';
@@ -158,7 +158,7 @@ export const stormCommand: Command<StormArguments> = {
 };
 
 async function storm(args: StormArguments, signal: AbortSignal): Promise<number> {
-  const project = await openWithNotice(args.all ? 'all' : namedBy(args), args.json);
+  const project = await openWithNotice((await resumedBuiltIns(args)) ?? (args.all ? 'all' : namedBy(args)), args.json);
   const plan = await planOf(args, project);
   const gathered = new Gathered(plan.scenarios);
   if (args.queue === undefined) return stormOn(args, plan, project, gathered, signal);
@@ -181,6 +181,19 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
   }
 }
 
+/** Before 0.3.0, a storm without `--scenario` ran built-in scenarios even beside simulations. The same command continues it. */
+async function resumedBuiltIns({ resume, out, scenario, all, json }: StormArguments): Promise<readonly string[] | undefined> {
+  if (!resume || out === undefined || scenario !== undefined) return undefined;
+  // `Store.resume` explains a missing or damaged storm.
+  const stored = await Store.headerIn(out).catch(() => undefined);
+  if (stored === undefined || stored.plan.modules !== undefined) return undefined;
+  const { scenarios } = stored.plan;
+  const isDefault = scenarios.includes(DEFAULT_SCENARIO) && (all ? scenarios.length > 1 : scenarios.length === 1);
+  if (!isDefault) return undefined;
+  printBuiltInNotice(`The storm in '${out}' runs built-in scenarios, not your code.`, json);
+  return scenarios;
+}
+
 async function stormOn(
   args: StormArguments,
   plan: Plan,
@@ -199,6 +212,8 @@ async function stormOn(
     if (shared !== undefined) kept.push(batch);
   });
   gathered.keepIn(store);
+  const caveat = store?.caveat;
+  if (caveat !== undefined) printError(`--resume: ${caveat.text}`);
   await exploreFirst(signal, catalogue);
   if (shared !== undefined) await handIn(kept, gathered, shared);
   const before = tally.runs;
@@ -226,7 +241,8 @@ async function stormOn(
       ...(plan.guided === undefined ? {} : { source: new GuidedBatches(plan, catalogue, done, batchSize(failFast)) }),
       ...(budgetMs === undefined ? {} : { budgetMs }),
       ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
-      async onResults(results, visits) {
+      async onResults(batch, visits) {
+        const results = caveat === undefined ? batch : batch.map((one) => ({ ...one, caveats: [...(one.caveats ?? []), caveat] }));
         if (plan.guided !== undefined) await saveGuidedFailures(args.out ?? '', results, project);
         // Before they go to the Redis, so that losing it loses no results.
         gathered.add(results, visits);
@@ -341,8 +357,8 @@ async function faultEffectsHere(
 
 async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: StoredBatch) => void): Promise<Store | undefined> {
   if (args.out !== undefined) {
-    const code = plan.modules === undefined ? undefined : projectDigest(projectFolder(process.cwd()));
-    return args.resume ? Store.resume(args.out, plan, code, onBatch) : Store.begin(args.out, plan, code);
+    const digests = plan.modules === undefined ? {} : projectDigests(projectFolder(process.cwd()));
+    return args.resume ? Store.resume(args.out, plan, digests, onBatch) : Store.begin(args.out, plan, digests);
   }
   if (args.resume) throw new UsageError('--resume continues the storm in a directory; name it with --out');
   return undefined;

@@ -1,11 +1,16 @@
 /** A digest of the code that runs depend on. Machines can share a storm only when they run the same code. */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { dirname, join, relative, sep } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { sourceFiles } from '../../cases/simulation-files.js';
 import { packageRoot } from '../../spec-checking/model-checkers/package-root.js';
+import { bundledFiles } from '../../cases/bundle.js';
+import { projectFilesRead } from '../../../src/node/loader/project-files.js';
+import { isPackaged } from '../../../src/node/loader/resolution.js';
+import { isWithin } from '../../../src/node/loader/places.js';
+import { canonical } from '../../../src/core/trace.js';
 
 /** Folders of code that changes runs or their results. */
 const FOLDERS = ['faults', 'invariants', 'runner', 'scenarios', 'specs', 'src'];
@@ -14,6 +19,9 @@ const SUPPORT = /(?:^|\/)fixtures\//;
 /** Not other JSON, which reports are too. */
 const USER_CODE =
   /(?:\.(?:[cm]?[jt]sx?|sql|prisma|proto|graphql|lua|tla|cfg)|(?:package(?:-lock)?|tsconfig[\w.-]*)\.json|pnpm-lock\.yaml|yarn\.lock)$/;
+const LOCK_FILE = /(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock)$/;
+/** They differ between machines that run the same code. */
+const LOCAL_FILE = /(?:[\\/]\.env[\w.-]*|\.log)$/;
 const DIGITS = 16;
 
 export interface Code {
@@ -24,7 +32,7 @@ export interface Code {
 
 /**
  * The code of this command, including the specs that runs are checked against.
- * @param project the directory of the user's project, if scenarios come from there. Its sources and lock file count too.
+ * @param project the directory of the user's project, if scenarios come from there. Its sources, loaded files and lock file count too.
  */
 export async function ownCode(project?: string): Promise<Code> {
   const built = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
@@ -32,19 +40,46 @@ export async function ownCode(project?: string): Promise<Code> {
   const specs = await filesOf(packageRoot(), 'specs', /\.(?:tla|cfg)$/);
   const manifest = JSON.parse(await readFile(join(packageRoot(), 'package.json'), 'utf8')) as { readonly version: string };
   const own = [...programs.flat(), ...specs].filter(({ name }) => !SUPPORT.test(name));
-  const ofUser = project === undefined ? [] : codeIn(project);
+  const ofUser = project === undefined ? [] : codeIn(project, loadedFiles());
   return { release: manifest.version, digest: digestOf([...own, ...ofUser]) };
 }
 
-const codeIn = (project: string): readonly SourceText[] =>
-  sourceFiles((path) => USER_CODE.test(path), project).map((path) => textAt(project, path));
+/** What loading the project has bundled, and what hosts have loaded or read in the first run of each simulation. */
+const loadedFiles = (): readonly string[] =>
+  [...bundledFiles(), ...projectFilesRead()].filter((path) => !isPackaged(path) && !LOCAL_FILE.test(path) && existsSync(path));
 
-/** Of the sources and the lock file in the directory of a user's project. Undefined if it is too large or partly unreadable. */
-export function projectDigest(project: string): string | undefined {
+function codeIn(project: string, loaded: readonly string[] = []): readonly SourceText[] {
+  const sources = sourceFiles((path) => USER_CODE.test(path), project, loaded);
+  // The place of a file outside the project may differ between machines.
+  const placeless = (path: string): SourceText => ({ name: digestOf([textAt(dirname(path), path)]), text: '' });
+  return [...new Set([...sources, ...loaded])].map((path) => (isWithin(path, project) ? textAt(project, path) : placeless(path)));
+}
+
+function withoutOwnVersion({ name, text }: SourceText): SourceText {
+  if (basename(name) !== 'package.json') return { name, text };
   try {
-    return digestOf(codeIn(project));
+    // Package managers also sort and indent the file.
+    return { name, text: canonical(JSON.parse(text, (key, value: unknown) => (key === 'kelpie-dst' ? undefined : value))) };
   } catch {
-    return undefined;
+    return { name, text };
+  }
+}
+
+/** What a storm stores of a user's project. */
+export interface ProjectDigests {
+  /** Of the source and lock files, computed as in 0.3.0. */
+  readonly code?: string | undefined;
+  /** Of the source and loaded files, without what an upgrade of kelpie-dst changes. */
+  readonly sources?: string | undefined;
+}
+
+/** Call it after loading the project. Empty if the project is too large or partly unreadable. */
+export function projectDigests(project: string, loaded = loadedFiles()): ProjectDigests {
+  try {
+    const sources = codeIn(project, loaded).filter(({ name }) => !LOCK_FILE.test(name));
+    return { code: digestOf(codeIn(project)), sources: digestOf(sources.map(withoutOwnVersion)) };
+  } catch {
+    return {};
   }
 }
 

@@ -13,6 +13,8 @@ import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
 import { areOf, PLAN_SCHEMA, type Plan, settingThatDiffers } from './plan.js';
 import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
+import type { ProjectDigests } from '../shared-storm/code.js';
+import type { Caveat } from '../../../src/core/run.js';
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';
@@ -22,6 +24,8 @@ const HEADER = z.strictObject({
   plan: PLAN_SCHEMA,
   /** The digest of the user's project. Absent for built-in scenarios, and before 0.3.0. */
   code: z.string().optional(),
+  /** Absent before 0.4.0. */
+  sources: z.string().optional(),
 });
 export const BATCH_SCHEMA = z.strictObject({ results: z.array(SEED_RESULT_SCHEMA), visits: z.array(VISITS_SCHEMA) });
 
@@ -30,6 +34,8 @@ export type StoredBatch = z.infer<typeof BATCH_SCHEMA>;
 
 export class Store {
   readonly folder: string;
+  /** Set if the project has changed since the storm began, in a way that an upgrade of kelpie-dst explains. */
+  caveat: Caveat | undefined;
   #descriptor: number | undefined;
 
   private constructor(folder: string) {
@@ -37,7 +43,7 @@ export class Store {
   }
 
   /** Begins a storm in a folder. Throws UsageError when the folder already has a storm or cannot be written. */
-  static async begin(folder: string, plan: Plan, code: string | undefined): Promise<Store> {
+  static async begin(folder: string, plan: Plan, digests: ProjectDigests): Promise<Store> {
     const store = new Store(folder);
     if (await exists(store.path('storm.json'))) {
       throw new UsageError(`--out: '${folder}' already has the results of a storm; continue it with --resume, or name another directory`);
@@ -46,15 +52,15 @@ export class Store {
       await mkdir(folder, { recursive: true });
       store.#descriptor = openSync(store.path(RESULTS), 'w');
       // Last, because a folder with it counts as a storm.
-      await writeWhole(store.path('storm.json'), `${JSON.stringify({ format: 'kelpie-dst-storm', version: VERSION, plan, code })}\n`);
+      await writeWhole(store.path('storm.json'), `${JSON.stringify({ format: 'kelpie-dst-storm', version: VERSION, plan, ...digests })}\n`);
     } catch (error) {
       throw new UsageError(`--out: '${folder}' cannot be written: ${(error as Error).message}; ${remedyOf(error)}`);
     }
     return store;
   }
 
-  /** Continues a storm; `onBatch` gets each stored batch. Throws UsageError when plan or code differ, or the folder is damaged. */
-  static async resume(folder: string, plan: Plan, code: string | undefined, onBatch: (batch: StoredBatch) => void): Promise<Store> {
+  /** Continues a storm; `onBatch` gets each stored batch. Throws UsageError when plan or sources differ, or the folder is damaged. */
+  static async resume(folder: string, plan: Plan, digests: ProjectDigests, onBatch: (batch: StoredBatch) => void): Promise<Store> {
     const store = new Store(folder);
     if (!(await exists(store.path('storm.json')))) {
       throw new UsageError(`--resume: '${folder}' has no storm; leave --resume out to begin one`);
@@ -66,11 +72,7 @@ export class Store {
         `--resume: the storm in '${folder}' has ${other.name} ${other.there}, and this command has ${other.here}; use the same flags`,
       );
     }
-    if (stored.code !== undefined && stored.code !== code) {
-      throw new UsageError(
-        `--resume: the project's source or lock files have changed since the storm in '${folder}' began, so its results are outdated; begin a new storm in another directory`,
-      );
-    }
+    store.caveat = changeOf(folder, stored, digests);
     const whole = await readBatches(folder, plan, onBatch);
     const results = store.path(RESULTS);
     try {
@@ -84,7 +86,7 @@ export class Store {
   }
 
   /** The plan of the storm in a folder, and the digest of its project. Throws UsageError when there is none. */
-  static async headerIn(folder: string): Promise<{ readonly plan: Plan; readonly code?: string | undefined }> {
+  static async headerIn(folder: string): Promise<{ readonly plan: Plan } & ProjectDigests> {
     if (!(await exists(join(folder, 'storm.json')))) {
       throw new UsageError(`'${folder}' has no storm; run one with: ${toolCommand('storm', ...flagWords('out', folder))}`);
     }
@@ -122,6 +124,21 @@ export class Store {
     if (this.#descriptor !== undefined) closeSync(this.#descriptor);
     this.#descriptor = undefined;
   }
+}
+
+/** Throws UsageError if the sources have changed. An upgrade of kelpie-dst may change any entry of a lock file, so that is only a caveat. */
+function changeOf(folder: string, stored: ProjectDigests, now: ProjectDigests): Caveat | undefined {
+  if (stored.sources !== undefined && stored.sources !== now.sources) {
+    throw new UsageError(
+      `--resume: the project's source files or its build have changed since the storm in '${folder}' began, so its results are outdated; begin a new storm in another directory`,
+    );
+  }
+  if (stored.code === undefined || stored.code === now.code) return undefined;
+  const what = stored.sources === undefined ? 'source or lock files' : 'packages';
+  return {
+    id: 'resumed-after-change',
+    text: `The project's ${what} have changed since the storm began. Unless you have only upgraded kelpie-dst, its earlier results are outdated: begin a new storm.`,
+  };
 }
 
 async function readHeader(folder: string): Promise<z.infer<typeof HEADER>> {

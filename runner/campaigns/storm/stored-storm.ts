@@ -43,9 +43,13 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
   const headers = await Promise.all(folders.map((folder) => Store.headerIn(folder)));
   const plans = headers.map((header) => header.plan);
   const plan = wholePlan(folders, plans);
-  const [first, other] = new Map(headers.flatMap(({ code }, at) => (code === undefined ? [] : [[code, folders[at]]]))).values();
-  if (other !== undefined)
-    throw new UsageError(`the shards in '${first}' and '${other}' ran different source or lock files; run all shards on the same commit`);
+  for (const digest of ['code', 'sources'] as const) {
+    const [first, other] = new Map(
+      headers.flatMap((header, at) => (header[digest] === undefined ? [] : [[header[digest], folders[at]]])),
+    ).values();
+    if (other !== undefined)
+      throw new UsageError(`the shards in '${first}' and '${other}' ran different source or lock files; run all shards on the same commit`);
+  }
   const tally = new Tally(plan.scenarios);
   const done = new Set<number>();
   const runsIn: number[] = [];
