@@ -6,10 +6,16 @@ import { findProject, loadProject, type Project, type ProjectPlace } from '../ca
 import { isClone } from '../cases/simulation-files.js';
 import { printError, printText } from '../output/print.js';
 import { DEFAULT_SCENARIO } from '../cases/built-in.js';
+import { configFile } from '../cases/config-file.js';
+import { shellCommand } from '../../reports/shell-command.js';
 
 /** Only in a user's project. With `json`, the line goes to stderr, so that stdout stays one document. */
 export function printBuiltInNotice(line: string, json: boolean): void {
   if (isClone() || !existsSync(join(projectFolder(process.cwd()), 'package.json'))) return;
+  printNotice(line, json);
+}
+
+function printNotice(line: string, json: boolean): void {
   if (json) printError(line);
   else printText(`${line}\n`);
 }
@@ -29,4 +35,25 @@ export async function openWithNotice(named: ProjectPlace['named'], json: boolean
   const place = await findProject(named);
   noticeFallback(place, json);
   return loadProject(place);
+}
+
+/**
+ * For a command that takes one scenario. Where neither a flag nor a config chooses among several simulations, it runs the built-in default, as
+ * scripts from before 0.3.0 expect.
+ */
+export async function placeOfOne(place: ProjectPlace, json: boolean): Promise<ProjectPlace> {
+  if (place.named !== undefined || configFile() !== undefined) return place;
+  const { scenarios, flagsOf } = await loadProject(place);
+  if (scenarios.length === 1) return place;
+  const choices = scenarios.map(({ id }) => shellCommand(flagsOf(id))).join(', or ');
+  const line = `The project has ${scenarios.length} simulations: using the built-in scenario ${DEFAULT_SCENARIO}, not your code. Choose one with ${choices}`;
+  printNotice(line, json);
+  return findProject([DEFAULT_SCENARIO]);
+}
+
+/** `openWithNotice` for a command that takes one scenario. */
+export async function openOneWithNotice(named: ProjectPlace['named'], json: boolean): Promise<Project> {
+  const place = await findProject(named);
+  noticeFallback(place, json);
+  return loadProject(await placeOfOne(place, json));
 }

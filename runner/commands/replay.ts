@@ -28,7 +28,7 @@ import type { Command } from './command.js';
 import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
 import { DEBUG_FLAGS, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
 import { debugRun } from '../runs/debug-run.js';
-import { openWithNotice } from './built-in-notice.js';
+import { openOneWithNotice } from './built-in-notice.js';
 
 const REPLAY_FLAGS = {
   ...SEED_CASE_FLAGS,
@@ -128,7 +128,7 @@ interface Before {
 async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 'bug' | 'json'>, signal: AbortSignal): Promise<Before> {
   if (isWrittenAsSeed(what)) {
     // A seed has nothing saved: what it does first is what it must do again.
-    const project = await openWithNotice(namedBy(flags), flags.json);
+    const project = await openOneWithNotice(namedBy(flags), flags.json);
     const run = seedCase(what, flags, project);
     await exploreFirst(signal, project.catalogue);
     const { run: first } = await runCase(run, { ...project.workers, signal });

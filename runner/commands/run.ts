@@ -21,7 +21,7 @@ import type { Command } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
 import type { Explainer } from '../campaigns/explain/explain-run.js';
 import { DEBUG_FLAGS, type Debugging, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
-import { noticeFallback } from './built-in-notice.js';
+import { noticeFallback, placeOfOne } from './built-in-notice.js';
 
 const RUN_FLAGS = {
   scenario: {
@@ -87,7 +87,7 @@ export const runCommand: Command<RunArguments> = {
 };
 
 async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
-  const asked = await askedCaseOf(args);
+  let asked = await askedCaseOf(args);
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
   const debugging = debuggingOf(args);
@@ -109,6 +109,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   // A run that passes needs the project only in its own thread.
   const project = (): Promise<Project> => (loading ??= load());
   const drawHere = async (): Promise<CaseOutcome> => {
+    asked = { ...asked, project: await placeOfOne(asked.project, args.json) };
     // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
     const drawn = drawAsked(asked, await loadProject(asked.project));
     onDrawn(drawn);

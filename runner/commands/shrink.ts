@@ -33,7 +33,7 @@ import { printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
 import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
-import { openWithNotice } from './built-in-notice.js';
+import { openOneWithNotice } from './built-in-notice.js';
 import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 import type { Shrunk, Sizes } from '../campaigns/shrink/shrinking.js';
 
@@ -143,7 +143,7 @@ interface Given {
 
 async function given({ what, scenario, bug, out, json }: ShrinkArguments): Promise<Given> {
   if (isWrittenAsSeed(what)) {
-    const project = await openWithNotice(namedBy({ scenario, bug }), json);
+    const project = await openOneWithNotice(namedBy({ scenario, bug }), json);
     const run = seedCase(what, { bug }, project);
     const name = [run.scenario, ...(run.bug === undefined ? [] : [run.bug]), what].join('-');
     return { project, run, path: out ?? `${name}.min.json`, flags: run.bug === undefined ? '' : ` with bug ${run.bug}` };
