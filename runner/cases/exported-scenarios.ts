@@ -11,7 +11,9 @@ const isScenario = (value: unknown): value is Scenario => isObject(value) && 'cl
 const hasOnlyOptions = (value: object): boolean =>
   Object.keys(value).length > 0 && Object.keys(value).every((name) => Object.hasOwn(CONFIG_OPTIONS, name));
 export const isConfig = (value: unknown): value is Config =>
-  isObject(value) && !isScenario(value) && (definedConfigs.has(value) || 'scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
+  isObject(value) &&
+  !isScenario(value) &&
+  (definedConfigs.has(value) || 'scenarios' in value || 'faults' in value || 'invariants' in value || hasOnlyOptions(value));
 
 type OfRaces = (definition: RacesDefinition) => readonly Scenario[];
 

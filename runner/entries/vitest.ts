@@ -44,7 +44,8 @@ export function simTest(first: Scenario | string, second: SimTestOptions | Simul
   const [options, program] = typeof second === 'function' ? [{}, second] : [second, third];
   const given = scenarioOf(first, program);
   const name = given.summary;
-  const ignored = typeof second === 'function' ? lateOptions('simTest', name, third) : unknownOptions(`simTest '${name}'`, options, OPTIONS);
+  const ignored =
+    typeof second === 'function' ? lateOptions('simTest', name, third) : unknownOptions(`simTest '${name}'`, options, OPTIONS);
   const { timeout = TIMEOUT_MS, ...others }: SimTestOptions = knownOptions(options, OPTIONS);
   // Here, so that a wrong option or seed is an error even if a filter skips the test.
   const run = checkOf('simTest', given, keepIgnored(others, ignored), typeof first !== 'string');

@@ -31,7 +31,9 @@ export async function runRaces(races: string | object, options: CheckRacesOption
   const file = typeof races === 'string' ? resolve(dirname(test ?? '.'), races) : fileOfRaces(races);
   if (file === undefined || file === test)
     throw new UsageError("checkRaces needs the description in a file of its own; pass its path, as in checkRaces('./shop.races.js')");
-  const flags = Object.entries(knownOptions(options, OPTIONS)).flatMap(([name, value]) => [value ?? []].flat().map((one) => `--${name}=${String(one)}`));
+  const flags = Object.entries(knownOptions(options, OPTIONS)).flatMap(([name, value]) =>
+    [value ?? []].flat().map((one) => `--${name}=${String(one)}`),
+  );
   const command = [join(packageRoot(), 'dist', 'runner', 'cli.js'), 'races', `./${relative(process.cwd(), file)}`, '--json', ...flags];
   const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'pipe'], env: process.env });
   const end = (): void => void child.kill();

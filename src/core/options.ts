@@ -31,7 +31,9 @@ function noSuchOption(owner: string, field: string, known: Names): Ignored {
 
 /** A value of `undefined` asks for nothing, so its name does not matter. */
 const unknownIn = (given: object, known: Names, tolerated: Names): readonly string[] =>
-  Object.keys(given).filter((name) => !Object.hasOwn(known, name) && !Object.hasOwn(tolerated, name) && Reflect.get(given, name) !== undefined);
+  Object.keys(given).filter(
+    (name) => !Object.hasOwn(known, name) && !Object.hasOwn(tolerated, name) && Reflect.get(given, name) !== undefined,
+  );
 
 /** The message for options that are not an object; undefined if they are one. */
 export function wrongShape(owner: string, given: unknown, known: Names): string | undefined {

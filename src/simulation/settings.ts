@@ -75,7 +75,8 @@ function checkValues(owner: string, options: SimulationOptions): void {
   check(owner, 'timeoutMs', options.timeoutMs, 'above 0', (ms) => ms > 0);
   check(owner, 'tcpTimeoutMs', options.tcpTimeoutMs, 'above 0', (ms) => ms > 0);
   checkNetwork(owner, options);
-  if (options.crashesMax !== Number.POSITIVE_INFINITY) check(owner, 'crashesMax', options.crashesMax, 'a number from 0', (count) => count >= 0);
+  if (options.crashesMax !== Number.POSITIVE_INFINITY)
+    check(owner, 'crashesMax', options.crashesMax, 'a number from 0', (count) => count >= 0);
 }
 
 const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions): Partial<NetworkShape> => ({

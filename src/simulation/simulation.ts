@@ -61,7 +61,8 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   if (typeof program !== 'function')
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
   const owner = `simulation '${name}'`;
-  const ignored = typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
+  const ignored =
+    typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
   let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE };
   const checks = new Attached<object, Checks>();
   /** Hosts with `restart: 'always'`. The trace does not show that. */

@@ -174,9 +174,18 @@ export class AgentService {
     const check = (): void => {
       checkCallOptions('agents.message', options, { ...CALL_OPTIONS, turnsAfter: true });
       if (isObject(accepted)) return;
-      throw new KelpieError('invalid-argument', 'agents.message takes the result of agents.send as its second argument: { incarnation, message }');
+      throw new KelpieError(
+        'invalid-argument',
+        'agents.message takes the result of agents.send as its second argument: { incarnation, message }',
+      );
     };
-    return this.#call(agent, 'message', { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) }, knownOptions(rest, CALL_OPTIONS), check);
+    return this.#call(
+      agent,
+      'message',
+      { incarnation, message, ...(turnsAfter === undefined ? {} : { turnsAfter }) },
+      knownOptions(rest, CALL_OPTIONS),
+      check,
+    );
   }
 
   /**

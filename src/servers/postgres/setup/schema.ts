@@ -61,7 +61,8 @@ export function checkSchema(schema: unknown): readonly Ignored[] {
   const paths = program === undefined ? [files].flat() : [program, files ?? []].flat();
   if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined)) return ignored;
   throw new UsageError(
- ignored[0]?.text ??    "the option 'schema' of postgres() must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }",
+    ignored[0]?.text ??
+      "the option 'schema' of postgres() must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }",
   );
 }
 
