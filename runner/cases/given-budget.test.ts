@@ -14,7 +14,6 @@ test.each<[string, unknown]>([
   ['must be a function', { downMax: 1 }],
   ['must return an object', () => undefined],
   ['not be async', () => Promise.resolve({})],
-  ["did you mean 'downMax'", () => ({ downmax: 1 })],
   ['nodes must be an array', () => ({ nodes: 1 })],
   ['downMax must be a number from 0, not -1', () => ({ downMax: -1 })],
 ])('a wrong budget is rejected: %s', (message, budget) => {

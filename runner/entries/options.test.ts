@@ -1,13 +1,13 @@
 /**
- * Every option of every public function changes something, and an unknown one is rejected. The names of the options come from the functions'
- * own error messages, so a new function or option fails here until it has a case.
+ * Every option of every public function changes something, and an unknown one is reported. The names of the options come from the functions'
+ * own messages, so a new function or option fails here until it has a case.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { checkNodeConfig } from '../../src/real/node-config.js';
 import { partsOf } from '../cases/project-parts.js';
 import { prepareHere } from '../testing/run-here.js';
@@ -16,6 +16,7 @@ import * as actorSimulation from './kelpie-simulation.js';
 import * as kelpie from './kelpie.js';
 import * as real from './real.js';
 import * as vitest from './vitest.js';
+import { ignoredIn } from '../../src/core/ignored-input.js';
 
 const { defineConfig, defineFault, defineInvariant, defineScenario, draw, loadSpec, postgres, redis, simulate, simulation } = library;
 const { actorModel, kelpieSimulation } = actorSimulation;
@@ -374,8 +375,11 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
 };
 file('program.cjs', "console.log(process.env.MODE, process.argv[2], require('node:fs').existsSync('data.txt'));");
 
+const STRICT = { strict: 'runner/entries/ignored-input.test.ts' };
 /** Options that need real ports, commands or several runs to show their effect, with the test that uses each. */
 const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  defineConfig: STRICT,
+  kelpieSimulation: STRICT,
   'sim.host': {
     modules: 'src/node/loader/loader.test.ts',
     ports: 'src/node/program-features.test.ts',
@@ -384,8 +388,9 @@ const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     stdin: 'src/node/process/own-process.test.ts',
   },
   // It shares them with simTest, whose cases are below.
-  simulation: { tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts' },
+  simulation: { ...STRICT, tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts' },
   check: {
+    ...STRICT,
     tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts',
     timeoutMs: 'runner/entries/options.test.ts',
     invariants: 'runner/entries/options.test.ts',
@@ -418,17 +423,26 @@ const settled = async (call: () => unknown): Promise<unknown> => {
     return String(error);
   }
 };
-const namesIn = (message: unknown): string[] => (/Its options are (.*)/.exec(String(message))?.[1] ?? String(message)).split(', ').sort();
+/** Each is printed only once, so a test needs a wrong name of its own. */
+async function warningsOf(call: () => unknown): Promise<string> {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
+  const ended = await settled(call);
+  const warnings = warn.mock.calls.join('\n');
+  warn.mockRestore();
+  return warnings || String(ended);
+}
+const namesIn = (message: unknown): string[] =>
+  (/Its options are ([\w, ]*\w)/.exec(String(message))?.[1] ?? String(message)).split(', ').sort();
 
 /** Their options show only in a whole search, so the test of the command uses each. */
 const OF_RACES: Readonly<Record<string, (options: never) => unknown>> = {
-  defineRaces: library.defineRaces,
+  defineRaces: (options: object) => library.defineRaces({ app: './none.js', requests: {}, strict: true, ...options }),
   checkRaces: (options) => library.checkRaces('./none.races.js', options),
 };
 
-test.each(Object.entries(OF_RACES))('%s rejects an unknown option, and each of its own options is used by a test', async (_name, call) => {
-  const ofPrograms = namesIn(await outcomeOf((sim) => sim.host('a', './none.js', { none: 1 } as never)));
-  const own = namesIn(await settled(() => call({ none: 1 } as never))).filter((option) => !ofPrograms.includes(option));
+test.each(Object.entries(OF_RACES))('%s reports an unknown option, and each of its own options is used by a test', async (_name, call) => {
+  const ofPrograms = namesIn(await warningsOf(() => outcomeOf((sim) => sim.host('a', () => 1, { none: 1 } as never))));
+  const own = namesIn(await warningsOf(() => call({ none: 1 } as never))).filter((option) => !ofPrograms.includes(option));
   const tests = readFileSync('runner/campaigns/races/races.command.test.ts', 'utf8');
   expect(own.length).toBeGreaterThan(3);
   expect(own.filter((option) => !new RegExp(`\\b${option}\\b`).test(tests))).toEqual([]);
@@ -448,10 +462,12 @@ test('every exported function is covered here', () => {
 });
 
 test.each(Object.entries(SUBJECTS))(
-  '%s rejects a misspelled option, and each of its options has a case',
+  '%s reports a misspelled option, and each of its options has a case',
   async (name, { observe, base, changes }) => {
     const known = Object.keys({ ...changes, ...ELSEWHERE[name] }).sort();
-    const message = await settled(() => observe({ ...base, [`${known[0]}x`]: 1 } as never));
+    const message = await warningsOf(() =>
+      observe({ ...base, ...(known.includes('strict') && { strict: true }), [`${known[0]}x`]: 1 } as never),
+    );
     expect(message).toContain(`has no option '${known[0]}x'; did you mean '${known[0]}'`);
     expect(namesIn(message)).toEqual(known);
     for (const [option, path] of Object.entries(ELSEWHERE[name] ?? {}))
@@ -507,14 +523,14 @@ describe.each(['name', 'scenario'])('simTest with a %s', (form) => {
     for (const option of Object.keys(changes)) expect(seen.get(option), option).not.toEqual(seen.get('nothing'));
     expect(starts).toBeGreaterThan(0);
     expect(mapped).toBeGreaterThan(0);
-    const message = await settled(() => declare('wrong', { seed: 1 }, pings()));
+    const message = await settled(() => declare('wrong', { seed: 1, strict: true }, pings()));
     expect(message).toContain("has no option 'seed'; did you mean 'seeds'");
-    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'specs', 'tcpTimeoutMs', 'timeoutMs'].sort());
+    expect(namesIn(message)).toEqual([...Object.keys(changes), 'invariants', 'specs', 'strict', 'tcpTimeoutMs', 'timeoutMs'].sort());
   });
 });
 
-test.each(DEFINITIONS)('%s rejects a misspelled field, and keeps the own fields of its author', (_, define, base, wrong, right) => {
-  expect(() => define({ ...base, [wrong]: 1 } as never)).toThrow(`has no option '${wrong}'; did you mean '${right}'`);
+test.each(DEFINITIONS)('%s notes a misspelled field, and keeps the own fields of its author', (_, define, base, wrong, right) => {
+  expect(ignoredIn(define({ ...base, [wrong]: 1 } as never))[0]?.text).toContain(`has no option '${wrong}'; did you mean '${right}'`);
   expect(define({ ...base, owningTeam: 'payments' } as never)).toMatchObject({ owningTeam: 'payments' });
 });
 
@@ -527,19 +543,12 @@ test('the settings of a real node are rejected with a suggestion, at any depth',
 test('one object may hold the options of draw and simulate, unless the case contradicts them', async () => {
   const shared = { scenario: plain, profile: 'none', record: true, muted: [] } as const;
   expect((await simulate(draw(1, plain, shared), shared)).run.verdict).toBe('pass');
-  expect(() => simulate(killed, shared)).toThrow("simulate has no option 'profile'");
+  expect(await warningsOf(() => simulate(killed, shared))).toContain("simulate has no option 'profile'");
 });
 
 test.each<readonly [string, (sim: library.Sim) => unknown]>([
-  ["host 'a' runs a function, so the option 'env' has no effect", (sim) => sim.host('a', () => 1, { env: {} } as never)],
-  ["restart must be one of 'never'", (sim) => sim.host('a', () => 1, { restart: true } as never)],
-  ["consistency 'serializable' has no effect", (sim) => sim.history('register', { consistency: 'serializable' })],
   ["did you mean ['crash/kill']?", () => simulation('a', { faults: 'crash/kill' } as never, pings())],
-  ['lossPercent must be 0 or at least 0.1', () => simulation('a', { lossPercent: 0.01 }, pings())],
   ['a function, which would never run', () => simTest(plain as never, {}, pings())],
-])('an option that cannot act is refused: %s', async (message, program) => {
+])('input that would test something else is refused: %s', async (message, program) => {
   expect(await outcomeOf(program)).toContain(message);
 });
-
-test('buggify points as an array are rejected, because none could fire', () =>
-  expect(() => defineScenario({ id: 'listed', client: async () => undefined, buggify: ['commit/wait'] })).toThrow('must map names'));

@@ -12,7 +12,7 @@ import { IdleInvariants } from '../runs/idle-invariants.js';
 import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
-import { keepIgnored } from '../../src/core/ignored-input.js';
+import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
 
 export interface CheckOptions extends SeedOptions, Omit<SimulationOptions, 'faults'> {}
 
@@ -47,6 +47,7 @@ export function checkOf(
   const ignored = unknownOptions(`${caller} '${name}'`, options, CHECK_OPTIONS);
   const { seeds: _seeds, keep: _keep, ...settings } = keepIgnored({ ...options }, ignored);
   const scenario = withSettings(`${caller} '${name}'`, given, settings);
+  refuseIfStrict(scenario.strict, ignoredIn(scenario));
   seedsOf(options, process.env);
   // A case has its faults and its network, but `replay` would take these settings from the module.
   const isReplayable =

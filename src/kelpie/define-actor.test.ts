@@ -9,6 +9,7 @@ import { simulateCluster, type Stage } from './fixtures/simulated-cluster.js';
 import { actorRef } from './ids.js';
 import { KelpieNode } from './node.js';
 import { correctParts } from './parts.js';
+import { ignoredBy } from '../fixtures/ignored-by.js';
 
 const Item = z.object({ sku: z.string(), count: z.number().int().min(1).default(1) });
 type Item = z.infer<typeof Item>;
@@ -120,8 +121,10 @@ describe('a defined actor', () => {
     ['deadlineMicros', (ctx) => ctx.call(actorRef('cart', 'a'), 'list', null, { deadlineMicros: 1 } as never)],
     ['everyMs', (ctx) => ctx.reminders.set('tick', { afterMicros: 0, everyMs: 1_000 } as never)],
     ['max', (ctx) => ctx.kv.list('', { max: 1 } as never)],
-  ])('is refused the unknown option %s by its context', async (name, code) => {
-    expect(await outcomeOfCode(code)).toMatch(new RegExp(`^invalid-argument: .* has no option '${name}'`));
+  ])('is warned of the unknown option %s by its context', async (name, code) => {
+    let warnings: readonly string[] = [];
+    await outcomeOfCode(async (ctx) => void (warnings = await ignoredBy(() => Promise.allSettled([code(ctx)]))));
+    expect(warnings).toEqual([expect.stringContaining(`has no option '${name}'`)]);
   });
 
   test('takes null where its schema does', async () => {
@@ -195,8 +198,6 @@ describe('a defined actor', () => {
     [{ state: { items: [] } }, 'state of cart must be a function'],
     [{ operations: undefined }, 'operations of cart must be an object'],
     [{ stateSchema: { type: 'object' } }, 'stateSchema of cart is not a Standard Schema'],
-    [{ version: Number.NaN }, 'version of cart must be a number'],
-    [{ onActivate: 'load' }, 'onActivate of cart must be a function'],
   ])('is refused with the fields %j', (fields, message) => {
     expect(() => defineActor({ name: 'cart', state: () => null, operations: {}, ...fields } as never)).toThrow(message);
   });

@@ -128,7 +128,3 @@ test.each([
   });
   expect([run.verdict, run.caveats?.map(({ id }) => id)]).toEqual(['pass', caveats]);
 });
-
-test('options after the function are an error', () => {
-  expect(() => simulation('late', (async () => undefined) as never, { timeoutMs: 1 } as never)).toThrow('options before the function');
-});

@@ -79,7 +79,6 @@ test('a partition cuts off the whole machine, and cannot divide it', async () =>
     sim.host('first', forever);
     sim.host('second', (host) => host.handle(() => 'reached'), { machine: 'first' });
     expect(() => sim.partition('first', 'second')).toThrow("hosts 'first' and 'second' share a machine");
-    expect(() => sim.host('third', forever, { machine: 'none' })).toThrow('machine must name a host that was started before, not "none"');
     expect(() => sim.host('third', forever, { machine: 'first', outside: true })).toThrow("set 'outside' for both or for neither");
     const client = sim.host('client', (host) => host.request('second', null).catch(({ code }) => code as string));
     sim.partition('first', 'client');

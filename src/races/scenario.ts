@@ -162,7 +162,9 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       );
     } catch (error) {
       // The error of a host that has ended goes on with its output.
-      own.mistake = messageOf(error).replace(/^(host .* has ended.*)\n[\s\S]*/, '$1');
+      const message = messageOf(error).replace(/^(host .* has ended.*)\n[\s\S]*/, '$1');
+      // A misspelled option is a likely cause, and no report will list it.
+      own.mistake = [message, ...ignored.map(({ text }) => text)].join('\n');
       throw error;
     }
     if (rules === undefined) return;

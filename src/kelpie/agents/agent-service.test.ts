@@ -1,16 +1,7 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { KelpieError } from '../errors.js';
 import { type AgentPage, AgentService, type AgentView } from './agent-service.js';
-
-test('an unknown option is refused before the call', async () => {
-  const invoke = vi.fn<() => Promise<{ kind: 'ok'; result: null }>>().mockResolvedValue({ kind: 'ok', result: null });
-  const agents = new AgentService({ invoke }, undefined as never);
-  const refusal = (name: string) => ({ kind: 'error', error: { code: 'invalid-argument', message: expect.stringContaining(`'${name}'`) } });
-  expect(await agents.send('a', 'hello', { requestId: 'r1' } as never)).toMatchObject(refusal('requestId'));
-  expect(await agents.list({ limt: 1 } as never)).toMatchObject(refusal('limt'));
-  expect(invoke).not.toHaveBeenCalled();
-  expect(await agents.send('a', 'hello', { key: 'r1', deadlineMicros: 1 })).toMatchObject({ kind: 'ok' });
-});
+import { ignoredBy } from '../../fixtures/ignored-by.js';
 
 function agentsWithoutCluster(): AgentService {
   return new AgentService({ invoke: () => Promise.resolve({ kind: 'ok', result: null }) }, undefined as never);
@@ -18,14 +9,22 @@ function agentsWithoutCluster(): AgentService {
 
 test.each<[string, (agents: AgentService) => Promise<unknown>]>([
   ["'sytem'; did you mean 'system'?", (agents) => agents.update('a', { sytem: 'Be kind.' } as never)],
+  ["'requestId'", (agents) => agents.send('a', 'hello', { requestId: 'r1' } as never)],
+  ["'limt'", (agents) => agents.list({ limt: 1 } as never)],
+  ['not as a string', (agents) => agents.update('a', 'Be kind.' as never)],
+  ["has no option 'model'", (agents) => agents.create('a', { name: 'A', model: 'large' } as never)],
+  ["a tool of an agent has no option 'schema'", (agents) => agents.create('a', { name: 'A', tools: [{ name: 't', schema: {} } as never] })],
+  ["a block of an agent has no option 'limit'", (agents) => agents.update('a', { blocks: [{ label: 'l', text: '', limit: 1 } as never] })],
+])('input without an effect gives one warning, and the call is made: %s', async (message, call) => {
+  const warnings = await ignoredBy(async () => expect(await call(agentsWithoutCluster())).toMatchObject({ kind: 'ok' }));
+  expect(warnings).toEqual([expect.stringContaining(message)]);
+});
+
+test.each<[string, (agents: AgentService) => Promise<unknown>]>([
   ['actor id must be one or more of', (agents) => agents.create('my agent', { name: 'A' })],
   ['the result of agents.send', (agents) => agents.message('a', undefined as never)],
   ['not as null', (agents) => agents.message('a', { incarnation: 'i', message: 1 }, null as never)],
-  ['not as a string', (agents) => agents.update('a', 'Be kind.' as never)],
-  ["has no option 'model'", (agents) => agents.create('a', { name: 'A', model: 'large' } as never)],
-  ["tools[0] has no option 'schema'", (agents) => agents.create('a', { name: 'A', tools: [{ name: 't', schema: {} } as never] })],
-  ["blocks[0] has no option 'limit'", (agents) => agents.update('a', { blocks: [{ label: 'l', text: '', limit: 1 } as never] })],
-])('input that would have no effect is refused: %s', async (message, call) => {
+])('wrong input is refused: %s', async (message, call) => {
   expect(await call(agentsWithoutCluster())).toMatchObject({
     error: { code: 'invalid-argument', message: expect.stringContaining(message) },
   });

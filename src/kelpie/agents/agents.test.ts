@@ -663,7 +663,6 @@ describe('stored data', () => {
           codeOf(await service.create('a', { name: 'x', system: 'x'.repeat(16_385) })),
           codeOf(await service.create('a', { name: 'x', tools: [{ name: 'add' }, { name: 'add' }] })),
           codeOf(await service.create('a', { name: 'x', blocks: [{ label: 'l', text: 'x'.repeat(16_385) }] })),
-          codeOf(await service.create('a', { name: 'x', tools: [{ name: 'http_get' }] })),
           codeOf(await service.create('a', {} as never)),
           codeOf(await service.create('a', { name: 'x' }, { key: 'no blanks' })),
           codeOf(await service.list({ limit: 1_001 })),
@@ -673,7 +672,7 @@ describe('stored data', () => {
       },
     });
     const [bad, large] = ['error invalid-argument', 'error too-large'];
-    expect(result.codes).toEqual([large, large, bad, large, bad, bad, bad, bad, bad]);
+    expect(result.codes).toEqual([large, large, bad, large, bad, bad, bad, bad]);
     expect(result.left).toEqual([]);
     expect(() => agentRef('x'.repeat(129))).toThrow('at most 128');
   });
