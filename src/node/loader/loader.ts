@@ -358,7 +358,7 @@ export class Loader {
     }
     this.#noteSyntax(file);
     const needed = isTyped(path) || isPackaged(path) ? [] : this.#project.commonJsVariables(file);
-    for (const name of needed) this.#note(onlyBundled(path, name, `uses ${name} in an ES module`, 'derive it from import.meta.url'));
+    for (const name of needed) this.#note(onlyBundled(path, name, `uses ${name} in an ES module`, 'derive it from the URL of the module'));
     // Tools that run TypeScript give it `require` and `__dirname` in any kind of module.
     const parameters = (): readonly unknown[] =>
       isTyped(path) || needed.length > 0 ? this.#parameters(this.#commonJs.moduleAt(path, id === this.#entry), path) : [];
