@@ -20,14 +20,22 @@ test.each([
   [JSON.stringify('{"password":\n  "abc"}'), JSON.stringify('{"password":\n  "***"}')],
   ['{"token":"12|abc"}', '{"token":"***"}'],
   ['postgres://app:s3cr... from http://db:54...', 'postgres://app:***... from http://db:54...'],
+  ["starts with { apiKey: 'a b', port: 1 }", "starts with { apiKey: '***', port: 1 }"],
   ['sent Bearer eyJhbGciOi.x', 'sent Bearer ***'],
   ['runs a command of app: auth ann s3cret', 'runs a command of app: auth ***'],
 ])('%s is masked', (text, expected) => expect(masked(text)).toBe(expected));
 
-test.each(['http://db:5432/a@b', 'PUT /lock?token=17', '{"token":17}', '{"fencingToken":"a7"}', 'prints auth failed', 'set key value'])(
-  '%s stays',
-  (text) => expect(masked(text)).toBe(text),
-);
+test.each([
+  'http://db:5432/a@b',
+  'PUT /lock?token=17',
+  '{"token":17}',
+  '{"fencingToken":"a7"}',
+  'prints auth failed',
+  'set key value',
+  'auth failed',
+  'Basic transfers',
+  '{"token":"*** -> 200',
+])('%s stays', (text) => expect(masked(text)).toBe(text));
 
 test.each([(text) => text, (text) => text.replace(/\s+/g, ' '), JSON.stringify])('the fields of a multipart form: %#', (written) => {
   const part = (name, value) => `--b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`;

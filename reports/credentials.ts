@@ -1,6 +1,11 @@
-/** Masks credentials in what a report shows of requests, URLs and output. It knows them by their names, so it misses unusual ones. */
-
-export const MASK = '***';
+/**
+ * Masks credentials: known ones by their values, and others by the names beside them. All output passes through here, text by `printable` and
+ * JSON by `maskedData`.
+ */
+import type { Case } from '../src/core/run.js';
+import { withReferences } from '../src/core/secrets/case-references.js';
+import { MASK, withoutSecrets } from '../src/core/secrets/known-secrets.js';
+import { isObject } from '../src/core/values.js';
 
 const NAME = String.raw`[\w.-]{0,30}(?:authorization|cookie|password|passwd|secret|(?<!(?:fencing|page|lock|lease)[_-]?)token|api[_-]?key|access[_-]?key|signature|credential|session[_-]?id)[\w-]{0,30}`;
 const SECRET_NAME = new RegExp(`^${NAME}$`, 'i');
@@ -20,11 +25,45 @@ const PLACES: readonly RegExp[] = [
   new RegExp(String.raw`("${NAME}\\?"${COLON}\\?")${NO_COUNTER}[^"\\]+`, 'gi'),
   // A field of a multipart form, up to the boundary. Its line breaks may be escaped or have become spaces.
   new RegExp(String.raw`(; name=\\*"${NAME}\\*"(?:\s|\\+[rn])+)${NO_COUNTER}(?![\s-])(?:(?! --)[^\r\n\\"])+`, 'gi'),
-  /(\b(?:Bearer|Basic) )[\w+/=.~-]{8,}/g,
+  // An object as `console.log` prints it.
+  new RegExp(String.raw`((?:^|[\s{'])${NAME}'?: ')${NO_COUNTER}[^'\n]+(?='(?:,| \}|$))`, 'gim'),
+  // "Basic authentication" is no header.
+  /(\b(?:Bearer|Basic) )(?![A-Z]?[a-z-]{1,15}\.?(?![\w+/=.~-]))[\w+/=.~-]{8,}/g,
   // The body of a Redis command.
-  /((?:^|command of \S+: |"body":"|body=")(?:hello \d )?auth )[^"]+/gi,
+  /((?:command of \S+: |"body":"|body=")(?:hello \d )?auth )[^"]+/gi,
 ];
+/** Each of the places has one of these, and most strings have none. */
+const HINT = /\/\/|auth|cookie|passw|secret|token|key|sig|credential|session|bearer|basic/i;
+const REDIS_LOGIN = /^((?:hello \d )?auth )[^"]+/i;
 
 export const isSecretName = (name: string): boolean => SECRET_NAME.test(name);
 
-export const masked = (text: string): string => PLACES.reduce((rest, place) => rest.replace(place, `$1${MASK}`), text);
+export function masked(text: string, replacement: (found: string) => string = () => MASK): string {
+  const rest = withoutSecrets(text, replacement);
+  if (!HINT.test(rest)) return rest;
+  const replace = (whole: string, before: string): string => {
+    const value = whole.slice(before.length);
+    // A value that was masked and cut has no closing quote, so a second match would take the rest of its line.
+    return value.startsWith(MASK) ? whole : before + replacement(value);
+  };
+  return PLACES.reduce((result, place) => result.replace(place, replace), rest);
+}
+
+/** For a part of an event, which may be a bare Redis command. */
+export const maskedInEvent = (text: string): string => masked(text).replace(REDIS_LOGIN, `$1${MASK}`);
+
+/** Later commands look these up, so they stay even if a password happens to be the name of a scenario. */
+const IDENTIFIERS: ReadonlySet<string> = new Set(['scenario', 'invariant', 'seed', 'traceHash', 'module', 'moduleInProject']);
+
+const isCase = (name: string, value: object): value is Case => name === 'case' && 'workload' in value;
+
+/** A masked copy of a document. A case in it stays replayable. */
+export function maskedData<T>(value: T, name = ''): T {
+  if (typeof value === 'string' && IDENTIFIERS.has(name)) return value;
+  // The patterns were applied when the signature was made, and would now take its `#` for a value.
+  if (typeof value === 'string') return (name === 'signature' ? withoutSecrets(value) : masked(value)) as T;
+  if (!isObject(value)) return value;
+  if (Array.isArray(value)) return value.map((item: unknown) => maskedData(item)) as T;
+  if (isCase(name, value)) return withReferences(value) as T;
+  return Object.fromEntries(Object.entries(value).map(([field, one]) => [withoutSecrets(field), maskedData(one, field)])) as T;
+}

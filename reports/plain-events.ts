@@ -1,7 +1,7 @@
 /** Events in plain words, one sentence each. The sentence of a type stands beside the type. */
 import { describing, meaningOf } from '../src/core/event-descriptions.js';
 import { type TraceEvent, WORLD_SENTENCES } from '../src/core/trace.js';
-import { masked } from './credentials.js';
+import { maskedInEvent } from './credentials.js';
 import { fieldsOf, printable } from './text.js';
 
 const WORLD_EVENTS = describing(WORLD_SENTENCES);
@@ -9,7 +9,7 @@ const WORLD_EVENTS = describing(WORLD_SENTENCES);
 const ERROR_LENGTH_MAX = 200;
 
 /** Text of a program for a report. */
-export const shownText = (text: string): string => printable(masked(text));
+export const shownText = (text: string): string => printable(maskedInEvent(text));
 
 /** An event of HTTP, SQL or Redis in the words of its protocol. */
 function protocolWords({ body, observed, meaning }: TraceEvent): string | undefined {

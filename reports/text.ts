@@ -1,6 +1,8 @@
 /** Formats times, counts and values for reports. The formats do not depend on the machine's locale. */
 import type { Micros, TraceValue } from '../src/core/ports.js';
 import type { FaultDraw, NetworkShape, Strategy } from '../src/core/run.js';
+import { mapStrings } from '../src/core/values.js';
+import { masked } from './credentials.js';
 
 /** `12.345678`: seconds with all microseconds. */
 export function clockTime(micros: Micros): string {
@@ -47,22 +49,17 @@ const LOG_COMMAND = /##(?=\w*\[)/g;
 
 /**
  * Text of programs, users' files and errors for one line of a terminal or a log. It could otherwise change the terminal, begin a line of its
- * own, or give commands to a CI system. What could do that is replaced by `?`.
+ * own, or give commands to a CI system. What could do that is replaced by `?`, and credentials are masked.
  */
 export function printable(text: string): string {
-  return text.replace(UNPRINTABLE, '?').replace(WORKFLOW_COMMAND, '?:').replace(LOG_COMMAND, '?#');
+  return masked(text).replace(UNPRINTABLE, '?').replace(WORKFLOW_COMMAND, '?:').replace(LOG_COMMAND, '?#');
 }
 
 /** `printable` for text of several lines. */
 export const printableLines = (text: string): string => text.split(/\r?\n/).map(printable).join('\n');
 
 /** Plain data with `printable` keys and texts. */
-export function printableData<T>(value: T): T {
-  if (typeof value === 'string') return printable(value) as T;
-  if (typeof value !== 'object' || value === null) return value;
-  if (Array.isArray(value)) return value.map(printableData) as T;
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [printable(name), printableData(one)])) as T;
-}
+export const printableData = <T>(value: T): T => mapStrings(value, printable);
 
 /** The same JSON text, with escapes for what `printable` would replace. */
 export const printableJson = (json: string): string =>

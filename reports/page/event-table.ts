@@ -3,8 +3,9 @@
  * events in a moment because it parses only the fields that somebody looks at.
  */
 import type { TraceValue } from '../../src/core/ports.js';
+import { MASK } from '../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { isSecretName, MASK, masked } from '../credentials.js';
+import { isSecretName, maskedInEvent } from '../credentials.js';
 import { plainWords } from '../plain-events.js';
 
 /** Strings that many events share are stored once, and each event has their position. */
@@ -80,7 +81,9 @@ export function encodeEvents(trace: readonly TraceEvent[]): readonly string[] {
   const fieldsOf = ({ body, details, source, text, observed }: TraceEvent): string => {
     const { type: _, ...fields } = body;
     const all = { ...fields, ...details, text, response: observed?.result, headers: observed?.headers, source };
-    return JSON.stringify(all, (name, value: unknown) => (typeof value === 'string' ? (isSecretName(name) ? MASK : masked(value)) : value));
+    return JSON.stringify(all, (name, value: unknown) =>
+      typeof value === 'string' ? (isSecretName(name) ? MASK : maskedInEvent(value)) : value,
+    );
   };
   return [JSON.stringify(columns), ...trace.map(fieldsOf)];
 }

@@ -1,8 +1,10 @@
 /** Reads and writes case files: a failing case, the result of its run, and the command that runs it again. */
 import { z } from 'zod';
+import { maskedData } from '../../reports/credentials.js';
 import { printable } from '../../reports/text.js';
 import { PROFILES, USES, VERDICTS } from '../../src/core/run.js';
 import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
+import { withoutReferences } from '../../src/core/secrets/case-references.js';
 import { canonical, type TraceEvent } from '../../src/core/trace.js';
 import { parseJson, readText } from '../../src/real/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -110,7 +112,7 @@ export const logOf = (trace: readonly TraceEvent[]): readonly string[] =>
 
 /** Writes the file whole or not at all. Throws UsageError when it cannot be written. */
 export async function writeCaseFile(path: string, saved: Omit<CaseFile, 'format' | 'version'>): Promise<void> {
-  const file: CaseFile = { format: FORMAT, version: VERSION, ...saved };
+  const file: CaseFile = { format: FORMAT, version: VERSION, ...maskedData(saved) };
   await writeResult(path, 'case', `${JSON.stringify(file, undefined, 2)}\n`);
 }
 
@@ -139,5 +141,6 @@ export async function readCaseFile(path: string): Promise<CaseFile> {
     throw wrong(`is not a valid case file: ${issue?.path.join('.') || 'the document'}: ${issue?.message ?? 'unknown error'}`);
   }
   // The schema accepts what the type describes. They differ in `undefined`, which JSON does not have.
-  return parsed.data as CaseFile;
+  const file = parsed.data as CaseFile;
+  return { ...file, case: withoutReferences(file.case, `'${path}'`) };
 }

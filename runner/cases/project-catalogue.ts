@@ -3,6 +3,7 @@
  * the modules that the query of this module's address names.
  */
 import { keepStandIns } from '../../src/sim/guard.js';
+import { noteEnvironment } from '../output/secret-sources.js';
 import { type ProjectModules, partsOf } from './project-parts.js';
 
 process.setSourceMapsEnabled(true);
@@ -12,4 +13,4 @@ Error.stackTraceLimit = 10;
 keepStandIns();
 const modules = JSON.parse(new URL(import.meta.url).searchParams.get('modules') ?? '{}') as ProjectModules;
 
-export const { catalogue, pathOf } = await partsOf(modules);
+export const { catalogue, pathOf } = await partsOf(modules).finally(noteEnvironment);

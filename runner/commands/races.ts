@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
+import { masked, maskedData } from '../../reports/credentials.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import type { RaceFinding, RacesReport } from '../../reports/races-report.js';
 import { findingText, racesJunit, summaryText } from '../../reports/races-text.js';
@@ -116,8 +117,9 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
         view.update(done, additions.size, total);
       },
       async onFinding(found) {
-        const reason = accepted.get(found.finding.id);
-        const path = join(out, `${stem}-${found.finding.id.replace(/[^\w.-]+/g, '-').slice(0, 120)}.json`);
+        const id = masked(found.finding.id);
+        const reason = accepted.get(found.finding.id) ?? accepted.get(id);
+        const path = join(out, `${stem}-${id.replace(/[^\w.-]+/g, '-').slice(0, 120)}.json`);
         const isTaken = [...additions.values()].some(({ saved }) => saved?.toLowerCase() === path.toLowerCase());
         const saved = await save(found, isTaken ? path.replace(/\.json$/, `-${additions.size}.json`) : path, project);
         additions.set(found, { ...saved, ...(reason === undefined ? {} : { accepted: reason }) });
@@ -137,7 +139,7 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const findings = [...additions.keys()].map(findingOf);
   const hasErrors = findings.some((one) => one.level === 'error' && one.accepted === undefined);
   const isWhole = isComplete && !signal.aborted;
-  const gone = [...accepted.keys()].filter((id) => !findings.some((one) => one.id === id));
+  const gone = [...accepted.keys()].filter((id) => !findings.some((one) => one.id === id || masked(one.id) === id));
   // A part of the search says nothing about the rest.
   const unmatched =
     isWhole && args.only === undefined
@@ -162,6 +164,6 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   if (args.json) printJson(jsonDocument(report));
   else printText(summaryText(report));
   await writeResult(join(out, 'report.json'), 'report', jsonDocument(report));
-  await writeResult(join(out, 'junit.xml'), 'report', racesJunit(report));
+  await writeResult(join(out, 'junit.xml'), 'report', racesJunit(maskedData(report)));
   return signal.aborted ? EXIT.interrupted : { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided }[report.verdict];
 }

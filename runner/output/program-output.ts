@@ -5,6 +5,7 @@
 import { StringDecoder } from 'node:string_decoder';
 import { stripVTControlCharacters } from 'node:util';
 import { printable } from '../../reports/text.js';
+import { collectSecrets } from './secret-sources.js';
 
 type Write = typeof process.stdout.write;
 type Done = (error?: Error | null) => void;
@@ -30,6 +31,7 @@ const unmasked = new Map<NodeJS.WriteStream, NodeJS.WriteStream>();
 /** Lasts as long as the thread, because a user's module may print from a callback at any time. */
 export function catchOutput(): void {
   if (unmasked.size > 0) return;
+  collectSecrets();
   const write = harmlessWrite(process.stderr.write.bind(process.stderr));
   for (const stream of [process.stdout, process.stderr]) {
     unmasked.set(stream, Object.create(stream, { write: { value: stream.write.bind(stream) } }) as NodeJS.WriteStream);

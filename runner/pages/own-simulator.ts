@@ -8,6 +8,7 @@ import { Worker } from 'node:worker_threads';
 import type { BuildFailure, Plugin } from 'esbuild';
 import type { SimulationAnswer, SimulationOrder } from '../../reports/page/simulation-order.js';
 import type { Run } from '../../src/core/run.js';
+import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
 import { PAGE_BUILD } from './page-build.js';
 
 export type OwnSimulator = { readonly script: string } | { readonly why: string };
@@ -42,6 +43,8 @@ const ownPackage: Plugin = {
 export async function ownSimulator(module: string, run: Run): Promise<OwnSimulator> {
   const bundled = await bundleFor(module);
   if ('why' in bundled) return bundled;
+  const inputs = bundled.script + JSON.stringify(run.case);
+  if (withoutSecrets(inputs) !== inputs) return { why: 'its code or its case contains a credential' };
   const answer = await trial(bundled.script, { run: run.case, reproduce: '', normalKnobs: {}, rerun: { possible: true } });
   if (answer.kind === 'refused') return { why: `outside of Node, its code fails: ${answer.reason}` };
   if (answer.run.traceHash !== run.traceHash) return { why: 'outside of Node, its code does something else' };

@@ -1,6 +1,7 @@
 /** Writes the page of a storm, beside the pages of its failures. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { maskedData } from '../../reports/credentials.js';
 import { stormPage } from '../../reports/page/storm-page.js';
 import { withoutPaths } from '../../reports/page/without-paths.js';
 import type { StormReport } from '../../reports/storm-report.js';
@@ -19,7 +20,7 @@ export async function writeStormPage(folder: string, storm: StormReport): Promis
   });
   const path = join(folder, 'index.html');
   const { style } = await pageAssets();
-  const shown = JSON.parse(withoutPaths(JSON.stringify(storm), ownFolders())) as StormReport;
+  const shown = JSON.parse(withoutPaths(JSON.stringify(maskedData(storm)), ownFolders())) as StormReport;
   await writeResult(path, 'page', stormPage({ storm: shown, pages, style }));
   return path;
 }

@@ -37,3 +37,12 @@ test('an error is the same after its line has moved, but not in another file', (
   const saved = verdictOf(thrownAt('pay.js:2'));
   expect(['pay.js:3', 'ship.js:2'].map((place) => judgeReplay(saved, thrownAt(place)).outcome)).toEqual(['reproduced', 'changed']);
 });
+
+test('a credential leaves the signature, and a stored signature or log that has it still matches', () => {
+  const crash = (password: string) =>
+    ({ verdict: 'crash', violations: [], reason: `no redis://:${password}@cache`, traceHash: 'a' }) as never;
+  expect([signatureOf(crash('madeUp')), signatureOf(crash('made1'))]).toEqual(Array(2).fill('crash: no redis://:#@cache'));
+  const stored = { verdict: 'crash', invariant: null, signature: 'crash: no redis://:madeUp@cache', traceHash: 'a' } as const;
+  expect(judgeReplay(stored, crash('madeUp')).outcome).toBe('reproduced');
+  expect(firstDifference(['?token=***', '?token=madeUp'], ['?token=madeUp', '?token=madeUp'])).toBeUndefined();
+});

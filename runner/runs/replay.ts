@@ -1,7 +1,8 @@
 /** Compares a run with an earlier result of the same case. */
+import { masked } from '../../reports/credentials.js';
 import type { Run } from '../../src/core/run.js';
 import { type Expected, failsAlike, verdictOf } from './case-verdict.js';
-import { signatureOf } from './signature.js';
+import { signatureOf, unmaskedSignatureOf } from './signature.js';
 
 /**
  * `reproduced`: the same events and the same verdict. `drifted`: the same verdict after other events. `changed`: it fails in another way.
@@ -48,15 +49,16 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
 function failsAgain(expected: Expected, run: Run): boolean {
   if (run.verdict === 'pass') return expected.verdict === 'pass';
   const failures = run.violations.length === 0 ? [run] : run.violations.map((violation) => ({ ...run, violations: [violation] }));
-  return failures.some((failure) => failsAlike(withoutLine(expected), withoutLine(verdictOf(failure))));
+  const verdicts = failures.flatMap((failure) => [verdictOf(failure), { ...verdictOf(failure), signature: unmaskedSignatureOf(failure) }]);
+  return verdicts.some((verdict) => failsAlike(withoutLine(expected), withoutLine(verdict)));
 }
 
 /** An edit above a `throw` moves it. No other number is left in a signature. */
 const withoutLine = (failure: Expected): Expected => ({ ...failure, signature: failure.signature.replace(/:\d+$/, '') });
 
-/** The first line in which two logs differ. `saved` may be cut at its end. */
+/** The first line in which two logs differ. `saved` may be cut at its end, and masked. */
 export function firstDifference(saved: readonly string[], now: readonly string[]): FirstDifference | undefined {
-  const line = saved.findIndex((text, index) => text !== now[index]);
+  const line = saved.findIndex((text, index) => text !== now[index] && masked(text) !== masked(now[index] ?? ''));
   if (line >= 0) return { line: line + 1, before: saved[line] ?? null, now: now[line] ?? null };
   return undefined;
 }

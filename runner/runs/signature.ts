@@ -1,4 +1,5 @@
 /** Identifies the cause of a failure: the violated invariant and what was seen, without the parts that differ from seed to seed. */
+import { masked } from '../../reports/credentials.js';
 import type { Run } from '../../src/core/run.js';
 import { userLine } from './source-lines.js';
 
@@ -7,17 +8,27 @@ export const THROWN_AT = ' at ';
 /** Reasons may contain any text of the program. */
 const LENGTH_MAX = 160;
 
-/** One line that all failures with one cause share: invariant and what was seen, or verdict and reason, without numbers and ids. */
-export function signatureOf({ verdict, violations, reason }: Pick<Run, 'verdict' | 'violations' | 'reason'>): string {
+type Failure = Pick<Run, 'verdict' | 'violations' | 'reason'>;
+
+/** A credential becomes `#`, like an id. One that does so anyway stays, so that its signature is the same where it is not known. */
+const asId = (secret: string): string => (/\p{L}/u.test(abstracted(secret)) ? '0' : secret);
+
+/** One line that all failures with one cause share: invariant and what was seen, or verdict and reason, without numbers, ids and credentials. */
+export const signatureOf = (failure: Failure): string => signatureWith(failure, (text) => masked(text, asId));
+
+/** As cases of versions before 0.4.0 have it. */
+export const unmaskedSignatureOf = (failure: Failure): string => signatureWith(failure, (text) => text);
+
+function signatureWith({ verdict, violations, reason }: Failure, mask: (text: string) => string): string {
   const [first] = violations;
-  if (first !== undefined) return signature(first.invariant, first.seen);
+  if (first !== undefined) return signature(first.invariant, mask(first.seen));
   const where = verdict === 'crash' ? userLine(reason ?? '') : undefined;
-  return `${signature(verdict, reason ?? '')}${where === undefined ? '' : `${THROWN_AT}${where}`}`;
+  return `${signature(verdict, mask(reason ?? ''))}${where === undefined ? '' : `${THROWN_AT}${where}`}`;
 }
 
 /** The title of a group of failures: like the signature, as this run reported it. */
-export function messageOf({ verdict, violations: [first], reason = '' }: Pick<Run, 'verdict' | 'violations' | 'reason'>): string {
-  const [line = ''] = (first?.seen ?? reason).split('\n');
+export function messageOf({ verdict, violations: [first], reason = '' }: Failure): string {
+  const [line = ''] = masked(first?.seen ?? reason).split('\n');
   const where = first === undefined && verdict === 'crash' ? userLine(reason) : undefined;
   return (
     `${first?.invariant ?? verdict}${line === '' ? '' : `: ${line}`}`.slice(0, LENGTH_MAX) +

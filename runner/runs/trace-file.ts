@@ -1,5 +1,8 @@
 /** The file of a recorded trace: one canonical JSON line for each event, written completely or not at all. */
-import { encodeEvent, type TraceEvent } from '../../src/core/trace.js';
+import { masked } from '../../reports/credentials.js';
+import { MASK } from '../../src/core/secrets/known-secrets.js';
+import { canonical, encodeEvent, type TraceEvent } from '../../src/core/trace.js';
+import { mapStrings } from '../../src/core/values.js';
 import { probeWritable, writeResult } from '../files/write-whole.js';
 
 const WHAT = 'trace';
@@ -23,12 +26,23 @@ export class TraceFile {
   }
 }
 
+/** Narrower than in reports: `spec trace` reads the file, and must still tell the tokens of locks and the ids of sessions apart. */
+const CREDENTIAL_FIELD = /(?:authorization|cookie|password|secret|api[_-]?key|(?:access|refresh)[_-]?token)$/i;
+
+function maskedLine(line: string): string {
+  if (masked(line) === line) return line;
+  const event: unknown = JSON.parse(line, (name, value: unknown) =>
+    typeof value === 'string' && CREDENTIAL_FIELD.test(name) ? MASK : value,
+  );
+  return canonical(mapStrings(event, masked));
+}
+
 /** One string may not be longer than 512 MB. */
 function* pieces(trace: readonly TraceEvent[]): Iterable<string> {
   for (let at = 0; at < trace.length; at += LINES_PER_PIECE) {
     yield trace
       .slice(at, at + LINES_PER_PIECE)
-      .map((event) => `${encodeEvent(event)}\n`)
+      .map((event) => `${maskedLine(encodeEvent(event))}\n`)
       .join('');
   }
 }

@@ -3,9 +3,12 @@ import { dirname } from 'node:path';
 import { type OptionNames, unknownOptions } from '../../src/core/options.js';
 import type { Run, Seed } from '../../src/core/run.js';
 import type { Scenario } from '../../src/core/scenario.js';
+import { withoutSecrets } from '../../src/core/secrets/known-secrets.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { isVariant } from '../../src/node/variants.js';
 import { SIMULATION_OPTIONS, withSettings } from '../../src/simulation/settings.js';
 import type { SimulationOptions } from '../../src/simulation/sim.js';
+import { noteEnvironment } from '../output/secret-sources.js';
 import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
 import { IdleInvariants } from '../runs/idle-invariants.js';
@@ -30,6 +33,15 @@ export interface CheckingTest {
 /** The failure of a simulation. Its message says everything, so a stack of the tool would only hide it. */
 class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure';
+}
+
+/** A usage error may quote options, or the output of a program. */
+function throwMasked(error: unknown): never {
+  if (error instanceof UsageError) {
+    error.stack = withoutSecrets(error.stack ?? '');
+    error.message = withoutSecrets(error.message);
+  }
+  throw error;
 }
 
 /**
@@ -74,13 +86,16 @@ export function checkOf(
         caveats.add(run.caveats);
         idle.add(run);
       },
-      onSlowFailure: (run: Run) => console.warn(earlyMessage(name, run)),
+      onSlowFailure: (run: Run) => console.warn(withoutSecrets(earlyMessage(name, run))),
     };
+    noteEnvironment();
     tuneEngine(1);
     const own = await besideTest(file);
-    const failure = await checkSeeds(isVariant(given) ? own : await withFreshModules(own, file), options, process.env, context);
+    const failure = await checkSeeds(isVariant(given) ? own : await withFreshModules(own, file), options, process.env, context).catch(
+      throwMasked,
+    );
     if (failure === undefined) {
-      for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(caveatMessage(name, caveat));
+      for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(withoutSecrets(caveatMessage(name, caveat)));
       return;
     }
     const again = test.again(failure.file === undefined ? failure.seed : undefined);
@@ -89,7 +104,7 @@ export function checkOf(
       const { offerCase } = await import('./kept-cases.js');
       lines.push(...(await offerCase(failure, { file, module: source === file ? undefined : source, again })));
     }
-    const error = new SimulationFailure(lines.join('\n'));
+    const error = new SimulationFailure(withoutSecrets(lines.join('\n')));
     const line = failure.trace.findLast((event) => event.source !== undefined)?.source;
     error.stack = `${error.name}: ${error.message}${line === undefined ? '' : `\n    at ${line}`}`;
     throw error;

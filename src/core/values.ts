@@ -7,3 +7,11 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 
 /** 32 bits as eight digits. */
 export const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0');
+
+/** A copy of plain data in which every string is changed, including the names of fields. */
+export function mapStrings<T>(value: T, change: (text: string) => string): T {
+  if (typeof value === 'string') return change(value) as T;
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item: unknown) => mapStrings(item, change)) as T;
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [change(name), mapStrings(one, change)])) as T;
+}

@@ -4,6 +4,7 @@ import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
 import { Attached } from '../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../core/environment.js';
+import { noteSecrets } from '../core/secrets/known-secrets.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Session } from '../sim/disk/session.js';
 import { childProcessModule } from './children/child-process.js';
@@ -134,6 +135,7 @@ function mountProject(running: RunningProcess, { project }: EntryFile): void {
 export async function runProgram(program: Program, running: RunningProcess): Promise<number> {
   const { path } = program.entry;
   const { env = {}, args = [], stdin, files } = program.options;
+  for (const argument of args) noteSecrets('', argument);
   mountProject(running, program.entry);
   const own = new OwnProcess(running, {
     args: [path, ...args.map(String)],

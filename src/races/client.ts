@@ -1,5 +1,6 @@
 /** Sends one request to the service, on a connection of its own. */
 import http from 'node:http';
+import { noteSecrets } from '../core/secrets/known-secrets.js';
 import type { JsonValue } from '../simulation/sim.js';
 import { decoded, encoded } from './bodies.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from './definition.js';
@@ -28,6 +29,8 @@ export interface Exchange {
 }
 
 export function send(url: URL, [method, path, given, headers]: RaceRequest): Exchange {
+  noteSecrets('', path);
+  for (const [name, value] of Object.entries(plainHeaders(headers))) noteSecrets(name, value);
   const request = http.request({
     host: url.hostname,
     port: url.port,
@@ -51,6 +54,7 @@ export function send(url: URL, [method, path, given, headers]: RaceRequest): Exc
   }).finally(() => clearTimeout(timer));
   encoded(given).then(
     ([body, type]) => {
+      noteSecrets('', body);
       const usual = { 'content-type': type, 'content-length': body === undefined ? undefined : Buffer.byteLength(body) };
       // With the header Expect, Node has sent them already.
       for (const [name, value] of request.headersSent ? [] : Object.entries(usual))

@@ -10,6 +10,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { type Job, Queue, Worker } from 'bullmq';
 import type { Redis } from 'ioredis';
 import { z } from 'zod';
+import { maskedData } from '../../../reports/credentials.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import type { Batch } from '../storm/batches.js';
 import { areOf, type Plan, runsOf } from '../storm/plan.js';
@@ -152,7 +153,7 @@ export class RedisStorm implements SharedStorm {
   }
 
   async put(results: readonly SeedResult[], visits: readonly Visits[]): Promise<void> {
-    const entry: SharedBatch = { machine: this.machine, results, visits: this.#visits.add(visits) };
+    const entry: SharedBatch = { machine: this.machine, results: maskedData(results), visits: this.#visits.add(visits) };
     if (results.length === 0 && entry.visits.length === 0) return;
     const packed = deflateRawSync(JSON.stringify(entry)).toString('base64');
     await this.#ask(async () => {

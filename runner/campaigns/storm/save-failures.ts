@@ -4,9 +4,12 @@
  */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { masked } from '../../../reports/credentials.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
 import type { Seed } from '../../../src/core/run.js';
+import { withoutReferences } from '../../../src/core/secrets/case-references.js';
+import { withoutSecrets } from '../../../src/core/secrets/known-secrets.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { expectedOf } from '../../runs/case-verdict.js';
 import { find } from '../../cases/catalogue.js';
@@ -63,9 +66,12 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
   let minimised = 0;
   for (const [index, example] of examples.slice(0, SAVED_MAX).entries()) {
     const signature = example.signature ?? example.verdict;
-    const run = example.case ?? caseAt(plan, example.position, options.catalogue);
+    const run =
+      example.case === undefined
+        ? caseAt(plan, example.position, options.catalogue)
+        : withoutReferences(example.case, 'a case of the storm');
     const reproduce = reproduceOf(example, options.commandOf);
-    const stem = join(folder, `${String(index + 1).padStart(2, '0')}-${slug(signature)}`);
+    const stem = join(folder, `${String(index + 1).padStart(2, '0')}-${slug(withoutSecrets(signature))}`);
     const moduleOf = options.moduleOf ?? (() => undefined);
     const saved: SavedCase = {
       case: run,
@@ -76,7 +82,7 @@ export async function saveFailures(folder: string, plan: Plan, examples: readonl
     await writeCaseFile(`${stem}.json`, saved);
     if (example.twin !== null && example.twin !== '') {
       paths.push(`${stem}.json`);
-      await writeResult(`${stem}.txt`, 'report', `${example.twin}\n\nRun it again:\n  ${reproduce}\n`);
+      await writeResult(`${stem}.txt`, 'report', `${masked(example.twin)}\n\nRun it again:\n  ${reproduce}\n`);
     } else if (
       options.shrinkWorkers !== undefined &&
       minimised < SHRUNK_MAX &&
@@ -188,7 +194,7 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
   );
   const report = reporter.report({ ...outcome, explanation, ...(await specStateOf(outcome, options.catalogue)), reproduce });
   // The case comes last, because a reader wants to know first what went wrong.
-  await writeResult(`${stem}.txt`, 'report', `${warning}${report.trimStart()}${more}\n${reporter.opening?.(run) ?? ''}`);
+  await writeResult(`${stem}.txt`, 'report', withoutSecrets(`${warning}${report.trimStart()}${more}\n${reporter.opening?.(run) ?? ''}`));
 }
 
 const runOptions = ({

@@ -7,6 +7,7 @@ import { mkdir, readFile, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
+import { maskedData } from '../../../reports/credentials.js';
 import { VISITS_SCHEMA, type Visits } from '../../spec-checking/conformance/visits.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
@@ -106,7 +107,7 @@ export class Store {
   append(results: readonly SeedResult[], visits: readonly Visits[]): void {
     const descriptor = this.#descriptor;
     if (descriptor === undefined) throw new Error('the store is closed');
-    const line = Buffer.from(`${JSON.stringify({ results, visits })}\n`);
+    const line = Buffer.from(`${JSON.stringify({ results: maskedData(results), visits })}\n`);
     const { size } = fstatSync(descriptor);
     try {
       // One call may write only a part.

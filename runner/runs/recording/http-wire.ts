@@ -1,6 +1,7 @@
 /** Reads HTTP from what a recorded run sends, so that every client and server has its bodies in a report. A message always begins a write. */
 import type { ServerHttp2Stream } from 'node:http2';
-import { isSecretName, MASK } from '../../../reports/credentials.js';
+import { isSecretName } from '../../../reports/credentials.js';
+import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { headOf } from '../../../src/sim/step-labels.js';
 import type { Write } from './call-origins.js';

@@ -1,5 +1,5 @@
 /** Collects what one command of a Redis host does, with the commands of its script or transaction. */
-import { MASK } from '../../../reports/credentials.js';
+import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { Observed } from '../../../src/core/observed.js';
 import { cut } from './observe.js';
 

@@ -1,8 +1,10 @@
 /** The files of a project as a read-only layer for the disks of hosts. A thread reads each once, so all of its runs see the same. */
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { LowerDirectory, LowerEntry } from '../../sim/disk/tree.js';
 import { loading } from '../../sim/guard/gate.js';
+import { isEnvFile, variablesIn } from '../env-files.js';
 import { isWithin } from './places.js';
 
 /** What tools write while they run. A program that listed these would differ from run to run. */
@@ -24,7 +26,9 @@ export const noteProbedPaths = (): ReadonlySet<string> => (pathsProbed ??= new S
 
 export function readProjectFile(real: string): Buffer {
   filesRead.add(real);
-  return readFileSync(real);
+  const content = readFileSync(real);
+  if (isEnvFile(basename(real))) for (const [name, value] of variablesIn(content)) noteSecrets(name, value);
+  return content;
 }
 
 class Folder implements LowerDirectory {

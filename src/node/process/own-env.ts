@@ -1,4 +1,5 @@
 /** `process.env` of one process: its values are strings, and `TZ` sets its time zone. */
+import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import { typeError } from '../fs/errors.js';
 
 export type Env = Record<string, string | undefined>;
@@ -15,6 +16,7 @@ export function ownEnv(given: Readonly<Record<string, unknown>>, zoneChanged: (n
     const [name, string] = [asString(key), asString(value)];
     if (name !== '') Object.defineProperty(values, name, { value: string, writable: true, enumerable: true, configurable: true });
     if (name === 'TZ') zoneChanged(string);
+    noteSecrets(name, string);
     return true;
   };
   for (const name in given) if (given[name] !== undefined) set(name, given[name]);

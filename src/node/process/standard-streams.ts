@@ -2,6 +2,7 @@
 import { Readable, Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import type { RunningProcess } from '../../core/environment.js';
+import { withoutSecrets } from '../../core/secrets/known-secrets.js';
 import { unguarded } from '../../sim/guard/gate.js';
 
 /** Where output goes. */
@@ -18,7 +19,7 @@ export function logOf({ ambient }: RunningProcess): Sink {
   const decoder = new StringDecoder();
   let rest = '';
   const print = (line: string): void => {
-    if (ambient.print?.(line) === true) unguarded(() => globalThis.console.log(line));
+    if (ambient.print?.(line) === true) unguarded(() => globalThis.console.log(withoutSecrets(line)));
   };
   const take = (): string => {
     const line = rest;

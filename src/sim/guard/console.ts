@@ -2,6 +2,7 @@
  * `console` stays allowed, because it helps to understand a failing run. While it prints, it may use the real world (timestamps of
  * `console.time`, a test runner that forwards the output). Nothing of that returns to the program.
  */
+import { withoutSecrets } from '../../core/secrets/known-secrets.js';
 import { builtin, functionKeys, globalObject, memberOf, NOT_PROVIDED, type Rule, ruled, through, unguarded } from './gate.js';
 import type { Section } from './swap.js';
 import type { Callable } from '../../core/ambient.js';
@@ -28,7 +29,7 @@ const printing: Rule = {
     // Formatting calls `toString` and custom inspection of the program, so it is guarded, and the real console gets only the text.
     const text = textOf(args);
     const isPrinted = ambient.print?.(text) ?? true;
-    return isPrinted ? using.serve({ ...call, args: args.length === 0 ? [] : [text] }) : undefined;
+    return isPrinted ? using.serve({ ...call, args: args.length === 0 ? [] : [unguarded(() => withoutSecrets(text))] }) : undefined;
   },
 };
 

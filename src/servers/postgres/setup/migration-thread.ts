@@ -1,6 +1,7 @@
 /** The thread of `migration.ts`: a simulation without faults, with the server and the migration program as its hosts. */
 import net from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
+import { withoutSecrets } from '../../../core/secrets/known-secrets.js';
 import { noteProbedPaths, projectFilesRead } from '../../../node/loader/project-files.js';
 import { isPackaged } from '../../../node/loader/resolution.js';
 import { currentProcess } from '../../../node/process/current-process.js';
@@ -45,7 +46,7 @@ async function migrate({ build, empty, path, options, host, port }: Migration): 
     return { data: withInputs(finishSetup(cluster, new InstantWorld()), inputs) };
   }
   const reason = run.violations[0]?.seen ?? run.reason ?? `exit code ${code}`;
-  return { problem: [`has not exited with 0: ${reason}`, ...printed.slice(-LINES_MAX)].join('\n') };
+  return { problem: withoutSecrets([`has not exited with 0: ${reason}`, ...printed.slice(-LINES_MAX)].join('\n')) };
 }
 
 parentPort?.postMessage(await migrate(workerData as Migration).catch((error: Error) => ({ problem: `cannot run: ${error.message}` })));

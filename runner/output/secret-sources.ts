@@ -1,0 +1,65 @@
+/** Collects the credentials of the real environment, and brings those that runs have seen to the thread that writes the reports. */
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { BroadcastChannel, isMainThread, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { noteVariable } from '../../src/core/secrets/case-references.js';
+import { addSecret, exchangeSecrets, noteSecrets } from '../../src/core/secrets/known-secrets.js';
+import { isEnvFile, variablesIn } from '../../src/node/env-files.js';
+import { projectFolder } from '../../src/node/loader/project-folder.js';
+import { unguarded } from '../../src/sim/guard/gate.js';
+
+const CHANNEL = 'kelpie-dst-secrets';
+
+let hasNotedVariables = false;
+
+/** What this process cannot read cannot get into its output either. */
+function readable<T>(read: () => readonly T[]): readonly T[] {
+  try {
+    return read();
+  } catch {
+    return [];
+  }
+}
+
+function variablesOfFiles(directory: string): ReturnType<typeof variablesIn> {
+  const names = readable(() => readdirSync(directory)).filter(isEnvFile);
+  const paths = names.sort().map((name) => join(directory, name));
+  // Password managers provide `.env` as a pipe, which would block.
+  return paths.flatMap((path) => readable(() => (statSync(path).isFile() ? variablesIn(readFileSync(path)) : [])));
+}
+
+/** Called again after a user's modules have loaded, since they may set variables. A replay reads its case before that, and lacks those. */
+export function noteEnvironment(): void {
+  const note = hasNotedVariables ? noteSecrets : noteVariable;
+  for (const [name, value = ''] of Object.entries(process.env)) note(name, value);
+  if (hasNotedVariables) return;
+  hasNotedVariables = true;
+  const directories = new Set([process.cwd(), projectFolder(process.cwd())]);
+  for (const [name, value] of [...directories].flatMap(variablesOfFiles)) noteVariable(name, value);
+}
+
+/** A channel that stayed open would get the messages of all other workers during runs. */
+function send(secret: string): void {
+  const channel = new BroadcastChannel(CHANNEL);
+  channel.postMessage(secret);
+  channel.close();
+}
+
+/** A result can overtake the message with its secret in the event loop, so the queue is also read before each output. */
+function* queuedIn(channel: BroadcastChannel): Iterable<string> {
+  for (;;) {
+    const received = unguarded(() => receiveMessageOnPort(channel as unknown as MessagePort));
+    if (received === undefined) return;
+    yield String(received.message);
+  }
+}
+
+/** Once in each thread of a command. */
+export function collectSecrets(): void {
+  noteEnvironment();
+  if (!isMainThread) return exchangeSecrets({ send: (secret) => unguarded(() => send(secret)) });
+  const channel = new BroadcastChannel(CHANNEL);
+  channel.onmessage = (event) => addSecret((event as { readonly data: string }).data);
+  channel.unref();
+  exchangeSecrets({ receive: () => queuedIn(channel) });
+}

@@ -1,0 +1,69 @@
+/** All secrets here are made up. No name stands beside them in the output, so only their values can mask them. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { afterAll, expect, test } from 'vitest';
+import { UserProject } from '../fixtures/user-project.js';
+
+const project = new UserProject({
+  '.env': 'DATABASE_URL=postgres://app:madeUpInFile@db/shop',
+  'app.js': `process.loadEnvFile(); console.log(process.env.MAIL_KEY, new URL(process.env.DATABASE_URL).password);`,
+  'shop.sim.js': `import { simulation } from 'kelpie-dst';
+    export default simulation('shop', { faults: 'none' }, async (sim) => {
+      const app = sim.host('app', './app.js', { env: { MAIL_KEY: 'madeUpInOption' } });
+      await app.finished;
+      sim.assert(false, 'lost with ' + app.logs + ' ' + process.env.SHOP_TOKEN);
+    });`,
+});
+afterAll(() => project.remove());
+
+const MESSAGE = 'lost with *** *** ***';
+const shell = (command: string): string => project.shell(`SHOP_TOKEN=madeUpInShell ${command}`).output;
+
+/** Looks at the names of files too, and into the compressed data of pages. */
+function leaksIn(directory: string, output: string): readonly string[] {
+  const names = readdirSync(join(project.directory, directory), { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.'));
+  const unpacked = (text: string) => text.replace(/(?<=>)H4sI[^<]+/g, (data) => gunzipSync(Buffer.from(data, 'base64')).toString());
+  const texts = [output, ...names.map((name) => `${name} ${unpacked(project.read(join(directory, name)))}`)];
+  return texts.flatMap((text) => text.match(/.{0,40}madeUp\w*/gi) ?? []);
+}
+
+test('a storm, a trace and logs show no secret, and the saved case replays', () => {
+  const storm = shell('npx kelpie-dst storm --seeds 1 --workers 1 --out found');
+  const run = shell('npx kelpie-dst run --seed 0 --json --logs --trace found/trace.jsonl');
+  for (const text of [storm, run, project.read('found/trace.jsonl')]) expect(text).toContain(MESSAGE);
+  expect(leaksIn('found', storm + run)).toEqual([]);
+  expect(shell('npx kelpie-dst replay found/failures/01-assert-lost-with.json')).toMatch(/^reproduced/m);
+});
+
+test('a failing test shows no secret', () => {
+  project.write({ 'check.js': "import { check } from 'kelpie-dst'; import shop from './shop.sim.js'; await check(shop, { seeds: 1 });" });
+  const output = shell('node check.js');
+  expect(output).toContain(MESSAGE);
+  expect(leaksIn('.kelpie-dst/cases', output)).toEqual([]);
+});
+
+test('races shows no secret of a HAR file, and a case that needs a variable replays', () => {
+  const recorded = {
+    method: 'POST',
+    headers: [{ name: 'Cookie', value: 'sid=madeUpInCookie' }],
+    postData: { text: '{"password":"madeUpInBody"}' },
+  };
+  const entries = ['/add/madeUpInShell', '/login'].map((path) => ({ request: { ...recorded, url: `http://localhost${path}` } }));
+  project.write({
+    'shop.har': JSON.stringify({ log: { entries } }),
+    'shop.races.js': "export default { app: './server.js', instances: 1, har: './shop.har', requests: { count: ['GET', '/'] } };",
+    'server.js': `import http from 'node:http'; import { json } from 'node:stream/consumers';
+      let count = 0;
+      http.createServer(async (request, response) => {
+        if (request.method === 'GET') return response.end(String(count));
+        if (request.url === '/login') return response.writeHead(401).end(request.headers.cookie.slice(4) + ' ' + (await json(request)).password);
+        const next = count + 1;
+        setTimeout(() => response.end(void (count = next)), 5);
+      }).listen(80);`,
+  });
+  const output = shell('npx kelpie-dst races shop.races.js --triples 0 --workers 1 --out raced');
+  expect(output).toContain('gets 401 *** ***');
+  expect(leaksIn('raced', output)).toEqual([]);
+  expect(shell('npx kelpie-dst replay raced/shop-*.json')).toMatch(/^reproduced/m);
+});

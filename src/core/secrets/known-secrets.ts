@@ -1,0 +1,43 @@
+/** The credentials that this thread has seen. Only output depends on them: a run and its trace hash never do. */
+import { credentialsIn } from './named-values.js';
+import { SecretFinder } from './secret-finder.js';
+
+export const MASK = '***';
+
+/** Only runs that generate tokens reach it. Real credentials are the same in every run, so they come first. */
+const SECRETS_MAX = 5_000;
+
+/** Runs see secrets in worker threads, and the main thread writes the reports. */
+export interface SecretExchange {
+  send?(secret: string): void;
+  /** What other threads have sent since the last call. */
+  receive?(): Iterable<string>;
+}
+
+const known = new Set<string>();
+/** Indexed at the next output, so that runs do not pay for it. */
+const unindexed: string[] = [];
+const finder = new SecretFinder();
+let exchange: SecretExchange = {};
+
+export function exchangeSecrets(through: SecretExchange): void {
+  exchange = through;
+}
+
+export function addSecret(secret: string): void {
+  if (known.has(secret) || known.size >= SECRETS_MAX) return;
+  known.add(secret);
+  unindexed.push(secret);
+  exchange.send?.(secret);
+}
+
+/** Remembers the credentials in a variable, a header or a field, if it has any. */
+export function noteSecrets(name: string, value: unknown): void {
+  if (typeof value === 'string') for (const secret of credentialsIn(name, value)) addSecret(secret);
+}
+
+export function withoutSecrets(text: string, replacement: (found: string) => string = () => MASK): string {
+  for (const secret of exchange.receive?.() ?? []) addSecret(secret);
+  for (const secret of unindexed.splice(0)) finder.add(secret);
+  return finder.replace(text, replacement);
+}

@@ -1,0 +1,78 @@
+/** Finds known secrets in a string, even when they are encoded or cut. */
+
+/** Spellings are indexed by so many characters. It is also the shortest beginning that is masked before an ellipsis. */
+const HEAD_LENGTH = 5;
+/** A beginning without an ellipsis is masked from this length, unless it consists of ordinary words. */
+const CUT_LENGTH_MIN = 9;
+const PART_LENGTH_MIN = 16;
+const FILTER_SIZE = 1 << 16;
+
+const inJson = (text: string): string => JSON.stringify(text).slice(1, -1);
+const isGenerated = (text: string): boolean => /.[A-Z]|\d/.test(text);
+
+/** Within longer data, a secret can begin at three offsets. Each leaves out the characters that depend on its neighbors. */
+function inBase64(bytes: readonly number[]): readonly string[] {
+  const binary = bytes.map((byte) => String.fromCharCode(byte)).join('');
+  const inner = [0, 1, 2].map((offset) => {
+    const padded = '\0'.repeat(offset) + binary;
+    return btoa(padded).slice(Math.ceil((offset * 4) / 3), Math.floor((padded.length * 4) / 3));
+  });
+  return [btoa(binary), ...inner].flatMap((text) => [text, text.replaceAll('+', '-').replaceAll('/', '_')]);
+}
+
+function spellingsOf(secret: string): readonly string[] {
+  const bytes = [...new TextEncoder().encode(secret)];
+  const inForm = new URLSearchParams({ '': secret }).toString().slice(1);
+  // `encodeURIComponent` throws for half a surrogate pair.
+  const inUrl = encodeURIComponent(secret.replace(/\p{Cs}/gu, ''));
+  const inHex = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('');
+  // Reports split values into lines, and keys and paths at their separators.
+  const parts = [...secret.split(/\s|\\n/), ...secret.split(/[^\w-]/)].filter((one) => one.length >= PART_LENGTH_MIN && isGenerated(one));
+  return [secret, inJson(secret), inJson(inJson(secret)), secret.replaceAll("'", "''"), inUrl, inForm, inHex, ...inBase64(bytes), ...parts];
+}
+
+const slotAt = (text: string, at: number): number =>
+  ((text.charCodeAt(at) << 10) ^ (text.charCodeAt(at + 1) << 5) ^ text.charCodeAt(at + 2)) % FILTER_SIZE;
+
+/** How many characters of the spelling are to be masked at this position. */
+function matchedLength(spelling: string, text: string, at: number): number {
+  let length = HEAD_LENGTH;
+  while (length < spelling.length && spelling[length] === text[at + length]) length++;
+  const following = text.slice(at + length, at + length + 3);
+  if (length === spelling.length || /^(?:\.\.|…)/.test(following)) return length;
+  const isCut = length >= CUT_LENGTH_MIN && !/^\w/.test(following) && isGenerated(spelling.slice(0, length));
+  return isCut ? length : 0;
+}
+
+export class SecretFinder {
+  readonly #byHead = new Map<string, Set<string>>();
+  /** Rules out most positions without making a substring. */
+  readonly #filter = new Uint8Array(FILTER_SIZE);
+
+  add(secret: string): void {
+    for (const spelling of spellingsOf(secret)) {
+      const head = spelling.slice(0, HEAD_LENGTH);
+      this.#byHead.set(head, (this.#byHead.get(head) ?? new Set<string>()).add(spelling));
+      this.#filter[slotAt(head, 0)] = 1;
+    }
+  }
+
+  replace(text: string, replacement: (found: string) => string): string {
+    if (this.#byHead.size === 0) return text;
+    let result = '';
+    let copied = 0;
+    for (let at = 0; at + HEAD_LENGTH <= text.length; at++) {
+      const length = this.#filter[slotAt(text, at)] === 1 ? this.#longestAt(text, at) : 0;
+      if (length === 0) continue;
+      result += text.slice(copied, at) + replacement(text.slice(at, at + length));
+      copied = at + length;
+      at = copied - 1;
+    }
+    return result + text.slice(copied);
+  }
+
+  #longestAt(text: string, at: number): number {
+    const spellings = [...(this.#byHead.get(text.slice(at, at + HEAD_LENGTH)) ?? [])];
+    return spellings.reduce((longest, spelling) => Math.max(longest, matchedLength(spelling, text, at)), 0);
+  }
+}

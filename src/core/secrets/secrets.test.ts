@@ -1,0 +1,65 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { noteVariable, withoutReferences, withReferences } from './case-references.js';
+import { credentialsIn } from './named-values.js';
+import { SecretFinder } from './secret-finder.js';
+
+const KEY = 'madeUpKeyForThisTest';
+
+test.each([
+  ...['PAYMENT_API_KEY', 'STRIPE_KEY', 'PGPASSWORD', 'MYSQL_PWD', 'SECRET_KEY_BASE', 'x-auth', 'clientSecret'].map((name) => [name, KEY]),
+  ['authorization', `Bearer ${KEY}`],
+  ['authorization', `Basic ${btoa(`ann:${KEY}`)}`],
+  ['cookie', `theme=dark; shop=${KEY}`],
+  ['DATABASE_URL', `postgres://app:${KEY.replace('U', '%55')}@db/shop`],
+  ['DATABASE', `Host=db;Password=${KEY};Port=1`],
+  ['SENTRY_DSN', `https://${KEY}@errors.example.com/1`],
+  ['CHAT_WEBHOOK_URL', `https://chat.example.com/services/${KEY}`],
+  ['SETTINGS', `{"mail":{"apiKey":"${KEY}"}}`],
+  ['', `/send?to=1&api_key=${KEY}`],
+  ['', `--token=${KEY}`],
+])('%s=%s has a credential', (name, value) => expect(credentialsIn(name, value)).toContain(KEY));
+
+test.each([
+  ['POSTGRES_PASSWORD', 'postgres'],
+  ['PWD', '/Users/ann/shop'],
+  ['GIT_AUTHOR_EMAIL', 'ann@example.com'],
+  ['SSH_AUTH_SOCK', '/run/agent.1'],
+  ['TOKEN_URL', 'https://login.example.com/token'],
+  ['TOKEN_LIFETIME', '86400000'],
+  ['idempotency-key', KEY],
+  ['DATABASE_URL', 'postgres://postgres@db/shop'],
+])('%s=%s has none', (name, value) => expect(credentialsIn(name, value)).toEqual([]));
+
+function maskedBy(secret: string, text: string): string {
+  const finder = new SecretFinder();
+  finder.add(secret);
+  return finder.replace(text, () => '***');
+}
+
+test('a secret is found in every encoding', () => {
+  const inJson = (text: string) => JSON.stringify(text).slice(1, -1);
+  const asBytes = (encoding: BufferEncoding) => (text: string) => Buffer.from(text).toString(encoding);
+  const encodings = [String, encodeURIComponent, inJson, (text: string) => inJson(inJson(text)), asBytes('base64'), asBytes('hex')];
+  fc.assert(
+    fc.property(fc.string({ minLength: 12, unit: fc.constantFrom(...'aZ9"\\/+ &ü?') }), fc.nat(2), (secret, offset) => {
+      for (const encode of encodings) expect(maskedBy(secret, `<${encode(secret)}>`)).toBe('<***>');
+      expect(maskedBy(secret, asBytes('base64url')(`${':'.repeat(offset)}${secret}:`))).toMatch(/^.{0,3}\*\*\*.{0,3}$/);
+    }),
+  );
+});
+
+test.each([
+  [KEY, 'id=madeU... and "madeUpKeyFo"', 'id=***... and "***"'],
+  [KEY, 'madeUpKeyForAnother', 'madeUpKeyForAnother'],
+  ['order-service-secret', 'order-service fails', 'order-service fails'],
+  [`BEGIN\n${KEY}\nEND`, `prints ${KEY}`, 'prints ***'],
+])('parts of %j in %j', (secret, text, expected) => expect(maskedBy(secret, text)).toBe(expected));
+
+test('a case refers to the variable, and names it where it is missing', () => {
+  const caseWith = (token: string) => ({ faults: [], workload: { operations: [{ path: `/bot/${token}` }] } }) as never;
+  noteVariable('BOT_TOKEN', KEY);
+  expect(withReferences(caseWith(KEY))).toEqual(caseWith('***{BOT_TOKEN}'));
+  expect(withoutReferences(caseWith('***{BOT_TOKEN}'), 'a.json')).toEqual(caseWith(KEY));
+  expect(() => withoutReferences(caseWith('***{OTHER_TOKEN}'), 'a.json')).toThrow(/a\.json needs .* OTHER_TOKEN/);
+});
