@@ -4,18 +4,36 @@ import zlib from 'node:zlib';
 type Encoded = readonly [body: string | Uint8Array | undefined, type?: string | undefined];
 
 const BOUNDARY = 'kelpie-dst-form-7MA4YWxkTrZu0gW';
+export const MULTIPART_TYPE = `multipart/form-data; boundary=${BOUNDARY}`;
 
 /** As browsers escape the names in a form. */
 const quoted = (name: string): string => `"${name.replace(/["\r\n]/g, encodeURIComponent)}"`;
 
+export interface FormPart<Content> {
+  readonly name: string;
+  readonly content: Content;
+  readonly filename?: string | undefined;
+  readonly type?: string | undefined;
+}
+
+function headOf({ name, filename, type }: FormPart<unknown>): string {
+  const disposition = `Content-Disposition: form-data; name=${quoted(name)}`;
+  if (filename !== undefined) return `${disposition}; filename=${quoted(filename)}\r\nContent-Type: ${type || 'application/octet-stream'}`;
+  return type === undefined ? disposition : `${disposition}\r\nContent-Type: ${type}`;
+}
+
 /** RFC 7578. `Response` would choose a random boundary. */
+export function multipartPieces<Content>(parts: readonly FormPart<Content>[]): (string | Content)[] {
+  return [...parts.flatMap((part) => [`--${BOUNDARY}\r\n${headOf(part)}\r\n\r\n`, part.content, '\r\n']), `--${BOUNDARY}--\r\n`];
+}
+
 function multipart(form: FormData): Blob {
-  const parts = [...form].flatMap(([name, value]) => {
-    const file =
-      typeof value === 'string' ? '' : `; filename=${quoted(value.name)}\r\nContent-Type: ${value.type || 'application/octet-stream'}`;
-    return [`--${BOUNDARY}\r\nContent-Disposition: form-data; name=${quoted(name)}${file}\r\n\r\n`, value, '\r\n'];
-  });
-  return new Blob([...parts, `--${BOUNDARY}--\r\n`]);
+  const parts = [...form].map(([name, content]) => ({
+    name,
+    content,
+    ...(typeof content !== 'string' && { filename: content.name, type: content.type }),
+  }));
+  return new Blob(multipartPieces(parts));
 }
 
 /** Each process has its own classes of `fetch`, so `instanceof` cannot tell. */
@@ -29,7 +47,7 @@ export async function encoded(body: unknown): Promise<Encoded> {
   if (body instanceof ArrayBuffer) return [Buffer.from(body)];
   if (body instanceof URLSearchParams) return [body.toString(), 'application/x-www-form-urlencoded'];
   if (body instanceof Blob) return bytesOf(body, body.type || undefined);
-  if (isForm(body)) return bytesOf(multipart(body), `multipart/form-data; boundary=${BOUNDARY}`);
+  if (isForm(body)) return bytesOf(multipart(body), MULTIPART_TYPE);
   return [JSON.stringify(body), 'application/json'];
 }
 

@@ -2,9 +2,11 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
+import { loading } from '../sim/guard/gate.js';
 import { plainHeaders } from './client.js';
 import { checkRequest, type RaceHeaders, type RaceRequest, type RacesDefinition } from './definition.js';
-import { readDocument } from './imported/document.js';
+import { type Fields, type Imported, readDocument } from './imported/document.js';
+import { exactJson } from './imported/exact-numbers.js';
 import { harRequests } from './imported/har.js';
 import { openApiRequests } from './imported/openapi.js';
 import type { RequestFacts } from './plan.js';
@@ -17,6 +19,22 @@ export interface NamedRequests {
   readonly unusable: readonly string[];
 }
 
+/** Most runs of a thread import the same. */
+let lastImports: { readonly key: string; readonly imports: readonly Imported[] } | undefined;
+
+function importsOf({ openapi, har }: RacesDefinition, parameters: Fields, directory: string, url: URL): readonly Imported[] {
+  const key = exactJson([openapi, har, parameters, directory, url.href]);
+  if (lastImports?.key === key) return lastImports.imports;
+  const imports: Imported[] = [];
+  if (openapi !== undefined) {
+    const path = resolve(directory, openapi);
+    imports.push(loading(() => openApiRequests(openapi, readDocument(path), parameters, path)));
+  }
+  if (har !== undefined) imports.push(loading(() => harRequests(har, readDocument(resolve(directory, har)), url)));
+  lastImports = { key, imports };
+  return imports;
+}
+
 /** Throws UsageError. */
 export function requestsOf(definition: RacesDefinition, setup: unknown, directory: string, url: URL): NamedRequests {
   const valueOf = <T extends object>(option: string, given: T | ((setup: unknown) => T) | undefined): Partial<T> => {
@@ -24,14 +42,9 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
     if (!isObject(value) || value instanceof Promise) throw new UsageError(`'${option}' must return an object, as in (setup) => ({ ... })`);
     return value;
   };
-  const { openapi, har } = definition;
   const common = plainHeaders(valueOf('headers', definition.headers) as RaceHeaders);
-  const imported = [
-    ...(openapi === undefined
-      ? []
-      : [openApiRequests(openapi, readDocument(resolve(directory, openapi)), valueOf('parameters', definition.parameters))]),
-    ...(har === undefined ? [] : [harRequests(har, readDocument(resolve(directory, har)), url)]),
-  ];
+  const parameters = definition.openapi === undefined ? {} : valueOf('parameters', definition.parameters);
+  const imported = importsOf(definition, parameters, directory, url);
   const requests = new Map<string, RaceRequest>();
   const facts: RequestFacts[] = [];
   const add = (name: string, [method, path, body, headers]: RaceRequest, isImported: boolean): void => {
@@ -54,10 +67,13 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
   const own = new Set(requests.keys());
   // The path of the URL comes before every request, and an imported path has it already.
   const base = url.pathname.replace(/\/$/, '');
+  const lastNumbers = new Map<string, number>();
   for (const [given, [method, path, ...rest]] of imported.flatMap((one) => one.requests)) {
     if (own.has(given)) continue;
     let name = given;
-    for (let nth = 2; requests.has(name); nth++) name = `${given} (${nth})`;
+    let nth = lastNumbers.get(given) ?? 1;
+    while (requests.has(name)) name = `${given} (${++nth})`;
+    lastNumbers.set(given, nth);
     add(name, [method, path.startsWith(`${base}/`) ? path.slice(base.length) : path, ...rest], true);
   }
   return { requests, facts, unusable: imported.flatMap(({ unusable }) => unusable) };

@@ -1,11 +1,12 @@
 /** Reads a file in JSON or YAML, once for each thread, and gives access to its fields without trusting their types. */
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { UsageError } from '../../core/usage-error.js';
 import { isObject, messageOf } from '../../core/values.js';
 import { decodeText } from '../../real/text-file.js';
 import { loading } from '../../sim/guard/gate.js';
 import type { RaceRequest } from '../definition.js';
+import { mayHaveLongNumber, parseExactly } from './exact-numbers.js';
+import { parseYaml } from './yaml-values.js';
 
 export interface Imported {
   readonly requests: readonly (readonly [name: string, request: RaceRequest])[];
@@ -19,18 +20,28 @@ export const fieldsOf = (value: unknown): Fields => (isObject(value) && !Array.i
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 export const stringOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-const require = createRequire(import.meta.url);
+/** Why a part of a document gives no request. */
+export class Unusable extends Error {}
+
+/** Whether Node accepts the header. */
+export const isSendable = ([name, value]: readonly [string, string]): boolean =>
+  /^[\w!#$%&'*+.^`|~-]+$/.test(name) && /^[\t -~\x80-\xff]*$/.test(value);
+
+function parsed(text: string): unknown {
+  if (!/^\s*\{/.test(text)) return parseYaml(text);
+  const document = fieldsOf(JSON.parse(text));
+  // A HAR file has its bodies as strings, and can be very large.
+  const isHar = Array.isArray(fieldsOf(document['log'])['entries']);
+  return !isHar && mayHaveLongNumber(text) ? parseExactly(text) : document;
+}
+
 const documents = new Map<string, unknown>();
 
 /** Throws UsageError. */
 export function readDocument(path: string): unknown {
   if (documents.has(path)) return documents.get(path);
   try {
-    const document = loading((): unknown => {
-      const text = decodeText(readFileSync(path));
-      if (/^\s*\{/.test(text)) return JSON.parse(text);
-      return (require('yaml') as typeof import('yaml')).parse(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
-    });
+    const document = loading(() => parsed(decodeText(readFileSync(path))));
     documents.set(path, document);
     return document;
   } catch (error) {

@@ -3,7 +3,8 @@ import { UsageError } from '../../core/usage-error.js';
 import type { RaceRequest } from '../definition.js';
 import { isReadMethod } from '../protocols.js';
 import { structured } from '../sources.js';
-import { type Fields, fieldsOf, type Imported, listOf, stringOf } from './document.js';
+import { type Fields, fieldsOf, type Imported, isSendable, listOf, stringOf } from './document.js';
+import { mayHaveLongNumber } from './exact-numbers.js';
 
 /** They describe the recorded connection, or would make the service respond with 304 or compressed. */
 const OF_THE_RECORDING =
@@ -18,17 +19,34 @@ interface Entry {
   readonly isAsset: boolean;
 }
 
-/** The origin with the port of the service, or else the one that got the most requests that write. */
-function originOf(entries: readonly Entry[], service: URL): string | undefined {
-  const scoreOf = (origin: string): number =>
-    entries
-      .filter(({ url, isAsset }) => url.origin === origin && !isAsset)
-      .reduce(
-        (sum, { url, method }) =>
-          sum + (url.port === service.port ? 1e6 : 0) + (url.hostname === 'localhost' ? 1e3 : 0) + (isReadMethod(method) ? 1 : 3),
-        0,
-      );
-  return [...new Set(entries.map(({ url }) => url.origin))].sort((a, b) => scoreOf(b) - scoreOf(a))[0];
+const LOOPBACK = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])$/;
+
+/** Equal for all addresses of one server, with or without TLS. */
+const serverOf = ({ hostname, port }: URL): string => `${LOOPBACK.test(hostname) ? 'localhost' : hostname}:${port}`;
+const siteOf = ({ hostname }: URL): string => hostname.split('.').slice(-2).join('.');
+
+/** Whether a page of another site has sent it, as to an analytics service. */
+function isCrossSite({ url, request }: Entry): boolean {
+  const headers = listOf(request['headers']).map(fieldsOf);
+  const page = stringOf(headers.find(({ name }) => /^(?:origin|referer)$/i.test(stringOf(name)))?.['value']);
+  return URL.canParse(page) && siteOf(new URL(page)) !== siteOf(url);
+}
+
+/** An address of the recorded server that is most likely the service. Each clue narrows the candidates, unless none would be left. */
+function recordedAddressOf(entries: readonly Entry[], service: URL): URL | undefined {
+  const clues: readonly ((entry: Entry) => boolean)[] = [
+    ({ url }) => url.hostname === service.hostname,
+    ({ url }) => url.port === service.port,
+    ({ url }) => LOOPBACK.test(url.hostname),
+    ({ method }) => !isReadMethod(method),
+    (entry) => !isCrossSite(entry),
+  ];
+  let candidates = entries.filter(({ isAsset }) => !isAsset);
+  for (const clue of clues) if (candidates.some(clue)) candidates = candidates.filter(clue);
+  const counts = new Map<string, number>();
+  for (const { url } of candidates) counts.set(serverOf(url), (counts.get(serverOf(url)) ?? 0) + 1);
+  const [busiest] = [...counts].sort(([, one], [, other]) => other - one)[0] ?? [];
+  return candidates.find(({ url }) => serverOf(url) === busiest)?.url;
 }
 
 /** The request, or why there is none. */
@@ -40,12 +58,14 @@ function requestOf({ method, url, request }: Entry): RaceRequest | string {
       headers[key] = Object.hasOwn(headers, key) ? `${headers[key]}${key === 'cookie' ? '; ' : ', '}${text}` : text;
   }
   if (headers['upgrade'] !== undefined || url.protocol.startsWith('ws')) return 'it opens a WebSocket';
+  const wrong = Object.entries(headers).find((header) => !isSendable(header));
+  if (wrong !== undefined) return `its header '${wrong[0]}' has characters that HTTP does not allow`;
   const { text, params, mimeType, encoding } = fieldsOf(request['postData']);
   const type = headers['content-type'] ?? stringOf(mimeType);
   const fields = listOf(params).map(fieldsOf);
   if (type.startsWith('multipart/') && (stringOf(text) === '' || /filename="[^"]*"(?:\r\n.+)*\r\n\r\n\r\n--/.test(stringOf(text))))
     return 'the content of its upload was not recorded';
-  if (request['postData'] === undefined && Number(request['bodySize']) > 0) return 'its body was not recorded';
+  if (stringOf(text) === '' && fields.length === 0 && Number(request['bodySize']) > 0) return 'its body was not recorded';
   const form =
     fields.length === 0
       ? undefined
@@ -53,7 +73,8 @@ function requestOf({ method, url, request }: Entry): RaceRequest | string {
   const recorded = stringOf(text);
   const body = recorded === '' ? form : encoding === 'base64' ? Buffer.from(recorded, 'base64') : recorded;
   // Parsed only to tell GraphQL operations apart: other JSON may have numbers that parsing would change.
-  const parsed = typeof body === 'string' && /^\s*\{\s*"(?:query|operationName)"/.test(body) ? structured(body) : body;
+  const parsed =
+    typeof body === 'string' && /^\s*\{\s*"(?:query|operationName)"/.test(body) && !mayHaveLongNumber(body) ? structured(body) : body;
   return [
     method,
     url.pathname + url.search,
@@ -76,12 +97,14 @@ export function harRequests(file: string, document: unknown, service: URL): Impo
       method === 'OPTIONS' || (method === 'GET' && ASSET.test(url.pathname)) || ASSET_TYPES.test(stringOf(entry['_resourceType']));
     return [{ method, url, request, isAsset }];
   });
-  const origin = originOf(entries, service);
-  const isOwn = ({ url }: Entry): boolean => url.origin.replace(/^ws/, 'http') === origin;
+  const own = recordedAddressOf(entries, service) ?? service;
+  const isOwn = ({ url }: Entry): boolean => serverOf(url) === serverOf(own);
   const others = new Set(entries.filter((entry) => !entry.isAsset && !isOwn(entry)).map(({ url }) => url.origin));
   const assets = entries.filter(({ isAsset }) => isAsset).length + given.length - entries.length;
   const unusable = [
-    ...(others.size === 0 ? [] : [`${file}: requests to other origins than ${origin}: ${[...others].join(', ')}`]),
+    ...(others.size === 0
+      ? []
+      : [`${file}: requests to other origins than ${own.origin}: ${[...others].join(', ')}; 'url' chooses the host`]),
     ...(assets === 0 ? [] : [`${file}: ${assets} of its entries, which are static files, preflights or no HTTP requests`]),
   ];
   const distinct = new Map<string, readonly [string, RaceRequest]>();

@@ -18,9 +18,9 @@ paths:
       requestBody: { content: { application/json: { examples: { mug: { value: { sku: mug } }, cup: { $ref: '#/components/examples/cup' } } } } }
   /nodes: { put: { requestBody: { content: { application/json: { schema: { $ref: '#/components/schemas/Node' } } } } } }
   /login: { post: { requestBody: { content: { application/x-www-form-urlencoded: { example: { name: a b } } } } } }
-  /bare: { post: { requestBody: { content: { application/json: { schema: { required: [a], properties: { a: { type: string } } } } } } } }
+  /bare: { post: { requestBody: { required: true, content: { application/json: { schema: { required: [a], properties: { a: { type: string } } } } } } } }
   /files/{name}: { delete: {} }
-  /upload: { post: { requestBody: { content: { multipart/form-data: {} } } } }
+  /upload: { post: { requestBody: { required: true, content: { multipart/form-data: {} } } } }
   /other: { $ref: './other.yaml' }
 components:
   parameters: { id: { name: id, in: path, required: true, schema: { example: 1 } } }
@@ -36,7 +36,7 @@ components:
     ['order (mug)', ['POST', '/v1/users/a%2Fb/orders', { sku: 'mug' }, JSON_TYPE]],
     ['order (cup)', ['POST', '/v1/users/a%2Fb/orders', { sku: 'cup' }, JSON_TYPE]],
     ['PUT /nodes', ['PUT', '/v1/nodes', { kind: 'leaf', size: 0 }, JSON_TYPE]],
-    ['POST /login', ['POST', '/v1/login', new URLSearchParams('name=a+b'), { 'content-type': 'application/x-www-form-urlencoded' }]],
+    ['POST /login', ['POST', '/v1/login', 'name=a+b', { 'content-type': 'application/x-www-form-urlencoded' }]],
   ]);
   const reasons = [/\/bare: its body has no example/, /parameter 'name' has no example/, /multipart/, /another file/];
   expect(unusable).toEqual(reasons.map((reason) => expect.stringMatching(reason)));
@@ -81,4 +81,13 @@ test('a HAR file gives the distinct requests to the service, without what descri
 test('another file is a usage error', () => {
   expect(() => harRequests('a.har', {}, new URL('http://app'))).toThrow("'a.har' is no HAR file");
   expect(() => openApiRequests('a.json', [], {})).toThrow("'a.json' is no OpenAPI document");
+});
+
+test.each([
+  ['the host of url', 'http://shop.example.com:3000', []],
+  ['the site of the page', 'http://app:3000', [{ name: 'Origin', value: 'https://www.example.com' }]],
+])('%s counts more than the number of requests in a HAR file', (_clue, service, headers) => {
+  const urls = [...Array(5).fill('https://analytics.example.net/hit'), 'https://shop.example.com/a', 'http://shop.example.com/b'];
+  const entries = urls.map((url) => ({ request: { method: 'POST', url, headers } }));
+  expect(harRequests('a.har', { log: { entries } }, new URL(service)).requests.map(([name]) => name)).toEqual(['POST /a', 'POST /b']);
 });
