@@ -44,7 +44,7 @@ export const LAYERS: readonly Layer[] = [
   { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
   { path: REAL, imports: [DATABASE_CLIENT] },
   { path: NODE, imports: [SIM, SIMULATION] },
-  { path: SERVERS, imports: [SIM, SIMULATION, NODE] },
+  { path: SERVERS, imports: [SIM, SIMULATION, 'src/real/text-file.ts', NODE] },
   { path: RACES, imports: [SIM, SIMULATION, REAL, NODE, SERVERS] },
   { path: KELPIE_EVENTS, imports: [], isPure: true },
   { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true },

@@ -1,7 +1,18 @@
 /** A superuser's session without a network, for the setup, for creating users and databases, and for `query()` of the handle. */
 import type { Cluster } from './engine/cluster.js';
 import type { Session } from './engine/world.js';
-import { copyFail, errorIn, Fields, type Message, MessageReader, query, queryWithValues, type ServerError, startup } from './messages.js';
+import {
+  copyFail,
+  copyRows,
+  errorIn,
+  Fields,
+  type Message,
+  MessageReader,
+  query,
+  queryWithValues,
+  type ServerError,
+  startup,
+} from './messages.js';
 
 const SUPERUSER = 'postgres';
 
@@ -48,6 +59,7 @@ export class DirectSession {
   #answers: Message[] = [];
   #hasEnded = false;
   #isBusy = true;
+  #rows: string | undefined;
 
   /** The first result says whether the connection succeeded. */
   constructor(cluster: Cluster, database: string) {
@@ -69,10 +81,11 @@ export class DirectSession {
     return this.#isBusy && !this.#hasEnded;
   }
 
-  /** Starts one statement with values, or several without. */
-  send(sql: string, values: readonly unknown[] = []): void {
+  /** Starts one statement with values, or several without. @param rows the data of `COPY ... FROM stdin` */
+  send(sql: string, values: readonly unknown[] = [], rows?: string): void {
     if (this.#hasEnded) return;
     const message = values.length === 0 ? query(sql) : queryWithValues(sql, values.map(textOf));
+    this.#rows = rows;
     this.#answers = [];
     this.#isBusy = true;
     this.session.write(message);
@@ -111,7 +124,7 @@ export class DirectSession {
       this.#answers.push(answer);
       if (answer.type === 'Z') this.#isBusy = false;
       if (answer.type === 'G')
-        this.session.write(copyFail('only clients on the network can send data; use INSERT, as pg_dump --inserts does'));
+        this.session.write(this.#rows === undefined ? copyFail('query() cannot send data; use INSERT') : copyRows(this.#rows));
     }
   }
 }

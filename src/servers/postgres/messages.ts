@@ -18,6 +18,8 @@ const text = (value: string): Buffer => Buffer.from(`${value}\0`);
 export const query = (sql: string): Buffer => withLength('Q', text(sql));
 export const sync = (): Buffer => withLength('S', Buffer.alloc(0));
 export const terminate = (): Buffer => withLength('X', Buffer.alloc(0));
+/** CopyData and CopyDone. */
+export const copyRows = (rows: string): Buffer => Buffer.concat([withLength('d', Buffer.from(rows)), withLength('c', Buffer.alloc(0))]);
 export const copyFail = (reason: string): Buffer => withLength('f', text(reason));
 
 function integer(bytes: 2 | 4, value: number): Buffer {

@@ -100,6 +100,25 @@ describe('the schema', () => {
     expect(await problemOf(async (sim) => void (await database(sim, { schema })))).toContain(message);
   });
 
+  test('may be a dump with a database, owners and rows', async () => {
+    const schema = [
+      '\\restrict key',
+      "CREATE DATABASE shop WITH LOCALE = 'de_DE.UTF-8'; ALTER DATABASE shop OWNER TO ann;",
+      '\\connect shop',
+      'CREATE TABLE stock (sku text, count int); ALTER TABLE stock OWNER TO ann;',
+      "COPY stock (sku, count) FROM stdin;\nit's;\t4\ncup\t\\N\n\\.",
+      'CREATE INDEX CONCURRENTLY ON stock (sku); ANALYZE stock;',
+    ].join('\n');
+    const rows = await resultOf(async (sim) => {
+      const db = await database(sim, { schema });
+      return db.query('set role ann; select * from stock');
+    });
+    expect(rows).toEqual([
+      { sku: "it's;", count: 4 },
+      { sku: 'cup', count: null },
+    ]);
+  });
+
   test('with an error is bad input before any seed runs', async () => {
     const scenario = simulation('shop', (sim) => sim.host('db', postgres({ schema: 'create tabel t' })).ready);
     await expect(scenario.prepare?.()).rejects.toMatchObject({

@@ -62,7 +62,9 @@ const freeClusters: PreparedCluster[] = [];
 const freeInstances: PostgresInstance[] = [];
 
 /** A server in the state after the schema, for the rest of this run. */
-async function openServer({ ambient, names: run }: RunningProcess, schema: Schema | undefined, place: Place): Promise<Server> {
+async function openServer(running: RunningProcess, schema: Schema | undefined, place: Place): Promise<Server> {
+  const { ambient, names: run } = running;
+  const onCaveat = (caveat: Caveat): void => running.caveat(caveat);
   if (ambient.inRealTime === undefined) throw new Error('this simulation cannot wait for real work');
   // The servers of the previous run are free then.
   beginRun(run);
@@ -71,13 +73,13 @@ async function openServer({ ambient, names: run }: RunningProcess, schema: Schem
     installed ??= { build: process.env['KELPIE_DST_SINGLE_SESSION'] === '1' ? undefined : knownBuild(installedDirectory()) };
     if (installed.build === undefined) {
       if (isProgram(schema)) throw new UsageError(`a program as the schema of postgres() needs another version of PGlite: ${INSTALL}`);
-      const scripts = scriptsOf(schema, place.directory);
+      const scripts = scriptsOf(schema, place.directory, onCaveat);
       const instance = freeInstances.pop() ?? (await startInstance());
       afterRun(run, () => freeInstances.push(instance));
       instance.putBack();
       return () => new SingleSessionServer(instance, scripts);
     }
-    const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory));
+    const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory, onCaveat));
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(installed.build));
     afterRun(run, () => freeClusters.push(prepared));
     await prepared.reset(setup);

@@ -1,10 +1,12 @@
 /** The option `schema` of `postgres()`. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
+import type { Ignored } from '../../../core/ignored-input.js';
 import { type OptionNames, unknownOptions } from '../../../core/options.js';
+import type { Caveat } from '../../../core/run.js';
 import { UsageError } from '../../../core/usage-error.js';
 import type { ServerError } from '../messages.js';
-import type { Ignored } from '../../../core/ignored-input.js';
+import { scriptText } from './script-text.js';
 
 export interface SchemaFiles {
   /**
@@ -37,9 +39,20 @@ export interface Script {
   readonly sql: string;
 }
 
+/** A part of a script that is sent as one message. */
+export interface Query {
+  readonly sql: string;
+  /** Its position in the script. */
+  readonly start: number;
+  /** The data of `COPY ... FROM stdin`. */
+  readonly rows?: string;
+}
+
+type OnCaveat = (caveat: Caveat) => void;
+
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
-/** What psql takes out of a file: a byte order mark, and the commands that pg_dump writes around its output. */
-const FOR_PSQL = /^\uFEFF|^\\(?:un)?restrict \w+$/gm;
+/** It has no way back, but its rows may look like the mark of one. */
+const DUMP = /^--\s+-- PostgreSQL database dump/;
 const MARK_START = String.raw`^[ \t]*--[- \t]*`;
 const OF_NODE_PG_MIGRATE = new RegExp(String.raw`${MARK_START}up[ \t]+migration`, 'im');
 /** Those of Flyway and Postgrator. */
@@ -49,9 +62,15 @@ const REPEATABLE_FILE = /(?:^|[/\\])R__[^/\\]*$/;
 /** For what works in psql or a migration tool, by a pattern of the error. */
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/^role .* does not exist/, 'create the role first, or dump with --no-owner --no-privileges'],
-  [/cannot run inside a transaction block/, 'put that statement into a file of its own'],
+  [/cannot run inside a transaction block|^unsafe use of new value/, 'put that statement into a file of its own'],
+  [/pg_database_datname_index/, 'put CREATE DATABASE into the file that has the \\connect'],
 ];
-const COPIES_DATA = /^copy .* from stdin\b.*;\r?$/im;
+/** Code, SQL with another extension, and numbered change sets. */
+const OTHER_MIGRATION =
+  /\.(?:[cm]?[jt]s|py|rb|go|java|kt|php|exs|cs|rs|sh|p?g?sql|ddl|sql\.\w+)$|^v?\d(?!.*snapshot).*\.(?:xml|ya?ml|json)$/i;
+/** What projects keep beside their migrations. */
+const TOOLING = /^(?:\.|(?:index|migrate|migrations|schema|relations)\.[cm]?[jt]s$)|\.(?:d|config|test|spec|sim|races)\.\w+$/;
+const NAMED_MAX = 10;
 
 /** Returns its unknown fields. Throws UsageError if it names no schema. */
 export function checkSchema(schema: unknown): readonly Ignored[] {
@@ -76,16 +95,44 @@ export function existingPath(given: string, directory: string): string {
 /** Migration tools keep the way back beside the way forward. `scale_down.sql` alone is a way forward. */
 const undoes = (name: string, all: readonly string[]): boolean =>
   UNDO_FILE.test(name) ||
-  /(?:^|[/\\.])down\.sql$/.test(name) ||
+  /(?:^|[/\\.])(?:down|rollback)\.sql$/.test(name) ||
+  /(?:^|[/\\])(?:down|revert|rollback)[/\\]/.test(name) ||
   (/[_-]down\.sql$/.test(name) &&
     [name.replace(/down\.sql$/, 'up.sql'), name.replace(/.down\.sql$/, '.sql')].some((one) => all.includes(one)));
 
-function filesAt(given: string, directory: string): readonly string[] {
+/** The files that may be migrations and are not run. db-migrate has a script for each SQL file, which only runs that file. */
+function otherMigrations(all: readonly string[], run: readonly string[]): readonly string[] {
+  const stemOf = (name: string): string => basename(name).replace(/\.\w+$/, '');
+  const stems = new Set(run.map(stemOf));
+  const others = all.filter((name) => !name.endsWith('.sql') && !stems.has(`${stemOf(name)}-up`));
+  return others.filter((name) => OTHER_MIGRATION.test(basename(name)) && !TOOLING.test(basename(name))).sort();
+}
+
+function notRun(given: string, names: readonly string[]): Caveat {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
+  return {
+    id: `postgres/migrations-not-run/${given}`,
+    text: `Only the .sql files of '${given}' were run, so the schema lacks what these do: ${names.slice(0, NAMED_MAX).join(', ')}${more}. Run your migration tool with schema: { program }, or list the files that make the schema.`,
+  };
+}
+
+const guessedEncoding = (file: string): Caveat => ({
+  id: `postgres/schema-encoding/${file}`,
+  text: `The schema file ${file} is not in UTF-8, and was read as Windows-1252 (Latin-1). In another encoding, its letters are wrong. Save it as UTF-8.`,
+});
+
+function filesAt(given: string, directory: string, onCaveat: OnCaveat): readonly string[] {
   const path = existingPath(given, directory);
   if (!statSync(path).isDirectory()) return [path];
-  const all = readdirSync(path, { recursive: true, encoding: 'utf8' });
+  // macOS keeps the attributes of `a.sql` in `._a.sql`.
+  const all = readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) => !basename(name).startsWith('._'));
   const names = all.filter((name) => name.endsWith('.sql') && !undoes(name, all));
-  if (names.length === 0) throw new UsageError(`the schema '${given}' of postgres() is a directory without .sql files: ${path}`);
+  const others = otherMigrations(all, names);
+  if (names.length === 0) {
+    const remedy = others.length === 0 ? '' : `; for migrations such as ${others[0]}, run your migration tool with schema: { program }`;
+    throw new UsageError(`the schema '${given}' of postgres() is a directory without .sql files: ${path}${remedy}`);
+  }
+  if (others.length > 0) onCaveat(notRun(given, others));
   // So that V2 comes before V10, and V2__a before V2.1__b.
   const key = (name: string): string => name.replace(/(\bV\d[\d._]*?)__/, '$1 ').replace(/\d+/g, (digits) => digits.padStart(20, '0'));
   const rank = (name: string): number => Number(REPEATABLE_FILE.test(name));
@@ -102,23 +149,32 @@ function downSectionIn(text: string): RegExp {
 }
 
 /** Keeps the line numbers. */
-const forwardSql = (text: string): string =>
-  text.replace(FOR_PSQL, '').replace(downSectionIn(text), (section) => section.replace(/[^\n]/g, ''));
+const forwardSql = (text: string): string => text.replace(downSectionIn(text), (section) => section.replace(/[^\n]/g, ''));
+
+function scriptAt(path: string, directory: string, onCaveat: OnCaveat): Script {
+  const file = relative(directory, path);
+  const name = `the schema file ${file}`;
+  const { text, isGuessed } = scriptText(readFileSync(path), name);
+  if (isGuessed) onCaveat(guessedEncoding(file));
+  return { name, sql: DUMP.test(text) ? text : forwardSql(text) };
+}
 
 /** Reads real files. @param directory that of the file that called `postgres()`. */
-export function scriptsOf(schema: string | SchemaFiles | undefined, directory: string): readonly Script[] {
+export function scriptsOf(schema: string | SchemaFiles | undefined, directory: string, onCaveat: OnCaveat): readonly Script[] {
   if (schema === undefined) return [];
   if (typeof schema === 'string') return [{ name: 'the schema', sql: schema }];
   return [schema.files]
     .flat()
-    .flatMap((given) => filesAt(given, directory))
-    .map((path) => ({ name: `the schema file ${relative(directory, path)}`, sql: forwardSql(readFileSync(path, 'utf8')) }));
+    .flatMap((given) => filesAt(given, directory, onCaveat))
+    .map((path) => scriptAt(path, directory, onCaveat));
 }
 
-export function scriptError({ name, sql }: Script, { code, message, position }: ServerError): UsageError {
-  const line = position === undefined ? '' : ` in line ${sql.slice(0, position).split('\n').length}`;
-  const remedy = COPIES_DATA.test(sql)
-    ? 'only psql reads data after COPY, so dump with --inserts'
-    : REMEDIES.find(([error]) => error.test(message))?.[1];
-  return new UsageError(`${name} of postgres() fails${line}: ${message} (SQLSTATE ${code})${remedy === undefined ? '' : `; ${remedy}`}`);
+export const lineAt = ({ sql }: Script, position: number): number => sql.slice(0, position).split('\n').length;
+
+export function scriptError(script: Script, { start, rows }: Query, { code, message, position }: ServerError): UsageError {
+  const line = position === undefined && rows === undefined ? '' : ` in line ${lineAt(script, start + (position ?? 0))}`;
+  const remedy = REMEDIES.find(([error]) => error.test(message))?.[1];
+  return new UsageError(
+    `${script.name} of postgres() fails${line}: ${message} (SQLSTATE ${code})${remedy === undefined ? '' : `; ${remedy}`}`,
+  );
 }

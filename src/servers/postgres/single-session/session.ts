@@ -2,9 +2,12 @@
 import type net from 'node:net';
 import type { RunningProcess } from '../../../core/environment.js';
 import type { EventDescription } from '../../../core/event-descriptions.js';
+import { UsageError } from '../../../core/usage-error.js';
 import { unwatched } from '../../../sim/guard/gate.js';
 import type { Handled } from '../../../simulation/simulation-events.js';
+import { INSTALL } from '../binary/builds.js';
 import { errorOf, MessageReader, query, sqlOf, statusAfter, sync, withOwnStatements } from '../messages.js';
+import { withQueries } from '../setup/queries.js';
 import { type Script, scriptError } from '../setup/schema.js';
 import { SERIALIZED, SessionFeatures } from './caveats.js';
 import type { PostgresInstance } from './instance.js';
@@ -77,9 +80,13 @@ export class SingleSessionServer {
 
   constructor(instance: PostgresInstance, scripts: readonly Script[]) {
     this.#instance = instance;
-    for (const script of scripts) {
-      const error = errorOf(unwatched(() => instance.exchange(query(script.sql))));
-      if (error !== undefined) throw scriptError(script, error);
+    for (const script of withQueries(scripts)) {
+      for (const part of script.queries) {
+        if (part.rows !== undefined)
+          throw new UsageError(`COPY in ${script.name} of postgres() needs another version of PGlite: ${INSTALL}`);
+        const error = errorOf(unwatched(() => instance.exchange(query(part.sql))));
+        if (error !== undefined) throw scriptError(script, part, error);
+      }
       this.#features.after(script.sql);
     }
   }

@@ -1,0 +1,51 @@
+/** The text of a schema file, whatever its encoding. */
+import { gunzipSync } from 'node:zlib';
+import { UsageError } from '../../../core/usage-error.js';
+import { messageOf } from '../../../core/values.js';
+import { decodeText } from '../../../real/text-file.js';
+
+const CLIENT_ENCODING = /^set client_encoding *(?:=|to) *'?([\w-]+)'?;/gim;
+const GUESS = 'windows-1252';
+/** The names of PostgreSQL that `TextDecoder` spells in another way. */
+const LABELS: Readonly<Record<string, string>> = { latin7: 'iso-8859-13', latin8: 'iso-8859-14', latin9: 'iso-8859-15', koi8r: 'koi8-r' };
+
+export interface ScriptText {
+  readonly text: string;
+  /** It is not Unicode and declares no encoding that fits, so it was read as Windows-1252. */
+  readonly isGuessed: boolean;
+}
+
+/** Without `stream`, some versions of Node read Windows-1252 as Latin-1. */
+const decodedAs = (label: string, bytes: Buffer): string => new TextDecoder(label, { fatal: true }).decode(bytes, { stream: true });
+
+function inLegacyEncoding(bytes: Buffer): ScriptText {
+  const [declaration] = bytes.toString('latin1').matchAll(CLIENT_ENCODING);
+  const name = declaration?.[1]?.toLowerCase() ?? '';
+  try {
+    return { text: decodedAs(LABELS[name] ?? name.replace(/^win(?=\d)/, 'windows-').replaceAll('_', '-'), bytes), isGuessed: false };
+  } catch {
+    return { text: decodedAs(GUESS, bytes), isGuessed: true };
+  }
+}
+
+function unzipped(bytes: Buffer, name: string): Buffer {
+  try {
+    return bytes.toString('hex', 0, 2) === '1f8b' ? gunzipSync(bytes) : bytes;
+  } catch (error) {
+    throw new UsageError(`${name} of postgres() cannot be decompressed: ${messageOf(error)}; dump it again`);
+  }
+}
+
+/** Throws UsageError for an archive. @param name of the file in messages */
+export function scriptText(content: Buffer, name: string): ScriptText {
+  const bytes = unzipped(content, name);
+  if (/^(?:PGDMP|toc\.dat)/.test(bytes.toString('latin1', 0, 7)))
+    throw new UsageError(`${name} of postgres() is an archive of pg_dump, not SQL; convert it with 'pg_restore --file dump.sql'`);
+  try {
+    return { text: decodeText(bytes), isGuessed: false };
+  } catch {
+    const { text, isGuessed } = inLegacyEncoding(bytes);
+    // The server gets UTF-8.
+    return { text: text.replace(CLIENT_ENCODING, ''), isGuessed };
+  }
+}
