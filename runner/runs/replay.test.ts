@@ -3,6 +3,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { firstDifference, judgeReplay } from './replay.js';
 import { verdictOf } from './case-verdict.js';
 import { logOf } from '../cases/case-file.js';
+import { signatureOf } from './signature.js';
 
 const event = (index: number, type: string): TraceEvent => ({
   index,
