@@ -22,7 +22,7 @@ test.each([
 
 test.each([
   ['POSTGRES_PASSWORD', 'postgres'],
-  ['PWD', '/Users/ann/shop'],
+  ['PWD', '/Projects/shop'],
   ['GIT_AUTHOR_EMAIL', 'ann@example.com'],
   ['SSH_AUTH_SOCK', '/run/agent.1'],
   ['TOKEN_URL', 'https://login.example.com/token'],
