@@ -34,7 +34,7 @@ const SWEEPS = [
   'runner/commands/{spec-both-ways,spec-own,spec-simulation,user-project}.command.test.ts',
   'runner/files/size-limit.command.test.ts',
   'runner/output/printed-text.command.test.ts',
-  'runner/compatibility/{dec4951,flags,stored}.command.test.ts',
+  'runner/compatibility/{flags,releases,stored}.command.test.ts',
   'runner/pages/{pages,story-page}.command.test.ts',
   'runner/real-node/{kelpie-node,kelpie-nodes.command,real-workload}.test.ts',
   'runner/runs/{debug-run,fails-closed,young-worlds}.command.test.ts',

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { copyOf, kelpie } from './fixtures/command.js';
 import { type Fields, fieldsOf, lostFields } from './fixtures/fields.js';
+import { selected } from './fixtures/selection.js';
 
 interface Recorded {
   readonly command: string;
@@ -32,8 +33,11 @@ const CORRECTED: Readonly<Record<string, number>> = {
   'spec trace cases/wal-no-fsync.min.json --module wal --json': 1,
 };
 
+const USUAL_COMMANDS = /^(?:run .*--trace|report|check-history|list) /;
+const commands = documents.map((document) => [document.command, document] as const);
+
 /** In this order, because some read what others have written. */
-test.each(documents.map((document) => [document.command, document] as const))('%s', (command, { code, shows, fields }) => {
+test.each(selected(USUAL_COMMANDS, commands))('%s', (command, { code, shows, fields }) => {
   const ended = kelpie(folder, command.split(' '));
   expect(ended.code, ended.stderr).toBe(CORRECTED[command] ?? code);
   const document: unknown = JSON.parse(ended.stdout);

@@ -1,15 +1,16 @@
 /** Programs written against the library of 0fd875a run today, and print at least what they printed then. */
-import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
+import { copyOf, node } from './fixtures/command.js';
 
-const folder = join(import.meta.dirname, '0fd875a', 'library');
+const copy = copyOf('0fd875a');
+const folder = join(copy, 'library');
+afterAll(() => rmSync(copy, { recursive: true }));
 
-/** Inside the package its own name means its own exports, so the programs import the library as its users do. */
 function printed(program: string): string {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [join(folder, program)], { encoding: 'utf8' });
-  expect(status, stderr).toBe(0);
+  const { code, stdout, stderr } = node(folder, [program]);
+  expect(code, stderr).toBe(0);
   return stdout;
 }
 

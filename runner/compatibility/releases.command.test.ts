@@ -1,0 +1,139 @@
+/**
+ * What 0.2.0 (dec4951) and 0.3.0 (5138d65) have stored still opens, and their programs, commands, documents and exports still work. The
+ * samples were made with those releases. Never edit 5138d65/project: its killed storm has a digest of it.
+ */
+import { execFile, execFileSync } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterAll, describe, expect, test } from 'vitest';
+import { freePorts } from '../../src/fixtures/free-ports.js';
+import { copyOf, kelpie, node, packageDirectory } from './fixtures/command.js';
+import { fieldsOf, lostFields } from './fixtures/fields.js';
+import { selected } from './fixtures/selection.js';
+
+interface Release {
+  readonly version: string;
+  readonly samples: string;
+  /** Where its commands and programs run. */
+  readonly project: string;
+  /** A command, its exit code, and what it prints. With the name of a document, it runs with `--json`, and must have every field of that. */
+  readonly commands: readonly (readonly [command: string, code: number, output: RegExp, document?: string])[];
+  readonly programs: readonly string[];
+}
+
+/** The cases have bugs that no later version repairs. */
+const AGAIN = /(?:^|")(?:reproduced|drifted)/m;
+const PASSES = /"verdict": ?"pass"/;
+const FAILS = /"verdict": ?"violation"/;
+const SHELF = 'storm --scenario ./shelf.sim.ts --workers 1 --no-shrink';
+const KELPIE = 'storm --scenario wal-recovery --bug wal-no-fsync --workers 1 --no-shrink';
+const USUAL_COMMANDS = /^replay .*shelf\.json|^report |^check-history |^run --seed |storm-bare|shelf.*--resume/;
+
+const second = copyOf('dec4951');
+const third = copyOf('5138d65');
+afterAll(() => {
+  for (const path of [second, third]) rmSync(path, { recursive: true });
+});
+
+const RELEASES: readonly Release[] = [
+  {
+    version: '0.2.0',
+    samples: second,
+    project: second,
+    commands: [
+      ['replay cases/saved/shelf.json', 1, AGAIN, 'replay'],
+      ...['shelf.min', 'seats', 'kelpie'].map((name) => [`replay cases/saved/${name}.json`, 1, AGAIN] as const),
+      ['report storm-finished', 1, /7 of 12 runs passed, 5 failed/],
+      ['report storm-killed', 1, /5 of (8|40) runs passed, 3 failed/],
+      [`${KELPIE} --seeds 40 --out storm-killed --resume`, 1, / of 40 runs passed/],
+      ['storm --seeds 1 --workers 1 --out storm-bare --resume', 0, /not your code[\s\S]*1 of 1 runs? passed/],
+      ['run --seed 42 --sim-time 1s', 0, /kelpie-cluster, not your code/],
+      ['spec trace events.jsonl', 0, /all allowed/],
+      ['run --scenario wal-recovery --seed 3 --trace new-events.jsonl', 0, PASSES, 'run'],
+      ['run --scenario ./seats.sim.ts --seed 0', 1, FAILS, 'run-failed'],
+      [`${SHELF} --seeds 12 --out new-storm`, 1, FAILS, 'storm'],
+      ['shrink cases/saved/shelf.json --workers 1 --runs 20 --out new.min.json', 1, /new\.min\.json/, 'shrink'],
+      ['check-history history.edn --model register', 1, /not linearizable/, 'check-history'],
+    ],
+    programs: ['table', 'node'],
+  },
+  {
+    version: '0.3.0',
+    samples: third,
+    project: join(third, 'project'),
+    commands: [
+      ['replay saved/shelf.json', 1, AGAIN, 'replay'],
+      ...['shelf.min', 'crash-point', 'seats', 'races', 'kelpie'].map((name) => [`replay saved/${name}.json`, 1, AGAIN] as const),
+      ['report ../storm-finished', 1, /"passed": ?7,/, 'report'],
+      [`${KELPIE} --seeds 24 --out ../storm-killed-kelpie --resume`, 1, / of 24 runs passed/],
+      ['spec trace ../events.jsonl', 0, /"observations": ?[1-9]/, 'spec-trace'],
+      ['run --scenario wal-recovery --seed 3 --sim-time 2s --trace ../new-events.jsonl', 0, PASSES, 'run'],
+      ['run --scenario ./seats.sim.ts --seed 0', 1, FAILS, 'run-failed'],
+      [`${SHELF} --seeds 150 --out ../storm-killed --resume`, 1, /^(?![\s\S]*resumed-after-change)[\s\S]*"notRun": ?0/, 'storm'],
+      ['shrink saved/shelf.json --workers 1 --runs 20 --out ../new.min.json', 1, /new\.min\.json/, 'shrink'],
+      ['explore --scenario ./shelf.sim.ts --crash-points --workers 1 --out ../new-point.json', 1, /new-point\.json/, 'crash-points'],
+      ['races ./stock.races.js --workers 1 --triples 0 --out ../new-races', 1, /lost-update/, 'races'],
+      ['check-history ../history.edn --model register', 1, /not linearizable/, 'check-history'],
+    ],
+    programs: ['library', 'hosts', 'accepted', 'node'],
+  },
+];
+
+/** Fields that describe one run, and that another run of the same command need not have. */
+const RUN_DATA = /(?:^|\.)(?:case|specState|pairs|body|event|instances|counts|sometimes|judgements|spec|params|knobs|left)[.[]/;
+
+function lostSince(sample: string, output: string): readonly string[] {
+  const now = fieldsOf(JSON.parse(output));
+  const isInEmptyList = (path: string): boolean =>
+    [...path.matchAll(/\[\]/g)].some(({ index }) => path.slice(0, index) in now && !(path.slice(0, index + 2) in now));
+  const then = Object.entries(fieldsOf(JSON.parse(readFileSync(sample, 'utf8'))));
+  return lostFields(Object.fromEntries(then.filter(([path]) => !RUN_DATA.test(path) && !isInEmptyList(path))), now);
+}
+
+/** What a program prints. It must succeed. */
+function printed(directory: string, ...args: readonly string[]): string {
+  const { code, stdout, stderr } = node(directory, args);
+  expect(code, stdout + stderr).toBe(0);
+  return stdout;
+}
+
+describe.each(RELEASES)('$version', ({ samples, project, commands, programs }) => {
+  test.each(selected(USUAL_COMMANDS, commands))('%s', (...[command, expected, output, document]) => {
+    const { code, stdout, stderr } = kelpie(project, [...command.split(' '), ...(document === undefined ? [] : ['--json'])]);
+    expect(code, stderr).toBe(expected);
+    expect(stdout).toMatch(output);
+    expect(document === undefined ? [] : lostSince(join(samples, 'documents', `${document}.json`), stdout)).toEqual([]);
+  });
+
+  test.each(programs)('the program %s works', (name) => expect(printed(project, `programs/${name}.mjs`)).toMatch(/^it works$/m));
+});
+
+test('a test of 0.3.0 passes under Vitest', () => {
+  // Vitest transforms a linked checkout, but not an installed package.
+  writeFileSync(join(third, 'vitest.config.mjs'), 'export default { test: { server: { deps: { external: [/\\/dist\\//] } } } };');
+  expect(printed(third, 'node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1')).toMatch(/Tests +2 passed/);
+});
+
+test.each(['exports', 'flags'])('every line of %s.txt is still offered', (list) => {
+  // The list of 0.3.0 has the simulations of its project.
+  const now = new Set(printed(join(third, 'project'), join(second, 'surface.mjs'), packageDirectory, list).split('\n'));
+  const then = RELEASES.flatMap(({ samples }) => readFileSync(join(samples, `${list}.txt`), 'utf8').split('\n'));
+  expect(then.filter((line) => !now.has(line))).toEqual([]);
+});
+
+const CLUSTERS = RELEASES.flatMap(({ version, samples }) =>
+  selected(/killed/, ['stopped-in-order', 'killed']).map((name) => [version, name, samples] as const),
+);
+
+/** The files of the store and the snapshots are those of x64. Killed nodes wait a minute for their leases to expire, so they wait together. */
+test.skipIf(process.arch !== 'x64').concurrent.each(CLUSTERS)(
+  'nodes go on with the data of a cluster of %s that was %s',
+  async (_, name, samples) => {
+    const cwd = join(samples, 'cluster');
+    execFileSync('tar', ['xzf', `${name}.tar.gz`], { cwd });
+    const ports = await freePorts(5);
+    const { stdout } = await promisify(execFile)(process.execPath, ['cluster.mjs', 'read', name, ports.join(',')], { cwd });
+    expect(stdout).toMatch(/\] all as expected$/m);
+  },
+);
