@@ -33,6 +33,7 @@ test.each([
   'prints auth failed',
   'set key value',
   'auth failed',
+  'redis://user:password@host',
   'Basic transfers',
   '{"token":"*** -> 200',
 ])('%s stays', (text) => expect(masked(text)).toBe(text));

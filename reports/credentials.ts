@@ -43,6 +43,8 @@ export function masked(text: string, replacement: (found: string) => string = ()
   if (!HINT.test(rest)) return rest;
   const replace = (whole: string, before: string): string => {
     const value = whole.slice(before.length);
+    // Messages show the form of a URL with this word.
+    if (value === 'password') return whole;
     // A value that was masked and cut has no closing quote, so a second match would take the rest of its line.
     return value.startsWith(MASK) ? whole : before + replacement(value);
   };
