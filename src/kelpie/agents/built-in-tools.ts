@@ -65,8 +65,8 @@ const BY_NAME = new Map(BUILT_IN_TOOLS.map((tool) => [tool.name, tool]));
 /** A call of such a name reaches the built-in tool. */
 export function checkOwnTools(tools: readonly ModelTool[]): void {
   for (const { name } of tools.filter((tool) => BY_NAME.has(tool.name))) {
-    const text = `tools: every agent has a built-in tool ${name}, which gets the calls of this name; leave this one out, or rename it`;
-    reportIgnored([ignoredField('tools', name, text)]);
+    const message = `tools: every agent has a built-in tool ${name}, which gets the calls of this name; leave this one out, or rename it`;
+    reportIgnored([ignoredField('tools', name, message)]);
   }
 }
 
