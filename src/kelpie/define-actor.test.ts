@@ -123,7 +123,8 @@ describe('a defined actor', () => {
     ['max', (ctx) => ctx.kv.list('', { max: 1 } as never)],
   ])('is warned of the unknown option %s by its context', async (name, code) => {
     let warnings: readonly string[] = [];
-    await outcomeOfCode(async (ctx) => void (warnings = await ignoredBy(() => Promise.allSettled([code(ctx)]))));
+    // Not awaited, because this node has no clock for reminders.
+    await outcomeOfCode(async (ctx) => void (warnings = await ignoredBy(() => void Promise.allSettled([code(ctx)]))));
     expect(warnings).toEqual([expect.stringContaining(`has no option '${name}'`)]);
   });
 
