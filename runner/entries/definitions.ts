@@ -41,6 +41,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   restart: true,
   startsHosts: true,
   isOpenEnded: true,
+  auditBaseline: true,
   keepsLogs: true,
   strict: true,
   endsWithClients: true,

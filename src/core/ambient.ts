@@ -33,6 +33,8 @@ export interface Ambient {
   readonly machine?: string;
   /** The program reads a clock. A loop that does so again and again takes time. */
   readonly readsClock?: () => void;
+  /** The program calls `sim.assert`. */
+  readonly asserts?: () => void;
   /** The process is busy for this time: its clocks advance at once, and nothing of it runs until the world has caught up. */
   readonly computes?: (micros: number) => void;
   /** See `RunningProcess.hold`. */

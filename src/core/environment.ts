@@ -8,6 +8,7 @@ import type { Caveat } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
 import type { ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
+import type { WorkLog } from './workload-audit.js';
 
 export type UncaughtHandler = (error: unknown, rejected?: Promise<unknown>) => boolean;
 
@@ -46,6 +47,8 @@ export interface RunningProcess {
   readonly ambient: Ambient;
   readonly tcp: TcpStack;
   readonly names: Names;
+  /** Only where the workload is audited. */
+  readonly work?: WorkLog | undefined;
   /** Only in recorded runs. */
   readonly calls?: CallTracker | undefined;
   /**

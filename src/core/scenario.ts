@@ -11,6 +11,7 @@ import type { Peer } from './peer.js';
 import type { Watching } from './watching.js';
 import type { EventDescriptions } from './event-descriptions.js';
 import type { Mapping, SpecOptions } from './mapping.js';
+import type { AuditBaseline } from './workload-audit.js';
 
 /** Follows the trace and says what has not converged yet, in one sentence each. */
 export interface Convergence {
@@ -102,6 +103,8 @@ export interface RunnableScenario<Parts = unknown> {
    * faults for what `offers` and the budget lack.
    */
   readonly isOpenEnded?: boolean;
+  /** Set by `simulation()`. With it, a run that reaches its end is checked for work that was left undone. */
+  readonly auditBaseline?: (() => AuditBaseline) | undefined;
   /** Keeps what programs print for the report. Otherwise it is printed, except where `startsHosts` is set. */
   readonly keepsLogs?: boolean;
   /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */

@@ -128,7 +128,7 @@ const fetched: Provided = async ({ web, log }, { args }) => {
   const method = init?.method ?? (resource as Partial<Request>).method ?? 'GET';
   const url = new URL(typeof resource === 'object' && 'url' in resource ? resource.url : resource);
   const body = typeof init?.body === 'string' && init.body.length <= LOGGED_BODY_MAX ? ` ${init.body}` : '';
-  const settle = log.asks(url.host, `${method} ${url.pathname}${url.search}${body}`);
+  const settle = log.asks(url.host, `${method} ${url.pathname}${url.search}${body}`, () => init?.signal?.aborted !== true);
   try {
     const response = await web.fetch(resource, init);
     settle({ answer: `${response.status} ${response.statusText}`.trim() });

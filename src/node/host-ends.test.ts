@@ -123,8 +123,8 @@ test.each([
   [new Error('sold out'), undefined],
 ])('a handler that throws %s has the caveats %j', async (error, caveats) => {
   const [{ run }] = await runsOf(async (sim) => {
-    sim.host('server', (host) => host.handle(() => Promise.reject(error)));
-    await sim.host('client', (host) => host.request('server', null).catch(String)).finished;
+    sim.host('server', (host) => host.handle((body) => body ?? Promise.reject(error)));
+    await sim.host('client', (host) => host.request('server', null).catch(() => host.request('server', 'valid'))).finished;
   });
   expect([run.verdict, run.caveats?.map(({ id }) => id)]).toEqual(['pass', caveats]);
 });

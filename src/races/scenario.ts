@@ -207,6 +207,8 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     events: describing(SENTENCES, (type) => (type === 'races.end' ? 20 : 60)),
     client,
     serve: base.serve as never,
+    // Trials leave requests unanswered on purpose, and judge the responses themselves.
+    auditBaseline: undefined,
     prepare: () => Promise.resolve(),
     draw() {
       throw new UsageError("the file describes races and has no seeds; run it with 'kelpie-dst races FILE'");

@@ -7,7 +7,9 @@ import type { Process } from './process.js';
 import { withRealPaths } from './stack-paths.js';
 
 /** So many that a program which fails every second start by chance hardly ever reaches it. */
-const FAILED_STARTS_MAX = 20;
+export const FAILED_STARTS_MAX = 20;
+
+export const failedStartsText = (node: NodeId, count: number, why: string): string => `${node} failed at each of its last ${count} starts: ${why}`;
 
 export interface Crash {
   readonly event: WorldEvent;
@@ -37,6 +39,6 @@ export class FailedStarts {
     const before = this.#latest.get(node);
     const count = before?.incarnation === incarnation - 1 ? before.count + 1 : 1;
     this.#latest.set(node, { incarnation, count });
-    return count < FAILED_STARTS_MAX ? undefined : `${node} failed at each of its last ${count} starts: ${why}`;
+    return count < FAILED_STARTS_MAX ? undefined : failedStartsText(node, count, why);
   }
 }

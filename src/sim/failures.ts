@@ -3,6 +3,7 @@ import type { NodeId } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import type { TraceListener } from '../core/trace.js';
 import { UsageError } from '../core/usage-error.js';
+import type { Ledger } from './audit/ledger.js';
 import { crashOf, FailedStarts } from './crashes.js';
 import type { FaultPlan } from './fault-plan.js';
 import { type AmbientUse, REFUSED_IMPORT } from './guard/gate.js';
@@ -16,6 +17,7 @@ export interface FailuresOptions {
   readonly kernel: Kernel;
   readonly hosts: HostControl;
   readonly plan: FaultPlan;
+  readonly ledger: Ledger | undefined;
   readonly machines: ReadonlyMap<NodeId, Machine>;
   readonly caveat: (caveat: Caveat) => void;
   /** Ends the run with the verdict `crash`. */
@@ -67,6 +69,7 @@ export class Failures {
     if (!process.alive && (!process.hasReturned || hosts.isSupervised(process.node))) return;
     const { event, text, whole } = crashOf(error);
     kernel.emit(process, event, () => ({ error: text }));
+    this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
     if (machine !== undefined && hosts.failed(process, machine)) return this.#restarts(process, whole);
     if (process.failsRun && error instanceof UsageError) this.badInput = error.message;
@@ -99,14 +102,16 @@ export class Failures {
   exited(process: Process, machine: Machine, code: number): boolean {
     const staysDown = this.#options.hosts.exited(process, machine, code);
     if (code === 0) return staysDown;
-    if (!staysDown) this.#restarts(process, `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`);
+    const why = `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`;
+    if (!process.stopping) this.#options.ledger?.failed(process, why);
+    if (!staysDown) this.#restarts(process, why);
     else if (!process.stopping) this.#options.caveat(failedExit(process.node));
     return staysDown;
   }
 
   #restarts(process: Process, why: string): void {
     const { plan, caveat, failRun } = this.#options;
-    if (plan.reports().every(({ fired }) => fired === 0)) caveat(restarted(process.node));
+    if (!plan.hasFired) caveat(restarted(process.node));
     const reason = plan.actsOn('disk') ? undefined : this.#failedStarts.add(process, why);
     if (reason !== undefined) failRun(reason);
   }

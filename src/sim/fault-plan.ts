@@ -228,6 +228,10 @@ export class FaultPlan implements Judge {
     return this.#instances.some(({ active }) => active) ? undefined : this.#healedAt;
   }
 
+  get hasFired(): boolean {
+    return this.reports().some(({ fired }) => fired > 0);
+  }
+
   reports(): FaultReport[] {
     const byId = new Map<string, { drawn: number; fired: number }>();
     for (const { fault, fired, isAwake, draw } of this.#instances) {

@@ -47,6 +47,11 @@ export class HostControl implements Hosts {
   readonly #repeating = new Set<NodeId>();
   /** When the program of the host that was started last begins. */
   #begins: Micros = 0;
+  /** Hosts that the scenario has paused. */
+  readonly #paused = new Set<Machine>();
+  #interventions = 0;
+  /** Undefined while the scenario keeps a host down or paused, or a link disturbed. Each time between such periods has its own number. */
+  calmPeriod: number | undefined = 0;
 
   constructor(options: HostControlOptions) {
     this.#options = options;
@@ -102,6 +107,7 @@ export class HostControl implements Hosts {
 
   heal(): void {
     this.#options.network.links.changeAll({ isCut: false });
+    this.#intervened();
   }
 
   changeLinks(from: HostGroup, to: HostGroup, change: LinkChange): void {
@@ -117,6 +123,13 @@ export class HostControl implements Hosts {
         for (const a of hostsWith(one)) for (const b of hostsWith(other)) this.#options.network.links.change(a, b, change);
       }
     }
+    this.#intervened();
+  }
+
+  #intervened(): void {
+    const isOut = (machine: Machine): boolean => machine.isHalted || (this.#paused.has(machine) && machine.process?.paused === true);
+    const isDisturbed = this.#options.network.links.isDisturbed || [...this.#started.values()].some(isOut);
+    this.calmPeriod = isDisturbed ? undefined : (this.calmPeriod ?? ++this.#interventions);
   }
 
   buggify(point: string): boolean {
@@ -133,8 +146,12 @@ export class HostControl implements Hosts {
     this.#policies.set(node, policy);
   }
 
+  policyOf(node: NodeId): RestartPolicy {
+    return this.#policies.get(node) ?? 'never';
+  }
+
   isSupervised(node: NodeId): boolean {
-    return (this.#policies.get(node) ?? 'never') !== 'never';
+    return this.policyOf(node) !== 'never';
   }
 
   /** Whether its program is about to run for the first time, or again after a normal end. */
@@ -223,6 +240,7 @@ export class HostControl implements Hosts {
     const halt = (): void => {
       machine.isHalted = true;
       this.#leftDown.add(machine.node);
+      this.#intervened();
     };
     const handle: Omit<HostHandle<T>, 'isUp'> = {
       name: machine.node,
@@ -249,15 +267,20 @@ export class HostControl implements Hosts {
         this.#leftDown.delete(machine.node);
         this.#ended.delete(machine.node);
         machine.restart();
+        this.#intervened();
       },
       pause: () => {
         const { process } = machine;
         if (process === undefined || process.paused) return;
         kernel.emit(process, { type: 'pause' });
         kernel.pause(process);
+        this.#paused.add(machine);
+        this.#intervened();
       },
       resume: () => {
         if (machine.process?.paused === true) resume(kernel, machine);
+        this.#paused.delete(machine);
+        this.#intervened();
       },
     };
     machines.set(handle, machine);

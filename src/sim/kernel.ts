@@ -345,6 +345,11 @@ export class Kernel implements Host {
     );
   }
 
+  hasEventsOf(process: Process): boolean {
+    const isOwn = (event: QueuedEvent): boolean => event.owner === process && event.callback !== undefined;
+    return this.#ready.some(isOwn) || this.#queue.some(isOwn);
+  }
+
   #lookIfIdle(process: Process): void {
     const isLooking = (event: QueuedEvent): boolean => event.owner === process && event.what === IDLE;
     if (!process.alive || this.#ready.some(isLooking) || this.#queue.some(isLooking)) return;

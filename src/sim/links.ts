@@ -41,6 +41,10 @@ class Link {
     };
   }
 
+  get isDisturbed(): boolean {
+    return this.isCut || this.#isHolding || this.#lossPerMille > 0;
+  }
+
   /** Whether the message that is being sent gets lost. */
   loses(): boolean {
     return this.#lossPerMille > 0 && this.#random.chance(this.#lossPerMille, MILLE);
@@ -101,6 +105,11 @@ export class Links {
     this.#timed.add(`${from} ${to}`);
     this.#host.after(fromMicros, undefined, 'hold', () => this.change(from, to, { isHolding: true }));
     this.#host.after(untilMicros, undefined, 'release', () => this.change(from, to, { isHolding: false }));
+  }
+
+  /** Whether any link drops or holds messages. */
+  get isDisturbed(): boolean {
+    return [...this.#links.values()].some((link) => link.isDisturbed);
   }
 
   changeAll(change: LinkChange): void {

@@ -6,6 +6,7 @@ import { buggifyPort } from '../core/former-fields.js';
 import type { Lifecycle, Micros, NodeId, Platform, Random, ProgramEvent } from '../core/ports.js';
 import type { SimCluster } from './database/cluster.js';
 import type { ChildKind, Environment, Provide, RunningProcess } from '../core/environment.js';
+import type { Ledger } from './audit/ledger.js';
 import type { Ambient } from './guard.js';
 import type { HostNames } from './host-names.js';
 import type { NodeClock } from './clock.js';
@@ -44,6 +45,7 @@ export interface MachineOptions {
   readonly services: SimServices;
   readonly tcp: SimTcp;
   readonly names: HostNames;
+  readonly ledger?: Ledger | undefined;
   /** What programs find besides their platform. */
   readonly environment: Environment | undefined;
   readonly random: Random;
@@ -238,7 +240,7 @@ export class Machine {
   /** Time and randomness of the running process, for code that does not use its platform. */
   ambient(process: Process): Ambient {
     if (process.ambient !== undefined) return process.ambient;
-    const { kernel, random, logs, output, unfinishedLine, environment } = this.#options;
+    const { kernel, random, logs, output, unfinishedLine, environment, ledger } = this.#options;
     const [timers, loop] = [this.#timersOf(process), loopOf(process)];
     let provide: Provide | undefined;
     process.ambient = {
@@ -248,6 +250,9 @@ export class Machine {
       monotonicMicros: () => timers.monotonicMicros(),
       after: (micros, callback, kind) => timers.wait(micros, callback, kind),
       readsClock: () => loop?.readsClock(),
+      asserts: () => {
+        if (ledger !== undefined) ledger.of(this.node).assertions++;
+      },
       computes: (micros) => loop?.compute(this.clock.trueMicrosFor(Math.ceil(micros))),
       hold: (resource) => process.hold(resource),
       onEnded: (callback) => void process.endings.push(callback),
@@ -288,6 +293,7 @@ export class Machine {
     if (!process.alive) return;
     if (code !== undefined) this.#options.kernel.emit(process, { type: 'exit', code });
     else if (how === 'exit') this.#options.kernel.emit(process, { type: 'exit' });
+    if (how === 'exit' && !process.stopping && (code ?? 0) === 0) this.#options.ledger?.finishes(process);
     process.alive = false;
     this.died(process, 'process');
     this.#options.ended(process, how);
@@ -307,6 +313,7 @@ export class Machine {
       ambient: this.ambient(process),
       tcp: tcp.attach(process),
       names,
+      work: this.#options.ledger?.attach(process),
       calls: kernel.calls,
       hold: (resource) => process.hold(resource),
       poolMicros: () => loopOf(process)?.poolMicros(0) ?? 0,

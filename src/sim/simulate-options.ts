@@ -9,6 +9,7 @@ import type { Step } from '../core/steps.js';
 import type { TraceEvent, TraceListener } from '../core/trace.js';
 import type { Explorer } from './explorer.js';
 import type { Watching } from '../core/watching.js';
+import type { AuditBaseline } from '../core/workload-audit.js';
 
 /** Checks the events of a run against specs. It only reads, so the trace is the same with and without it. */
 export interface RunConformance {
@@ -70,6 +71,14 @@ export interface Tracking {
   /** Follows the user's code across asynchronous calls, for the `source` of steps and events. */
   readonly calls?: CallTracker;
   readonly heldLinks?: readonly HeldLink[] | undefined;
+  /** Only for the run without faults, from which the audit of the workload learns. */
+  readonly learning?: Learning;
+}
+
+interface Learning {
+  /** The simulation has reached its end. Events may follow that no seed has. */
+  ended(): void;
+  learned(baseline: AuditBaseline): void;
 }
 
 export interface Simulated {

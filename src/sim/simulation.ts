@@ -5,16 +5,18 @@ import type { GoalPredicate, RunnableScenario, Stage } from '../core/scenario.js
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
 import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
+import { Audit } from './audit/audit.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { failingOnError, Failures } from './failures.js';
 import { checkBudget, checkInput, ignoredParts } from './check-input.js';
 import { FaultPlan } from './fault-plan.js';
 import { startOf } from './fault-start.js';
+import { Goals } from './goals.js';
 import { Guard } from './guard.js';
 import { HostNames } from './host-names.js';
 import { HostControl } from './hosts.js';
-import { InvariantChecker, messageMicrosOf, Subscribers } from './invariant-checker.js';
+import { InvariantChecker, messageMicrosOf } from './invariant-checker.js';
 import { type Ending, Kernel } from './kernel.js';
 import { Machine, type MachineOptions } from './machine.js';
 import { Network } from './network.js';
@@ -35,13 +37,6 @@ import { isOn, listenForIgnored } from '../core/ignored-input.js';
 const CONVERGENCE_TICK_MICROS: Micros = 100_000;
 /** The machine that sets up and reads back. Faults never target it. */
 const OBSERVER: NodeId = 'observer';
-
-interface WatchedGoal {
-  readonly name: string;
-  readonly seen: GoalPredicate;
-  readonly eventTypes: readonly string[] | undefined;
-  times: number;
-}
 
 type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
 
@@ -73,10 +68,8 @@ export class Simulation<Parts> {
   readonly #invariants: InvariantChecker;
   readonly #convergence: ReturnType<NonNullable<RunnableScenario['convergence']>> | undefined;
   readonly #trace: TraceEvent[] = [];
-  readonly #goals: readonly WatchedGoal[];
-  readonly #watchers: Subscribers<WatchedGoal>;
+  readonly #goals: Goals;
   readonly #endsAt: GoalPredicate | undefined;
-  readonly #statedGoals = new Map<string, number>();
   readonly #caveats = new Map<string, Caveat>();
   /** Digests by path. Programs of several projects can read different files at one path. */
   readonly #files = new Map<string, Set<string>>();
@@ -85,6 +78,7 @@ export class Simulation<Parts> {
   readonly #buggify: BuggifyPoints;
   readonly #busyClients = new Set<NodeId>();
   readonly #failures: Failures;
+  readonly #audit: Audit | undefined;
   #phase: Phase = 'setup';
   #isCut = false;
   #verdict: { verdict: Verdict; reason: string } | undefined;
@@ -104,12 +98,8 @@ export class Simulation<Parts> {
     this.#buggify = new BuggifyPoints(run.choices ?? {}, random.fork('buggify'));
     this.#invariants = new InvariantChecker(scenario.invariants, run.knobs, options.invariantBatch, messageMicrosOf(run));
     this.#convergence = scenario.convergence?.();
-    this.#goals = Object.entries(scenario.sometimes ?? {}).map(([name, goal]) => {
-      const seen: GoalPredicate = 'watch' in goal ? goal.watch() : goal;
-      return { name, seen, eventTypes: seen.eventTypes, times: 0 };
-    });
+    this.#goals = new Goals(scenario.sometimes ?? {});
     this.#endsAt = scenario.endsAt?.();
-    this.#watchers = new Subscribers(this.#goals);
     const recorders: TraceListener[] = options.record === true ? [(event) => this.#trace.push(event)] : [];
     if (options.recorder !== undefined) recorders.push(options.recorder);
     this.#kernel = new Kernel({
@@ -163,11 +153,12 @@ export class Simulation<Parts> {
       machine: (node, program, own, on) => this.#machine(node, (platform, _variant, process) => program(platform, process), own, on),
       isKnown: (node) => this.#machines.has(node),
     });
+    const parts = { kernel: this.#kernel, hosts: this.#hosts, machines: this.#machines };
+    this.#audit = scenario.auditBaseline === undefined ? undefined : new Audit({ ...parts, names: this.#names });
     this.#failures = new Failures({
-      kernel: this.#kernel,
-      hosts: this.#hosts,
+      ...parts,
       plan: this.#plan,
-      machines: this.#machines,
+      ledger: this.#audit?.ledger,
       caveat: (caveat) => this.#stage.caveat(caveat),
       failRun: (reason) => this.#crash(reason),
     });
@@ -205,6 +196,7 @@ export class Simulation<Parts> {
     this.#kernel.after(0, undefined, 'set up', () => this.#setUp());
     for (const link of this.#options.heldLinks ?? []) this.#network.links.holdFor(link);
     let ending: Ending;
+    let badInput: string | undefined;
     this.#rejections.install();
     listenForIgnored((input) => this.#failures.ignored(input, isOn(this.#scenario.strict)));
     try {
@@ -212,6 +204,8 @@ export class Simulation<Parts> {
       this.#guard.install();
       try {
         ending = await this.#untilEnd();
+        badInput = this.#failures.badInput;
+        if (this.#audit !== undefined && this.#phase === 'end') await this.#auditWorkload(this.#audit);
       } finally {
         this.#kernel.presences.endRun();
         this.#guard.uninstall();
@@ -222,13 +216,25 @@ export class Simulation<Parts> {
       this.#rejections.uninstall();
     }
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
-    const { badInput } = this.#failures;
     return {
       run: this.#result(ending),
       trace: correctCauses(this.#trace),
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
     };
+  }
+
+  async #auditWorkload(audit: Audit): Promise<void> {
+    const baseline = this.#scenario.auditBaseline?.();
+    if (baseline === undefined || this.#verdict !== undefined || this.#invariants.violations.length > 0) return;
+    const { learning } = this.#options;
+    if (learning !== undefined) {
+      learning.ended();
+      return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, () => this.#untilEnd()));
+    }
+    const { caveats, failure } = audit.judge(baseline, this.#plan.hasFired);
+    for (const caveat of caveats) this.#stage.caveat(caveat);
+    if (failure !== undefined) this.#decide('crash', failure);
   }
 
   #checkGuards(): void {
@@ -379,9 +385,7 @@ export class Simulation<Parts> {
     this.#isCut ||= this.#endsAt?.(event) === true;
     if (this.#isCut) return this.#kernel.stop();
     this.#convergence?.observe(event);
-    for (const goal of this.#watchers.of(event.body.type)) {
-      if (goal.seen(event)) goal.times++;
-    }
+    this.#goals.observe(event);
     if (this.#scenario.isOpenEnded === true) this.#learn(event);
     this.#invariants.observe(event);
     this.#options.conformance?.observe(event);
@@ -390,10 +394,7 @@ export class Simulation<Parts> {
 
   /** Notes the goals and hosts that appear only while the program runs. */
   #learn({ node, body }: TraceEvent): void {
-    if (body.type === 'goal' && 'goal' in body && typeof body.goal === 'string') {
-      const isReached = 'reached' in body && body.reached === true;
-      this.#statedGoals.set(body.goal, (this.#statedGoals.get(body.goal) ?? 0) + Number(isReached));
-    }
+    this.#goals.learn(body);
     if (body.type === 'boot') this.#plan.wakeUps?.learn(node, 'boots');
     if (body.type === 'handle' || (body.type === 'boot' && this.#hosts.isSupervised(node))) this.#plan.wakeUps?.learn(node, 'serves');
   }
@@ -420,6 +421,7 @@ export class Simulation<Parts> {
       services: this.#services,
       tcp: this.#tcp,
       names: this.#names,
+      ledger: this.#audit?.ledger,
       environment: this.#scenario.environment,
       random: random.fork(node),
       program,
@@ -488,7 +490,7 @@ export class Simulation<Parts> {
       kernel: this.#kernel,
       counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],
       faults: this.#plan.reports(),
-      sometimes: Object.fromEntries([...this.#goals.map(({ name, times }) => [name, times] as const), ...this.#statedGoals]),
+      sometimes: this.#goals.counts(),
       caveats: [...this.#caveats.values(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
       files: new Map([...this.#files].map(([path, digests]) => [path, [...digests].sort().join('+')])),
       outputHash: this.#output.digest(),

@@ -10,6 +10,7 @@ import type { TraceEvent } from '../core/trace.js';
 import type { Scenario } from '../core/scenario.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Watching } from '../core/watching.js';
+import { type AuditBaseline, NO_BASELINE } from '../core/workload-audit.js';
 import { type Pace, PaceMeter } from './pace.js';
 
 export interface Discovery {
@@ -25,6 +26,7 @@ export interface Discovery {
   readonly sendsDatagrams: boolean;
   readonly micros: Micros;
   readonly pace: Pace;
+  readonly baseline: AuditBaseline;
 }
 
 const TEST_HOST: NodeId = 'test';
@@ -72,7 +74,10 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
   let sendsDatagrams = false;
   let chaosAt: Micros = 0;
   let endAt: Micros = 0;
+  let hasEnded = false;
+  let baseline = NO_BASELINE;
   const recorder = ({ node, body, at }: TraceEvent): void => {
+    if (hasEnded) return;
     if (at <= timeoutMicros) endAt = at;
     if (body.type === 'phase' && 'phase' in body && body.phase === 'chaos') chaosAt = at;
     if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);
@@ -98,7 +103,8 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
     scenario: simulation,
     faults: [],
     recorder,
-    onStep: (step) => void (step.atMicros <= timeoutMicros && meter.see(step)),
+    onStep: (step) => void (!hasEnded && step.atMicros <= timeoutMicros && meter.see(step)),
+    learning: { ended: () => void (hasEnded = true), learned: (found) => void (baseline = found) },
     ...watching,
   });
   if (badInput !== undefined) throw new UsageError(`simulation '${simulation.summary}': ${badInput}`);
@@ -113,5 +119,6 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
     sendsDatagrams,
     micros: endAt - chaosAt,
     pace: meter.paceOf(hosts),
+    baseline,
   };
 }

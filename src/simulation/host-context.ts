@@ -83,7 +83,7 @@ export interface OwnContext {
 export function hostContext(
   platform: Platform,
   hostNames: () => readonly string[],
-  simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat'>,
+  simulated?: Pick<RunningProcess, 'judgeRequest' | 'caveat' | 'work' | 'names'>,
 ): OwnContext {
   const { transport, clock, node, tracer, random } = platform;
   const session = random.fork('session').int(SESSIONS);
@@ -136,6 +136,7 @@ export function hostContext(
   const ask = (to: string, question: Question, timeoutMs: number): Promise<JsonValue> =>
     new Promise((resolve, reject) => {
       const id = ++questions;
+      const report = simulated?.work?.requests({ to, level: question.kind === 'request' ? 'request' : 'connection' });
       /** Probes are no requests of the program, and leave no trace. */
       const emit = (event: HostEvent): void => {
         if (question.kind === 'request') tracer.emit(event);
@@ -143,6 +144,7 @@ export function hostContext(
       const settle = (outcome: Answer | { readonly kind: 'timeout' }): void => {
         timer.cancel();
         waiting.delete(id);
+        report?.(outcome.kind === 'answer' ? 'served' : 'failed');
         if (outcome.kind === 'answer') {
           emit({ type: 'answer', from: to, request: id, body: outcome.body });
           resolve(outcome.body);
@@ -177,10 +179,12 @@ export function hostContext(
     name: node,
     handle(given) {
       handler = given;
+      simulated?.work?.serves();
     },
     request(to, body, options) {
       const timeoutMs = timeoutOf('host.request', options, REQUEST_TIMEOUT_MS);
       if (!hostNames().includes(to)) {
+        simulated?.names.missed(String(to));
         return Promise.reject(
           new RequestError('refused', `there is no host '${to}'; those that have been started are ${hostNames().join(', ')}`),
         );

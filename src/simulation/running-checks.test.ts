@@ -103,7 +103,7 @@ test('a coverage goal is reached without a condition or with a truthy one, and n
 test("a failed expectation in a request handler is a caveat, since it fails only the client's request", async () => {
   const scenario = simulation('expecting', async (sim) => {
     sim.host('server', (host) => host.handle((body) => (expect(body).toBe(1), null)));
-    await sim.host('client', (host) => host.request('server', 2).catch(() => null)).finished;
+    await sim.host('client', (host) => host.request('server', 2).catch(() => host.request('server', 1))).finished;
   });
   const ids: string[] = [];
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });

@@ -12,6 +12,7 @@ import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { WITHOUT_FAULTS } from '../core/invariant.js';
 import { ignoredField, reportIgnored } from '../core/ignored-input.js';
+import { running } from '../sim/guard/gate.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
@@ -73,7 +74,6 @@ export class Checks {
   readonly #waits = new Set<{ readonly name: string }>();
   readonly #reached = new Map<string, boolean>();
   readonly #histories: RecordedHistory[] = [];
-  #startedInStep: string | undefined;
   #failed = false;
   #hasEnded = false;
 
@@ -84,6 +84,7 @@ export class Checks {
 
   assert(condition: unknown, message: string): void {
     if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
+    running()?.asserts?.();
     if (this.#holds('assert', message, condition)) return;
     this.#fail('assert', 'the assertion holds', message);
     throw new AssertionFailed(message);
@@ -148,13 +149,8 @@ export class Checks {
     this.#emit({ type: 'goal', goal: name, reached: condition });
   }
 
-  hostStarted(name: string): void {
-    this.#startedInStep = name;
-  }
-
   /** Called after every step of the run. */
   step(): void {
-    this.#startedInStep = undefined;
     if (this.#failed) return;
     for (const [name, check] of this.#always) {
       let seen: unknown;
@@ -180,10 +176,6 @@ export class Checks {
   /** The function has returned, so histories are complete. */
   ended(): void {
     this.#hasEnded = true;
-    if (this.#startedInStep !== undefined) {
-      const text = `The simulation ended right after it started the host '${this.#startedInStep}', whose work is therefore not checked. Await its 'finished'.`;
-      this.#stage.caveat({ id: 'host-not-awaited', text });
-    }
     // The run may stop within this step.
     this.step();
     for (const history of this.#histories) {

@@ -5,6 +5,7 @@ import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { UsageError } from '../core/usage-error.js';
+import { NO_BASELINE } from '../core/workload-audit.js';
 import { Checks } from './running-checks.js';
 import { statedChecks, statedGoal } from './checks.js';
 import { discover, type Discovery, LATENCY_MICROS } from './discovery.js';
@@ -63,7 +64,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   const owner = `simulation '${name}'`;
   const ignored =
     typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
-  let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE };
+  let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE, baseline: NO_BASELINE };
   const checks = new Attached<object, Checks>();
   /** Hosts with `restart: 'always'`. The trace does not show that. */
   const repeating = new Set<NodeId>();
@@ -81,7 +82,6 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     checks.set(stage, running);
     const callers = new Callers(platform, runTestFunction.name);
     const host = hostStarter(stage.hosts, scenario.environment, callers, (node, { restart }) => {
-      running.hostStarted(node);
       if (restart === 'always') repeating.add(node);
     });
     await stage.parts.program(simOf(platform, stage, running, callers, host));
@@ -116,6 +116,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     ambient: 'adopt',
     startsHosts: true,
     isOpenEnded: true,
+    auditBaseline: () => discovery.baseline,
     endsWithClients: true,
     convergenceMicros: micros(TIMEOUT_MS),
     async prepare(watching) {

@@ -52,6 +52,11 @@ export const HTTP_REQUEST: EventDescription<Handled> = {
   importance: 30,
 };
 
+const SERVER_ERROR = /^5\d\d/;
+
+/** `upgraded`: the server has switched to another protocol, which is no event. */
+type Outcome = { readonly answer: string } | { readonly failed: unknown } | 'upgraded';
+
 /** Numbers the requests of a process, and makes events of them. */
 export class RequestLog {
   readonly #process: RunningProcess;
@@ -62,10 +67,13 @@ export class RequestLog {
   }
 
   /** Returns the function that takes the answer. */
-  asks(to: string, body: string): (outcome: { readonly answer: string } | { readonly failed: unknown }) => void {
+  asks(to: string, body: string, isAwaited = (): boolean => true): (outcome: Outcome) => void {
     const request = ++this.#requests;
     this.#emit({ type: 'request', to, request, body });
+    const report = this.#process.work?.requests({ to: to.replace(/:\d+$/, ''), level: 'request', isAwaited });
     return (outcome) => {
+      if (outcome === 'upgraded') return report?.('served');
+      report?.('answer' in outcome && !SERVER_ERROR.test(outcome.answer) ? 'served' : 'failed');
       if ('answer' in outcome) this.#emit({ type: 'answer', from: to, request, body: outcome.answer });
       else this.#emit({ type: 'request.failed', to, request, code: codeOf(outcome.failed) });
     };
@@ -93,13 +101,17 @@ function codeOf(error: unknown): string {
 
 /** Follows a request until its answer. */
 export function logged(log: RequestLog, request: http.ClientRequest): http.ClientRequest {
-  const settle = log.asks(String(request.getHeader('host') ?? request.host), `${request.method} ${request.path}`);
+  const settle = log.asks(String(request.getHeader('host') ?? request.host), `${request.method} ${request.path}`, () => !request.destroyed);
   request.prependOnceListener('response', (response: http.IncomingMessage) => {
     settle({ answer: `${response.statusCode ?? 0} ${response.statusMessage ?? ''}`.trim() });
     // Node discards an answer that nobody listens to.
     if (request.listenerCount('response') === 0) response.resume();
   });
   request.once(errorMonitor, (failed: unknown) => settle({ failed }));
+  // A listener for 'upgrade' would change what Node does.
+  request.once('close', () => {
+    if (Reflect.get(request, 'upgradeOrConnect') === true) settle('upgraded');
+  });
   return request;
 }
 

@@ -98,7 +98,7 @@ function logRequests(log: RequestLog, session: http2.ClientHttp2Session, authori
   override(session, 'request', (...args: unknown[]) => {
     const stream = Reflect.apply(inherited.request, session, args) as http2.ClientHttp2Stream;
     const { ':method': method = 'GET', ':path': path = '' } = stream.sentHeaders;
-    let settle: ReturnType<RequestLog['asks']> | undefined = log.asks(authority, `${String(method)} ${String(path)}`);
+    let settle: ReturnType<RequestLog['asks']> | undefined = log.asks(authority, `${String(method)} ${String(path)}`, () => !stream.closed);
     const once: NonNullable<typeof settle> = (outcome) => {
       settle?.(outcome);
       settle = undefined;

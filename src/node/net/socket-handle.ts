@@ -8,9 +8,11 @@ import net from 'node:net';
 import { Attached } from '../../core/attached.js';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import type { KeepAlive, TcpAddress, TcpConnection, TcpFailure, TcpHandler, TlsHello, WriteFailure } from '../../core/tcp.js';
+import type { SettleRequest } from '../../core/workload-audit.js';
 import { afterRun } from '../previous-run.js';
 import { systemError } from '../system-error.js';
 import { canonical, isLoopback, isWildcard, MAPPED, machineAt } from './addresses.js';
+import { AwaitedReplies } from './awaited-replies.js';
 import { errorNumber, inside, keyOf, override, type SocketAddress, socketAddress } from './internals.js';
 import { findSocketFile } from './socket-files.js';
 
@@ -112,6 +114,9 @@ export class SocketHandle implements TcpHandler {
   readonly #context = new AsyncResource('SimulatedSocket');
   #connection: TcpConnection | undefined;
   #socket: net.Socket | undefined;
+  /** Only of a client. */
+  #replies: AwaitedReplies | undefined;
+  #endLookup: SettleRequest | undefined;
   #bound: Omit<TcpAddress, 'node'> | undefined;
   /** Whether it shows IPv4 addresses as IPv6. */
   #isMapped = false;
@@ -153,6 +158,11 @@ export class SocketHandle implements TcpHandler {
     override(socket, 'resetAndDestroy', resetAndDestroy);
   }
 
+  /** Node resolves this name before it calls `connect`. */
+  looksUp(to: string): void {
+    this.#endLookup = this.process.work?.requests({ to, level: 'connection' });
+  }
+
   accept(connection: TcpConnection, isMapped: boolean): void {
     this.#connection = connection;
     this.#isMapped = isMapped;
@@ -163,6 +173,7 @@ export class SocketHandle implements TcpHandler {
     const connection = this.#connection;
     if (connection === undefined || this.#isClosed) return callback(systemError(this.#isClosed ? 'EBADF' : 'EPIPE', 'write'));
     this.bytesWritten += bytes.length;
+    this.#replies?.expect();
     this.#writing = callback;
     connection.send(bytes, (failure) => this.#context.runInAsyncScope(this.#wrote, this, failure));
     // Node's timer does not count a large write as idle while this number falls.
@@ -195,6 +206,7 @@ export class SocketHandle implements TcpHandler {
   // Called by the connection.
 
   connected(): void {
+    this.#replies?.connected();
     this.#connection?.keepAlive(this.#keepAlive);
     this.#opened(0);
   }
@@ -204,6 +216,7 @@ export class SocketHandle implements TcpHandler {
   }
 
   data(bytes: Uint8Array): void {
+    this.#replies?.received(bytes);
     this.#context.runInAsyncScope(this.#push, this, bytes);
   }
 
@@ -288,10 +301,11 @@ export class SocketHandle implements TcpHandler {
 
   /** Without a port, the address is a path. */
   connect(request: ConnectRequest, given: string, port?: number): number {
-    const { tcp, node } = this.process;
+    const { tcp, node, work } = this.process;
     const to = port === undefined ? this.#findPath(given) : (this.#route(canonical(given), port) ?? 'EHOSTUNREACH');
     this.isPipe = port === undefined;
     this.#connecting = request;
+    this.#endLookup?.('withdrawn');
     this.#updateHold();
     if (typeof to === 'string') this.process.ambient.after(0, () => this.#opened(errorNumber(to)));
     else {
@@ -299,6 +313,9 @@ export class SocketHandle implements TcpHandler {
         to.address === '::1' || to.node === node ? to.address.replace(/^127\..*/, '127.0.0.1') : this.process.names.addressOf(node);
       const { address = own, port: from = tcp.bind(0, own) } = this.#bound ?? {};
       this.#connection = tcp.connect({ address: isWildcard(address) ? own : address, port: from }, to, this);
+      if (work !== undefined && this.#socket !== undefined) this.#replies = new AwaitedReplies(work, this.#socket, to.node);
+      // A closed port of its own machine has a caveat of its own.
+      if (to.node !== node) this.#replies?.expect();
     }
     return 0;
   }
@@ -372,6 +389,8 @@ export class SocketHandle implements TcpHandler {
   #closed(closed: (() => void) | undefined): void {
     const writing = this.#writing;
     this.#isClosed = true;
+    this.#endLookup?.('withdrawn');
+    this.#replies?.closed();
     [this.#connecting, this.#writing, this.#rest, this.#isOver] = [undefined, undefined, undefined, true];
     this.#updateHold();
     if (closed === undefined && writing === undefined) return;

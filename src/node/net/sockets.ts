@@ -47,6 +47,8 @@ export function connect(host: SocketHost, call: Call, defaults: ConnectDefaults)
     if (consumer !== undefined) socket.emit(NEW_HANDLE);
   });
   if (Object.keys(defaults).length > 0) args[0] = { ...defaults, ...args[0] };
+  const { host: name } = args[0] as { readonly host?: unknown };
+  if (typeof name === 'string') handleOf(socket)?.looksUp(name);
   return through(call.original, socket, [args], undefined);
 }
 

@@ -1,0 +1,121 @@
+/** The ways in which the work of a host can be left undone at the end of a run. Each rule reads the ledger. */
+import type { RestartPolicy } from '../../core/hosts.js';
+import type { Caveat } from '../../core/run.js';
+import type { AuditBaseline, HostProgress } from '../../core/workload-audit.js';
+import { FAILED_STARTS_MAX, failedStartsText } from '../crashes.js';
+import type { Machine } from '../machine.js';
+import { type Account, isFromLastStep, type OpenRequest } from './ledger.js';
+
+/** Fewer requests can all fail through the latencies or the inputs of one seed. */
+const FAILURES_MIN = 3;
+/** A host that is further along and has no assertion left is only winding down, like a loop that the test has told to end. */
+const MOSTLY_DONE = 2 / 3;
+
+export interface Gap extends Caveat {
+  /** False if the timing of one seed can explain it. */
+  readonly isCertain: boolean;
+  /** Present if only the future shows whether it is a gap. Called after the hosts have kept running. */
+  readonly isConfirmed?: () => boolean;
+  /** Then `text` is the reason of the verdict. */
+  readonly failsRun?: boolean;
+}
+
+export interface AuditedHost {
+  readonly machine: Machine;
+  readonly account: Account;
+  readonly restart: RestartPolicy;
+  readonly isOutside: boolean;
+  readonly baseline: AuditBaseline;
+  /** The requests for which it waits. */
+  readonly outgoing: readonly OpenRequest[];
+  /** The requests for which others wait. */
+  readonly incoming: readonly OpenRequest[];
+}
+
+export const isAwaitedBy = ({ knownServers }: Account, request: OpenRequest): boolean =>
+  (request.level === 'request' || !knownServers.has(request.server)) && request.isAwaited?.() !== false;
+
+const isServer = ({ machine, account }: AuditedHost): boolean =>
+  account.handlesRequests || machine.process?.family().some(({ running }) => running?.tcp.isServing() === true) === true;
+
+const isCutShort = (progress: HostProgress, whole: HostProgress): boolean =>
+  progress.assertions < whole.assertions || progress.steps < whole.steps * MOSTLY_DONE;
+
+function neverStarted({ machine: { node, process } }: AuditedHost): Gap | undefined {
+  if (process?.incarnation !== 1 || process.booted || process.paused) return undefined;
+  return {
+    id: 'host-not-awaited',
+    text: `The simulation ended right after it started the host '${node}', whose work is therefore not checked. Await its 'finished'.`,
+    isCertain: true,
+  };
+}
+
+/** A client and an endless worker look alike until the client ends, fails, or turns out to be stuck in a request. */
+function unfinished(host: AuditedHost): Gap | undefined {
+  const { machine, account, baseline, outgoing } = host;
+  const { node, process } = machine;
+  if (process === undefined || !machine.isUp || host.restart === 'always' || isServer(host)) return undefined;
+  const { failures, assertions } = account;
+  const usual = baseline.clients.get(node);
+  const progress = { steps: process.steps, assertions };
+  return {
+    id: `host-not-awaited/${node}`,
+    text: `The simulation ended before the host '${node}' had finished, so the rest of its work is not checked. Await its 'finished', or stop it.`,
+    isCertain: usual !== undefined && isCutShort(progress, usual),
+    isConfirmed() {
+      if (account.failures > failures) return true;
+      if (!process.alive) return isCutShort(progress, { steps: process.steps, assertions: account.assertions });
+      return outgoing.some((request) => request.level === 'request' && account.open.has(request));
+    },
+  };
+}
+
+function abandoned({ machine: { node }, account }: AuditedHost): Gap | undefined {
+  const requests = account.abandoned.filter((request) => isAwaitedBy(account, request));
+  const [first] = requests;
+  if (first === undefined && !account.droppedWork) return undefined;
+  const work = first === undefined ? 'timers or I/O pending' : `a request to '${first.to}' in flight`;
+  return {
+    id: `work-not-awaited/${node}`,
+    text: `The host '${node}' ended with ${work}, so what would have followed is not checked. Await that work, or cancel it.`,
+    isCertain: account.droppedWork || requests.some(isFromLastStep),
+  };
+}
+
+function neverServed(host: AuditedHost): Gap | undefined {
+  // A fake may fail on purpose.
+  if (host.isOutside && isServer(host)) return undefined;
+  const { node } = host.machine;
+  const { request, connection } = host.account.received;
+  const hasRequests = request.served + request.failed > 0 || host.incoming.some(({ level }) => level === 'request');
+  const { served, failed } = hasRequests ? request : connection;
+  const id = `never-served/${node}`;
+  // A fault may have kept its clients from sending anything.
+  const isNeeded = failed + host.incoming.length > 0 || host.baseline.gaps.includes(id);
+  if (served > 0 || !isNeeded) return undefined;
+  return {
+    id,
+    text: `No request to '${node}' succeeded: each was refused, got a server error, or got no response. Check that it starts and responds. If it is a fake that fails on purpose, set 'outside: true'.`,
+    isCertain: failed >= FAILURES_MIN,
+  };
+}
+
+/** The start that is under way may be the one that succeeds, as when a database has just come up. */
+function onlyCrashed({ machine, account }: AuditedHost): Gap | undefined {
+  const { node, process, incarnations } = machine;
+  const { failures, received } = account;
+  const endedStarts = process === undefined ? incarnations : incarnations - 1;
+  const hasServed = received.request.served + received.connection.served > 0;
+  if (failures < Math.max(FAILED_STARTS_MAX, endedStarts) || hasServed || account.hasExcuse) return undefined;
+  const gap = { id: `only-crashed/${node}`, text: failedStartsText(node, failures, account.lastFailure), failsRun: true };
+  if (process?.booted !== true) return { ...gap, isCertain: true };
+  return { ...gap, isCertain: false, isConfirmed: () => account.failures > failures };
+}
+
+export const GAP_RULES: readonly ((host: AuditedHost) => Gap | undefined)[] = [
+  neverStarted,
+  unfinished,
+  abandoned,
+  neverServed,
+  onlyCrashed,
+];
