@@ -32,9 +32,9 @@ test('memory grows up to the bound and not beyond', () => {
   expect(growBy(bounded, most)).toBe(-1);
 });
 
-test('a bound below the initial size prevents only growth', () => {
-  expect(growBy(withMemoryBound(MODULE, 0), 0)).toBe(1);
-  expect(growBy(withMemoryBound(MODULE, 0), 1)).toBe(-1);
+test('the initial memory may fill the bound, but not exceed it', () => {
+  expect(growBy(withMemoryBound(MODULE, PAGE / 1_048_576), 1)).toBe(-1);
+  expect(() => withMemoryBound(MODULE, (PAGE - 1) / 1_048_576)).toThrow('starts with 65536 bytes of memory');
 });
 
 test('bytes without a memory section are rejected', () => {

@@ -6,8 +6,8 @@ const HEADER_BYTES = 8;
 const MEMORY_SECTION = 5;
 
 /**
- * The module with its memory limited to this many megabytes, or to its initial size if that is larger. Throws RangeError when the bytes are
- * not a module with exactly one memory. Format: WebAssembly core specification, 5.5.8.
+ * The module with its memory limited to this many megabytes. Throws RangeError when it starts with more, or when the bytes are not a module
+ * with exactly one memory. Format: WebAssembly core specification, 5.5.8.
  */
 export function withMemoryBound(wasm: Uint8Array, megabytes: number): Uint8Array {
   const section = findSection(wasm, MEMORY_SECTION);
@@ -17,7 +17,10 @@ export function withMemoryBound(wasm: Uint8Array, megabytes: number): Uint8Array
   if (count !== 1 || flags === undefined || flags > 1)
     throw new RangeError('the WebAssembly module must have exactly one memory that is not shared');
   const [pagesMin] = readUnsigned(wasm, afterCount + 1);
-  const pagesMax = Math.max(pagesMin, Math.min(PAGES_MAX, Math.floor((megabytes * 1_048_576) / PAGE_BYTES)));
+  const pagesMax = Math.min(PAGES_MAX, Math.floor((megabytes * 1_048_576) / PAGE_BYTES));
+  if (pagesMin > pagesMax) {
+    throw new RangeError(`the WebAssembly module starts with ${pagesMin * PAGE_BYTES} bytes of memory; raise the limit to at least that`);
+  }
   const body = [1, 1, ...unsigned(pagesMin), ...unsigned(pagesMax)];
   const bytes = [MEMORY_SECTION, ...unsigned(body.length), ...body];
   const bounded = new Uint8Array(wasm.length - (section.end - section.start) + bytes.length);

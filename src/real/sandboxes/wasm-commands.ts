@@ -45,9 +45,12 @@ export class WasmCommands implements CommandRunner {
     const modules = new Map<string, object>();
     for (const [name, path] of Object.entries(programs)) {
       try {
-        modules.set(name, await WebAssembly.compile(withMemoryBound(await readFile(path), Math.floor(memoryBytesMax / MEGABYTE))));
+        modules.set(name, await WebAssembly.compile(withMemoryBound(await readFile(path), memoryBytesMax / MEGABYTE)));
       } catch (error) {
-        throw new SandboxError('invalid-argument', `program ${name} of the sandboxes, ${path}, cannot be compiled: ${String(error)}`);
+        throw new SandboxError(
+          'invalid-argument',
+          `program ${name} of the sandboxes, ${path}, cannot be compiled: ${String(error)} (memoryBytesMax is ${memoryBytesMax})`,
+        );
       }
     }
     return new WasmCommands(modules, fileBytesMax);
