@@ -97,3 +97,31 @@ describe('a model of an actor', () => {
     expect(judged(codeAsks(null, 'add', 1), codeAsks(null, 'add', 1), asks('1', 'value'), gets('1', 2))).toBeUndefined();
   });
 });
+
+describe('rejections', () => {
+  const fails = (op: string, code = 'invalid-argument'): object => ({ type: 'op.fail', op, code });
+  const add = (value: number, amount: number) => ({ state: value + amount, rejects: value + amount < 0 });
+  const strict = actorModel(Counter, { initial: () => 0, operations: { add }, checkRejections: true }).invariant;
+
+  test.each([
+    [[asks('1', 'add', -1), fails('1'), asks('2', 'add', 0), gets('2', 0)], undefined],
+    [[asks('1', 'add', 1), asks('2', 'add', -1), gets('1', 1), fails('2')], undefined],
+    [[asks('1', 'add', 1), fails('1', 'overloaded')], undefined],
+    [[asks('1', 'add', 1), gets('1', 1), asks('2', 'add', -1), fails('2')], /gets a rejection for add\(-1\)/],
+    [[asks('1', 'add', -1), gets('1', -1)], /the model rejects the call/],
+  ])('are checked like results with checkRejections: case %#', (events, seen) => {
+    expect(judgedBy(strict.start(), events)).toEqual(seen && expect.objectContaining({ seen: expect.stringMatching(seen) as string }));
+  });
+
+  const rejected = ['1', '2', '3'].flatMap((op) => [asks(op, 'add', 1), fails(op)]);
+  test.each([
+    [rejected.slice(0, 2), ['only-rejected/counter/add']],
+    [[...rejected, asks('4', 'value'), gets('4', 0)], ['only-rejected/counter/add']],
+    [[...rejected, asks('4', 'add', 1), gets('4', 1)], []],
+    [[asks('1', 'add', 1), fails('1', 'overloaded')], []],
+  ])('are otherwise a caveat if an operation has nothing else: case %#', (events, ids) => {
+    const checker = invariant.start();
+    expect(judgedBy(checker, events)).toBeUndefined();
+    expect(checker.caveats?.().map(({ id }) => id)).toEqual(ids);
+  });
+});

@@ -7,6 +7,8 @@ import { historyEvidence } from '../../src/checkers/histories/history-evidence.j
 import { checkLinearizability } from '../../src/checkers/linearizability/checker.js';
 import type { HistoryOperation, SequentialModel } from '../../src/checkers/linearizability/sequential-model.js';
 import type { CallableActor } from '../../src/kelpie/actor-proxy.js';
+import { isRetriable, KELPIE_ERROR_CODES } from '../../src/kelpie/errors.js';
+import type { Caveat } from '../../src/core/run.js';
 import type { Json } from '../../src/kelpie/json.js';
 import type { OperationEvent } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceValue } from '../../src/core/ports.js';
@@ -20,6 +22,8 @@ import { ignoredField, keepIgnored } from '../../src/core/ignored-input.js';
 export interface ModelStep<State> {
   readonly state: State;
   readonly answer?: unknown;
+  /** The actor must reject this call. The state then stays as it was. */
+  readonly rejects?: boolean;
 }
 
 /** The argument that an operation of an actor gets. */
@@ -32,9 +36,11 @@ export interface ActorModelOptions<Type extends CallableActor, State> {
   readonly operations: {
     readonly [Name in keyof Type['operations']]?: (state: State, argument: ArgumentOf<Type['operations'][Name]>) => ModelStep<State>;
   };
+  /** Fails a run in which the actor rejects a client's call although the model's step has no `rejects: true`. False by default. */
+  readonly checkRejections?: boolean;
 }
 
-const OPTIONS: OptionNames<ActorModelOptions<CallableActor, unknown>> = { initial: true, operations: true };
+const OPTIONS: OptionNames<ActorModelOptions<CallableActor, unknown>> = { initial: true, operations: true, checkRejections: true };
 
 export interface ActorModel {
   readonly namespace: string;
@@ -42,6 +48,17 @@ export interface ActorModel {
 }
 
 type Step = (state: Json, argument: Json | undefined) => ModelStep<Json>;
+
+const REJECTED = Symbol('rejected');
+/** Undefined: any result. */
+type Output = TraceValue | typeof REJECTED | undefined;
+
+/** The codes with which an actor rejects a call. The others come from the cluster, and say nothing about the actor's state. */
+const REJECTIONS: readonly string[] = KELPIE_ERROR_CODES.filter(
+  (code) => !isRetriable(code) && !['reentrant', 'too-large', 'corrupted'].includes(code),
+);
+/** Fewer calls of one operation are often all rejected by chance. */
+const REJECTIONS_MIN = 3;
 
 /** Placements tried in one run. Longer searches say nothing. */
 const STEPS_MAX = 200_000;
@@ -58,7 +75,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
   checkShape('actorModel', options, OPTIONS);
   const ignored = [...unknownOptions('actorModel', options, OPTIONS)];
   const { namespace } = type;
-  const { initial, operations } = options;
+  const { initial, operations, checkRejections = false } = options;
   // A plain `ActorType` does not list its operations.
   const { operations: known = operations } = type as Partial<CallableActor>;
   for (const unknown of Object.keys(operations).filter((name) => !Object.hasOwn(known, name))) {
@@ -66,7 +83,7 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
     ignored.push(ignoredField(`the model of ${namespace}`, unknown, text));
   }
   const steps = new Map<string, Step>(Object.entries(operations));
-  const model: SequentialModel<Json, CallArguments, TraceValue | undefined> = {
+  const model: SequentialModel<Json, CallArguments, Output> = {
     name: namespace,
     initial: (actor) => frozen(initial(actor.slice(namespace.length + 1)) as Json),
     apply(state, { operation, argument }) {
@@ -74,12 +91,16 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
       const step = (steps.get(operation) as Step)(state, argument ?? undefined);
       if (!isStep(step)) {
         throw new UsageError(
-          `${operation} in the model of ${namespace} must return { state, answer } or { state }, not ${shortJson(asJson(step))}`,
+          `${operation} in the model of ${namespace} must return { state, answer }, { state, rejects } or { state }, not ${shortJson(asJson(step))}`,
         );
       }
+      if (step.rejects === true) return { state, output: REJECTED };
       return { state: frozen(step.state), output: 'answer' in step ? asJson(step.answer) : undefined };
     },
-    agrees: (specified, seen) => specified === undefined || canonical(specified) === canonical(seen),
+    agrees(specified, seen) {
+      if (specified === REJECTED || seen === REJECTED) return specified === seen;
+      return specified === undefined || canonical(specified) === canonical(seen);
+    },
     fingerprint: canonical,
     text: (state) => shortJson(state),
     part: ({ actor }) => actor,
@@ -91,7 +112,8 @@ export const actorModel = <Type extends CallableActor, State>(type: Type, option
       statement: `The responses of ${namespace} actors are those of their model, in some order of the calls`,
       kind: 'always',
       eventTypes: ['phase', 'op.invoke', 'op.ok', 'op.fail', 'op.info', 'code.call', 'code.result'],
-      start: () => new ModelChecker(model, ({ actor, operation }) => actor.startsWith(`${namespace}:`) && steps.has(operation)),
+      start: () =>
+        new ModelChecker(model, ({ actor, operation }) => actor.startsWith(`${namespace}:`) && steps.has(operation), checkRejections),
     },
   };
   return keepIgnored(made, ignored);
@@ -102,7 +124,7 @@ const isStep = (step: unknown): boolean =>
   typeof step === 'object' &&
   step !== null &&
   Reflect.get(step, 'state') !== undefined &&
-  ('answer' in step || Object.keys(step).length === 1);
+  ('answer' in step || Object.keys(step).every((key) => key === 'state' || key === 'rejects'));
 
 /** A model that changed the state it was given would give wrong verdicts. */
 function frozen(value: Json): Json {
@@ -110,7 +132,7 @@ function frozen(value: Json): Json {
   return value;
 }
 
-interface ModelOperation extends HistoryOperation<CallArguments, TraceValue | undefined> {
+interface ModelOperation extends HistoryOperation<CallArguments, Output> {
   readonly event: TraceEvent;
 }
 
@@ -119,7 +141,7 @@ interface SeenCall {
   readonly client: string;
   readonly input: CallArguments;
   readonly begin: TraceEvent;
-  end?: { readonly event: TraceEvent; readonly result: TraceValue };
+  end?: { readonly event: TraceEvent; readonly result: Output };
   /** It had no effect and never will. */
   refused?: true;
   /** The code that made it ran again, and could get another answer. */
@@ -127,14 +149,20 @@ interface SeenCall {
 }
 
 class ModelChecker implements Checker {
-  readonly #model: SequentialModel<Json, CallArguments, TraceValue | undefined>;
+  readonly #model: SequentialModel<Json, CallArguments, Output>;
   readonly #isModelled: (call: CallArguments) => boolean;
+  readonly #checksRejections: boolean;
   readonly #calls = new Map<string, SeenCall>();
   #isUnknown = false;
 
-  constructor(model: SequentialModel<Json, CallArguments, TraceValue | undefined>, isModelled: (call: CallArguments) => boolean) {
+  constructor(
+    model: SequentialModel<Json, CallArguments, Output>,
+    isModelled: (call: CallArguments) => boolean,
+    checksRejections: boolean,
+  ) {
     this.#model = model;
     this.#isModelled = isModelled;
+    this.#checksRejections = checksRejections;
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {
@@ -157,7 +185,9 @@ class ModelChecker implements Checker {
         return undefined;
       case 'op.fail': {
         const call = this.#calls.get(body.op);
-        if (call !== undefined) call.refused = true;
+        const isRejection = REJECTIONS.includes(body.code);
+        if (isRejection) this.#end(body.op, event, REJECTED);
+        if (call !== undefined && !(isRejection && this.#checksRejections)) call.refused = true;
         return undefined;
       }
       default:
@@ -167,6 +197,23 @@ class ModelChecker implements Checker {
 
   finish(): ViolationDetails | 'unknown' | undefined {
     return this.#judge() ?? (this.#isUnknown ? 'unknown' : undefined);
+  }
+
+  /** Names the operations that the model has never judged, because the actor rejected all their calls. */
+  caveats(): readonly Caveat[] {
+    if (this.#checksRejections) return [];
+    const { name } = this.#model;
+    const ended = [...this.#calls.values()].filter(({ end }) => end !== undefined);
+    const isRejected = ({ end }: SeenCall): boolean => end?.result === REJECTED;
+    const callsMin = ended.every(isRejected) ? 1 : REJECTIONS_MIN;
+    const isUnjudged = (operation: string): boolean => {
+      const calls = ended.filter(({ input }) => input.operation === operation);
+      return calls.length >= callsMin && calls.every(isRejected);
+    };
+    return [...new Set(ended.map(({ input }) => input.operation))].filter(isUnjudged).map((operation) => ({
+      id: `only-rejected/${name}/${operation}`,
+      text: `The model of ${name} checked no call of ${operation}, because the actor rejected them all. If that is right, return { state, rejects: true } for such calls and set checkRejections.`,
+    }));
   }
 
   #judge(): ViolationDetails | undefined {
@@ -195,7 +242,7 @@ class ModelChecker implements Checker {
       ...violationAt(
         this.#endOf(stuck) ?? eventOf(stuck),
         `an order of the calls of ${part} that explains every response`,
-        `${inWords(stuck)}, but the model returns ${answerText(answer)}`,
+        `${inWords(stuck)}, but the model ${answer === REJECTED ? 'rejects the call' : `returns ${answerText(answer)}`}`,
         undefined,
         changes.slice(-SHOWN_MAX).map((operation) => eventOf(operation).index),
       ),
@@ -214,7 +261,7 @@ class ModelChecker implements Checker {
     else known.repeated = true;
   }
 
-  #end(id: string, event: TraceEvent, result: TraceValue): void {
+  #end(id: string, event: TraceEvent, result: Output): void {
     const call = this.#calls.get(id);
     if (call !== undefined) call.end ??= { event, result };
   }
@@ -241,5 +288,7 @@ class ModelChecker implements Checker {
 const isCall = (args: TraceValue): args is CallArguments & { readonly [field: string]: TraceValue } =>
   typeof args === 'object' && args !== null && 'actor' in args && 'operation' in args && 'argument' in args;
 
-const inWords = ({ client, input, end, output }: HistoryOperation<CallArguments, TraceValue | undefined>): string =>
-  `${client} gets ${end === undefined ? 'no response' : answerText(output ?? null)} for ${callText(input)}`;
+const outputText = (output: Output): string => (output === REJECTED ? 'a rejection' : answerText(output ?? null));
+
+const inWords = ({ client, input, end, output }: HistoryOperation<CallArguments, Output>): string =>
+  `${client} gets ${end === undefined ? 'no response' : outputText(output)} for ${callText(input)}`;

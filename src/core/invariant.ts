@@ -2,7 +2,7 @@
  * The contract of the catalogue: an invariant starts a checker that reads the trace event by event, so a stored run can be judged again.
  */
 import type { Micros, NodeId, ProgramEvent } from './ports.js';
-import type { Judgement, Violation } from './run.js';
+import type { Caveat, Judgement, Violation } from './run.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
 
 /** What a checker reports. The run adds which invariant it was. */
@@ -18,6 +18,8 @@ export interface Checker<Body extends ProgramEvent = ProgramEvent | WorldEvent> 
   observe(event: TraceEvent<Body>): ViolationDetails | undefined;
   /** Called at the end, unless an invariant was violated before. May report a late violation, or `unknown`. */
   finish?(): ViolationDetails | 'unknown' | undefined;
+  /** Called after `finish`, if the invariant holds: what it could not check in this run. */
+  readonly caveats?: () => readonly Caveat[];
 }
 
 /** Limits and time-outs of the program under test, by name. */

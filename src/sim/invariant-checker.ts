@@ -1,7 +1,7 @@
 /** Runs the checkers of a scenario's invariants over a trace, during a run or over a stored one. */
 import type { Checker, Invariant, ViolationDetails } from '../core/invariant.js';
 import type { Micros } from '../core/ports.js';
-import type { Case, Judgement, Violation } from '../core/run.js';
+import type { Case, Caveat, Judgement, Violation } from '../core/run.js';
 import type { TraceEvent } from '../core/trace.js';
 import { UsageError } from '../core/usage-error.js';
 import { EventBatch } from './event-batch.js';
@@ -114,6 +114,10 @@ export class InvariantChecker {
   undecided(): string | undefined {
     return this.#checkers.find(({ invariant, judgement }) => judgement === 'unknown' && invariant.whenUnknown !== undefined)?.invariant
       .whenUnknown;
+  }
+
+  caveats(): Caveat[] {
+    return this.#checkers.flatMap(({ checker, judgement }) => (judgement === 'holds' ? (checker.caveats?.() ?? []) : []));
   }
 
   judgements(): Record<string, Judgement> {
