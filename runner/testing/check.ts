@@ -13,6 +13,7 @@ import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
 import { IdleInvariants } from '../runs/idle-invariants.js';
 import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
+import { configCaveat } from './config-checks.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
 import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
@@ -96,6 +97,8 @@ export function checkOf(
     );
     if (failure === undefined) {
       for (const caveat of [...caveats.all(), ...idle.caveats([scenario])]) console.warn(withoutSecrets(caveatMessage(name, caveat)));
+      const skipped = await configCaveat(own, file);
+      if (skipped !== undefined) console.warn(withoutSecrets(`${name}: caveat: ${skipped}`));
       return;
     }
     const again = test.again(failure.file === undefined ? failure.seed : undefined);

@@ -1,0 +1,47 @@
+/** Commands check the invariants and specs of `kelpie-dst.config`, and a test only those that it is given. A passing test names the rest. */
+import { readFile } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import type { Scenario } from '../../src/core/scenario.js';
+import { messageOf } from '../../src/core/values.js';
+import type { Config } from '../cases/config.js';
+import { configFile } from '../cases/config-file.js';
+import { inTurn } from './run-here.js';
+
+const configs = new Map<string, Promise<Config>>();
+
+async function load(path: string): Promise<Config> {
+  const { bundle } = await import('../cases/bundle.js');
+  const url = await bundle(path);
+  // Most configs have no checks, and running one may load the whole project.
+  if (!/\b(?:invariants|specs)\b/.test(await readFile(url, 'utf8'))) return {};
+  const exported = (await import(url.href)) as { readonly default?: Config };
+  return exported.default ?? {};
+}
+
+const nameOf = ({ module }: { readonly module: string }): string => basename(module, '.tla');
+
+function missingChecks({ invariants = [], specs = [] }: Config, scenario: Scenario): string[] {
+  const ownInvariants = scenario.invariants.map(({ id }) => id);
+  const ownSpecs = [...(scenario.specs ?? []), ...(scenario.mappings ?? [])].map(nameOf);
+  const dueInvariants = scenario.startsHosts === true ? invariants.map(({ id }) => id) : [];
+  const dueSpecs = specs.filter(({ scenarios }) => scenarios?.includes(scenario.id) !== false).map(nameOf);
+  return [
+    ...dueInvariants.filter((id) => !ownInvariants.includes(id)).map((id) => `the invariant '${id}'`),
+    ...dueSpecs.filter((name) => !ownSpecs.includes(name)).map((name) => `the spec ${name}`),
+  ];
+}
+
+/** The text of the caveat. Undefined if the test checks all that a command would. */
+export async function configCaveat(scenario: Scenario, testFile: string): Promise<string | undefined> {
+  const path = configFile(dirname(testFile));
+  if (path === undefined) return undefined;
+  const config = configs.get(path) ?? inTurn(() => load(path));
+  configs.set(path, config);
+  try {
+    const missing = missingChecks(await config, scenario);
+    if (missing.length === 0) return undefined;
+    return `This test does not check ${missing.join(', ')} of ${basename(path)}, which only commands apply. Pass each in the test's option 'invariants' or 'specs'.`;
+  } catch (error) {
+    return `${basename(path)} could not be loaded, so it may have checks that this test lacks: ${messageOf(error)}`;
+  }
+}
