@@ -16,6 +16,8 @@ export type WaitKind = 'timers' | 'check' | 'close' | 'pool' | 'pipe';
 export interface ProcessSettings {
   /** An IANA name. UTC if undefined. */
   timeZone: string | undefined;
+  /** A BCP 47 tag. `en-US` if undefined. */
+  locale?: string | undefined;
   /** The monotonic time from which `performance.now()` counts. */
   originMicros: number;
   /** `process.emitWarning`. */

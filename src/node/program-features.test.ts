@@ -1,4 +1,5 @@
 /** What programs use besides modules and sockets, and the options of their hosts. */
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { draw, simulate } from '../../runner/entries/library.js';
@@ -33,6 +34,8 @@ describe('a refusal', () => {
 
   test.each([
     [probe, /child_process\.execSync, which cannot be simulated; only programs of Node can be started/],
+    ["require('node:test')('adds', () => {})", /node:test, which cannot be simulated; call node:assert/],
+    ["import('node:test').then(({ describe }) => describe.only('sums', () => {}))", /node:test, which cannot be simulated/],
     ["require('./native.node')", /native addon of .*option 'addons'/],
   ])('that nothing catches fails the run: %s', async (text, reason) => {
     const { runs } = await runsOf(join(projectWith({ 'main.cjs': text, 'native.node': '' }), 'main.cjs'));
@@ -52,6 +55,20 @@ test('a program takes NODE_OPTIONS and NODE_PATH from the option env', async () 
   expect(await printed(files, { env: { NODE_OPTIONS: '-C dev -r ./first.cjs', NODE_PATH: 'lib' } })).toEqual(['first', '7']);
 });
 
+test.each<Record<string, string>>([{ LANG: 'de_DE.UTF-8' }, { LC_ALL: 'tr_TR', LANG: 'de_DE' }, { LC_ALL: 'C', LANG: 'de_DE' }])(
+  'a program with %j has the locale that it has in Node',
+  async (locale) => {
+    const env = { ...locale, TZ: 'UTC' };
+    const main = `process.env.LC_ALL = 'fr_FR';
+    const date = new Date(0);
+    const values = [(1234.5).toLocaleString(), date.toLocaleDateString([]), date.toLocaleString('default', { month: 'long' }), date, 'i'.toLocaleUpperCase()];
+    new (require('worker_threads').Worker)("require('worker_threads').parentPort.postMessage(Intl.NumberFormat().format(1.5))", { eval: true })
+      .on('message', (ofThread) => console.log([...values, ofThread].join(' ')));`;
+    const real = execFileSync(process.execPath, ['-e', main], { env, encoding: 'utf8' }).trim();
+    expect(await printed({ 'main.cjs': main }, { env })).toEqual([real]);
+  },
+);
+
 test("a misspelled name in 'modules' is a caveat", async () => {
   const entry = join(projectWith({ 'main.mjs': "import 'stripe'", 'fake.mjs': '' }), 'main.mjs');
   const modules = Object.fromEntries(['stripe', 'strpe', 'fs'].map((name) => [name, join(entry, '../fake.mjs')]));
@@ -69,8 +86,11 @@ test.each([
   ["require('net').connect(6379).on('error', () => {})", {}, ['closed-port/one:6379']],
   ["require('net').connect(6379).on('error', () => {})", { ports: { 6379: 'cache' } }, ['unknown-host/cache']],
   ["require('net').connect(6379).on('error', () => require('net').createServer().listen(6379))", {}, []],
-  ["require('http').createServer().listen(80); fetch('https://one').catch(() => {})", {}, ['closed-port/one:443']],
+  ["require('http').createServer().listen(80); fetch('https://one').catch(() => {})", {}, ['closed-port/one:443', 'never-served/one']],
   ["try { require('fs').promises.lchmod('a', 0) } catch {}", {}, ['refused/fs.promises.lchmod']],
+  ['', { env: { LANG: 'xx_YY' } }, ['locale/xx_YY']],
+  ['', { env: { LANG: 'C.UTF-8' } }, []],
+  ["require('node:test').mock.fn()()", {}, []],
   ['', { env: { TZ: 'JST-9' } }, ['time-zone/JST-9']],
   ['', { env: { TZ: 'europe/berlin' } }, ['time-zone/europe/berlin']],
   ["for (const name of ['', 'UTC', 'UTC0', ':Asia/Tokyo', 'America/Port-au-Prince']) process.env.TZ = name", {}, []],

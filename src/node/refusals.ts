@@ -19,6 +19,7 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [/^Atomics\./, 'a simulated thread cannot block until another one has acted; use Atomics.waitAsync or a message'],
   [/^worker_threads\.|^BroadcastChannel/, 'send messages through parentPort or a MessageChannel'],
   [/^a transfer of/, 'send its chunks as messages'],
+  [/node:test$/, 'call node:assert directly in the program, and run the simulation from a test with check()'],
   [/^dgram\./, "UDP is not simulated; replace the module that uses it with the option 'modules'"],
   [/^fs\..*glob/, 'use fs.readdir, or a package such as glob'],
   [/^SQLite/, 'use the package node-sqlite3-wasm, whose files are on the simulated disk'],

@@ -99,7 +99,8 @@ class SimulatedWorker extends EventEmitter {
       }),
       (started) => {
         const { ambient } = started.own.running;
-        if (ambient.settings !== undefined) ambient.settings.timeZone = running.ambient.settings?.timeZone;
+        const { timeZone, locale } = running.ambient.settings ?? {};
+        if (ambient.settings !== undefined) Object.assign(ambient.settings, { timeZone, locale });
         down.open(started.own.running);
         up.post(() => this.emit('online'));
         // Messages follow `online`.

@@ -11,6 +11,7 @@ import { loading } from '../../sim/guard/gate.js';
 import { asyncHooksModule } from '../process/own-hooks.js';
 import type { Patches } from '../process/patches.js';
 import type { OwnProcess } from '../process/own-process.js';
+import { testModule } from '../process/test-module.js';
 
 const nodesRequire = createRequire(import.meta.url);
 
@@ -66,6 +67,7 @@ export function builtinModules({ process, files, agents, running, patches, child
     url: () => urlsFrom(directory),
     foundationdb: () => foundationdb(running.platform.database, () => running.hold()),
     sqlite: (nodes) => sqliteOf(nodes as Sqlite, running, files),
+    test: (nodes) => testModule(nodes as object, running),
     'thread-stream': () => threadStream(load, process.object),
   };
   return (name) => {

@@ -2,6 +2,7 @@
 import type { CpuInfo, NetworkInterfaceInfo, UserInfo } from 'node:os';
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import type { RunningProcess } from '../../core/environment.js';
+import { localeOf } from '../../sim/guard/zones.js';
 import { USER } from '../../sim/disk/attributes.js';
 
 const CPUS = 4;
@@ -25,7 +26,7 @@ const networkInterface = (address: string, internal: boolean): NetworkInterfaceI
 export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unknown>> = {
   'os.availableParallelism': () => CPUS,
   'navigator.hardwareConcurrency': () => CPUS,
-  'navigator.language': () => 'en-US',
+  'navigator.language': ({ ambient }) => localeOf(ambient),
   'os.cpus': () => Array.from({ length: CPUS }, cpu),
   'os.freemem': () => MEMORY_BYTES / 2,
   'os.totalmem': () => MEMORY_BYTES,

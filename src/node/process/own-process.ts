@@ -15,6 +15,7 @@ import { filesOf, type Surroundings } from '../fs/files.js';
 import { codeOf } from '../fs/names.js';
 import { refusalOf } from '../refusals.js';
 import { type Env, ownEnv } from './own-env.js';
+import { localeIn } from './own-locale.js';
 import { figuresOf } from './process-figures.js';
 import { type Input, Output, type Sink } from './standard-streams.js';
 import { warningsOf } from './warnings.js';
@@ -255,6 +256,7 @@ export class OwnProcess {
       });
     };
     const own: Env = env instanceof OwnProcess ? env.object.env : ownEnv(env, setZone);
+    if (settings !== undefined && !isThread) settings.locale = localeIn(own, this.running);
     const names = { title: 'node', argv0, execPath: NODE_PATH, argv: [NODE_PATH, ...args], execArgv: [...execArgv] };
     return { ...names, pid: this.running.pid, ppid, env: own, debugPort: 9_229, sourceMapsEnabled: true, _exiting: false };
   }

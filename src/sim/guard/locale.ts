@@ -1,16 +1,14 @@
 /* oxlint-disable no-restricted-globals -- this file replaces these globals */
 /**
- * Calls that use the machine's language or time zone by default. Simulated processes have `en-US` and their own zone, so a run does not depend on the
+ * Calls that use the machine's language or time zone by default. Simulated processes have their own locale and zone, so a run does not depend on the
  * machine. Strict mode refuses such a default. It allows a call that names its locale and, for dates, its zone. The output for a named
  * locale still depends on the ICU data of the Node version.
  */
-import { type Rule, rules, type Serve, standIn } from './gate.js';
+import { type Rule, rules, running, type Serve, standIn } from './gate.js';
 import { wallMillis } from './dates.js';
 import type { Section } from './swap.js';
-import { zoneOf } from './zones.js';
+import { localeOf, zoneOf } from './zones.js';
 import type { Call, Callable } from '../../core/ambient.js';
-
-const LOCALE = 'en-US';
 
 const NAME_LOCALE = 'name the locale, or compare and print by code units';
 const NAME_LOCALE_AND_ZONE = 'name the locale and the timeZone, or use toISOString';
@@ -30,6 +28,14 @@ function withZone(options: unknown, zone: string): unknown {
   return Object.create(base, { timeZone: { value: zone, enumerable: true } });
 }
 
+/** An empty list and the common `'default'`, which is no locale, also select the default. */
+const isNamed = (locales: unknown): boolean =>
+  locales !== undefined && locales !== 'default' && !(Array.isArray(locales) && locales.length === 0);
+
+/** Strict mode, where no process has a locale of its own, refuses only a missing argument. */
+const passesAsLocale = (locales: unknown): boolean =>
+  isNamed(locales) || (locales !== undefined && running()?.settings?.locale === undefined);
+
 function invoke({ original, receiver, newTarget }: Call, args: readonly unknown[]): unknown {
   return newTarget === undefined ? Reflect.apply(original, receiver, args) : Reflect.construct(original, args, newTarget);
 }
@@ -40,11 +46,11 @@ function localeAt(at: number, api: string): Rule {
     kind: 'served',
     api: `${api} without a locale`,
     remedy: NAME_LOCALE,
-    passes: (args) => args[at] !== undefined,
+    passes: (args) => passesAsLocale(args[at]),
     serve: (call) => {
       const args = [...call.args];
       while (args.length < at) args.push(undefined);
-      args[at] = LOCALE;
+      args[at] = localeOf(call.ambient);
       return invoke(call, args);
     },
   };
@@ -52,7 +58,7 @@ function localeAt(at: number, api: string): Rule {
 
 const serveZoned: Serve = (call) => {
   const [locales, options, ...rest] = call.args;
-  return invoke(call, [locales ?? LOCALE, withZone(options, zoneOf(call.ambient)), ...rest]);
+  return invoke(call, [isNamed(locales) ? locales : localeOf(call.ambient), withZone(options, zoneOf(call.ambient)), ...rest]);
 };
 
 function zoned(api: string): Rule {
@@ -60,7 +66,7 @@ function zoned(api: string): Rule {
     kind: 'served',
     api: `${api} without a locale and a timeZone`,
     remedy: NAME_LOCALE_AND_ZONE,
-    passes: ([locales, options]) => locales !== undefined && zoneIn(options) !== undefined,
+    passes: ([locales, options]) => passesAsLocale(locales) && zoneIn(options) !== undefined,
     serve: serveZoned,
   };
 }

@@ -1,5 +1,5 @@
 /* oxlint-disable no-restricted-globals -- these calls name their locale and zone */
-/** The local time of a process that has set `TZ`. */
+/** The local time of a process that has set `TZ`, and its locale. */
 import type { Ambient } from '../../core/ambient.js';
 
 const DAY_MILLIS = 86_400_000;
@@ -8,9 +8,9 @@ const OFFSET = /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?/;
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-function nameAt(timeZone: string, millis: number, timeZoneName: 'long' | 'longOffset'): string {
-  const key = `${timeZoneName} ${timeZone}`;
-  const format = formats.get(key) ?? new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName });
+function nameAt(timeZone: string, millis: number, timeZoneName: 'long' | 'longOffset', locale = 'en-US'): string {
+  const key = `${timeZoneName} ${timeZone} ${locale}`;
+  const format = formats.get(key) ?? new Intl.DateTimeFormat(locale, { timeZone, timeZoneName });
   formats.set(key, format);
   return format.formatToParts(millis).find(({ type }) => type === 'timeZoneName')?.value ?? '';
 }
@@ -27,6 +27,8 @@ export function zoneNamed(given = ''): string | undefined {
     return undefined;
   }
 }
+
+export const localeOf = (ambient: Ambient): string => ambient.settings?.locale ?? 'en-US';
 
 export const zoneOf = (ambient: Ambient): string => ambient.settings?.timeZone ?? 'UTC';
 
@@ -47,8 +49,9 @@ export function instantOf(ambient: Ambient, localMillis: number): number {
 
 /** The end of `Date.prototype.toString`: `GMT+0900 (Japan Standard Time)`. */
 export function zoneText(ambient: Ambient, millis: number): string {
-  const zone = ambient.settings?.timeZone;
-  if (zone === undefined) return 'GMT+0000 (Coordinated Universal Time)';
+  const zone = zoneOf(ambient);
+  const locale = localeOf(ambient);
+  if (zone === 'UTC' && locale === 'en-US') return 'GMT+0000 (Coordinated Universal Time)';
   const [, sign = '+', hours = '00', minutes = '00'] = OFFSET.exec(nameAt(zone, millis, 'longOffset')) ?? [];
-  return `GMT${sign}${hours}${minutes} (${nameAt(zone, millis, 'long')})`;
+  return `GMT${sign}${hours}${minutes} (${nameAt(zone, millis, 'long', locale)})`;
 }
