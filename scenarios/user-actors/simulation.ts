@@ -12,6 +12,7 @@ import {
   serveKelpie,
   VERIFY_SERIES,
 } from '../builders/kelpie-system.js';
+import type { Environment } from '../../src/core/environment.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
 import { auditDatabase } from '../../src/kelpie/audit.js';
 import { BUGGIFY_POINTS } from '../../src/kelpie/buggify.js';
@@ -143,16 +144,16 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const { setUp, hosts = {} } = run.program;
       const start = hostStarter(stage.hosts, this.environment);
       for (const [host, program] of Object.entries(hosts)) start(host, (context) => program(context, run.notes));
-      if (setUp !== undefined) await new Client(platform, stage, run).certainly('set-up', setUp);
+      if (setUp !== undefined) await new Client(platform, stage, run, this.environment).certainly('set-up', setUp);
     },
     async client(platform, stage, operations) {
-      const client = new Client(platform, stage, await sharedBy(stage));
+      const client = new Client(platform, stage, await sharedBy(stage), this.environment);
       await performOnSchedule(platform, operations as readonly ActorOperation[], (operation) => client.perform(operation));
     },
     async verify(platform, stage) {
       const run = await sharedBy(stage);
       const { check } = run.program;
-      if (check !== undefined) await new Client(platform, stage, run, VERIFY_SERIES).certainly('check', check);
+      if (check !== undefined) await new Client(platform, stage, run, this.environment, VERIFY_SERIES).certainly('check', check);
       await auditDatabase(platform);
     },
     convergence: () => new ClusterConvergence(),
@@ -173,12 +174,12 @@ class Client {
   readonly #series: string;
   #calls = 0;
 
-  constructor(platform: Platform, stage: Stage<ActorSimulationParts>, run: SharedRun, series = '') {
+  constructor(platform: Platform, stage: Stage<ActorSimulationParts>, run: SharedRun, environment: Environment | undefined, series = '') {
     this.#platform = platform;
     this.#run = run;
     this.#series = series;
     this.#client = clientContext(platform, stage.workload).client;
-    this.#checks = new Checks(platform, stage);
+    this.#checks = new Checks(platform, stage, environment);
   }
 
   async perform({ kind, op, deadlineMicros, to }: ActorOperation): Promise<void> {

@@ -139,4 +139,6 @@ export interface Environment {
   attach(process: RunningProcess): Provide;
   /** See `Step.site`. */
   readonly callSite?: () => string;
+  /** Whether the running call of `sim.assert` or `sim.sometimes` has a function written in its parentheses. */
+  readonly isFunctionInCheck?: () => boolean;
 }

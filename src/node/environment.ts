@@ -11,6 +11,7 @@ import { NOT_PROVIDED } from '../sim/guard.js';
 import { DISPATCHER } from '../sim/guard/dispatchers.js';
 import { REFUSAL, through } from '../sim/guard/gate.js';
 import { callSite } from './call-sites.js';
+import { isFunctionInCheck } from './inline-arguments.js';
 import { CURRENT_PROCESS } from './process/current-process.js';
 import { NEW_KEYS } from './crypto/new-keys.js';
 import { entryFile } from './loader/entry-file.js';
@@ -252,6 +253,7 @@ export const nodeEnvironment: Environment = {
     return (process) => runProgram({ entry: file, options, agentsOf }, process);
   },
   callSite,
+  isFunctionInCheck,
   attach(process) {
     const own = ownOf(process);
     return (api, call) => {

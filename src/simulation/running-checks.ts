@@ -1,4 +1,5 @@
 /** The checks of one run: reports the first that fails, and which coverage goals were reached. */
+import type { Environment } from '../core/environment.js';
 import type { Stage } from '../core/scenario.js';
 import { HISTORY_MODELS, type HistoryModelName } from '../checkers/histories/history-models.js';
 import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../checkers/transactions/transaction.js';
@@ -35,9 +36,7 @@ const isPromise = (value: unknown): value is PromiseLike<unknown> =>
 
 const RETURNS_VALUE = /^(?:async\s*)?(?:\([^)]*\)|\w+)\s*=>\s*[^\s{]|\breturn\b[ \t]*[^\s;}]/;
 
-/** Other functions may be tested for their existence, as the one that releases a lock is. */
-const isInlinePredicate = (value: unknown): boolean =>
-  typeof value === 'function' && value.name === '' && RETURNS_VALUE.test(String(value));
+const isPredicate = (value: unknown): boolean => typeof value === 'function' && value.name === '' && RETURNS_VALUE.test(String(value));
 
 /** `a && b` may give these where its author meant false. A check that only calls assertions may return anything, so they fail no run. */
 const falsyResult = (name: string, seen: unknown): Caveat => ({
@@ -50,8 +49,8 @@ const EMPTY_HISTORY: Caveat = {
   text: 'No operation of a history succeeded, so it checked nothing. If that is so in every run, find out why the clients fail.',
 };
 
-function notReady(error: unknown): string {
-  if (error instanceof NotReadyError) return error.message;
+function notReady(error: unknown): NotReadyError {
+  if (error instanceof NotReadyError) return error;
   throw error;
 }
 
@@ -67,6 +66,7 @@ function whenReady(check: () => unknown): unknown {
 export class Checks {
   readonly #platform: Platform;
   readonly #stage: Stage<unknown>;
+  readonly #isFunctionInCheck: () => boolean;
   readonly #always = new Map<string, () => boolean | string | void>();
   /** Invariants that were never evaluated so far. */
   readonly #unchecked = new Set<string>();
@@ -77,9 +77,10 @@ export class Checks {
   #failed = false;
   #hasEnded = false;
 
-  constructor(platform: Platform, stage: Stage<unknown>) {
+  constructor(platform: Platform, stage: Stage<unknown>, environment?: Environment) {
     this.#platform = platform;
     this.#stage = stage;
+    this.#isFunctionInCheck = environment?.isFunctionInCheck ?? (() => true);
   }
 
   assert(condition: unknown, message: string): void {
@@ -102,11 +103,18 @@ export class Checks {
     const wait = { name };
     this.#waits.add(wait);
     let quietMicros = 0;
+    let hasComplained = false;
     for (;;) {
       const [begun, since] = [clock.monotonicMicros(), this.#stage.quietSinceMicros()];
       const result = whenReady(check);
-      const seen = isPromise(result) ? await result : result;
-      if (typeof seen !== 'string' && this.#holds('eventually', name, seen)) return void this.#waits.delete(wait);
+      const returned = isPromise(result) ? await result : result;
+      const seen = returned instanceof NotReadyError ? returned.message : returned;
+      // Without an earlier complaint, undefined is more likely a misspelled field or a missing `return`.
+      const hasNoComplaintLeft = hasComplained && (seen === undefined || seen === null);
+      const isInline = (): boolean => String(check).includes(String(seen));
+      if (hasNoComplaintLeft || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline)))
+        return void this.#waits.delete(wait);
+      hasComplained ||= typeof returned === 'string';
       if (since === undefined || since !== this.#stage.quietSinceMicros()) quietMicros = 0;
       else if (isPromise(result)) quietMicros += clock.monotonicMicros() - begun;
       if (quietMicros >= withinMicros) {
@@ -197,11 +205,15 @@ export class Checks {
   }
 
   /** Promises, functions and empty results of queries are truthy, whatever they say. */
-  #holds(method: string, name: string, condition: unknown): boolean {
+  #holds(method: string, name: string, condition: unknown, isInline = this.#isFunctionInCheck): boolean {
     if (isPromise(condition)) this.#refuse(`sim.${method} got a promise for '${name}'; await it first`);
-    if (isInlinePredicate(condition)) this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
+    // A function from elsewhere may be tested for its existence, as the one that releases a lock is.
+    if (isPredicate(condition) && isInline()) this.#refuse(`sim.${method} got a function for '${name}'; call it first`);
     if (typeof condition === 'function')
-      this.#stage.caveat({ id: `function/${method}`, text: `sim.${method} got a function for '${name}', which counts as true. Call it.` });
+      this.#stage.caveat({
+        id: `function/${method}`,
+        text: `sim.${method} got a function for '${name}', which counts as true. Call it, or compare it with undefined.`,
+      });
     if (Array.isArray(condition) && condition.length === 0) {
       const text = `sim.${method} got an empty array for '${name}', which counts as true. Compare its length.`;
       this.#stage.caveat({ id: `empty-array/${method}`, text });

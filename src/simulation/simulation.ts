@@ -78,7 +78,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   });
 
   async function runTestFunction(platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
-    const running = new Checks(platform, stage);
+    const running = new Checks(platform, stage, scenario.environment);
     checks.set(stage, running);
     const callers = new Callers(platform, runTestFunction.name);
     const host = hostStarter(stage.hosts, scenario.environment, callers, (node, { restart }) => {
