@@ -107,7 +107,13 @@ test('a simulation whose clients ignore errors passes plainly, but never with a 
     expect(remarksOf(await runOf(shopWith(working), { faults: profile }, seed))).toEqual([]);
     expect(remarksOf(await runOf(shopWith(BROKEN[breakage]), { faults: profile }, seed))).not.toEqual([]);
   });
-  await fc.assert(property, { numRuns: Number(process.env['N'] ?? 60), seed: 1 });
+  // In these, a fault hides the breakage.
+  const masked = { protocol: 'handle', restart: 'never', profile: 'swarm', requests: 1, isAwaited: false } as const;
+  await fc.assert(property, {
+    examples: [[{ ...masked, breakage: 'never responds', seed: 4 }], [{ ...masked, breakage: 'throws after a wait', seed: 1_551_071_771 }]],
+    numRuns: Number(process.env['N'] ?? 60),
+    seed: 1,
+  });
 }, 600_000);
 
 test.each(PROTOCOL_NAMES)('a client that returns with a request in flight is a caveat: %s', async (name) => {

@@ -9,7 +9,8 @@ import { withRealPaths } from './stack-paths.js';
 /** So many that a program which fails every second start by chance hardly ever reaches it. */
 export const FAILED_STARTS_MAX = 20;
 
-export const failedStartsText = (node: NodeId, count: number, why: string): string => `${node} failed at each of its last ${count} starts: ${why}`;
+export const failedStartsText = (node: NodeId, count: number, why: string): string =>
+  `${node} failed at each of its last ${count} starts: ${why}`;
 
 export interface Crash {
   readonly event: WorldEvent;

@@ -50,6 +50,8 @@ export function failingOnError(check: TraceListener, failRun: FailuresOptions['f
 export class Failures {
   /** The message of a server that cannot start with what it was given, or of a refused `import()`. */
   badInput: string | undefined;
+  /** The message of any other UsageError that has ended the run. */
+  misuse: string | undefined;
   readonly #options: FailuresOptions;
   readonly #failedStarts = new FailedStarts();
 
@@ -73,6 +75,7 @@ export class Failures {
     const machine = machines.get(process.node);
     if (machine !== undefined && hosts.failed(process, machine)) return this.#restarts(process, whole);
     if (process.failsRun && error instanceof UsageError) this.badInput = error.message;
+    else if (error instanceof UsageError) this.misuse ??= error.message;
     failRun(`${process.node} crashed: ${whole}`);
   }
 

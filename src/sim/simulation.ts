@@ -204,8 +204,8 @@ export class Simulation<Parts> {
       this.#guard.install();
       try {
         ending = await this.#untilEnd();
-        badInput = this.#failures.badInput;
-        if (this.#audit !== undefined && this.#phase === 'end') await this.#auditWorkload(this.#audit);
+        badInput = this.#badInput();
+        if (this.#audit !== undefined) await this.#auditWorkload(this.#audit);
       } finally {
         this.#kernel.presences.endRun();
         this.#guard.uninstall();
@@ -224,10 +224,18 @@ export class Simulation<Parts> {
     };
   }
 
+  /** In a seed, a wrong argument may follow from a bug that a fault has exposed, so it stays a failure that can be replayed. */
+  #badInput(): string | undefined {
+    const { badInput, misuse } = this.#failures;
+    return badInput ?? (this.#options.learning !== undefined && this.#invariants.violations.length === 0 ? misuse : undefined);
+  }
+
   async #auditWorkload(audit: Audit): Promise<void> {
     const baseline = this.#scenario.auditBaseline?.();
-    if (baseline === undefined || this.#verdict !== undefined || this.#invariants.violations.length > 0) return;
+    if (baseline === undefined || this.#invariants.violations.length > 0) return;
     const { learning } = this.#options;
+    if (this.#verdict?.verdict === 'crash') return learning?.learned(audit.baselineOfCrash());
+    if (this.#phase !== 'end') return;
     if (learning !== undefined) {
       learning.ended();
       return learning.learned(await audit.baseline(this.#scenario.convergenceMicros, () => this.#untilEnd()));
@@ -491,7 +499,7 @@ export class Simulation<Parts> {
       counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],
       faults: this.#plan.reports(),
       sometimes: this.#goals.counts(),
-      caveats: [...this.#caveats.values(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
+      caveats: [...this.#caveats.values(), ...this.#invariants.caveats(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
       files: new Map([...this.#files].map(([path, digests]) => [path, [...digests].sort().join('+')])),
       outputHash: this.#output.digest(),
       choices: this.#buggify.named(),

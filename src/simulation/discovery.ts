@@ -60,7 +60,7 @@ export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'conv
 });
 
 /**
- * Throws UsageError if a server such as `postgres()` cannot start with what it was given, or if an `import()` is refused.
+ * Throws UsageError for a wrong use of `sim`, if a server such as `postgres()` cannot start with what it was given, or if an `import()` is refused.
  * @param repeating filled during the run with the hosts that start again after a normal end. They count as servers.
  */
 export async function discover(simulation: Scenario, watching: Watching | undefined, repeating: ReadonlySet<NodeId>): Promise<Discovery> {

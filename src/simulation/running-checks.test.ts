@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkSeeds } from '../../runner/testing/check-seeds.js';
 import { NotReadyError, type Sim } from './sim.js';
-import { simulation } from './simulation.js';
+import { simulation } from '../node/simulation.js';
 
 test('a liveness check waits, and its failure says what is missing', async () => {
   const scenario = simulation('counting', async (sim) => {
@@ -57,6 +57,12 @@ test.each<[string, (state: { list?: number[] }) => void, (list: number[]) => boo
   expect((await checkSeeds(scenario, { seeds: 1 }, {}))?.run.violations[0]?.invariant).toBe(fails ? 'empty' : undefined);
 });
 
+const tryLock = (): (() => boolean) => () => true;
+
+function unready(sim: Sim): void {
+  if (sim.now() < 50) throw new NotReadyError('not yet');
+}
+
 const WITHIN = { withinMs: 100 };
 test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
   ['eventually awaits its check', (sim) => sim.eventually('late', () => sim.sleep(5).then(() => sim.now() > 50), WITHIN), undefined],
@@ -67,6 +73,19 @@ test.each<[string, (sim: Sim) => unknown, RegExp | undefined]>([
     /did not happen/,
   ],
   ['eventually fails for undefined', (sim) => sim.eventually('never', (() => undefined) as never, WITHIN), /the check returned undefined/],
+  [
+    'eventually accepts the end of complaints',
+    (sim) => sim.eventually('done', (() => (sim.now() < 50 ? 'early' : undefined)) as never, WITHIN),
+    undefined,
+  ],
+  [
+    'eventually takes a locked database for no complaint',
+    (sim) => sim.eventually('done', (() => unready(sim)) as never, WITHIN),
+    /returned undefined/,
+  ],
+  ['eventually accepts a function from elsewhere', (sim) => sim.eventually('locked', (() => tryLock()) as never, WITHIN), undefined],
+  ['eventually refuses a function in its check', (sim) => sim.eventually('done', (() => () => false) as never, WITHIN), /call it first/],
+  ['assert accepts a function from elsewhere', (sim) => sim.assert(tryLock(), 'locked'), undefined],
   ['always refuses a promise', (sim) => sim.always('holds', (async () => false) as never), /cannot wait for a promise/],
   ['assert refuses a function', (sim) => sim.assert(() => false, 'holds'), /call it first/],
   [
@@ -153,4 +172,16 @@ test.each([
   const ids: string[] = [];
   await checkSeeds(scenario, { seeds: 1 }, {}, { onRun: ({ caveats = [] }) => void ids.push(...caveats.map(({ id }) => id)) });
   expect(ids).toEqual(expected);
+});
+
+test.each<[RegExp, (sim: Sim) => unknown]>([
+  [/needs withinMs/, (sim) => sim.eventually('done', () => false, undefined as never)],
+  [/sleep takes milliseconds/, (sim) => sim.host('client', (host) => host.sleep('1s' as never)).finished],
+  [/knows no model/, (sim) => sim.history('regster' as never)],
+])('a wrong use of sim is a usage error, and no bug of the system: %s', async (message, use) => {
+  const scenario = simulation('misused', async (sim) => void (await use(sim)));
+  await expect(checkSeeds(scenario, { seeds: 1 }, {})).rejects.toMatchObject({
+    name: 'UsageError',
+    message: expect.stringMatching(message) as string,
+  });
 });

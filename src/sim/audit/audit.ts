@@ -9,7 +9,7 @@ import { type AuditBaseline, type HostProgress, NO_BASELINE } from '../../core/w
 import type { HostControl } from '../hosts.js';
 import type { Kernel } from '../kernel.js';
 import type { Machine } from '../machine.js';
-import { type AuditedHost, GAP_RULES, type Gap, isAwaitedBy } from './gaps.js';
+import { type AuditedHost, GAP_RULES, type Gap, hiddenCrashId, isAwaitedBy } from './gaps.js';
 import { Ledger, type OpenRequest } from './ledger.js';
 
 /** Fifty clients with one mistake would fill the report. */
@@ -67,6 +67,12 @@ export class Audit {
       await keepRunning();
     }
     return { clients, gaps: gaps.filter((gap) => gap.isConfirmed?.() !== false).map(({ id }) => id) };
+  }
+
+  /** Of a run without faults that has crashed before its end. */
+  baselineOfCrash(): AuditBaseline {
+    const crashed = [...this.#options.machines.keys()].filter((node) => this.ledger.of(node).failures > 0);
+    return { ...NO_BASELINE, gaps: crashed.map(hiddenCrashId) };
   }
 
   #stopAfter(micros: Micros): void {

@@ -38,6 +38,8 @@ export const isAwaitedBy = ({ knownServers }: Account, request: OpenRequest): bo
 const isServer = ({ machine, account }: AuditedHost): boolean =>
   account.handlesRequests || machine.process?.family().some(({ running }) => running?.tcp.isServing() === true) === true;
 
+const hasServed = ({ received }: Account): boolean => received.request.served + received.connection.served > 0;
+
 const isCutShort = (progress: HostProgress, whole: HostProgress): boolean =>
   progress.assertions < whole.assertions || progress.steps < whole.steps * MOSTLY_DONE;
 
@@ -103,13 +105,25 @@ function neverServed(host: AuditedHost): Gap | undefined {
 /** The start that is under way may be the one that succeeds, as when a database has just come up. */
 function onlyCrashed({ machine, account }: AuditedHost): Gap | undefined {
   const { node, process, incarnations } = machine;
-  const { failures, received } = account;
+  const { failures } = account;
   const endedStarts = process === undefined ? incarnations : incarnations - 1;
-  const hasServed = received.request.served + received.connection.served > 0;
-  if (failures < Math.max(FAILED_STARTS_MAX, endedStarts) || hasServed || account.hasExcuse) return undefined;
+  if (failures < Math.max(FAILED_STARTS_MAX, endedStarts) || hasServed(account) || account.hasExcuse) return undefined;
   const gap = { id: `only-crashed/${node}`, text: failedStartsText(node, failures, account.lastFailure), failsRun: true };
   if (process?.booted !== true) return { ...gap, isCertain: true };
   return { ...gap, isCertain: false, isConfirmed: () => account.failures > failures };
+}
+
+export const hiddenCrashId = (node: string): string => `hidden-crash/${node}`;
+
+/** A fault can kill a broken server before it throws. */
+function hiddenCrash({ machine: { node }, account, baseline }: AuditedHost): Gap | undefined {
+  const id = hiddenCrashId(node);
+  if (!baseline.gaps.includes(id) || hasServed(account) || account.finishedAfterSteps !== undefined) return undefined;
+  return {
+    id,
+    text: `The host '${node}' neither finished nor served a request, and it crashes in a run without faults. Run with faults: 'none' to see the error.`,
+    isCertain: false,
+  };
 }
 
 export const GAP_RULES: readonly ((host: AuditedHost) => Gap | undefined)[] = [
@@ -118,4 +132,5 @@ export const GAP_RULES: readonly ((host: AuditedHost) => Gap | undefined)[] = [
   abandoned,
   neverServed,
   onlyCrashed,
+  hiddenCrash,
 ];
