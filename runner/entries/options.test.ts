@@ -111,6 +111,12 @@ const add = async ({ actor, notes, assert }: Client): Promise<unknown> => {
   assert(notes === undefined, 'noted');
   return actor(Counter, 'a').add();
 };
+const Capped = kelpie.defineActor({
+  name: 'capped',
+  state: () => ({ sum: 0 }),
+  operations: { add: async (ctx) => (ctx.state.sum < 2 ? ++ctx.state.sum : Promise.reject(new Error('full'))) },
+});
+const addUpToCap = ({ actor }: Client): Promise<unknown> => actor(Capped, 'a').add().catch(String);
 const MODEL = { initial: () => 0, operations: { add: (sum: number) => ({ state: sum + 1, answer: sum + 1 }) } };
 const ACTORS = { actors: [Counter], operations: { add }, nodes: 1, clients: 1, faults: 'none' };
 const observeActors = async (options: object): Promise<unknown> => {
@@ -368,9 +374,9 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
     },
   },
   actorModel: {
-    observe: (options) => observeActors({ ...ACTORS, models: [actorModel(Counter, options)] }),
+    observe: (options) => observeActors({ ...ACTORS, actors: [Capped], operations: { addUpToCap }, models: [actorModel(Capped, options)] }),
     base: MODEL,
-    changes: { initial: () => 5, operations: { add: () => ({ state: 0, answer: 0 }) } },
+    changes: { initial: () => 5, operations: { add: () => ({ state: 0, answer: 0 }) }, checkRejections: true },
   },
 };
 file('program.cjs', "console.log(process.env.MODE, process.argv[2], require('node:fs').existsSync('data.txt'));");

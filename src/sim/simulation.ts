@@ -21,6 +21,7 @@ import { type Ending, Kernel } from './kernel.js';
 import { Machine, type MachineOptions } from './machine.js';
 import { Network } from './network.js';
 import { randomOf, redrawnRandomOf } from './random.js';
+import { Recording } from './recording.js';
 import { RejectionCatcher } from './rejections.js';
 import { resultOf } from './run-result.js';
 import type { Budget } from '../core/seams.js';
@@ -67,12 +68,10 @@ export class Simulation<Parts> {
   readonly #stage: Stage<Parts>;
   readonly #invariants: InvariantChecker;
   readonly #convergence: ReturnType<NonNullable<RunnableScenario['convergence']>> | undefined;
-  readonly #trace: TraceEvent[] = [];
+  readonly #recording: Recording | undefined;
   readonly #goals: Goals;
   readonly #endsAt: GoalPredicate | undefined;
   readonly #caveats = new Map<string, Caveat>();
-  /** Digests by path. Programs of several projects can read different files at one path. */
-  readonly #files = new Map<string, Set<string>>();
   readonly #output = new OutputHash();
   readonly #counts = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
@@ -100,7 +99,8 @@ export class Simulation<Parts> {
     this.#convergence = scenario.convergence?.();
     this.#goals = new Goals(scenario.sometimes ?? {});
     this.#endsAt = scenario.endsAt?.();
-    const recorders: TraceListener[] = options.record === true ? [(event) => this.#trace.push(event)] : [];
+    this.#recording = options.record === true ? new Recording() : undefined;
+    const recorders: TraceListener[] = options.record === true ? [(event) => this.#recording?.trace.push(event)] : [];
     if (options.recorder !== undefined) recorders.push(options.recorder);
     this.#kernel = new Kernel({
       random,
@@ -218,7 +218,7 @@ export class Simulation<Parts> {
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
     return {
       run: this.#result(ending),
-      trace: correctCauses(this.#trace),
+      trace: correctCauses(this.#recording?.trace ?? []),
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
     };
@@ -440,16 +440,14 @@ export class Simulation<Parts> {
             : 'kept'
           : 'printed',
       output: this.#output,
-      unfinishedLine: this.#options.record === true ? (text) => this.#keepUnfinishedLine(node, text) : undefined,
+      unfinishedLine: this.#options.record === true ? (text) => this.#recording?.keepUnfinishedLine(node, text) : undefined,
       serviceKind: () => this.#hosts.serviceKind(node),
       isClient: (other) => this.#budget.clients?.includes(other) === true,
       // Like faults, buggify points are active only in the chaos phase.
       buggifyOneIn: (point) => (this.#phase === 'chaos' ? this.#buggify.oneIn(point) : undefined),
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
       caveat: (caveat) => this.#stage.caveat(caveat),
-      reads: (path, digest) => {
-        if (this.#options.record === true) this.#files.set(path, (this.#files.get(path) ?? new Set<string>()).add(digest()));
-      },
+      reads: (path, digest) => this.#recording?.read(path, digest()),
       crashed: (process, error) => this.#failures.crashed(process, error),
       exited: (process, code) => this.#failures.exited(process, machine, code),
       ended: (process, how) => this.#hosts.ended(process, machine, how),
@@ -457,12 +455,6 @@ export class Simulation<Parts> {
     this.#machines.set(node, machine);
     this.#names.add(node, machine.hardware.name);
     return machine;
-  }
-
-  /** It is no event, because its process or the whole run is over. */
-  #keepUnfinishedLine(node: NodeId, text: string): void {
-    const last = this.#trace.at(-1);
-    if (last !== undefined && text !== '') (last.unfinishedLines ??= []).push({ node, text });
   }
 
   #crash(reason: string): void {
@@ -500,7 +492,7 @@ export class Simulation<Parts> {
       faults: this.#plan.reports(),
       sometimes: this.#goals.counts(),
       caveats: [...this.#caveats.values(), ...this.#invariants.caveats(), ...this.#names.caveats(), ...this.#tcp.closedPorts.caveats()],
-      files: new Map([...this.#files].map(([path, digests]) => [path, [...digests].sort().join('+')])),
+      files: this.#recording?.files() ?? new Map(),
       outputHash: this.#output.digest(),
       choices: this.#buggify.named(),
       recorded: this.#options.record === true,

@@ -64,7 +64,17 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   const owner = `simulation '${name}'`;
   const ignored =
     typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
-  let discovery: Discovery = { hosts: [], clients: [], outside: [], goals: [], offers: [], sendsDatagrams: true, micros: 0, pace: NO_PACE, baseline: NO_BASELINE };
+  let discovery: Discovery = {
+    hosts: [],
+    clients: [],
+    outside: [],
+    goals: [],
+    offers: [],
+    sendsDatagrams: true,
+    micros: 0,
+    pace: NO_PACE,
+    baseline: NO_BASELINE,
+  };
   const checks = new Attached<object, Checks>();
   /** Hosts with `restart: 'always'`. The trace does not show that. */
   const repeating = new Set<NodeId>();
