@@ -49,14 +49,19 @@ export function failingOnError(check: TraceListener, failRun: FailuresOptions['f
 
 export class Failures {
   /** The message of a server that cannot start with what it was given, or of a refused `import()`. */
-  badInput: string | undefined;
+  #badInput: string | undefined;
   /** The message of any other UsageError that has ended the run. */
-  misuse: string | undefined;
+  #misuse: string | undefined;
   readonly #options: FailuresOptions;
   readonly #failedStarts = new FailedStarts();
 
   constructor(options: FailuresOptions) {
     this.#options = options;
+  }
+
+  /** @param includesMisuse false for a seed, where a wrong argument may follow from a bug that a fault has exposed. */
+  badInput(includesMisuse: boolean): string | undefined {
+    return this.#badInput ?? (includesMisuse ? this.#misuse : undefined);
   }
 
   /** Nothing has caught an error. That of a dead process is ignored, unless it comes from the step in which its function returned. */
@@ -74,8 +79,8 @@ export class Failures {
     this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
     if (machine !== undefined && hosts.failed(process, machine)) return this.#restarts(process, whole);
-    if (process.failsRun && error instanceof UsageError) this.badInput = error.message;
-    else if (error instanceof UsageError) this.misuse ??= error.message;
+    if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
+    else if (error instanceof UsageError) this.#misuse ??= error.message;
     failRun(`${process.node} crashed: ${whole}`);
   }
 
@@ -83,7 +88,7 @@ export class Failures {
   refused({ node, api, remedy, stack }: AmbientUse): void {
     const message = `${node} used ${api}, which no simulation can repeat; ${remedy}`;
     // Node remembers a failed import. Later runs would get its error without a refusal, and could catch it and pass.
-    if (api === REFUSED_IMPORT.api) this.badInput = message;
+    if (api === REFUSED_IMPORT.api) this.#badInput = message;
     this.#options.failRun(`${message}\n${stack}`);
   }
 
@@ -93,7 +98,7 @@ export class Failures {
     if (kernel.current === undefined) return false;
     if (isStrict) {
       const error = strictError(input);
-      this.badInput = error.message;
+      this.#badInput = error.message;
       failRun(error.message);
       throw error;
     }

@@ -204,7 +204,7 @@ export class Simulation<Parts> {
       this.#guard.install();
       try {
         ending = await this.#untilEnd();
-        badInput = this.#badInput();
+        badInput = this.#failures.badInput(this.#options.learning !== undefined && this.#invariants.violations.length === 0);
         if (this.#audit !== undefined) await this.#auditWorkload(this.#audit);
       } finally {
         this.#kernel.presences.endRun();
@@ -222,12 +222,6 @@ export class Simulation<Parts> {
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
     };
-  }
-
-  /** In a seed, a wrong argument may follow from a bug that a fault has exposed, so it stays a failure that can be replayed. */
-  #badInput(): string | undefined {
-    const { badInput, misuse } = this.#failures;
-    return badInput ?? (this.#options.learning !== undefined && this.#invariants.violations.length === 0 ? misuse : undefined);
   }
 
   async #auditWorkload(audit: Audit): Promise<void> {
