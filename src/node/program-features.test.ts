@@ -61,7 +61,7 @@ test.each<Record<string, string>>([{ LANG: 'de_DE.UTF-8' }, { LC_ALL: 'tr_TR', L
     const env = { ...locale, TZ: 'UTC' };
     const main = `process.env.LC_ALL = 'fr_FR';
     const date = new Date(0);
-    const values = [(1234.5).toLocaleString(), date.toLocaleDateString([]), date.toLocaleString('default', { month: 'long' }), date, 'i'.toLocaleUpperCase()];
+    const values = [(1234.5).toLocaleString(), date.toLocaleDateString([]), date.toLocaleString('default', { month: 'long' }), date, 'ı'.localeCompare('i')];
     new (require('worker_threads').Worker)("require('worker_threads').parentPort.postMessage(Intl.NumberFormat().format(1.5))", { eval: true })
       .on('message', (ofThread) => console.log([...values, ofThread].join(' ')));`;
     const real = execFileSync(process.execPath, ['-e', main], { env, encoding: 'utf8' }).trim();

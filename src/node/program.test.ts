@@ -101,10 +101,10 @@ test('an error names the line of the program', async () => {
 });
 
 test('a missing module is named with the folders that were searched', async () => {
-  const failure = await checkSeeds(
+  const checking = checkSeeds(
     simulation('tried', (sim) => void sim.host('one', './none.ts')),
     { seeds: 1 },
     {},
   );
-  expect(failure?.run.reason).toMatch(/there is no entry module '\.\/none\.ts' in .*src\/node or /);
+  await expect(checking).rejects.toThrow(/there is no entry module '\.\/none\.ts' in .*src\/node or /);
 });

@@ -111,10 +111,10 @@ test('a simulation whose clients ignore errors passes plainly, but never with a 
   const masked = { protocol: 'handle', restart: 'never', profile: 'swarm', requests: 1, isAwaited: false } as const;
   await fc.assert(property, {
     examples: [[{ ...masked, breakage: 'never responds', seed: 4 }], [{ ...masked, breakage: 'throws after a wait', seed: 1_551_071_771 }]],
-    numRuns: Number(process.env['N'] ?? 60),
+    numRuns: 60,
     seed: 1,
   });
-}, 600_000);
+});
 
 test.each(PROTOCOL_NAMES)('a client that returns with a request in flight is a caveat: %s', async (name) => {
   const run = await runOf(async (sim) => {

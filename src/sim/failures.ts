@@ -80,7 +80,8 @@ export class Failures {
     const machine = machines.get(process.node);
     if (machine !== undefined && hosts.failed(process, machine)) return this.#restarts(process, whole);
     if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
-    else if (error instanceof UsageError) this.#misuse ??= error.message;
+    // A Node program has no `sim`, so its errors are those of the system.
+    else if (error instanceof UsageError && process.idle === undefined) this.#misuse ??= error.message;
     failRun(`${process.node} crashed: ${whole}`);
   }
 

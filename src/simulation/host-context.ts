@@ -184,7 +184,7 @@ export function hostContext(
     request(to, body, options) {
       const timeoutMs = timeoutOf('host.request', options, REQUEST_TIMEOUT_MS);
       if (!hostNames().includes(to)) {
-        simulated?.names.missed(String(to));
+        if (typeof to === 'string') simulated?.names.missed(to);
         return Promise.reject(
           new RequestError('refused', `there is no host '${to}'; those that have been started are ${hostNames().join(', ')}`),
         );

@@ -245,12 +245,10 @@ test.each([
   ['main.cjs', "\n\nrequire('stripe')", /Cannot find module 'stripe'[\s\S]*main\.cjs:3:/],
 ])('an error in %s names its line', async (name, text, reason) => {
   const entry = join(projectWith({ [name]: text }), name);
-  const failure = await checkSeeds(
-    simulation('tried', async (sim) => void (await sim.host('one', entry).finished)),
-    { seeds: 1 },
-    {},
-  );
-  expect(failure?.run.reason).toMatch(reason);
+  const scenario = simulation('tried', async (sim) => void (await sim.host('one', entry).finished));
+  const said = await checkSeeds(scenario, { seeds: 1 }, {}).then((failure) => failure?.run.reason, String);
+  expect(said).toMatch(reason);
+  expect(said?.startsWith('UsageError')).toBe(reason.source.includes('does not compile'));
 });
 
 test('a decorator directly after a brace has metadata', async () => {

@@ -88,7 +88,7 @@ export class Audit {
   }
 
   #gapsByRule(baseline: AuditBaseline): Gap[][] {
-    const { hosts, machines } = this.#options;
+    const { kernel, hosts, machines } = this.#options;
     const waiting = [...machines.keys()].flatMap((node) => this.#waitsOf(node));
     const audited = [...machines].map(
       ([node, machine]): AuditedHost => ({
@@ -96,6 +96,7 @@ export class Audit {
         account: this.ledger.of(node),
         restart: hosts.policyOf(node),
         isOutside: hosts.serviceKind(node) === 'outside',
+        isExiting: machine.process?.idle !== undefined && kernel.isIdle(machine.process),
         baseline,
         outgoing: waiting.filter(({ process }) => process.node === node),
         incoming: waiting.filter(({ server }) => server === node),

@@ -25,6 +25,8 @@ export interface AuditedHost {
   readonly account: Account;
   readonly restart: RestartPolicy;
   readonly isOutside: boolean;
+  /** Whether its program has nothing left to do but exit. */
+  readonly isExiting: boolean;
   readonly baseline: AuditBaseline;
   /** The requests for which it waits. */
   readonly outgoing: readonly OpenRequest[];
@@ -63,10 +65,10 @@ function unfinished(host: AuditedHost): Gap | undefined {
   return {
     id: `host-not-awaited/${node}`,
     text: `The simulation ended before the host '${node}' had finished, so the rest of its work is not checked. Await its 'finished', or stop it.`,
-    isCertain: usual !== undefined && isCutShort(progress, usual),
+    isCertain: !host.isExiting && usual !== undefined && isCutShort(progress, usual),
     isConfirmed() {
       if (account.failures > failures) return true;
-      if (!process.alive) return isCutShort(progress, { steps: process.steps, assertions: account.assertions });
+      if (!process.alive) return !host.isExiting && isCutShort(progress, { steps: process.steps, assertions: account.assertions });
       return outgoing.some((request) => request.level === 'request' && account.open.has(request));
     },
   };

@@ -2,12 +2,16 @@
 import type { Names } from '../../core/environment.js';
 import type { NodeId } from '../../core/ports.js';
 import type { OutgoingRequest, RequestOutcome, WorkLog } from '../../core/workload-audit.js';
-import type { HostControl } from '../hosts.js';
 import type { Kernel } from '../kernel.js';
 import type { Process } from '../process.js';
 
 /** Bounds a host that restarts again and again. */
 const ABANDONED_MAX = 100;
+
+/** The part of `HostControl` that the ledger reads. */
+interface Interventions {
+  readonly calmPeriod: number | undefined;
+}
 
 export interface OpenRequest extends OutgoingRequest {
   /** The machine that `to` names, or `to` itself if there is none. */
@@ -42,11 +46,11 @@ export class Account {
 
 export class Ledger {
   readonly #kernel: Kernel;
-  readonly #hosts: HostControl;
+  readonly #hosts: Interventions;
   readonly #names: Names;
   readonly #accounts = new Map<NodeId, Account>();
 
-  constructor(kernel: Kernel, hosts: HostControl, names: Names) {
+  constructor(kernel: Kernel, hosts: Interventions, names: Names) {
     this.#kernel = kernel;
     this.#hosts = hosts;
     this.#names = names;
@@ -107,6 +111,8 @@ export class Ledger {
   }
 
   #settle(request: OpenRequest, outcome: RequestOutcome): void {
+    // A name without a host has a caveat of its own.
+    if (!this.#accounts.has(request.server) && this.#names.find(request.server) === undefined) return;
     const counts = this.of(request.server).received[request.level];
     if (outcome === 'served') counts.served++;
     else if (outcome === 'connected') counts.failed = 0;
