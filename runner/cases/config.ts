@@ -15,7 +15,7 @@ export interface ConfigSpec extends SpecOptions {
   readonly scenarios?: readonly string[];
 }
 
-/** The catalogue of a project, for commands. `check` and `simTest` do not apply it, and name the checks that they leave out. */
+/** The catalogue of a project, for commands. `check` and `simTest` apply only `strict`, and name the checks that they leave out. */
 export interface Config {
   /** Simulations and scenarios, or paths of modules that export them. A path with `*` or `**` selects among the `*.sim.*` files. */
   readonly scenarios?: readonly (Scenario | string)[];

@@ -13,7 +13,7 @@ import { CaveatCounts } from '../runs/caveat-counts.js';
 import { tuneEngine } from '../runs/engine-flags.js';
 import { IdleInvariants } from '../runs/idle-invariants.js';
 import { checkSeeds, type SeedOptions, seedsOf } from './check-seeds.js';
-import { configCaveat } from './config-checks.js';
+import { applyStrictConfig, configCaveat } from './config-checks.js';
 import { caveatMessage, earlyMessage, failureMessage } from './failure-message.js';
 import { withFreshModules } from './fresh-modules.js';
 import { ignoredIn, keepIgnored, refuseIfStrict } from '../../src/core/ignored-input.js';
@@ -92,6 +92,7 @@ export function checkOf(
     noteEnvironment();
     tuneEngine(1);
     const own = await besideTest(file);
+    await applyStrictConfig(own, file).catch(throwMasked);
     const failure = await checkSeeds(isVariant(given) ? own : await withFreshModules(own, file), options, process.env, context).catch(
       throwMasked,
     );

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { Scenario } from '../../src/core/scenario.js';
 import { messageOf } from '../../src/core/values.js';
-import type { Config } from '../cases/config.js';
+import { applyStrictness, type Config } from '../cases/config.js';
 import { configFile } from '../cases/config-file.js';
 import { inTurn } from './run-here.js';
 
@@ -12,10 +12,24 @@ const configs = new Map<string, Promise<Config>>();
 async function load(path: string): Promise<Config> {
   const { bundle } = await import('../cases/bundle.js');
   const url = await bundle(path);
-  // Most configs have no checks, and running one may load the whole project.
-  if (!/\b(?:invariants|specs)\b/.test(await readFile(url, 'utf8'))) return {};
+  // A config may have nothing for tests, and running it may load the whole project.
+  if (!/\b(?:invariants|specs|(?<!use )strict)\b/.test(await readFile(url, 'utf8'))) return {};
   const exported = (await import(url.href)) as { readonly default?: Config };
   return exported.default ?? {};
+}
+
+function configAt(path: string): Promise<Config> {
+  const config = configs.get(path) ?? inTurn(() => load(path));
+  configs.set(path, config);
+  return config;
+}
+
+/** `strict` holds in tests too. Throws UsageError if it rejects an option. */
+export async function applyStrictConfig(scenario: Scenario, testFile: string): Promise<void> {
+  const path = configFile(dirname(testFile));
+  // `configCaveat` reports a config that does not load.
+  const config = path === undefined ? undefined : await configAt(path).catch(() => undefined);
+  if (config !== undefined) applyStrictness(scenario, [config]);
 }
 
 const nameOf = ({ module }: { readonly module: string }): string => basename(module, '.tla');
@@ -35,10 +49,8 @@ function missingChecks({ invariants = [], specs = [] }: Config, scenario: Scenar
 export async function configCaveat(scenario: Scenario, testFile: string): Promise<string | undefined> {
   const path = configFile(dirname(testFile));
   if (path === undefined) return undefined;
-  const config = configs.get(path) ?? inTurn(() => load(path));
-  configs.set(path, config);
   try {
-    const missing = missingChecks(await config, scenario);
+    const missing = missingChecks(await configAt(path), scenario);
     if (missing.length === 0) return undefined;
     return `This test does not check ${missing.join(', ')} of ${basename(path)}, which only commands apply. Pass each in the test's option 'invariants' or 'specs'.`;
   } catch (error) {

@@ -19,7 +19,7 @@ export function checkSpec(owner: string, spec: SpecOptions): void {
 
 export const ignoredInSpec = (owner: string, spec: SpecOptions): readonly Ignored[] => [
   ...unknownOptions(owner, spec, SPEC_OPTIONS),
-  ...misspelledFields(`the mapping of ${owner}`, spec.mapping, MAPPING_FIELDS),
+  ...misspelledFields(`the mapping of ${owner}`, spec.mapping ?? {}, MAPPING_FIELDS),
 ];
 
 /** Adds the given specs to those of a scenario. Throws UsageError for anything else. */
