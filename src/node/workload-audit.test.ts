@@ -138,6 +138,11 @@ test.each<[string, (host: HostContext, sim: Sim) => unknown, string[]]>([
   ['has only an assertion left', (host, sim) => poll(host, (round) => round < 11).then(() => sim.assert(true, 'paid')), UNFINISHED],
   ['is about to fail', (host) => poll(host, (round) => round < 11).then(fail), UNFINISHED],
   ['has left its work to a timer', () => void setTimeout(String, 10), ['work-not-awaited/buyer']],
+  [
+    'sends in the tick after its end',
+    (host) => host.sleep(1).then(() => process.nextTick(() => host.request('shop', null))),
+    ['work-not-awaited/buyer'],
+  ],
   ['has misspelled the server', (host) => host.request('shopp', null).catch(String), ['unknown-host/shopp']],
   ['has finished', (host) => poll(host, (round) => round < 3), []],
   ['has left the timer of a timeout', (host) => Promise.race([host.request('shop', null), host.sleep(5_000)]), []],

@@ -42,6 +42,10 @@ export class Account {
   lastFailure = '';
   /** Whether it failed while the scenario had disturbed the system by hand. */
   hasExcuse = false;
+
+  abandon(request: OpenRequest): void {
+    if (this.abandoned.length < ABANDONED_MAX) this.abandoned.push(request);
+  }
 }
 
 export class Ledger {
@@ -77,6 +81,8 @@ export class Ledger {
         const server = this.#accounts.get(given.to)?.handlesRequests === true ? given.to : (this.#names.find(given.to) ?? given.to);
         const request: OpenRequest = { server, process, step: process.steps, period: this.#hosts.calmPeriod, ...given };
         if (process.alive) account.open.add(request);
+        // A connection pool sends a query one tick after the call, when the function has returned.
+        else if (process.hasReturned) account.abandon(request);
         if (given.level === 'request') account.knownServers.add(server);
         return (outcome) => {
           if (account.open.delete(request)) this.#settle(request, outcome);
@@ -98,8 +104,7 @@ export class Ledger {
     for (const request of account.open) {
       // The error of a request that it has just cancelled will never come.
       if (request.level === 'request' && request.isAwaited?.() === false) this.#settle(request, 'failed');
-      if (account.abandoned.length >= ABANDONED_MAX) return;
-      if (this.isUndisturbed(request) || isFromLastStep(request)) account.abandoned.push(request);
+      if (this.isUndisturbed(request) || isFromLastStep(request)) account.abandon(request);
     }
   }
 
