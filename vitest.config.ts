@@ -55,8 +55,8 @@ export default defineConfig({
     // Vitest would leave one processor idle, which is half of a small machine.
     maxWorkers: '100%',
     execArgv: [...BUSY_PROCESS_FLAGS, `--max-semi-space-size=${YOUNG_MB / 3}`],
-    // Tests start a thousand processes, none of which needs the network. Each would parse these certificates, for 50 ms.
-    env: { NODE_EXTRA_CA_CERTS: '' },
+    // Tests start a thousand processes, and each would parse these certificates, for 50 ms. Only npm needs them.
+    env: { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' },
     // Tests are bounded by seeds. This only ends one that hangs.
     testTimeout: 120_000,
     reporters: ['default', './tools/closing-line.ts'],

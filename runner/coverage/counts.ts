@@ -18,7 +18,7 @@ export interface Point {
 }
 
 const COLUMNS_MAX = 2 ** 24;
-const INLINE_MAP = '//# sourceMappingURL=data:application/json;base64,';
+export const INLINE_MAP = '//# sourceMappingURL=data:application/json;base64,';
 /** esbuild maps the space before a statement in its place, and the wrapper that keeps the name of a function in place of the function. */
 const BEFORE_TOKEN = /[ \t]*(?:\/\* @__PURE__ \*\/ )?(?:__name\((?!\w+, "))?/y;
 
@@ -50,7 +50,7 @@ export function pointsOf(path: string, code: string): readonly Point[] {
 }
 
 /** The index of the first number that is not below the wanted one. */
-function firstFrom(sorted: readonly number[], wanted: number): number {
+export function firstFrom(sorted: readonly number[], wanted: number): number {
   let [low, high] = [0, sorted.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -1,0 +1,59 @@
+/** The packed package with both ends of each range in `peerDependencies`, installed from the registry. */
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { COVERED_PROJECT, expectEqualCoverage } from '../coverage/fixtures/covered-project.js';
+import { npm, UserProject } from '../fixtures/user-project.js';
+
+const { peerDependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const PGLITE = '@electric-sql/pglite';
+const oldest = (name: string): string => [...peerDependencies[name].replace('>=', '').split('.'), 0, 0].slice(0, 3).join('.');
+
+const DEPOSITS = `import { postgres, simulation } from 'kelpie-dst';
+import pg from 'pg';
+export default simulation('deposits', async (sim) => {
+  const db = sim.host('db', postgres({ schema: 'create table account as select 0 as balance' }));
+  await db.ready;
+  const deposit = async () => {
+    const client = new pg.Client('postgres://postgres@db/postgres');
+    await client.connect();
+    await client.query('begin');
+    const { rows } = await client.query('select balance from account ' + LOCK);
+    await client.query('update account set balance = $1', [rows[0].balance + 1]);
+    await client.query('commit');
+    await client.end();
+  };
+  await Promise.all(['ann', 'ben'].map((name) => sim.host(name, deposit).finished));
+  sim.assert(db.query('select balance from account')[0].balance === 2, 'a deposit is lost');
+});`;
+
+describe.each([
+  ['the oldest peers', oldest('vitest'), oldest(PGLITE)],
+  ['the latest peers', 'latest', 'latest'],
+  // For CI, whose result must not change with a new release.
+  ['pinned peers', '5.1.2', '0.6.2'],
+])('%s', (_name, vitest, pglite) => {
+  let project: UserProject;
+  beforeAll(() => {
+    project = new UserProject({
+      ...COVERED_PROJECT,
+      'racy.sim.js': DEPOSITS.replace('LOCK', "''"),
+      'locked.sim.js': DEPOSITS.replace('LOCK', "'for update'"),
+    });
+    const ofVitest = ['vitest', '@vitest/coverage-v8', '@vitest/coverage-istanbul'].map((name) => `${name}@${vitest}`);
+    project.install([...ofVitest, `${PGLITE}@${pglite}`, `pg@${devDependencies.pg}`]);
+  }, 600_000);
+  afterAll(() => project.remove());
+
+  test.each(['v8', 'istanbul'])('cover programs with %s', (provider) => expectEqualCoverage(project, provider));
+
+  test('have concurrent sessions', () => {
+    const storm = (name: string) => project.shell(`npx kelpie-dst storm --scenario ./${name}.sim.js --seeds 10 --workers 1`);
+    expect(storm('racy')).toEqual({ code: 1, output: expect.stringContaining('a deposit is lost') });
+    expect(storm('locked')).toEqual({ code: 0, output: expect.not.stringContaining('one session') });
+  });
+});
+
+test('the only other peer needs a native library, and its range has one release, which its own workflow tests', () => {
+  expect(Object.keys(peerDependencies)).toEqual([PGLITE, 'foundationdb', 'vitest']);
+  expect(npm('.', 'view', 'foundationdb', 'version')).toBe(oldest('foundationdb'));
+});
