@@ -1,5 +1,5 @@
 /** Measures PostgreSQL in a process of its own, in which nothing is compiled yet, and prints `PostgresCosts`. With an argument it only starts it. */
-import { installedDirectory, knownBuild } from '../src/servers/postgres/binary/builds.js';
+import { buildIn, installedDirectory } from '../src/servers/postgres/binary/builds.js';
 import { DirectSession } from '../src/servers/postgres/direct-session.js';
 import { PreparedCluster } from '../src/servers/postgres/setup/prepared-clusters.js';
 import { scriptSetup } from '../src/servers/postgres/setup/scripts.js';
@@ -10,8 +10,7 @@ const ROUNDS = 20;
 const STATEMENTS = 200;
 const setup = scriptSetup([{ name: 'the schema', sql: 'create table t (k int primary key, v int); insert into t values (1, 0), (2, 0)' }]);
 
-const build = knownBuild(installedDirectory());
-if (build === undefined) throw new Error('the installed PGlite is not a known build');
+const build = buildIn(installedDirectory());
 const prepared = await PreparedCluster.start(build);
 await prepared.reset(setup);
 const { user, system } = process.cpuUsage();

@@ -10,8 +10,9 @@ import { fileOfCaller } from '../../node/loader/entry-file.js';
 import { afterRun, beginRun } from '../../node/previous-run.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
-import { type Build, INSTALL, installedDirectory, knownBuild } from './binary/builds.js';
+import { type Build, INSTALL } from './binary/builds.js';
 import { Database } from './database.js';
+import { concurrentBuild } from './setup/concurrent-build.js';
 import { migrationSetup, type Place } from './setup/migration.js';
 import { PreparedCluster } from './setup/prepared-clusters.js';
 import { checkSchema, isProgram, type Schema, scriptsOf } from './setup/schema.js';
@@ -56,7 +57,7 @@ const severalDatabases = (host: string): Caveat => ({
 
 type Server = Database | SingleSessionServer;
 
-let installed: { readonly build: Build | undefined } | undefined;
+let installed: Promise<Build | undefined> | undefined;
 /** To start a server takes long, so the thread keeps those of its previous run. */
 const freeClusters: PreparedCluster[] = [];
 const freeInstances: PostgresInstance[] = [];
@@ -70,8 +71,9 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
   beginRun(run);
   // Waiting is a step of the run. So a run that finds a free server waits too, and has the trace of the run that started it.
   const create = await ambient.inRealTime(async (): Promise<() => Server> => {
-    installed ??= { build: process.env['KELPIE_DST_SINGLE_SESSION'] === '1' ? undefined : knownBuild(installedDirectory()) };
-    if (installed.build === undefined) {
+    installed ??= concurrentBuild();
+    const build = await installed;
+    if (build === undefined) {
       if (isProgram(schema)) throw new UsageError(`a program as the schema of postgres() needs another version of PGlite: ${INSTALL}`);
       const scripts = scriptsOf(schema, place.directory, onCaveat);
       const instance = freeInstances.pop() ?? (await startInstance());
@@ -80,7 +82,7 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
       return () => new SingleSessionServer(instance, scripts);
     }
     const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory, onCaveat));
-    const prepared = freeClusters.shift() ?? (await PreparedCluster.start(installed.build));
+    const prepared = freeClusters.shift() ?? (await PreparedCluster.start(build));
     afterRun(run, () => freeClusters.push(prepared));
     await prepared.reset(setup);
     return () => new Database(prepared.cluster);

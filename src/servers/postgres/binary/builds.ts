@@ -1,6 +1,6 @@
 /** Finds the installed PGlite, and tells whether it is a build with which the edits of its binary were tested. */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { UsageError } from '../../../core/usage-error.js';
@@ -15,7 +15,9 @@ const KNOWN: Readonly<Record<string, string>> = {
 };
 
 export interface Build {
+  /** For a build that is not known, its checksum. */
   readonly version: string;
+  readonly isKnown: boolean;
   /** The directory `dist` of the package. */
   readonly directory: string;
 }
@@ -30,9 +32,8 @@ export function installedDirectory(): string {
   }
 }
 
-/** Undefined for any other build. */
-export function knownBuild(directory: string): Build | undefined {
-  const binary = join(directory, 'pglite.wasm');
-  const version = existsSync(binary) ? KNOWN[createHash('sha256').update(readFileSync(binary)).digest('hex')] : undefined;
-  return version === undefined ? undefined : { version, directory };
+export function buildIn(directory: string): Build {
+  const binary = readFileSync(join(directory, 'pglite.wasm'));
+  const checksum = createHash('sha256').update(binary).digest('hex');
+  return { version: KNOWN[checksum] ?? checksum, isKnown: checksum in KNOWN, directory };
 }

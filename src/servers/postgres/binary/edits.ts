@@ -1,6 +1,6 @@
 /**
  * Every edit of PGlite's `pglite.wasm`, and the addresses that it does not export. PGlite compiles PostgreSQL for one process, so its calls for
- * processes, signals and waiting do nothing. The edits hand these calls to JavaScript. They are applied only to the builds in `builds.ts`.
+ * processes, signals and waiting do nothing. The edits hand these calls to JavaScript. `concurrent-build.ts` checks them on a new build.
  *
  * The binary has no names. A function is found by a string that it uses, a variable by the code that reads it. What is not found throws.
  */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { installedDirectory, knownBuild } from '../binary/builds.js';
+import { buildIn, installedDirectory } from '../binary/builds.js';
 import { DirectSession } from '../direct-session.js';
 import { PreparedCluster } from '../setup/prepared-clusters.js';
 import { scriptSetup } from '../setup/scripts.js';
@@ -14,8 +14,7 @@ const WORK = [
 ];
 
 test('no write to memory escapes the barrier, as a comparison of all pages shows', async () => {
-  const build = knownBuild(installedDirectory());
-  if (build === undefined) throw new Error('the installed PGlite is not a known build');
+  const build = buildIn(installedDirectory());
   const prepared = await PreparedCluster.start(build);
   await prepared.reset(scriptSetup([]));
   const { cluster } = prepared;

@@ -7,7 +7,7 @@ import { simulation } from '../../../node/simulation.js';
 import { SessionFeatures } from './caveats.js';
 import { postgres } from '../server.js';
 
-vi.mock(import('../binary/builds.js'), async (original) => ({ ...(await original()), knownBuild: () => undefined }));
+vi.stubEnv('KELPIE_DST_SINGLE_SESSION', '1');
 
 const LOCKING = 'create function take() returns void language sql as $$ select pg_advisory_lock(1) $$';
 
