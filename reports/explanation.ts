@@ -40,7 +40,7 @@ export interface Explanation {
   readonly story?: Story;
   /** A set of faults with which it still fails; absent when none was looked for. */
   readonly neededFaults?: NeededFaults;
-  /** What was left undone because the CPU time for explaining ran out. */
+  /** What was left undone because the budget of reruns ran out. */
   readonly outOfBudget?: string;
 }
 

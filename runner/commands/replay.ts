@@ -17,7 +17,7 @@ import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase, seedFlagsOf } from '../case
 import { specStateOf } from '../spec-checking/spec-state.js';
 import { logOf } from '../cases/case-file.js';
 import { readSavedCase } from '../cases/saved-case.js';
-import { Explainer, WHEN_MS } from '../campaigns/explain/explain-run.js';
+import { Explainer, whenBudget } from '../campaigns/explain/explain-run.js';
 import { checkRun } from '../campaigns/determinism/check-run.js';
 import { FailureFile } from '../pages/failure-file.js';
 import { withTrace } from '../runs/with-trace.js';
@@ -75,8 +75,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const first = expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, project, { signal })).outcome : ran;
   const judged = judgeReplay(expected, first.run);
   const again = (): Promise<CaseOutcome> => runCase(run, { ...workers, signal, record: true });
-  const explainer =
-    first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { whenMs: when ? WHEN_MS : undefined });
+  const explainer = first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { when: whenBudget(when) });
   const outcome = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
   const isNondeterministic = isWrittenAsSeed(what) && judged.outcome !== 'reproduced';
   const replayed: Replayed = {

@@ -129,11 +129,11 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   // Loaded only here, because most runs pass.
   const explainerOf = async (): Promise<Explainer> => {
     const explaining = await import('../campaigns/explain/explain-run.js');
-    const whenMs = first.run.verdict !== 'pass' && args.when ? explaining.WHEN_MS : undefined;
+    const when = explaining.whenBudget(first.run.verdict !== 'pass' && args.when);
     return new explaining.Explainer(
       drawn,
       { ...(await project()).workers, hangTimeoutMs, signal },
-      { whenMs, wantsEffects: args['fault-effects'] },
+      { when, wantsEffects: args['fault-effects'] },
     );
   };
   const explainer = first.run.verdict !== 'pass' || args['fault-effects'] ? await explainerOf() : undefined;

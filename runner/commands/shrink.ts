@@ -17,7 +17,7 @@ import { judgedRun } from '../runs/judged-run.js';
 import { runCase } from '../runs/run-case.js';
 import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase } from '../cases/seed-case.js';
-import { explainRun, WHEN_MS } from '../campaigns/explain/explain-run.js';
+import { explainRun, whenBudget } from '../campaigns/explain/explain-run.js';
 import { NECESSITY_SEEDS, necessities, type Necessity } from '../campaigns/shrink/necessity.js';
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
@@ -109,7 +109,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };
     const explanation = signal.aborted
       ? explain(outcome.run, outcome.trace)
-      : await explainRun(outcome, pool, { whenMs: args.when ? WHEN_MS : undefined, signal });
+      : await explainRun(outcome, pool, { when: whenBudget(args.when), signal });
     const repeats = unwritten === undefined ? reproduce : commandOf(args);
     const input = { ...outcome, explanation, ...(await specStateOf(outcome, catalogue)), reproduce: repeats };
     await page?.write({ outcome, reproduce: repeats, explanation }, project);

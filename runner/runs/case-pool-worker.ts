@@ -4,6 +4,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import type { Case, Run } from '../../src/core/run.js';
 import { type CaseVerdict, verdictOf } from './case-verdict.js';
 import { EffectsHash } from './effects.js';
+import { startMeasuring } from './work.js';
 import { startOrder } from './pool-thread.js';
 import { loadCatalogue, simulateCase, progressReporter } from './simulate-case.js';
 import type { BatchProgressBuffers } from './batch-progress.js';
@@ -32,6 +33,7 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
   batchProgress.begin(0);
   const effects = new EffectsHash();
+  const workOf = startMeasuring();
   const simulated = await simulateCase(order.run, catalogue, {
     disabled: order.disabled,
     ...(order.redraw === undefined ? {} : { redraw: order.redraw }),
@@ -43,7 +45,7 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   return {
     kind: 'done',
-    verdict: verdictOf(simulated.run, effects.digest()),
+    verdict: { ...verdictOf(simulated.run, effects.digest()), work: workOf(simulated.run) },
     trace: simulated.trace,
     ...(order.record === true && { run: simulated.run }),
   };

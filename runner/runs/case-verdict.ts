@@ -12,6 +12,8 @@ export interface CaseVerdict {
   readonly events: number;
   /** Digest of the effects, see `EffectsHash`. Empty if the run did not complete. */
   readonly effects: string;
+  /** What the run has cost, see `WorkBudget`. Absent if it did not complete. */
+  readonly work?: number | undefined;
 }
 
 /** The earlier result with which a later run of the same case is compared. */

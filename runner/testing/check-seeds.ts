@@ -15,7 +15,8 @@ import { type DrawOptions, draw } from '../cases/draw.js';
 import { parseSeed } from '../cases/seed.js';
 import { type CaseVerdict, verdictOf } from '../runs/case-verdict.js';
 import { cpuMs } from '../runs/stall.js';
-import { prepareHere, runHere } from './run-here.js';
+import { prepareHere, rerunHere, runHere } from './run-here.js';
+import { WORK_PER_SECOND, WorkBudget } from '../runs/work.js';
 import { differenceOf } from '../../src/core/printed-output.js';
 import type { Shrunk } from '../campaigns/shrink/shrinking.js';
 
@@ -50,7 +51,7 @@ const SEEDS_MAX = 10_000_000;
 const CHECKED_ONE_IN = 20;
 /** A test that has failed should say so soon. */
 const SHRINK_RUNS = 150;
-const SHRINK_MS = 10_000;
+const SHRINK_WORK = 10 * WORK_PER_SECOND;
 const SLOW_RUN_MS = 100;
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -152,10 +153,7 @@ async function failureOf(
 
 async function explained({ run, trace }: Simulated, scenario: Scenario): Promise<Pick<SeedFailure, 'run' | 'trace' | 'explanation'>> {
   if (!hasStory(run, trace)) return { run, trace };
-  const runs = new Budgeted(async (variation, record) => {
-    const again = await runHere(run.case, { scenario, faults: allFaults, record, ...variation });
-    return { verdict: verdictOf(again.run), trace: again.trace };
-  });
+  const runs = new Budgeted((variation, record) => rerunHere(run.case, { scenario, faults: allFaults, record, ...variation }));
   return { run, trace, explanation: await explainByReruns({ run, trace }, runs) };
 }
 
@@ -176,11 +174,11 @@ function smaller(run: Case, verdict: CaseVerdict, scenario: Scenario, faults: re
   return shrink(run, verdict, {
     pool: {
       workers: 1,
-      judge: async (one) => verdictOf((await runHere(one, { scenario, faults })).run),
+      judge: async (one) => (await rerunHere(one, { scenario, faults })).verdict,
       record: (one) => runHere(one, { scenario, faults, record: true }),
     },
     scenario,
     faults,
-    bounds: { runs: SHRINK_RUNS, wallMs: SHRINK_MS },
+    bounds: { runs: SHRINK_RUNS, wallMs: Number.POSITIVE_INFINITY, work: new WorkBudget(SHRINK_WORK) },
   });
 }

@@ -59,6 +59,8 @@ function leaveAsyncContexts(): void {
 }
 
 export class HangWatch {
+  /** The runs that it has terminated. */
+  hangs = 0;
   readonly #numbers = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
   readonly #timeoutMs: number;
   #worker: Worker | undefined;
@@ -134,6 +136,7 @@ export class HangWatch {
       hung,
       end: () => {
         clearInterval(looking);
+        if (this.wasTerminated()) this.hangs++;
         Atomics.store(this.#numbers, STATE, IDLE);
       },
     };

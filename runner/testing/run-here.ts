@@ -7,12 +7,14 @@ import { simulate } from '../../src/sim/simulate.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { recordingOf } from '../runs/recording/recording.js';
 import { HANG_TIMEOUT_MS, mayBeDebugged } from '../runs/stall.js';
+import { verdictOf } from '../runs/case-verdict.js';
+import { startMeasuring } from '../runs/work.js';
 import { HangWatch } from './hang-watch.js';
 import { guardVitestImports } from './vitest-imports.js';
 import type { RunConformance, Simulated } from '../../src/sim/simulate-options.js';
 import type { Watching } from '../../src/core/watching.js';
 import type { Mapping } from '../../src/core/mapping.js';
-import type { Variation } from '../campaigns/explain/reruns.js';
+import type { Rerun, Variation } from '../campaigns/explain/reruns.js';
 import { preparation } from '../runs/progress.js';
 import { ownPartsOf } from '../cases/built-in.js';
 
@@ -40,6 +42,17 @@ export function inTurn<T>(work: () => Promise<T>): Promise<T> {
 }
 
 export const runHere = (run: Case, options: HereOptions): Promise<Simulated> => inTurn(() => simulateHere(run, options));
+
+/** Like `runHere`, with the short result and its cost. */
+export function rerunHere(run: Case, options: HereOptions): Promise<Rerun> {
+  return inTurn(async () => {
+    const workOf = startMeasuring();
+    const hangsBefore = watch?.hangs ?? 0;
+    const again = await simulateHere(run, options);
+    const work = (watch?.hangs ?? 0) > hangsBefore ? undefined : workOf(again.run);
+    return { verdict: { ...verdictOf(again.run), work }, trace: again.trace };
+  });
+}
 
 /** Learns what a scenario is made of, before its first case is drawn. */
 export function prepareHere(scenario: Scenario): Promise<void> {

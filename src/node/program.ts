@@ -19,6 +19,7 @@ import { builtinModules, STAND_INS } from './loader/builtin-modules.js';
 import type { EntryFile } from './loader/entry-file.js';
 import { Loader } from './loader/loader.js';
 import { isWithin, WORKING_DIRECTORY } from './loader/places.js';
+import { countModule } from './loader/module-count.js';
 import { noteRead, notingReads } from './loader/read-files.js';
 import { ownGlobal } from './process/own-global.js';
 import { OwnProcess } from './process/own-process.js';
@@ -86,7 +87,10 @@ function loaderOf(program: Program, own: OwnProcess, modules: ChildModules): Loa
       if (!isWithin(project.places.root, folder)) mount(running, project.places.seen(folder), project.files.package(folder));
     },
     reads: (file, source) => noteRead(running, file, source),
-    evaluates: () => patches.expectMore(),
+    evaluates() {
+      countModule();
+      patches.expectMore();
+    },
     refuse: (api) => refuse(running, api),
     caveat: (caveat) => running.caveat(caveat),
   });

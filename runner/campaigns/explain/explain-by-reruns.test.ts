@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { verdictOf } from '../../runs/case-verdict.js';
 import { explainFaults } from './explain-by-reruns.js';
 import { Budgeted } from './reruns.js';
@@ -6,11 +6,11 @@ import { Budgeted } from './reruns.js';
 const drawn = ['network/delay', 'crash/kill'].map((id) => ({ id, label: id, params: {}, fired: 1 }));
 const run = { verdict: 'violation', violations: [{ invariant: 'own', seen: 'wrong' }], faults: drawn, case: { faults: drawn } };
 const failure = { run, trace: drawn.map(({ id, label }, index) => ({ index, body: { type: 'fault', fault: id, label } })) } as never;
-const within = (budgetMs: number) =>
+const within = (work: number) =>
   new Budgeted(async ({ disabled = [] }) => {
     const again = disabled.includes('crash/kill') ? { ...run, verdict: 'pass', violations: [] } : run;
-    return { verdict: verdictOf(again as never), trace: [] };
-  }, budgetMs);
+    return { verdict: { ...verdictOf(again as never), work: 10 }, trace: [] };
+  }, work);
 
 test("the failure of a user's invariant gets its faults within the budget, or says that it ran out", async () => {
   expect(await explainFaults(failure, within(Infinity))).toEqual({
@@ -18,4 +18,20 @@ test("the failure of a user's invariant gets its faults within the budget, or sa
     failsWithoutFaults: false,
   });
   expect(await explainFaults(failure, within(-1))).toEqual({ outOfBudget: expect.stringContaining('the smallest set of faults') });
+});
+
+test.each([
+  ['a fast machine', 1, 7],
+  ['a slow machine', 30_000, 7],
+  ['a program that computes for minutes', 400_000, 2],
+])('the reruns of %s', async (_name, runMs, expected) => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const runs = within(90);
+  let count = 0;
+  while ((await runs.verdict({ disabled: [String(count)] })) !== undefined) {
+    vi.advanceTimersByTime(runMs);
+    count++;
+  }
+  expect(count).toBe(expected);
 });

@@ -32,7 +32,7 @@ function findingsOf(suspects: number, needed: NeededFaults | undefined, runs: Bu
     ...(needed?.isSmallest === true ? [] : ['the smallest set of faults']),
     ...(lacksPass ? ['the nearest passing run'] : []),
   ];
-  const outOfBudget = `The ${runs.budgetMs / 1_000} s of CPU time for explaining ran out before finding ${undone.join(' and ')}. A smaller case needs less.`;
+  const outOfBudget = `The budget of reruns for explaining ran out before finding ${undone.join(' and ')}. A smaller case needs less.`;
   return {
     ...(needed === undefined || suspects === 0 ? {} : { neededFaults: needed, failsWithoutFaults: needed.labels.length === 0 }),
     ...(runs.hasRunOut && undone.length > 0 ? { outOfBudget } : {}),

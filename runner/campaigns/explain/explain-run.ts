@@ -7,6 +7,7 @@ import type { Explanation, Likelihood } from '../../../reports/explanation.js';
 import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
 import { verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
+import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
 import { faultImpacts } from '../shrink/fault-impacts.js';
 import { likelihoodOf } from '../likelihood/likelihood.js';
 import { hasStory } from '../../../reports/story/tell.js';
@@ -14,13 +15,14 @@ import { explainByReruns, explainFaults } from './explain-by-reruns.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
 import { Budgeted } from './reruns.js';
 
-/** How long `--when` may take, and how long for all failures together that a storm saves. */
-export const WHEN_MS = 120_000;
-export const WHEN_IN_STORM_MS = 20_000;
+const WHEN_WORK = 240 * WORK_PER_SECOND;
+
+/** The budget of the flag `--when`. */
+export const whenBudget = (isWanted: boolean): WorkBudget | undefined => (isWanted ? new WorkBudget(WHEN_WORK) : undefined);
 
 export interface ExplainOptions {
-  /** Wall time for finding out when the failure became inevitable; not asked when absent. */
-  readonly whenMs?: number | undefined;
+  /** For finding out when the failure became inevitable. Without it, that is left out. */
+  readonly when?: WorkBudget | undefined;
   /** Tries the run without each kind of fault, however long that takes. */
   readonly wantsEffects?: boolean;
   readonly signal?: AbortSignal;
@@ -30,7 +32,7 @@ export interface ExplainOptions {
 export async function explainRun(
   outcome: CaseOutcome,
   pool: CasePool,
-  { whenMs, signal, wantsEffects }: ExplainOptions,
+  { when, signal, wantsEffects }: ExplainOptions,
 ): Promise<Explanation> {
   const { run, trace, completed } = outcome;
   if (!completed || run.verdict === 'nondeterminism') return explain(run, trace);
@@ -50,9 +52,9 @@ export async function explainRun(
       ? await neededFaults(run, suspectsOf(run, trace), new Budgeted((variation) => pool.rerun(run.case, variation, false)))
       : undefined;
   const likelihood =
-    whenMs === undefined
+    when === undefined
       ? undefined
-      : await likelihoodOf(run, trace, verdictOf(run), pool, { wallMs: whenMs, ...(signal === undefined ? {} : { signal }) });
+      : await likelihoodOf(run, trace, verdictOf(run), pool, { work: when, ...(signal === undefined ? {} : { signal }) });
   return { ...withTurningPoint(explanation, likelihood), ...impacts, ...(needed && { neededFaults: needed }) };
 }
 
@@ -65,7 +67,7 @@ export class Explainer {
   constructor({ workload }: Case, pool: Omit<CasePoolOptions, 'workers'>, options: Omit<ExplainOptions, 'signal'> = {}) {
     this.#isSimulation = 'hosts' in workload && pool.catalogueUrl.href !== BUILT_IN_URL.href;
     // Each thread would load the user's programs, which takes longer than the few runs that follow.
-    const isSerial = this.#isSimulation && options.whenMs === undefined && options.wantsEffects !== true;
+    const isSerial = this.#isSimulation && options.when === undefined && options.wantsEffects !== true;
     this.#pool = new CasePool({ ...pool, workers: isSerial ? 1 : availableParallelism() });
     this.#options = { ...options, ...(pool.signal && { signal: pool.signal }) };
   }

@@ -38,7 +38,7 @@ export function nameOf({ id, params, before }: FaultDraw): string {
 const allBut = (kept: readonly FaultDraw[], run: Run): readonly string[] =>
   run.case.faults.filter((fault) => !kept.includes(fault)).map(({ label }) => label);
 
-/** Undefined if there was no time to leave any fault out. */
+/** Undefined if the budget ran out before a fault could be left out. */
 export async function neededFaults(run: Run, suspects: readonly FaultDraw[], runs: Budgeted): Promise<NeededFaults | undefined> {
   const failure = verdictOf(run);
   const failsWith = async (kept: readonly FaultDraw[]): Promise<boolean | undefined> => {

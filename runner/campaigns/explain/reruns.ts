@@ -1,9 +1,9 @@
-/** Contract of this directory: a failure is explained by running its case again with one thing changed, within a budget of CPU time. */
+/** Contract of this directory: a failure is explained by running its case again with one thing changed, within a budget of work. */
 import type { HeldLink } from '../../../src/core/hosts.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { Redraw } from '../../../src/sim/simulate-options.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
-import { cpuMs } from '../../runs/stall.js';
+import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
 
 export interface Variation {
   /** Labels of faults that do nothing. */
@@ -20,7 +20,7 @@ export interface Rerun {
 
 export type Rerunner = (variation: Variation, isRecorded: boolean) => Promise<Rerun>;
 
-const EXPLAINING_MS = 5_000;
+const EXPLAINING_WORK = 8 * WORK_PER_SECOND;
 
 /** A recorded run takes about so many times as long as another. */
 const RECORDING_FACTOR = 2;
@@ -30,28 +30,25 @@ export class Budgeted {
   /** Whether a run was left out. */
   hasRunOut = false;
   readonly #rerun: Rerunner;
-  readonly budgetMs: number;
-  readonly #begunMs = cpuMs();
+  readonly #budget: WorkBudget;
   readonly #verdicts = new Map<string, CaseVerdict>();
-  /** Of the latest run without recording. */
-  #runMs = 0;
-  #runs = 0;
+  /** Of the latest run. */
+  #work = 0;
 
-  constructor(rerun: Rerunner, budgetMs = EXPLAINING_MS) {
+  constructor(rerun: Rerunner, work = EXPLAINING_WORK) {
     this.#rerun = rerun;
-    this.budgetMs = budgetMs;
+    this.#budget = new WorkBudget(work);
   }
 
-  /** Undefined if there is no time for it and for one recorded run. */
+  /** Undefined if the budget does not cover it and one recorded run. */
   async verdict(variation: Variation): Promise<CaseVerdict | undefined> {
     const key = JSON.stringify(variation);
     const known = this.#verdicts.get(key);
     if (known !== undefined) return known;
     if (!this.affords(1 + RECORDING_FACTOR)) return void (this.hasRunOut = true);
-    const before = cpuMs();
     const { verdict } = await this.#rerun(variation, false);
-    // The first run also loads the program.
-    this.#runMs = (cpuMs() - before) / (this.#runs++ === 0 ? 4 : 1);
+    this.#budget.spend(verdict.work);
+    this.#work = verdict.work ?? 0;
     this.#verdicts.set(key, verdict);
     return verdict;
   }
@@ -61,13 +58,13 @@ export class Budgeted {
     return [...this.#verdicts].filter(([, { verdict }]) => verdict === 'pass').map(([key]) => JSON.parse(key) as Variation);
   }
 
-  /** `verdict` has kept the time for it. */
+  /** `verdict` has kept the budget for it. */
   async trace(variation: Variation): Promise<readonly TraceEvent[]> {
     return (await this.#rerun(variation, true)).trace;
   }
 
   /** Whether so many more runs are likely to end within the budget. */
   affords(runs: number): boolean {
-    return cpuMs() - this.#begunMs + runs * this.#runMs <= this.budgetMs;
+    return this.#budget.affords(runs * this.#work);
   }
 }

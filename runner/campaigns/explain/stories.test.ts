@@ -18,15 +18,14 @@ import { plainCase } from '../../../src/simulation/discovery.js';
 import type { HostContext, SimulationProgram } from '../../../src/simulation/sim.js';
 import { draw } from '../../cases/draw.js';
 import { programs } from '../../fixtures/recorded.js';
-import { verdictOf } from '../../runs/case-verdict.js';
-import { prepareHere, runHere } from '../../testing/run-here.js';
+import { prepareHere, rerunHere, runHere } from '../../testing/run-here.js';
 import { explainByReruns } from './explain-by-reruns.js';
 import { Budgeted } from './reruns.js';
 
 type Placed = readonly (readonly [host: string, operation: string, action: StepAction])[];
 
 /** Runs the program with faults before the first steps that contain these words. Paths in the text are cut to their file names. */
-async function report(program: SimulationProgram, placed: Placed = [], budgetMs = Infinity) {
+async function report(program: SimulationProgram, placed: Placed = [], work = Infinity) {
   const scenario = simulation('story', program);
   await prepareHere(scenario);
   const plain = plainCase(scenario);
@@ -46,10 +45,7 @@ async function report(program: SimulationProgram, placed: Placed = [], budgetMs 
   }
   const failing = { ...base, faults: drawn };
   const { run, trace } = await runHere(failing, { scenario, faults, record: true });
-  const runs = new Budgeted(async (variation, record) => {
-    const again = await runHere(failing, { scenario, faults, record, ...variation });
-    return { verdict: verdictOf(again.run), trace: again.trace };
-  }, budgetMs);
+  const runs = new Budgeted((variation, record) => rerunHere(failing, { scenario, faults, record, ...variation }), work);
   const explanation = await explainByReruns({ run, trace }, runs);
   const text = plainLog(run, trace, { explanation })
     .join('\n')

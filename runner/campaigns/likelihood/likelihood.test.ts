@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
+import { WorkBudget } from '../../runs/work.js';
 import { CONTINUATIONS, likelihoodOf, shareOf } from './likelihood.js';
 import type { Redraw } from '../../../src/sim/simulate-options.js';
 
@@ -11,7 +12,15 @@ const trace = Array.from({ length: EVENTS }, (_, index): TraceEvent => {
   return { index, at: 10 * index, node: 'n1', incarnation: 1, life: 1, cause: index - 1, body };
 });
 const run = { case: {}, violations: [{ event: EVENTS - 1 }] } as unknown as Run;
-const failed: CaseVerdict = { verdict: 'violation', invariant: 'durability', signature: '', traceHash: '', events: 0, effects: '' };
+const failed: CaseVerdict = {
+  verdict: 'violation',
+  invariant: 'durability',
+  signature: '',
+  traceHash: '',
+  events: 0,
+  effects: '',
+  work: 1,
+};
 const passed: CaseVerdict = { ...failed, verdict: 'pass', invariant: null };
 
 /** A pool in which a continuation fails when this function says so. */
@@ -26,7 +35,7 @@ const poolOf = (fails: (redraw: Redraw) => boolean) => {
     },
   };
 };
-const bounds = { wallMs: 60_000 };
+const bounds = { work: new WorkBudget(Infinity) };
 
 test('finds the event at which a failure became certain', async () => {
   const pool = poolOf(({ afterMicros, nth }) => afterMicros >= 7_000 || nth % 5 === 0);
@@ -54,5 +63,7 @@ test('names no event where the run fails from the start anyway', async () => {
 test('counts only failures of the same kind, and stops at its bound', async () => {
   const other = { judge: () => Promise.resolve({ ...failed, invariant: 'another one' }) };
   expect((await likelihoodOf(run, trace, failed, other, bounds))?.points[0]?.failing).toBe(0);
-  expect(await likelihoodOf(run, trace, failed, other, { wallMs: 0 })).toBeUndefined();
+  expect(await likelihoodOf(run, trace, failed, other, { work: new WorkBudget(0) })).toBeUndefined();
+  // Two moments, and the failure itself.
+  expect((await likelihoodOf(run, trace, failed, other, { work: new WorkBudget(60) }))?.points).toHaveLength(3);
 });

@@ -10,6 +10,7 @@ import type { Run } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import { type CaseVerdict, failsAlike } from '../../runs/case-verdict.js';
+import type { WorkBudget } from '../../runs/work.js';
 
 /** Continuations of each moment. */
 export const CONTINUATIONS = 30;
@@ -22,8 +23,8 @@ const RISE_MIN = 0.2;
 const AT_ONCE_MICROS: Micros = 2_000;
 
 export interface LikelihoodBounds {
-  /** No further moment is tried after this wall time. */
-  readonly wallMs: number;
+  /** No further moment is tried when it is spent. */
+  readonly work: WorkBudget;
   readonly signal?: AbortSignal;
 }
 
@@ -35,21 +36,22 @@ export async function likelihoodOf(
   trace: readonly TraceEvent[],
   verdict: CaseVerdict,
   pool: Pick<CasePool, 'judge'>,
-  { wallMs, signal }: LikelihoodBounds,
+  { work, signal }: LikelihoodBounds,
 ): Promise<Likelihood | undefined> {
   const failed = trace.find(({ index }) => index === run.violations[0]?.event) ?? trace.at(-1);
   if (failed === undefined) return undefined;
   const times = [
     ...new Set(trace.filter(({ at, body }) => at < failed.at && body.type !== 'send' && body.type !== 'deliver').map(({ at }) => at)),
   ];
-  const until = performance.now() + wallMs;
-  const isOver = (): boolean => performance.now() > until || signal?.aborted === true;
+  const isOver = (): boolean => work.isSpent || signal?.aborted === true;
   const points = new Map<Micros, LikelihoodPoint>();
   const tryAt = async (atMicros: Micros, from = 0): Promise<void> => {
     const continuations = Array.from({ length: CONTINUATIONS }, (_, nth) =>
       pool.judge(run.case, [], { afterMicros: atMicros, nth: from + nth }),
     );
-    const failing = (await Promise.all(continuations)).filter((other) => failsAlike(verdict, other)).length;
+    const verdicts = await Promise.all(continuations);
+    for (const one of verdicts) work.spend(one.work);
+    const failing = verdicts.filter((other) => failsAlike(verdict, other)).length;
     const before = points.get(atMicros);
     points.set(atMicros, { atMicros, failing: failing + (before?.failing ?? 0), runs: CONTINUATIONS + (before?.runs ?? 0) });
   };

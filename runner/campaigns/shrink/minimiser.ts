@@ -34,7 +34,8 @@ export class Minimiser {
 
   /** Whether a bound is reached. */
   get exhausted(): boolean {
-    return this.runs >= this.#bounds.runs || performance.now() - this.#begunMs >= this.#bounds.wallMs;
+    const { runs, wallMs, work } = this.#bounds;
+    return this.runs >= runs || work?.isSpent === true || performance.now() - this.#begunMs >= wallMs;
   }
 
   /** Takes the first candidate that fails in the same way. Candidates are made only when they are needed. */
@@ -53,6 +54,7 @@ export class Minimiser {
       for (const [index, candidate] of batch.entries()) {
         this.#judged.add(canonical(candidate));
         const verdict = verdicts[index] as CaseVerdict; // one for each of the batch
+        this.#bounds.work?.spend(verdict.work);
         if (failsAlike(this.verdict, verdict)) {
           this.best = candidate;
           this.verdict = verdict;

@@ -5,6 +5,7 @@ import type { Case, Run, Seed } from '../../../src/core/run.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { CasePool } from '../../runs/case-pool.js';
 import type { CaseVerdict } from '../../runs/case-verdict.js';
+import type { WorkBudget } from '../../runs/work.js';
 
 export interface ShrinkOptions {
   readonly pool: Pick<CasePool, 'judge' | 'workers'> & { record(run: Case): Promise<Recording> };
@@ -22,12 +23,13 @@ export interface Recording {
   readonly trace: readonly TraceEvent[];
 }
 
-/** Shrinking ends at the first of them. A bound on runs gives the same outcome on every machine; a bound on wall time does not. */
+/** Shrinking ends at the first of them. A bound on runs or work gives the same outcome on every machine; a bound on wall time does not. */
 export interface Bounds {
   /** Cases run. */
   readonly runs: number;
   /** Wall time. */
   readonly wallMs: number;
+  readonly work?: WorkBudget;
 }
 
 /** How large a case is. */

@@ -15,7 +15,8 @@ import { expectedOf } from '../../runs/case-verdict.js';
 import { find } from '../../cases/catalogue.js';
 import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
-import { Explainer, explainRun, WHEN_IN_STORM_MS } from '../explain/explain-run.js';
+import { Explainer, explainRun } from '../explain/explain-run.js';
+import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
 import { necessities } from '../shrink/necessity.js';
 import { shrink } from '../shrink/shrink.js';
 import { specStateOf } from '../../spec-checking/spec-state.js';
@@ -37,6 +38,8 @@ const SAVED_ENDINGS = ['.json', '.min.json', '.txt', '.html'];
 /** Groups that are shrunk, with a bound on runs that takes about half a minute for each. The command `shrink` tries more. */
 const SHRUNK_MAX = 5;
 const SHRINK_RUNS = 400;
+/** For finding out when failures became inevitable, all of them together. */
+const WHEN_WORK = 20 * WORK_PER_SECOND;
 
 export interface SaveOptions {
   readonly catalogue: Catalogue;
@@ -57,7 +60,7 @@ export interface SaveOptions {
  * Replaces the failures that an earlier session of the storm saved. Resolves to the paths of the case files, in the order of `examples`.
  */
 export async function saveFailures(folder: string, plan: Plan, examples: readonly SeedResult[], asked: SaveOptions): Promise<string[]> {
-  const options: Saving = { ...asked, when: { leftMs: WHEN_IN_STORM_MS } };
+  const options: Saving = { ...asked, when: new WorkBudget(WHEN_WORK) };
   // The claim to shrink these belongs to the process that wrote them.
   const earlier = (await removeSaved(folder)).map((name) => name.replace(/^\d+-/, ''));
   if (examples.length === 0) return [];
@@ -116,9 +119,9 @@ async function removeSaved(folder: string): Promise<readonly string[]> {
 
 const isCaseFile = (path: string): Promise<boolean> => readCaseFile(path).then(Boolean, () => false);
 
-/** The wall time that is left for finding out when failures became inevitable. */
+/** With what is left for finding out when failures became inevitable. */
 interface Saving extends SaveOptions {
-  readonly when: { leftMs: number };
+  readonly when: WorkBudget;
 }
 
 type SavedCase = Omit<CaseFile, 'format' | 'version'>;
@@ -157,12 +160,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
 /** Without threads for shrinking, only from the trace. */
 async function explained(outcome: CaseOutcome, pool: CasePool | undefined, options: Saving): Promise<Explanation> {
   const { shrinkWorkers, signal, when } = options;
-  if (pool !== undefined) {
-    const begun = performance.now();
-    const explanation = await explainRun(outcome, pool, { whenMs: when.leftMs > 0 ? when.leftMs : undefined, signal });
-    when.leftMs -= performance.now() - begun;
-    return explanation;
-  }
+  if (pool !== undefined) return explainRun(outcome, pool, { when, signal });
   if (shrinkWorkers === undefined) return explain(outcome.run, outcome.trace);
   return new Explainer(outcome.run.case, runOptions(options)).explain(outcome);
 }

@@ -1,0 +1,43 @@
+/**
+ * The cost of runs, in a unit that is the same on every machine: one event. What repeats a failing run is bounded by work instead of time, so that
+ * one seed gives one report.
+ */
+import type { Run } from '../../src/core/run.js';
+import { modulesSoFar } from '../../src/node/loader/module-count.js';
+
+/** About what a core does in a second. It only serves to choose budgets. */
+export const WORK_PER_SECOND = 50_000;
+const WORK_PER_RUN = 100;
+const WORK_PER_MODULE = 10;
+/** A program can compute for long without an event. This distant bound ends such a search. */
+const WALL_MS_MAX = 600_000;
+
+/** Call it before a run, and its result afterwards. No other run may use the thread in between. */
+export function startMeasuring(): (run: Pick<Run, 'events'>) => number {
+  const modulesBefore = modulesSoFar();
+  return ({ events }) => WORK_PER_RUN + events + WORK_PER_MODULE * (modulesSoFar() - modulesBefore);
+}
+
+export class WorkBudget {
+  #left: number;
+  #firstSpentMs: number | undefined;
+
+  constructor(work: number) {
+    this.#left = work;
+  }
+
+  get isSpent(): boolean {
+    return !this.affords(1);
+  }
+
+  /** @param work undefined for a run that hung or took its thread down, which uses up the budget. */
+  spend(work: number | undefined): void {
+    this.#firstSpentMs ??= performance.now();
+    this.#left = work === undefined ? -1 : this.#left - work;
+  }
+
+  affords(work: number): boolean {
+    const isOverdue = this.#firstSpentMs !== undefined && performance.now() - this.#firstSpentMs > WALL_MS_MAX;
+    return work <= this.#left && !isOverdue;
+  }
+}
