@@ -3,6 +3,7 @@
  * so new ones may be added, but none may change.
  */
 import type { Caveat, Profile, Seed, Verdict } from '../src/core/run.js';
+import { wasSerialized } from '../src/core/serialized.js';
 import type { CodeCoverage } from './code-coverage.js';
 import { counted } from './text.js';
 
@@ -166,6 +167,7 @@ export function whyUndecided(storm: StormReport): string | undefined {
   if (missingShards !== undefined && shard.of === 1)
     return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
   if (seeds === 0) return 'No run has finished, so nothing was tested.';
+  if (wasSerialized(storm.caveats)) return 'Transactions of postgres() could not overlap, so their races were not tested.';
   // The user asked for these ends.
   if (stopped === 'budget' || stopped === 'fail-fast') return undefined;
   if (notRun > 0) return `The storm did not finish: ${counted(notRun, 'run')} ${notRun === 1 ? 'has' : 'have'} no result.`;

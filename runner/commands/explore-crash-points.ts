@@ -3,6 +3,7 @@ import { STEP_ACTIONS } from '../../faults/step-actions.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import type { RunReportInput } from '../../reports/reporter.js';
 import { EXIT } from '../../src/core/run.js';
+import { wasSerialized } from '../../src/core/serialized.js';
 import type { Sweep, SweepReport } from '../campaigns/crash-points/crash-points.js';
 import { sweepOnWorkers } from '../campaigns/crash-points/sweep-on-workers.js';
 import { progressText, sweepText } from '../campaigns/crash-points/sweep-text.js';
@@ -54,8 +55,10 @@ export async function exploreCrashPoints(args: ExploreArguments, signal: AbortSi
 }
 
 /** Every single fault was tried. Pairs are only ever sampled. */
-const isPass = ({ cutShort, crashPoints: { tried, total }, notTried }: SweepReport): boolean =>
-  cutShort === undefined || (cutShort === 'runs' && tried > 0 && tried + notTried.overBudget === total);
+function isPass({ cutShort, crashPoints: { tried, total }, notTried, caveats }: SweepReport): boolean {
+  if (wasSerialized(caveats)) return false;
+  return cutShort === undefined || (cutShort === 'runs' && tried > 0 && tried + notTried.overBudget === total);
+}
 
 function documentOf(report: SweepReport, sweep: Sweep, wallMs: number, outcome: RunReportInput | undefined, path: string): string {
   const { cutShort, failure, ...figures } = report;

@@ -2,6 +2,7 @@
 import type { RunReportInput } from '../../reports/reporter.js';
 import { grouped } from '../../reports/text.js';
 import { EXIT, type Verdict } from '../../src/core/run.js';
+import { wasSerialized } from '../../src/core/serialized.js';
 import { find } from '../cases/catalogue.js';
 import { namedBy, onlyScenario } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
@@ -63,13 +64,14 @@ async function exploreSchedules(args: ExploreArguments, signal: AbortSignal): Pr
   else printText(textOf(found, search, wallMs, outcome, path, args.color));
   if (unwritten !== undefined) throw unwritten;
   if (found.cutShort === 'interrupted') return EXIT.interrupted;
-  return found.failure === undefined ? EXIT.clean : EXIT.bug;
+  if (found.failure !== undefined) return EXIT.bug;
+  return wasSerialized(found.caveats) ? EXIT.undecided : EXIT.clean;
 }
 
 /** Only a search that went through all of it knows that nothing breaks. A run that took its worker with it has no verdict of its own. */
-function verdictOfSearch({ cutShort, failure }: ExploreReport): Verdict {
+function verdictOfSearch({ cutShort, failure, caveats }: ExploreReport): Verdict {
   if (failure !== undefined) return failure.found?.verdict.verdict ?? 'crash';
-  return cutShort === undefined ? 'pass' : 'unknown';
+  return cutShort === undefined && !wasSerialized(caveats) ? 'pass' : 'unknown';
 }
 
 function documentOf(found: ExploreReport, search: Search, wallMs: number, outcome: RunReportInput | undefined, path: string): string {

@@ -1,6 +1,6 @@
 /** The packed package with both ends of each range in `peerDependencies`, installed from the registry. */
 import { readFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { COVERED_PROJECT, expectEqualCoverage } from '../coverage/fixtures/covered-project.js';
 import { npm, UserProject } from '../fixtures/user-project.js';
 
@@ -51,6 +51,20 @@ describe.each([
     expect(storm('racy')).toEqual({ code: 1, output: expect.stringContaining('a deposit is lost') });
     expect(storm('locked')).toEqual({ code: 0, output: expect.not.stringContaining('one session') });
   });
+});
+
+test('a search with one session is no pass', () => {
+  const project = new UserProject({
+    'racy.sim.js': DEPOSITS.replace('LOCK', "''").replace(/sim\.assert.*/, ''),
+    'app.cjs': "require('http').createServer((_, response) => response.end()).listen(80);",
+    'app.races.js': `import { postgres } from 'kelpie-dst';
+      export default { app: './app.cjs', hosts: { db: postgres() }, requests: { add: ['POST', '/'] } };`,
+  });
+  onTestFinished(() => project.remove());
+  const search = (command: string) => project.shell(`KELPIE_DST_SINGLE_SESSION=1 npx kelpie-dst ${command} --workers 1`);
+  const output = expect.stringContaining(`--save-exact ${PGLITE}@`);
+  expect(search('storm --scenario ./racy.sim.js --seeds 5')).toEqual({ code: 3, output });
+  expect(search('races ./app.races.js')).toEqual({ code: 2, output });
 });
 
 test('the only other peer needs a native library, and its range has one release, which its own workflow tests', () => {

@@ -1,11 +1,12 @@
 /** Notices where a program can tell that all its connections share one session of PostgreSQL. */
 import type { Caveat } from '../../../core/run.js';
+import { SERIALIZED_ID } from '../../../core/serialized.js';
 import { INSTALL } from '../binary/builds.js';
 
 const REMEDY = `The installed version of PGlite has only one session. For concurrent sessions: ${INSTALL}`;
 
 export const SERIALIZED: Caveat = {
-  id: 'postgres/serialized-transactions',
+  id: SERIALIZED_ID,
   text: `postgres() made a connection wait for the transaction of another one, because it runs one transaction at a time. Bugs that need overlapping transactions, such as lost updates, write skew and deadlocks, were not tested. ${REMEDY}`,
 };
 const LISTEN: Caveat = {
