@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { flagWords, pathWord, shellCommand, toolCommand, withoutLocalPaths } from './shell-command.js';
+import { flagWords, pathWord, powerShellCommand, shellCommand, toolCommand, withoutLocalPaths } from './shell-command.js';
 import { printable } from './text.js';
 
 const SHELLS = ['sh', 'bash', 'zsh'].filter((shell) => spawnSync(shell, ['-c', ':']).status === 0);
@@ -55,4 +55,10 @@ describe('shellCommand', () => {
     expect(['-out/a.json', '42', 'a.json'].map(pathWord)).toEqual(['./-out/a.json', './42', 'a.json']);
     expect(['-x', 'x', undefined].map((value) => flagWords('out', value))).toEqual([['--out=-x'], ['--out', 'x'], []]);
   });
+});
+
+test('a command for PowerShell sets its variables only for itself', () => {
+  expect(powerShellCommand(['KELPIE_SEED=7', 'npx', 'vitest', 'my tests/a.ts', '-t', "^ann's a=b$"])).toBe(
+    "$env:KELPIE_SEED='7'; npx vitest 'my tests/a.ts' -t '^ann''s a=b$'; $env:KELPIE_SEED=$null",
+  );
 });

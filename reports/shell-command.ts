@@ -17,6 +17,20 @@ function quoted(word: string): string {
 /** A command line from which a shell reads exactly these words. A leading `NAME=value` without special characters stays an assignment. */
 export const shellCommand = (words: readonly string[]): string => words.map(quoted).join(' ');
 
+/** The same for PowerShell, which has no assignments for one command. It removes the variables afterwards, or later commands would see them. */
+export function powerShellCommand(words: readonly string[]): string {
+  // PowerShell takes typographic quotes for plain ones.
+  const literal = (word: string): string => `'${word.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
+  const start = words.findIndex((word) => !/^\w+=/.test(word));
+  const variables = words.slice(0, start).map((word) => word.split(/=(.*)/s));
+  const command = words.slice(start).map((word) => (/^[\w./-]+$/.test(word) ? word : literal(word)));
+  return [
+    ...variables.map(([name, value = '']) => `$env:${name}=${literal(value)}`),
+    command.join(' '),
+    ...variables.map(([name]) => `$env:${name}=$null`),
+  ].join('; ');
+}
+
 /** A command of this tool, as it is run in a project. */
 export const toolCommand = (...words: readonly string[]): string => shellCommand(['npx', 'kelpie-dst', ...words]);
 

@@ -10,11 +10,15 @@ interface PackageManager {
   readonly add: readonly string[];
 }
 
+const NODE_MAJOR = Number.parseInt(process.versions.node, 10);
+/** Node 25 and later come without it. `--force` replaces the `yarn` that the runner has installed. */
+const COREPACK = NODE_MAJOR < 25 ? 'corepack enable' : 'npm install --global --force corepack && corepack enable';
+
 const NPM: PackageManager = { lock: 'package-lock.json', install: 'npm ci', add: ['npm', 'install', '--save-dev'] };
 const MANAGERS: readonly PackageManager[] = [
   NPM,
-  { lock: 'pnpm-lock.yaml', install: 'corepack enable && pnpm install --frozen-lockfile', add: ['pnpm', 'add', '--save-dev'] },
-  { lock: 'yarn.lock', install: 'corepack enable && yarn install --immutable', add: ['yarn', 'add', '--dev'] },
+  { lock: 'pnpm-lock.yaml', install: `${COREPACK} && pnpm install --frozen-lockfile`, add: ['pnpm', 'add', '--save-dev'] },
+  { lock: 'yarn.lock', install: `${COREPACK} && yarn install --immutable`, add: ['yarn', 'add', '--dev'] },
 ];
 
 export interface Repository {
@@ -78,7 +82,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           # Programs that use fetch have other traces on another major version.
-          node-version: ${Number.parseInt(process.versions.node, 10)}
+          node-version: ${NODE_MAJOR}
       - run: ${manager.install}${workingIn(installIn)}
       - run: npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found${workingIn(project)}
       - uses: actions/upload-artifact@v7

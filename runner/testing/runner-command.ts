@@ -1,6 +1,6 @@
 /** The command that runs a test again. */
 import { relative } from 'node:path';
-import { pathWord, shellCommand } from '../../reports/shell-command.js';
+import { pathWord, powerShellCommand, shellCommand } from '../../reports/shell-command.js';
 import type { Seed } from '../../src/core/run.js';
 
 /** Vitest joins the names of suites and tests with a space when it filters, and with ` > ` when it prints. */
@@ -33,7 +33,9 @@ export function runnerWords(): readonly string[] {
 /** @param seed undefined runs all seeds and kept cases. */
 export function commandOf(words: readonly string[], file: string, seed: Seed | undefined, flags: readonly string[] = []): string {
   const path = pathWord(relative(process.cwd(), file).replaceAll('\\', '/'));
-  return shellCommand([...(seed === undefined ? [] : [`KELPIE_SEED=${seed}`]), ...words, path, ...flags]);
+  // Git Bash sets SHELL.
+  const format = process.platform === 'win32' && process.env['SHELL'] === undefined ? powerShellCommand : shellCommand;
+  return format([...(seed === undefined ? [] : [`KELPIE_SEED=${seed}`]), ...words, path, ...flags]);
 }
 
 /** @param names of the enclosing suites, outermost first, and of the test. */

@@ -1,5 +1,6 @@
 /** What programs use besides modules and sockets, and the options of their hosts. */
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { draw, simulate } from '../../runner/entries/library.js';
@@ -225,8 +226,10 @@ test.each(['fail()', 'setTimeout(fail, 1000)'])("pino's last line before %s is n
 
 const entryWithPackages = (text: string) => join(projectWith({ 'main.mjs': text, ...PACKAGES }), 'main.mjs');
 const isOldNode = Number.parseInt(process.versions.node, 10) < 24;
+// CONTRIBUTING.md says how to install it.
+const hasSqlite = !isOldNode && existsSync('node_modules/better-sqlite3');
 
-test.skipIf(isOldNode)('each process has the error class of its own better-sqlite3, which opens no real file', async () => {
+test.runIf(hasSqlite)('each process has the error class of its own better-sqlite3, which opens no real file', async () => {
   const entry = entryWithPackages(`import Database from 'better-sqlite3';
     const database = new Database(':memory:');
     await new Promise((resolve) => setTimeout(resolve, 100));
@@ -241,7 +244,7 @@ test.skipIf(isOldNode)('each process has the error class of its own better-sqlit
   expect(lines).toEqual([expected, expected]);
 });
 
-test.skipIf(isOldNode).each([
+test.runIf(hasSqlite).each([
   ['node:sqlite', '{ DatabaseSync as Database }'],
   ['better-sqlite3', 'Database'],
 ])('%s keeps what was committed over a restart', async (name, imported) => {
@@ -268,7 +271,7 @@ test.skipIf(isOldNode).each([
   expect(lines).toEqual(['0 null true', '1 2 true']);
 });
 
-test.skipIf(isOldNode).each([
+test.runIf(hasSqlite).each([
   ['node:sqlite', '{ DatabaseSync as Database }'],
   ['better-sqlite3', 'Database'],
 ])('%s takes local time from the zone of its process', async (name, imported) => {
@@ -293,7 +296,7 @@ test.skipIf(isOldNode)('two processes share a database of SQLite, whose timediff
   expect((await runsOf(entry)).logs).toEqual([['2 +0000-00-00 00:00']]);
 });
 
-test.skipIf(isOldNode)('the path of a database is relative to the working directory', async () => {
+test.runIf(hasSqlite)('the path of a database is relative to the working directory', async () => {
   const entry = entryWithPackages(`import { mkdirSync, readdirSync } from 'node:fs';
     import { DatabaseSync } from 'node:sqlite';
     import Database from 'better-sqlite3';

@@ -1,6 +1,6 @@
 /** The module `fs` of a process: files on the simulated disk of its host. */
 import type fs from 'node:fs';
-import { resolve } from 'node:path';
+import { posix } from 'node:path';
 import type { ProgramOptions, RunningProcess } from '../../core/environment.js';
 import type { Session } from '../../sim/disk/session.js';
 import type { LowerDirectory } from '../../sim/disk/tree.js';
@@ -42,6 +42,6 @@ export function filesOf(
     hold: (resource) => running.hold(resource),
     refusal: (api) => refusalOf(running, api),
     warn: (message, type, code) => running.ambient.settings?.warn?.(message, type, code),
-    installed: Object.fromEntries(Object.entries(files).map(([path, content]) => [resolve(WORKING_DIRECTORY, path), content])),
+    installed: Object.fromEntries(Object.entries(files).map(([path, content]) => [posix.resolve(WORKING_DIRECTORY, path), content])),
   });
 }
