@@ -1,53 +1,48 @@
 import { defineConfig } from 'vitest/config';
 import { BUSY_PROCESS_FLAGS, YOUNG_MB } from './runner/runs/engine-flags.js';
-import { writerThreadPlugin } from './tools/writer-thread-plugin.js';
+import { LongestFirst, OnlySamples } from './tools/suite/sequencer.js';
+import { NoSkips } from './tools/suite/skips.js';
+import { SWEEPS } from './tools/suite/sweeps.js';
+import { writerThreadPlugin } from './tools/suite/writer-thread-plugin.js';
 
-/** Tests of the command as it is built: they read what a user would see, and alone need `dist/`. */
-const COMMAND_TESTS = ['{runner,docs}/**/*.command.test.ts'];
-/** They use the built package, as a user's project does. */
-const EXAMPLE_TESTS = ['examples/**/*.test.ts'];
-/**
- * Tests of pure code leave nothing behind. They share their processes, which then load and compile the simulator once. Tests of Node programs
- * do not belong here: one that uses AsyncLocalStorage changes how every later promise is printed.
- */
-const PURE_TESTS = [
-  '{faults,invariants,reports,specs,tools}/**/*.test.ts',
-  'scenarios/{,bugs/,builders/,workloads/}*.test.ts',
-  'runner/campaigns/{explore,known-bugs,likelihood,races,shrink,storm}/!(*.command).test.ts',
-  'runner/spec-checking/{conformance,counterexamples,model-checkers,traces}/!(tlc).test.ts',
-  'src/{checkers,core,database-client,races}/**/*.test.ts',
-  'src/kelpie/*.test.ts',
-  'src/kelpie/!(hosting)/**/*.test.ts',
-  'src/sim/!(guard|rejections).test.ts',
-  'src/sim/{database,disk,tcp}/**/*.test.ts',
+/** They use `dist/` as a user's project does, and read what a user would see. */
+const BUILT_TESTS = ['{runner,docs}/**/*.command.test.ts', 'examples/**/*.test.ts'];
+/** Programs and stored samples of the releases. CI runs them against the packed package. */
+const RELEASE_TESTS = ['runner/compatibility/*.command.test.ts'];
+/** It replaces `dist/`, so it runs after all others. */
+const BENCH_TEST = 'bench/benches.command.test.ts';
+/** Other quick tests share their processes, which then load and compile the simulator and start PostgreSQL once. These need their own. */
+const ISOLATED_TESTS = [
+  // They mock modules.
+  'runner/{files/cache-folder,runs/watched-pool}.test.ts',
+  // AsyncLocalStorage changes how every later promise is printed.
+  'src/node/{children/children,event-loop,fs/process,net/sockets,process/own-process}.test.ts',
+  'src/simulation/callers.test.ts',
+  // They look at the globals before the guard is installed, or leave it in a failed state.
+  'src/sim/{guard,guard/*,rejections}.test.ts',
+  'runner/testing/fails-closed.test.ts',
 ];
-/** Sweeps over a whole catalogue, and tests with whole storms, a browser, a debugger or clusters of processes. They take most of the time, so `npm test` leaves them out. */
-const SWEEPS = [
-  'runner/testing/{check,sim-test}.command.test.ts',
-  'runner/coverage/coverage.command.test.ts',
-  'docs/readme.command.test.ts',
-  'examples/{bookings,meter,orders,tickets}/*.test.ts',
-  'faults/fault-effects.test.ts',
-  'runner/campaigns/{crash-points,explore,guided,races,shared-storm,shrink,storm}/*.command.test.ts',
-  'runner/cases/{buggify,config.command}.test.ts',
-  'runner/commands/{bare-machine,bugs,check-history,cli,interrupt,node-programs,own-system}.command.test.ts',
-  'runner/commands/{spec-both-ways,spec-own,spec-simulation,user-project}.command.test.ts',
-  'runner/files/size-limit.command.test.ts',
-  'runner/output/printed-text.command.test.ts',
-  'runner/compatibility/{flags,releases,stored}.command.test.ts',
-  'runner/pages/{pages,story-page}.command.test.ts',
-  'runner/real-node/{kelpie-node,kelpie-nodes.command,real-workload}.test.ts',
-  'runner/runs/{debug-run,fails-closed,young-worlds}.command.test.ts',
-  'runner/spec-checking/model-checkers/{recorded-verdicts,specs}.test.ts',
-  'scenarios/scenarios.test.ts',
-  'src/kelpie/agents/agents-storm.test.ts',
-  'src/servers/postgres/{as-real-server,migration,server,sessions}.test.ts',
-];
-const NOT_OURS = ['**/node_modules/**', 'dist/**'];
-const QUICK = { exclude: [...NOT_OURS, ...SWEEPS] };
-const BUILT = { globalSetup: './tools/build-once.ts', testTimeout: 600_000 };
+/** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
+const REAL_TESTS = ['{src/real,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
 
-export default defineConfig({
+const NOT_QUICK = ['**/node_modules/**', 'dist/**', ...Object.keys(SWEEPS), ...RELEASE_TESTS];
+const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000 };
+const PROJECTS = [
+  { name: 'quick-built', include: BUILT_TESTS, exclude: NOT_QUICK, ...BUILT },
+  { name: 'quick-isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], exclude: [...NOT_QUICK, ...BUILT_TESTS] },
+  {
+    name: 'quick-shared',
+    include: ['**/*.test.ts'],
+    exclude: [...NOT_QUICK, ...BUILT_TESTS, ...ISOLATED_TESTS, ...REAL_TESTS],
+    isolate: false,
+  },
+  { name: 'releases', include: RELEASE_TESTS, ...BUILT },
+  { name: 'sweeps', include: Object.keys(SWEEPS), exclude: [BENCH_TEST], ...BUILT },
+  { name: 'sweeps-last', include: [BENCH_TEST], sequence: { groupOrder: 1 }, ...BUILT },
+];
+const forbidsSkips = process.env['KELPIE_DST_NO_SKIPS'] === '1';
+
+export default defineConfig(({ mode }) => ({
   plugins: [writerThreadPlugin()],
   test: {
     // Processes, not threads: the guard replaces globals, and a test of it must not reach into another file's test.
@@ -59,13 +54,8 @@ export default defineConfig({
     env: { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' },
     // Tests are bounded by seeds. This only ends one that hangs.
     testTimeout: 120_000,
-    reporters: ['default', './tools/closing-line.ts'],
-    projects: [
-      { name: 'pure', include: PURE_TESTS, ...QUICK, isolate: false },
-      { name: 'parts', include: ['**/*.test.ts'], exclude: [...QUICK.exclude, ...COMMAND_TESTS, ...EXAMPLE_TESTS, ...PURE_TESTS] },
-      { name: 'command', include: COMMAND_TESTS, ...QUICK, ...BUILT },
-      { name: 'examples', include: EXAMPLE_TESTS, ...QUICK, ...BUILT },
-      { name: 'sweeps', include: SWEEPS, ...BUILT },
-    ].map((test) => ({ extends: true, test })),
+    sequence: { sequencer: mode === 'samples' ? OnlySamples : LongestFirst },
+    reporters: ['default', ...(forbidsSkips ? [new NoSkips(mode === 'samples')] : []), './tools/suite/closing-line.ts'],
+    projects: PROJECTS.map((test) => ({ extends: true, test: { ...test, env: { KELPIE_DST_FULL: mode === 'full' ? '1' : '' } } })),
   },
-});
+}));

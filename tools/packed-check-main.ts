@@ -1,7 +1,7 @@
 /**
  * `npm run packed:check`: installs the packed package into an empty project, as its users do, and tries there what the documents show. Every
  * `ts` block that imports the package and every example of the reference must compile in a strict project, and the first test of README.md must
- * print what the page says.
+ * print what the page says. The programs and stored samples of each release must still work with it.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,6 +14,7 @@ const root = join(import.meta.dirname, '..', '..');
 const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly devDependencies: Readonly<Record<string, string>>;
 };
+const PACKAGES = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg', 'ioredis', '@electric-sql/pglite'];
 const TSCONFIG = {
   compilerOptions: {
     strict: true,
@@ -50,7 +51,7 @@ try {
     .split('\n')
     .slice(-1);
   const packed = join(folder, archive);
-  const wanted = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg'].map((name) => `${name}@${devDependencies[name] ?? 'latest'}`);
+  const wanted = PACKAGES.map((name) => `${name}@${devDependencies[name] ?? 'latest'}`);
 
   const project = install('project', packed, ...wanted);
   process.env['XDG_CACHE_HOME'] = join(folder, 'cache');
@@ -83,6 +84,9 @@ try {
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(TSCONFIG));
   run(project, 'npx', 'tsc', '-p', '.');
   console.log(`${modules.length} examples of the manual and ${examples.size - 1} of the reference compile in a strict project`);
+
+  const env = { ...process.env, KELPIE_DST_PACKED_PROJECT: project };
+  execFileSync('npx', ['vitest', 'run', '--project=releases'], { cwd: root, env, stdio: 'inherit' });
 
   const lean = install('lean', '--omit=optional', packed);
   run(lean, 'npx', 'kelpie-dst', 'run', '--seed', '42');

@@ -1,4 +1,4 @@
-# Every night a hundred thousand seeds, over eight machines, and every recorded verdict of TLC.
+# Every night a hundred thousand seeds, over eight machines, and the full test suite.
 name: nightly
 on:
   schedule:
@@ -9,21 +9,18 @@ permissions:
   contents: read
 
 jobs:
-  tlc:
+  full:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
-      - run: npm ci
-      - run: bash .ci/install-tlc "$HOME/.cache"
-      - run: npx vitest run runner/spec-checking
-        env:
-          KELPIE_DST_REQUIRE_TLC: 1
-          KELPIE_DST_ALL_VERDICTS: 1
+      # Ubuntu keeps ordinary users from the namespaces that bubblewrap and Chromium need.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: bash .ci/full
 
   storm:
     runs-on: ubuntu-latest
@@ -37,7 +34,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
       - run: npm ci
       # Other seeds every night, the same on all machines of one night.

@@ -90,8 +90,8 @@ test('an edited case is refused with file and field, or runs', async () => {
       if (!(error instanceof UsageError)) throw error;
       refused++;
       expect(error.message).toContain(`'${file}'`);
-      const [, , field = ''] = path.split('.');
-      expect(error.message).toMatch(new RegExp(`case|${field}`));
+      const [, field = 'case'] = path.split('.');
+      expect(error.message.replaceAll(file, ''), path).toContain(field);
     }
   });
   await fc.assert(property, { numRuns: EDITS, seed: 1, endOnFailure: true });

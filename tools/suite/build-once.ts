@@ -8,7 +8,7 @@ const BUILT = Symbol.for('kelpie-dst.built');
 export default function buildOnce(): void {
   if (BUILT in globalThis) return;
   Reflect.set(globalThis, BUILT, true);
-  const root = join(import.meta.dirname, '..');
+  const root = join(import.meta.dirname, '..', '..');
   const { status, stdout, stderr } = spawnSync(process.execPath, ['tools/build.js'], { cwd: root, encoding: 'utf8' });
   if (status !== 0) throw new Error(`the build failed with exit code ${status}:\n${stdout}${stderr}`);
 }

@@ -99,10 +99,10 @@ describe('a service with bugs', () => {
 
   test('has cases that replay, and are gone after the fix', () => {
     const { reproduce } = finding('repeated-call/pay');
-    expect(project.shell(`BUGS=1 ${reproduce} --html page.html`)).toMatchObject({
-      code: 1,
-      output: expect.stringMatching(/reproduced.* | at the same time/),
-    });
+    const { code, output } = project.shell(`BUGS=1 ${reproduce} --html page.html`);
+    expect(code).toBe(1);
+    expect(output).toContain('reproduced');
+    expect(output).toContain('at the same time');
     expect(project.read('page.html')).toContain('bank');
     expect(project.shell(reproduce)).toMatchObject({ code: 0, output: expect.stringContaining('gone') });
   });

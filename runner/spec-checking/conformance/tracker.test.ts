@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../../src/fixtures/effort.js';
 import type { Mapping, Observation } from '../../../src/core/mapping.js';
 import { StateGraph } from '../model-checkers/state-graph.js';
 import { addIds, Tracker } from './tracker.js';
@@ -135,7 +136,7 @@ describe('the cache', () => {
     const kept = new Tracker(door, mapping);
     const forgetful = new Tracker(door, mapping, { bytesMax: 0 });
     // Every sequence of five observations, with a tracker that keeps its cache and with one that always clears it.
-    for (let sequence = 0; sequence < choices.length ** 5; sequence++) {
+    for (let sequence = 0; sequence < scaled(choices.length ** 5); sequence++) {
       const observations = Array.from(
         { length: 5 },
         (_, at) => choices[Math.floor(sequence / choices.length ** at) % choices.length] as Observation,

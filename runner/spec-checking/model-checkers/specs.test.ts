@@ -1,11 +1,11 @@
-/** Checks every configuration under `specs/` with the embedded engine, and also with TLC if it is installed. */
+/** Checks every configuration under `specs/` with the embedded engine, and compares it with TLC. */
 import { describe, expect, test } from 'vitest';
 import { embeddedChecker } from './embedded.js';
 import { cachedGraph, packagedGraphs } from './graph-cache.js';
 import { encodeGraph } from './graph-file.js';
 import type { ModelChecker } from './model-checker.js';
 import { readSpecs, type Spec, type SpecConfig } from './spec-catalogue.js';
-import { tlc } from '../../fixtures/installed-tlc.js';
+import { resultOfTlc } from '../../fixtures/recorded-tlc.js';
 
 const specs = readSpecs();
 
@@ -81,8 +81,6 @@ const noExploration: ModelChecker = {
 
 const STATES_MIN = 20;
 const STATES_MAX = 100_000;
-/** One engine on one configuration, on a machine that may be busy. */
-const TIMEOUT_MS = 180_000;
 
 /** The constant `Bug` of a configuration, and its other constants. */
 function constantsOf({ parsed }: SpecConfig): { readonly others: readonly string[]; readonly bug: string | undefined } {
@@ -143,47 +141,34 @@ describe.each(specs.map((spec) => ({ spec, module: spec.module })))('$module', (
     });
   });
 
-  test(
-    'holds, is finite and small, and takes every action',
-    async () => {
-      // The graph exists only if every invariant holds and there is no deadlock.
-      const [graph, byTlc] = await Promise.all([embeddedChecker.graph(good.model), tlc?.check(good.model, { traceless: true })]);
-      const packaged = await cachedGraph(good.model, { folder: packagedGraphs(), checker: noExploration });
-      expect(encodeGraph(packaged).equals(encodeGraph(graph)), 'specs/graphs/ is old; run npm run graphs').toBe(true);
-      expect(graph.size).toBeGreaterThanOrEqual(STATES_MIN);
-      expect(graph.size).toBeLessThanOrEqual(STATES_MAX);
-      const taken = new Set<string | undefined>();
-      for (let step = 0; step < graph.steps; step++) taken.add(graph.actions[graph.actionOf(step)]?.name);
-      expect(taken).toEqual(new Set(graph.actions.map(({ name }) => name)));
-      if (byTlc !== undefined) {
-        expect(byTlc).toMatchObject({ verdict: 'holds', distinctStates: graph.size, depth: graph.depth });
-      }
-    },
-    TIMEOUT_MS,
-  );
+  test('holds, is finite and small, and takes every action', async (context) => {
+    // The graph exists only if every invariant holds and there is no deadlock.
+    const graph = await embeddedChecker.graph(good.model);
+    const packaged = await cachedGraph(good.model, { folder: packagedGraphs(), checker: noExploration });
+    expect(encodeGraph(packaged).equals(encodeGraph(graph)), 'specs/graphs/ is old; run npm run graphs').toBe(true);
+    expect(graph.size).toBeGreaterThanOrEqual(STATES_MIN);
+    expect(graph.size).toBeLessThanOrEqual(STATES_MAX);
+    const taken = new Set<string | undefined>();
+    for (let step = 0; step < graph.steps; step++) taken.add(graph.actions[graph.actionOf(step)]?.name);
+    expect(taken).toEqual(new Set(graph.actions.map(({ name }) => name)));
+    expect(await resultOfTlc(good.model, context)).toMatchObject({ verdict: 'holds', distinctStates: graph.size, depth: graph.depth });
+  });
 
-  test.each(bugs.map((config) => ({ config, name: config.variant, expects: config.parsed.expects })))(
+  test.for(bugs.map((config) => ({ config, name: config.variant, expects: config.parsed.expects })))(
     '$name violates $expects',
-    async ({ config, expects }) => {
-      const [embedded, byTlc] = await Promise.all([embeddedChecker.check(config.model), tlc?.check(config.model)]);
+    async ({ config, expects }, context) => {
+      const embedded = await embeddedChecker.check(config.model);
       expect(embedded).toMatchObject({ verdict: 'violated', invariant: expects });
       expect(embedded.trace.slice(1).every(({ action }) => action !== null)).toBe(true);
-      if (byTlc === undefined) return;
-      expect(byTlc).toMatchObject({ verdict: 'violated', invariant: expects, depth: embedded.depth });
-      expect(byTlc.trace.slice(1).every(({ action }) => action !== null)).toBe(true);
+      const byTlc = await resultOfTlc(config.model, context);
+      expect(byTlc).toMatchObject({ verdict: 'violated', invariant: expects, depth: embedded.depth, namesActions: true });
     },
-    TIMEOUT_MS,
   );
 
-  describe.skipIf(tlc === undefined)('liveness', () => {
-    test.each(liveness.map((config) => ({ config, name: config.variant, properties: config.parsed.properties.join(', ') })))(
-      '$name: $properties',
-      async ({ config }) => {
-        expect(await tlc?.check(config.model)).toMatchObject({ verdict: 'holds' });
-      },
-      TIMEOUT_MS,
-    );
-  });
+  test.for(liveness.map((config) => ({ config, name: config.variant, properties: config.parsed.properties.join(', ') })))(
+    'liveness $name: $properties',
+    async ({ config }, context) => expect(await resultOfTlc(config.model, context)).toMatchObject({ verdict: 'holds' }),
+  );
 });
 
 test('NoSplitBrain notices a rule by which each voter alone is a majority', async () => {

@@ -1,5 +1,6 @@
 /** Compares the checker with a search through all executions of small histories, and runs it on large ones. */
 import { describe, expect, it } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import type { Random } from '../../core/ports.js';
 import { randomOf } from '../../sim/random.js';
 import { type Json, sameValue } from '../linearizability/value-text.js';
@@ -152,7 +153,7 @@ describe.each([
   it.each(CONSISTENCY_MODELS)('%s equals brute force', (consistency) => {
     const random = randomOf(1).fork(`${name} ${consistency}`);
     const seen = { yes: 0, no: 0, unknown: 0 };
-    for (let i = 0; i < 2_000; i++) {
+    for (let i = 0; i < scaled(2_000); i++) {
       const keys = random.between(1, 3);
       const keyOf = (): string => `k${random.int(keys)}`;
       const commits = random.chance(1, 2) ? 'all' : 'without conflicts';
@@ -163,9 +164,9 @@ describe.each([
       expect(verdict, JSON.stringify(history)).toBe(isValid(consistency, history) ? 'yes' : 'no');
       seen[verdict]++;
     }
-    expect(seen.yes).toBeGreaterThan(200);
+    expect(seen.yes).toBeGreaterThan(scaled(200));
     // Registers have no anomaly that read uncommitted forbids.
-    expect(seen.no > 50).toBe(isList || !consistency.endsWith('read-uncommitted'));
+    expect(seen.no > scaled(50)).toBe(isList || !consistency.endsWith('read-uncommitted'));
   });
 
   it.each([

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import type { WalEvent } from '../events/kelpie-events.js';
 import type { Buggify, ProgramEvent } from '../../core/ports.js';
 import type { CrashBehaviour, DiskEvent } from '../../core/seams.js';
@@ -827,24 +828,25 @@ async function livesOf(history: History, deaths: readonly Death[], broken: Set<s
 describe('crash sweep: the process dies at every step of a small workload, twice', () => {
   const ALL: readonly CrashBehaviour[] = ['mixed', 'lose', 'keep', 'tear', 'reorder', 'lose-names'];
   it('violates no guarantee in thousands of cases', async () => {
-    const { cases, broken } = await sweep(correctWalParts, { behaviours: ALL, seeds: 40 });
-    const tidied = await sweep(correctWalParts, { behaviours: ALL, seeds: 12, workload: tidying });
-    const filled = await sweep(correctWalParts, { behaviours: ALL, seeds: 6, workload: filling });
+    const { cases, broken } = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(40) });
+    const tidied = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(12), workload: tidying });
+    const filled = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(6), workload: filling });
     expect([...broken, ...tidied.broken, ...filled.broken]).toEqual([]);
-    expect(cases).toBeGreaterThan(5_000);
-    expect(tidied.cases).toBeGreaterThan(2_000);
-    expect(filled.cases).toBeGreaterThan(1_000);
+    expect(cases).toBeGreaterThan(scaled(5_000));
+    expect(tidied.cases).toBeGreaterThan(scaled(2_000));
+    expect(filled.cases).toBeGreaterThan(scaled(1_000));
   }, 120_000);
 
   // The second process works on data in the cache, which the power failure must not take away.
   const of = ['process', 'machine'] as const;
   for (const [what, workload] of Object.entries({ asking, tidying })) {
     it(`violates none when the process dies, starts again, and then the power fails (${what})`, async () => {
-      const anywhere = await sweep(correctWalParts, { behaviours: ALL, seeds: 1, workload, of, second: 'every' });
-      const afterwards = await sweep(correctWalParts, { behaviours: ALL, seeds: 10, workload, of, second: 'end' });
+      const behaviours = ALL.slice(0, scaled(ALL.length));
+      const anywhere = await sweep(correctWalParts, { behaviours, seeds: 1, workload, of, second: 'every' });
+      const afterwards = await sweep(correctWalParts, { behaviours: ALL, seeds: scaled(10), workload, of, second: 'end' });
       expect([...anywhere.broken, ...afterwards.broken]).toEqual([]);
-      expect(anywhere.cases).toBeGreaterThan(5_000);
-      expect(afterwards.cases).toBeGreaterThan(1_500);
+      expect(anywhere.cases).toBeGreaterThan(scaled(5_000));
+      expect(afterwards.cases).toBeGreaterThan(scaled(1_500));
     }, 120_000);
   }
 

@@ -6,6 +6,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { bytes, DatabaseModel, text } from '../../fixtures/database-model.js';
 import {
   type AtomicOperation,
@@ -23,7 +24,7 @@ import { SimCluster } from './cluster.js';
 import { FakeHost, FakeProcess, type Fate } from './fixtures/fake-host.js';
 
 const END = '\xff';
-const TRANSACTIONS_MIN = 20_000;
+const TRANSACTIONS_MIN = scaled(20_000);
 
 interface Point {
   readonly key: string;
@@ -133,11 +134,11 @@ test('with any mixture of transactions and faults, the results equal a serial or
       await history.run(clients);
       history.judge();
     }),
-    { numRuns: 620, seed: 33_001 },
+    { numRuns: scaled(620), seed: 33_001 },
   );
   expect(tally.transactions).toBeGreaterThan(TRANSACTIONS_MIN);
   expect(tally.committed).toBeGreaterThan(TRANSACTIONS_MIN / 2);
-  for (const [what, often] of Object.entries(tally)) expect(often, what).toBeGreaterThan(100);
+  for (const [what, often] of Object.entries(tally)) expect(often, what).toBeGreaterThan(scaled(100));
 });
 
 class History {

@@ -1,5 +1,6 @@
 /** Every outcome of a crash for data is legal, and every legal outcome occurs. The brute force of `legal.ts` is the oracle. */
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../fixtures/effort.js';
 import { type Disk, type DiskFile, type Random, readFully } from '../../core/ports.js';
 import { randomOf } from '../random.js';
 import type { CrashBehaviour, DiskVerdict, SeamEvent } from '../../core/seams.js';
@@ -76,7 +77,7 @@ describe('data after a crash', () => {
   test('is legal at every step of random programs, with every crash behaviour', { timeout: 90_000 }, async () => {
     const random = randomOf(1);
     let cases = 0;
-    for (let program = 0; program < 160; program++) {
+    for (let program = 0; program < scaled(160); program++) {
       const steps = randomSteps(random, 4);
       for (let done = 0; done <= steps.length; done++) {
         const before = steps.slice(0, done);
@@ -100,7 +101,7 @@ describe('data after a crash', () => {
         }
       }
     }
-    expect(cases).toBeGreaterThan(7_000);
+    expect(cases).toBeGreaterThan(scaled(7_000));
   });
 
   const small: Readonly<Record<string, readonly FileStep[]>> = {

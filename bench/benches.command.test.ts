@@ -1,0 +1,12 @@
+/** The benchmarks still run. Their times are not judged here. */
+import { execFileSync } from 'node:child_process';
+import { beforeAll, expect, test } from 'vitest';
+
+const node = (...args: readonly string[]): string => execFileSync(process.execPath, args, { encoding: 'utf8' });
+const rowsOf = (...names: readonly string[]) => node('--expose-gc', 'dist/bench/main.js', '--once', ...names).match(/^\S+(?=.* [<>]= )/gm);
+
+beforeAll(() => void node('tools/build.js', 'tsconfig.bench.json'), 600_000);
+
+test('one benchmark runs by its name', () => expect(rowsOf('kernel-sync')).toEqual(['kernel-sync']));
+
+test('all short benchmarks run', () => expect(rowsOf()?.length).toBeGreaterThanOrEqual(17));

@@ -1,0 +1,48 @@
+/** One seed gives one trace on every release line of Node, in another time zone and locale. The versions come from the registry. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { bin } from '../../fixtures/built.js';
+import { npm } from '../../fixtures/user-project.js';
+
+const ELSEWHERE = { TZ: 'Asia/Kathmandu', LANG: 'tr_TR.UTF-8' };
+const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-versions-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+function installed(version: string): string {
+  npm(directory, 'install', '--prefix', version, `node@${version}`);
+  return join(directory, version, 'node_modules', '.bin', 'node');
+}
+
+function passingHashes(node: string, args: readonly string[], env = {}): readonly string[] {
+  const output = execFileSync(node, args, { encoding: 'utf8', env: { ...process.env, ...env } });
+  const lines = output.trim().split('\n');
+  expect(lines.filter((line) => !/ pass \w+$/.test(line))).toEqual([]);
+  expect(lines.length).toBeGreaterThanOrEqual(10);
+  return lines;
+}
+
+const KELPIE = ['.ci/hashes.js', '1', '20', 'auto'];
+const PACKAGES = ['.ci/package-hashes.js', '1'];
+let here: readonly string[] | undefined;
+
+test.each(['20.19.0', '22', '24', '26'])('Node %s has the same hashes, and its pages can simulate a run', (version) => {
+  const node = installed(version);
+  here ??= passingHashes(process.execPath, KELPIE);
+  expect(passingHashes(node, KELPIE, ELSEWHERE)).toEqual(here);
+
+  const page = join(directory, `${version}.html`);
+  execFileSync(node, [bin, 'run', '--scenario', 'examples/counter/counter.sim.ts', '--seed', '1', '--html', page]);
+  expect(readFileSync(page, 'utf8')).toContain('id="simulator"');
+});
+
+test('packages have the same hashes in a second process', () => {
+  expect(passingHashes(process.execPath, PACKAGES)).toEqual(passingHashes(process.execPath, PACKAGES));
+});
+
+// Node 20 sends other headers, so the programs' bytes differ there.
+test('packages have the same hashes on Node 22 and 24', () => {
+  expect(passingHashes(installed('22'), PACKAGES)).toEqual(passingHashes(installed('24'), PACKAGES));
+});
