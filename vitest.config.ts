@@ -15,6 +15,8 @@ const BENCH_TEST = 'bench/benches.command.test.ts';
 const ISOLATED_TESTS = [
   // They mock modules.
   'runner/{files/cache-folder,runs/watched-pool}.test.ts',
+  // A process prints each warning once.
+  'runner/entries/{ignored-input,options}.test.ts',
   // AsyncLocalStorage changes how every later promise is printed.
   'src/node/{children/children,event-loop,fs/process,net/sockets,process/own-process}.test.ts',
   'src/simulation/callers.test.ts',

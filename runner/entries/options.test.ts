@@ -2,7 +2,7 @@
  * Every option of every public function changes something, and an unknown one is reported. The names of the options come from the functions'
  * own messages, so a new function or option fails here until it has a case.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { checkNodeConfig } from '../../src/real/node-config.js';
 import { partsOf } from '../cases/project-parts.js';
 import { prepareHere } from '../testing/run-here.js';
+import { EFFECTS } from './fixtures/option-effects.js';
 import * as library from './index.js';
 import * as actorSimulation from './kelpie-simulation.js';
 import * as kelpie from './kelpie.js';
@@ -150,7 +151,7 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
       return seen;
     },
     base: { ...CRASHES, seeds: SEEDS },
-    changes: { ...SETTINGS, seeds: SEEDS + 1, keep: [77] },
+    changes: { ...SETTINGS, seeds: SEEDS + 1, keep: [77], timeoutMs: 1, invariants: [violated], specs: [silentSpec] },
   },
   'sim.host': {
     observe: (options) =>
@@ -381,36 +382,6 @@ const SUBJECTS: Readonly<Record<string, Subject>> = {
 };
 file('program.cjs', "console.log(process.env.MODE, process.argv[2], require('node:fs').existsSync('data.txt'));");
 
-const STRICT = { strict: 'runner/entries/ignored-input.test.ts' };
-/** Options that need real ports, commands or several runs to show their effect, with the test that uses each. */
-const ELSEWHERE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  defineConfig: STRICT,
-  kelpieSimulation: STRICT,
-  'sim.host': {
-    modules: 'src/node/loader/loader.test.ts',
-    ports: 'src/node/program-features.test.ts',
-    addons: 'src/node/program-features.test.ts',
-    machine: 'src/node/shared-machine.test.ts',
-    stdin: 'src/node/process/own-process.test.ts',
-  },
-  // It shares them with simTest, whose cases are below.
-  simulation: { ...STRICT, tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts' },
-  check: {
-    ...STRICT,
-    tcpTimeoutMs: 'src/node/net/as-on-linux.test.ts',
-    timeoutMs: 'runner/entries/options.test.ts',
-    invariants: 'runner/entries/options.test.ts',
-    specs: 'runner/spec-checking/spec-mapping.test.ts',
-  },
-  simulate: { drain: 'src/sim/simulate.test.ts', prints: 'runner/testing/sim-test.command.test.ts' },
-  connect: {
-    nodes: 'src/kelpie/hosting/hosting.test.ts',
-    secret: 'src/kelpie/hosting/hosting.test.ts',
-    attemptMicros: 'src/kelpie/client.test.ts',
-    deadlineMicros: 'src/kelpie/hosting/hosting.test.ts',
-  },
-};
-
 const NODE = { node: 'n1', listen: { host: '127.0.0.1', port: 0 }, dataDirectory: directory, database: { kind: 'embedded', directory } };
 /** They hand back what they are given, so their fields act wherever the result is used. */
 const DEFINITIONS: readonly (readonly [string, (definition: never) => object, Options, string, string])[] = [
@@ -440,44 +411,25 @@ async function warningsOf(call: () => unknown): Promise<string> {
 const namesIn = (message: unknown): string[] =>
   (/Its options are ([\w, ]*\w)/.exec(String(message))?.[1] ?? String(message)).split(', ').sort();
 
-/** Their options show only in a whole search, so the test of the command uses each. */
-const OF_RACES: Readonly<Record<string, (options: never) => unknown>> = {
-  defineRaces: (options: object) => library.defineRaces({ app: './none.js', requests: {}, strict: true, ...options }),
-  checkRaces: (options) => library.checkRaces('./none.races.js', options),
-};
-
-test.each(Object.entries(OF_RACES))('%s reports an unknown option, and each of its own options is used by a test', async (_name, call) => {
-  const ofPrograms = namesIn(await warningsOf(() => outcomeOf((sim) => sim.host('a', () => 1, { none: 1 } as never))));
-  const own = namesIn(await warningsOf(() => call({ none: 1 } as never))).filter((option) => !ofPrograms.includes(option));
-  const tests = readFileSync('runner/campaigns/races/races.command.test.ts', 'utf8');
-  expect(own.length).toBeGreaterThan(3);
-  expect(own.filter((option) => !new RegExp(`\\b${option}\\b`).test(tests))).toEqual([]);
-});
+/** Their options show only in a whole search, and have their cases in `runner/campaigns/races/options.command.test.ts`. */
+const OF_RACES = ['defineRaces', 'checkRaces'];
 
 test('every exported function is covered here', () => {
   const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
   const functions = exported.filter(([name, value]) => typeof value === 'function' && /^[a-z]/.test(name)).map(([name]) => name);
-  const covered = [
-    ...Object.keys(SUBJECTS),
-    ...DEFINITIONS.map(([name]) => name),
-    ...WITH_NODE_SETTINGS,
-    'simTest',
-    ...Object.keys(OF_RACES),
-  ];
+  const covered = [...Object.keys(SUBJECTS), ...DEFINITIONS.map(([name]) => name), ...WITH_NODE_SETTINGS, 'simTest', ...OF_RACES];
   expect(functions.filter((name) => ![...covered, ...WITHOUT_OPTIONS].includes(name))).toEqual([]);
 });
 
 test.each(Object.entries(SUBJECTS))(
   '%s reports a misspelled option, and each of its options has a case',
   async (name, { observe, base, changes }) => {
-    const known = Object.keys({ ...changes, ...ELSEWHERE[name] }).sort();
+    const known = Object.keys({ ...changes, ...EFFECTS[name] }).sort();
     const message = await warningsOf(() =>
       observe({ ...base, ...(known.includes('strict') && { strict: true }), [`${known[0]}x`]: 1 } as never),
     );
     expect(message).toContain(`has no option '${known[0]}x'; did you mean '${known[0]}'`);
     expect(namesIn(message)).toEqual(known);
-    for (const [option, path] of Object.entries(ELSEWHERE[name] ?? {}))
-      expect(readFileSync(path, 'utf8')).toMatch(new RegExp(`\\b${option}\\b`));
   },
 );
 
@@ -492,6 +444,13 @@ describe.each(Object.entries(SUBJECTS))('%s', (_, { observe, base, changes, give
     const after = await observed({ ...given[option], [option]: changes[option] });
     expect(after).not.toEqual(before);
     expect(JSON.stringify(after) ?? '').not.toMatch(/UsageError|TypeError/);
+  });
+});
+
+describe.each(Object.entries(EFFECTS))('%s', (_, effects) => {
+  test.each(Object.entries(effects))('%s has its effect', async (option, { value, observe, shows }) => {
+    expect(String(await settled(() => observe({})))).not.toMatch(shows);
+    expect(String(await settled(() => observe({ [option]: value })))).toMatch(shows);
   });
 });
 

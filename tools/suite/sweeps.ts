@@ -34,6 +34,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/campaigns/guided/guided.command.test.ts': { seconds: 1 },
   'runner/campaigns/races/aftermath.command.test.ts': { seconds: 1 },
   'runner/campaigns/races/queues.command.test.ts': { seconds: 1 },
+  'runner/campaigns/races/options.command.test.ts': { seconds: 1 },
   'runner/campaigns/races/races.command.test.ts': { seconds: 1 },
   'runner/campaigns/races/requests.command.test.ts': { seconds: 1 },
   'runner/campaigns/races/responses.command.test.ts': { seconds: 1 },

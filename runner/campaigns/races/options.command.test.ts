@@ -1,0 +1,72 @@
+/** Every option of a description and of `checkRaces` changes the report. The names come from the warning about an unknown one. */
+import { afterAll, describe, expect, test } from 'vitest';
+import { PROGRAM_OPTIONS } from '../../../src/simulation/host-options.js';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const post = { operationId: 'add', parameters: [{ name: 'name', in: 'path', example: 'denied' }] };
+const project = new UserProject({
+  'app.cjs': `const fs = require('fs');
+    require('http').createServer((request, response) => {
+      if (request.url.includes('denied') || request.headers.denied) return response.writeHead(401).end();
+      setTimeout(() => fs.writeFileSync('done', request.url), request.url === '/late' ? 30_000 : 0);
+      response.end();
+    }).listen(80);`,
+  'fails.cjs': "throw new Error('another program');",
+  'api.json': JSON.stringify({ openapi: '3.0.0', paths: { '/{name}': { post } } }),
+  'session.har': JSON.stringify({ log: { entries: [{ request: { method: 'POST', url: 'http://localhost/denied' } }] } }),
+});
+afterAll(() => project.remove());
+
+function outcomeOf(description: object, options: object = {}): string {
+  const requests = { one: ['POST', '/one'], two: ['POST', '/two'] };
+  project.write({
+    'app.races.js': `export default ${JSON.stringify({ app: './app.cjs', requests, ...description })};`,
+    'check.js': `import { checkRaces } from 'kelpie-dst';
+      const report = checkRaces('./app.races.js', ${JSON.stringify({ triples: 0, workers: 1, ...options })});
+      console.log(await report.then(JSON.stringify, String));`,
+  });
+  return project.shell('node check.js').output;
+}
+
+/** A value, what the outcome shows only with it, and what else the description needs for that. */
+type Cases = Record<string, [value: unknown, shows: RegExp, given?: object]>;
+
+const OF_DESCRIPTION: Cases = {
+  app: ['./fails.cjs', /another program/],
+  hosts: [{ other: './fails.cjs' }, /another program/],
+  url: ['http://app/denied', /401/],
+  setUp: [[['POST', '/denied']], /setUp has failed/],
+  requests: [{ three: ['POST', '/denied'] }, /three .* 401/],
+  openapi: ['./api.json', /add .* 401/],
+  har: ['./session.har', /denied.* 401/],
+  headers: [{ denied: 'yes' }, /gets 401/],
+  parameters: [{ name: 'denied-too' }, /denied-too/, { openapi: './api.json' }],
+  ignore: [['*done*'], /changes nothing that is compared|no request writes/],
+  instances: [3, /instances/],
+  settleMs: [40_000, /"caveats":\[\]/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],
+  strict: [true, /because 'strict' is set/, { unknown: 1 }],
+};
+const OF_CHECK: Cases = {
+  only: [['one'], /"pairs":1\b/],
+  seed: [5, /"seed":5/],
+  triples: [2, /"triples":2/],
+  // No report may depend on a valid number.
+  workers: [0, /--workers/],
+};
+
+let usual: string | undefined;
+
+describe.each([
+  ['defineRaces', OF_DESCRIPTION, (options: object) => outcomeOf(options)],
+  ['checkRaces', OF_CHECK, (options: object) => outcomeOf({}, options)],
+])('%s', (_name, cases, observe) => {
+  test('has a case for each of its own options', () => {
+    const names = /Its options are ([\w, ]*\w)/.exec(observe({ unknown: 1 }))?.[1].split(', ');
+    expect(names?.filter((name) => !(name in PROGRAM_OPTIONS)).sort()).toEqual(Object.keys(cases).sort());
+  });
+
+  test.each(Object.entries(cases))('%s has its effect', (option, [value, shows, given]) => {
+    expect(given === undefined ? (usual ??= observe({})) : observe(given)).not.toMatch(shows);
+    expect(observe({ ...given, [option]: value })).toMatch(shows);
+  });
+});
