@@ -16,6 +16,8 @@ import { readSavedCase } from './saved-case.js';
 const EDITS = 250;
 const HEAP_MB_MAX = 256;
 const HANG_MS_MAX = 5_000;
+/** A message may name one item of a field. */
+const NAMES_IN_MESSAGES: Record<string, RegExp> = { faults: /\bfault/, knobs: /knob/, choices: /choices|buggify point/ };
 
 type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 type Path = readonly (string | number)[];
@@ -91,7 +93,7 @@ test('an edited case is refused with file and field, or runs', async () => {
       refused++;
       expect(error.message).toContain(`'${file}'`);
       const [, field = 'case'] = path.split('.');
-      expect(error.message.replaceAll(file, ''), path).toContain(field);
+      expect(error.message.replaceAll(file, ''), path).toMatch(NAMES_IN_MESSAGES[field] ?? field);
     }
   });
   await fc.assert(property, { numRuns: EDITS, seed: 1, endOnFailure: true });

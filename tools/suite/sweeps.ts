@@ -66,6 +66,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/entries/peer-ranges.command.test.ts': { seconds: 1 },
   'runner/files/size-limit.command.test.ts': { seconds: 1 },
   'runner/output/printed-text.command.test.ts': { seconds: 1 },
+  'runner/output/secrets.command.test.ts': { seconds: 1 },
   'runner/pages/pages.command.test.ts': { seconds: 1 },
   'runner/pages/story-page.command.test.ts': { seconds: 1 },
   'runner/real-node/kelpie-node.test.ts': { seconds: 1 },
