@@ -8,6 +8,7 @@ import { type Context, DEVICES, deviceStatus, local, ownerOf } from './contents.
 import { fileError, systemError } from './errors.js';
 import { direntOf, statsOf } from './stats.js';
 import { ask, type Steps } from './steps.js';
+import { namesToFollow } from './realpath-names.js';
 
 const { X_OK } = constants;
 const BLOCK_BYTES = 4096;
@@ -234,21 +235,20 @@ export function nameFunctions({ calls, absolute, umask, warn, wallMicros }: Cont
     return encoded(yield* ask(calls.realPath(absolute(name)), 'realpath', name), encoding);
   }
 
-  /** As Node's own code does it: removes `..` first, and then asks for one name after the other. */
+  /** As Node's own code does it: it looks at one name after the other. */
   function* realpath(path: unknown, options?: unknown): Steps<string | Buffer> {
     const { encoding } = optionsOf(options);
-    let pending = posix
-      .normalize(absolute(pathOf(path)))
-      .split('/')
-      .filter(Boolean);
+    let pending = namesToFollow(absolute(pathOf(path)));
     let done = '';
     for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
       const next = `${done}/${name}`;
-      if ((yield* lstat(next)).isSymbolicLink()) {
+      if (name === '..') {
+        done = done.slice(0, done.lastIndexOf('/'));
+      } else if ((yield* lstat(next)).isSymbolicLink()) {
         // A link that leads nowhere fails here.
         yield* stat(next);
-        const target = posix.resolve(`${done}/`, String(yield* readlink(next)));
-        pending = [...target.split('/').filter(Boolean), ...pending];
+        const target = String(yield* readlink(next));
+        pending = [...namesToFollow(target.startsWith('/') ? target : `${done}/${target}`), ...pending];
         done = '';
       } else {
         done = next;

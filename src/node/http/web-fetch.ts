@@ -58,7 +58,7 @@ class NoFinalization {
 }
 
 /** Node keeps the times of requests for the whole thread. */
-const timeline = { markResourceTiming: (): void => undefined };
+const timeline = { markResourceTiming: (): void => undefined, now: (): number => performance.now() };
 
 /** The part of `WebAssembly` that undici uses, which Node's types lack. */
 interface WebAssemblyLike {
