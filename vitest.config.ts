@@ -17,12 +17,14 @@ const ISOLATED_TESTS = [
   'runner/{files/cache-folder,runs/watched-pool}.test.ts',
   // A process prints each warning once.
   'runner/entries/{ignored-input,options}.test.ts',
+  'src/kelpie/define-actor.test.ts',
   // AsyncLocalStorage changes how every later promise is printed.
   'src/node/{children/children,event-loop,fs/process,net/sockets,process/own-process}.test.ts',
   'src/simulation/callers.test.ts',
   // They look at the globals before the guard is installed, or leave it in a failed state.
   'src/sim/{guard,guard/*,rejections}.test.ts',
-  'runner/testing/fails-closed.test.ts',
+  'runner/testing/{fails-closed,rules}.test.ts',
+  'src/node/probes.test.ts',
 ];
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
 const REAL_TESTS = ['{src/real,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
@@ -37,6 +39,7 @@ const PROJECTS = [
     include: ['**/*.test.ts'],
     exclude: [...NOT_QUICK, ...BUILT_TESTS, ...ISOLATED_TESTS, ...REAL_TESTS],
     isolate: false,
+    setupFiles: ['./tools/suite/shared-process.ts'],
   },
   { name: 'releases', include: RELEASE_TESTS, ...BUILT },
   { name: 'sweeps', include: Object.keys(SWEEPS), exclude: [BENCH_TEST], ...BUILT },

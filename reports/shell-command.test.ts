@@ -57,7 +57,7 @@ describe('shellCommand', () => {
   });
 });
 
-test('a command for PowerShell sets its variables only for itself', () => {
+it('a command for PowerShell sets its variables only for itself', () => {
   expect(powerShellCommand(['KELPIE_SEED=7', 'npx', 'vitest', 'my tests/a.ts', '-t', "^ann's a=b$"])).toBe(
     "$env:KELPIE_SEED='7'; npx vitest 'my tests/a.ts' -t '^ann''s a=b$'; $env:KELPIE_SEED=$null",
   );

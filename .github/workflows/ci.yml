@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       # Ubuntu keeps ordinary users from the namespaces that bubblewrap and Chromium need.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
@@ -32,7 +32,7 @@ jobs:
           ref: ${{ github.event.pull_request.head.sha || github.sha }}
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npx kelpie-dst storm --seeds 1000 --from-git --out found

@@ -12,15 +12,21 @@ jobs:
   full:
     runs-on: ubuntu-latest
     timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [24, 26]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       # Ubuntu keeps ordinary users from the namespaces that bubblewrap and Chromium need.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: bash .ci/full
+        env:
+          NODE_LINE: ${{ matrix.node }}
 
   storm:
     runs-on: ubuntu-latest
@@ -34,7 +40,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       # Other seeds every night, the same on all machines of one night.

@@ -13,6 +13,7 @@ export interface Sweep {
 export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'bench/benches.command.test.ts': { seconds: 1 },
   'bench/search/consensus.test.ts': { seconds: 1 },
+  'docs/reference.command.test.ts': { seconds: 1 },
   'docs/readme.command.test.ts': { seconds: 1 },
   'examples/bookings/bookings.test.ts': { seconds: 1 },
   'examples/cache/cache.test.ts': { seconds: 1 },
@@ -89,6 +90,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'scenarios/scenarios.test.ts': { seconds: 1 },
   'scenarios/user-actors/simulation.test.ts': { seconds: 1 },
   'src/kelpie/agents/agents-storm.test.ts': { seconds: 1 },
+  'src/node/fs/sqlite.test.ts': { seconds: 1 },
   'src/real/embedded-database.processes.test.ts': { seconds: 1 },
   'src/real/fdb-database.test.ts': { seconds: 1 },
   'src/servers/postgres/as-real-server.test.ts': { seconds: 1 },
