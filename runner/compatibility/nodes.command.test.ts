@@ -15,7 +15,6 @@ import { RealRandom } from '../../src/real/random.js';
 import { openTcpTransport } from '../../src/real/tcp-transport.js';
 import { freePorts } from '../../src/fixtures/free-ports.js';
 import { binOf } from './fixtures/command.js';
-import { selected } from './fixtures/selection.js';
 
 const program = binOf('kelpie-node');
 const SERVING_MILLIS_MAX = 60_000;
@@ -83,7 +82,7 @@ async function done<T>(
   return answer.result;
 }
 
-test.each(selected(/killed/, ['stopped-in-order', 'killed']))('nodes go on with the data of a cluster that was %s', async (cluster) => {
+test.each(['stopped-in-order', 'killed'])('nodes go on with the data of a cluster that was %s', async (cluster) => {
   const { status, stderr } = spawnSync('tar', ['xzf', `${cluster}.tar.gz`], { cwd: folder, encoding: 'utf8' });
   expect(status, stderr).toBe(0);
   const ports = await freePorts(3);

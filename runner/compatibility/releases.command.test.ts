@@ -123,7 +123,7 @@ test.each(['exports', 'flags'])('every line of %s.txt is still offered', (list) 
 });
 
 const CLUSTERS = RELEASES.flatMap(({ version, samples }) =>
-  selected(/killed/, ['stopped-in-order', 'killed']).map((name) => [version, name, samples] as const),
+  ['stopped-in-order', 'killed'].map((name) => [version, name, samples] as const),
 );
 
 /** The files of the store and the snapshots are those of x64. Killed nodes wait a minute for their leases to expire, so they wait together. */

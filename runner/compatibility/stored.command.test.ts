@@ -3,7 +3,6 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { copyOf, kelpie } from './fixtures/command.js';
-import { RUNS_ALL, selected } from './fixtures/selection.js';
 
 let folder: string;
 beforeAll(() => {
@@ -14,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const STORM = ['--seeds', '24', '--workers', '1', '--no-shrink', '--bug', 'racy-claim', '--scenario', 'single-activation-race'];
 
 /** A runtime that acts otherwise may break the same invariant by other events. */
-test.each(selected(/agent/, ['racy-claim.json', 'kv-write-through.json', 'wal-no-fsync.json', 'wal-no-fsync.min.json', 'agent.json']))(
+test.each(['racy-claim.json', 'kv-write-through.json', 'wal-no-fsync.json', 'wal-no-fsync.min.json', 'agent.json'])(
   'the case %s is run again, and fails as it did',
   (file) => {
     const { code, stdout, stderr } = kelpie(folder, ['replay', join('cases', file)]);
@@ -48,7 +47,7 @@ test('a finished storm is reported again, with the same content', () => {
   expect(contentOf('storm-finished/report.json')).toEqual(then);
 });
 
-test.runIf(RUNS_ALL)('a killed storm is reported, and resumed with the seeds that were left', () => {
+test('a killed storm is reported, and resumed with the seeds that were left', () => {
   expect(kelpie(folder, ['report', 'storm-killed']).stdout).toMatch(/^7 of 16 runs passed, 9 failed$/m);
   const { code, stdout, stderr } = kelpie(folder, ['storm', ...STORM, '--out', 'storm-killed', '--resume']);
   expect(code).toBe(1);
@@ -71,7 +70,7 @@ test.each(
   expect(rows.reduce((sum, { observations }) => sum + observations, 0)).toBe(count);
 });
 
-test.runIf(RUNS_ALL)('a trace is checked in a project whose simulations do not load', () => {
+test('a trace is checked in a project whose simulations do not load', () => {
   const project = copyOf('0fd875a');
   onTestFinished(() => rmSync(project, { recursive: true }));
   writeFileSync(join(project, 'package.json'), '{}');

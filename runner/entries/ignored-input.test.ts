@@ -1,6 +1,7 @@
 /** Input without an effect is one caveat of the runs that it concerns, and an error with `strict`. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { checkOptions } from '../../src/core/options.js';
+import { checkedCommand } from '../../src/core/sandbox-command.js';
 import { applyStrictness } from '../cases/config.js';
 import { prepareHere } from '../testing/run-here.js';
 import {
@@ -95,6 +96,11 @@ test('a simulation may opt out of the strict config, and gets the caveats of a c
   const scenario = withOptions({ strict: false });
   applyStrictness(scenario, [{ strict: true }, defineConfig({ invariant: [] } as never)]);
   expect((await runOf(scenario)).caveats).toMatchObject([{ text: expect.stringContaining("did you mean 'invariants'?") }]);
+});
+
+test.each(['env', 'stdin'])('the field %s of a sandbox command gives a warning', (field) => {
+  checkedCommand({ program: 'one', timeoutMicros: 1, outputBytesMax: 1, [field]: 'x' } as never);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(`has no option '${field}'`)]]);
 });
 
 test('outside of a run, a field gives one warning, and their number is bounded', () => {

@@ -515,5 +515,5 @@ test.each<readonly [string, (sim: library.Sim) => unknown]>([
   ["did you mean ['crash/kill']?", () => simulation('a', { faults: 'crash/kill' } as never, pings())],
   ['a function, which would never run', () => simTest(plain as never, {}, pings())],
 ])('input that would test something else is refused: %s', async (message, program) => {
-  expect(await outcomeOf(program)).toContain(message);
+  await expect(outcomeOf(program)).rejects.toThrow(message);
 });

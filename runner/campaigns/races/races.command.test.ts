@@ -102,7 +102,7 @@ describe('a service with bugs', () => {
     const { code, output } = project.shell(`BUGS=1 ${reproduce} --html page.html`);
     expect(code).toBe(1);
     expect(output).toContain('reproduced');
-    expect(output).toContain('at the same time');
+    expect(project.shell(`BUGS=1 ${finding('lost-update/like').reproduce}`).output).toContain('at the same time');
     expect(project.read('page.html')).toContain('bank');
     expect(project.shell(reproduce)).toMatchObject({ code: 0, output: expect.stringContaining('gone') });
   });
