@@ -251,6 +251,7 @@ export interface Watch {
   cancel(): void;
 }
 
+/** A value above FoundationDB's maximum counts as that maximum: about 25 days, 2³¹ − 1 retries, or 10,000,000 bytes. */
 export interface TransactionOptions {
   /** Longest duration of the transaction with all its retries, after which it fails with 1031. 0 is no limit. */
   readonly timeoutMicros?: Micros;

@@ -10,6 +10,14 @@ export const RANGE_BYTES = 24;
 
 /** Bytes that a storage server counts for an item besides its key and value. */
 export const ITEM_BYTES = 24;
+/** The client counts fewer. */
+export const CLIENT_ITEM_BYTES = 8;
+
+/** The client takes limits, offsets and options in 32 bits. */
+export const INT32_MAX = 2 ** 31 - 1;
+export const TRANSACTION_BYTES_MAX = 10_000_000;
+/** The client drops the clearing of a longer key. It allows for the prefix of a tenant. */
+export const CLEARED_KEY_BYTES_MAX = 10_008;
 
 /** Limit on one answer of a storage server. */
 export const ANSWER_BYTES_MAX = 80_000;
@@ -24,7 +32,7 @@ const MODE_BYTES: Readonly<Record<Exclude<StreamingMode, 'iterator'>, number>> =
   serial: ANSWER_BYTES_MAX,
 };
 /** Bytes that the n-th call in mode `iterator` returns. Later calls return as much as the last of these. */
-const ITERATION_BYTES = [4_096, 6_144, 9_216, 13_824, 20_736, 31_104, 46_656, 69_984, ANSWER_BYTES_MAX];
+const ITERATION_BYTES = [4_096, 6_144, 9_216, 13_824, 20_736, 31_104, 46_656, 69_984, ANSWER_BYTES_MAX, 120_000];
 
 /** Most bytes that a call with these options returns; 0 means no limit. A single item may exceed it. Errors: 2000, 2210. */
 export function rangeBytesMax({ limit = 0, mode = 'want-all', iteration = 1 }: RangeOptions): number {

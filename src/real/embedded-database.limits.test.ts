@@ -126,8 +126,8 @@ describe('the embedded store', () => {
 
     const watching = again.transaction();
     const watch = watching.watch(bytes('damaged'));
-    await fails(code.checksumFailed, watching.commit());
-    await expect(watch.changed).rejects.toBeInstanceOf(DatabaseError);
+    await fails(code.checksumFailed, watch.changed);
+    await watching.commit();
   });
 
   test('a limit beyond the address space works', async () => {

@@ -23,7 +23,7 @@ let database: Database;
 const children: Child[] = [];
 
 beforeAll(async () => {
-  compiled = await compile(['src/real/embedded-database.ts', 'src/real/clock.ts', 'src/real/random.ts']);
+  compiled = await compile(['src/real/embedded-database.ts', 'src/real/embedded/open-store.ts', 'src/real/clock.ts', 'src/real/random.ts']);
   directory = await mkdtemp(join(tmpdir(), 'kelpie-processes-'));
   database = openEmbeddedDatabase({ directory, clock, random });
 });
@@ -281,4 +281,20 @@ describe('the embedded store with several processes', () => {
     await reopened.close();
     await rm(full, { recursive: true });
   });
+});
+
+test('a commit that waits for another process names it', async () => {
+  const holder = start(`
+    const { openStore } = await import('${compiled.url('src/real/embedded/open-store.ts')}');
+    await transact(database, async (tx) => tx.set(bytes('holder'), bytes('1')));
+    openStore(directory, 1 << 30).root.transactionSync(() => {
+      console.log(process.pid);
+      process.kill(process.pid, 'SIGSTOP');
+    });
+  `);
+  await expect.poll(() => holder.lines.length, { timeout: 60_000 }).toBe(1);
+  const write = (timeoutMicros: number) => transact(database, async (tx) => tx.set(bytes('other'), bytes('1')), { timeoutMicros });
+  await expect(write(4_000_000)).rejects.toThrow(`waiting for process ${holder.lines[0]}, which holds its write lock`);
+  holder.kill('SIGCONT');
+  await write(60_000_000);
 });

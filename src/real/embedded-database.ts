@@ -4,7 +4,7 @@
  * run in the calling thread, and commits in a thread of their own (`embedded/writer.ts`). Commits that wait together share one sync of the disk.
  *
  * A process that dies with the lock releases it (robust mutex). A process that is stopped with it (SIGSTOP) blocks the commits of all
- * others until it continues. The file is mapped into memory, so it must be on a local file system.
+ * others until it continues, and they report its id. The file is mapped into memory, so it must be on a local file system.
  */
 import { resolve } from 'node:path';
 import {
@@ -19,7 +19,7 @@ import {
   type TransactionOptions,
 } from '../core/ports.js';
 import { type Deferred, deferred } from './deferred.js';
-import { formatKey, readNumber, stampOf, versionKey, writeNumber } from './embedded/meta.js';
+import { floorKey, formatKey, readNumber, stampOf, versionKey, writeNumber } from './embedded/meta.js';
 import { type OpenStore, openStore, PAGE_BYTES } from './embedded/open-store.js';
 import { Records } from './embedded/records.js';
 import { Snapshots } from './embedded/snapshots.js';
@@ -38,6 +38,8 @@ export interface EmbeddedDatabaseOptions {
   readonly bytesMax?: number;
   /** Interval at which watches look for changes by other processes. 10 ms by default. */
   readonly watchPollMicros?: Micros;
+  /** Called when a commit has waited for three seconds, with a message that names the process that holds the lock. */
+  readonly onStall?: (why: string) => void;
 }
 
 const BYTES_MAX = 16 * 1024 ** 3;
@@ -97,7 +99,8 @@ class EmbeddedDatabase implements Database, TransactionStore {
         `the store in ${options.directory} has format ${format}, this program reads format ${FORMAT}`,
       );
     }
-    this.#writer = new Writer({ directory: resolve(options.directory), bytesMax: options.bytesMax ?? BYTES_MAX });
+    if (readNumber(meta, versionKey) === undefined) root.transactionSync(() => beginVersions(meta));
+    this.#writer = new Writer({ directory: resolve(options.directory), bytesMax: options.bytesMax ?? BYTES_MAX }, options.onStall);
     this.#snapshots = new Snapshots(root, this.clock, (snapshot) => readNumber(meta, versionKey, snapshot) ?? 0);
     this.#watches = new Watches({
       clock: this.clock,
@@ -118,6 +121,10 @@ class EmbeddedDatabase implements Database, TransactionStore {
     return this.#closed;
   }
 
+  get stall(): string | undefined {
+    return this.#writer.stall;
+  }
+
   refuseWhenClosed(): void {
     if (this.#closed !== undefined) throw closedError();
   }
@@ -134,12 +141,12 @@ class EmbeddedDatabase implements Database, TransactionStore {
     this.#snapshots.release(snapshot);
   }
 
-  newWatch(key: Bytes): PendingWatch {
-    return this.#watches.make(key);
+  newWatch(key: Bytes, value: Bytes | undefined): PendingWatch {
+    return this.#watches.make(key, value);
   }
 
-  activate(watch: PendingWatch, value: Bytes | undefined): void {
-    this.#watches.activate(watch, value);
+  activate(watch: PendingWatch): void {
+    this.#watches.activate(watch);
   }
 
   commit(request: CommitRequest): Promise<CommitOutcome> {
@@ -190,6 +197,13 @@ class EmbeddedDatabase implements Database, TransactionStore {
     }
     this.#watches.look();
   }
+}
+
+/** 0 is no valid read version, so a store without commits has version 1. Another process may have been first. */
+function beginVersions(meta: OpenStore['meta']): void {
+  if (readNumber(meta, versionKey) !== undefined) return;
+  writeNumber(meta, versionKey, 1);
+  writeNumber(meta, floorKey, 1);
 }
 
 const closedError = (): DatabaseError => new DatabaseError(code.operationCancelled, 'the database is closed');

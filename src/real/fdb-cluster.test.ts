@@ -37,6 +37,7 @@ if (clusterFile === undefined) {
 
   databaseContract('FoundationDB', {
     testMillisMax: TEST_MILLIS_MAX,
+    countsClearedKeys: true,
     make: async () => {
       await clear();
       const database = await openFoundationDatabase({ clusterFile });

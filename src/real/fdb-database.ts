@@ -6,13 +6,11 @@ import {
   DatabaseError,
   databaseErrorCode as code,
   type KeySelector,
-  type KeyValue,
   keySelector,
   PortError,
   type RangeOptions,
   type RangeResult,
   type ReadTransaction,
-  type StreamingMode,
   type Transaction,
   type TransactionOptions,
   type Watch,
@@ -22,11 +20,13 @@ import {
   type FdbKeySelector,
   type FdbModule,
   type FdbTransaction,
-  type FdbWatch,
   findClusterFile,
   loadFdbModule,
 } from './fdb-module.js';
-import { checkedOptions } from './transaction-options.js';
+import { MODE_CODES, MUTATION_CODES } from '../database-client/native-codes.js';
+import { INT32_MAX } from '../database-client/sizes.js';
+import { PendingCalls } from './fdb-calls.js';
+import { checkedOptions } from '../database-client/transaction-options.js';
 import { messageOf } from '../core/values.js';
 
 export interface FoundationDatabaseOptions {
@@ -43,30 +43,10 @@ export const API_VERSION = 710;
 /** The newest that version 2.0.1 of the package accepts, whichever client library is installed. */
 const PACKAGE_API_VERSION_MAX = 720;
 
+/** No transaction can step over so many keys. The client adds to an offset, so this stays well within its 32 bits. */
+const OFFSET_MAX = 2 ** 30;
+
 /** Codes from FoundationDB's `fdb.options`. */
-const MUTATION: Readonly<Record<AtomicOperation, number>> = {
-  add: 2,
-  'bit-and': 6,
-  'bit-or': 7,
-  'bit-xor': 8,
-  'append-if-fits': 9,
-  max: 12,
-  min: 13,
-  'set-versionstamped-key': 14,
-  'set-versionstamped-value': 15,
-  'byte-min': 16,
-  'byte-max': 17,
-  'compare-and-clear': 20,
-};
-const MODE: Readonly<Record<StreamingMode, number>> = {
-  'want-all': -2,
-  iterator: -1,
-  exact: 0,
-  small: 1,
-  medium: 2,
-  large: 3,
-  serial: 4,
-};
 const OPTION = {
   nextWriteNoWriteConflictRange: 30,
   timeoutMillis: 500,
@@ -109,9 +89,8 @@ function versionAdvice(apiVersion: number, reason: string): string {
 
 class FoundationDatabase implements Database {
   readonly #database: FdbDatabase;
-  /** Watches that have not ended. `close` cancels them, because the package would leave them waiting. */
-  readonly watches = new Set<FdbWatch>();
-  #closed = false;
+  readonly calls = new PendingCalls();
+  #closed: Promise<void> | undefined;
 
   constructor(database: FdbDatabase) {
     this.#database = database;
@@ -119,37 +98,48 @@ class FoundationDatabase implements Database {
 
   transaction(options: TransactionOptions = {}): Transaction {
     this.refuseWhenClosed();
-    return new FoundationTransaction(this, this.#database.rawCreateTransaction(), checkedOptions(options));
+    // Each option is a call into the client, so defaults are left out.
+    const given = Object.entries(checkedOptions(options)).filter(([name]) => Reflect.get(options, name) !== undefined);
+    return new FoundationTransaction(this, this.#database.rawCreateTransaction(), Object.fromEntries(given));
   }
 
-  async close(): Promise<void> {
-    if (this.#closed) return;
-    this.#closed = true;
-    for (const watch of this.watches) watch.cancel();
-    this.#database.close();
+  close(): Promise<void> {
+    this.#closed ??= this.calls.cancelAll().then(() => this.#database.close());
+    return this.#closed;
+  }
+
+  /** Runs a call of this transaction, which `close` cancels and waits for. */
+  call<T>(native: FdbTransaction, work: () => Promise<T>): Promise<T> {
+    return attempt(() => {
+      this.refuseWhenClosed();
+      return this.calls.add(work(), () => native.rawCancel());
+    });
   }
 
   refuseWhenClosed(): void {
-    if (this.#closed) throw new DatabaseError(code.operationCancelled, 'the database is closed');
+    if (this.#closed !== undefined) throw new DatabaseError(code.operationCancelled, 'the database is closed');
   }
 }
+
+/** Runs a call of one transaction. */
+type Caller = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** Reads with or without conflict ranges. */
 class Reads implements ReadTransaction {
   constructor(
-    readonly database: FoundationDatabase,
+    readonly call: Caller,
     readonly native: FdbTransaction,
   ) {}
 
   get(key: Bytes): Promise<Bytes | undefined> {
-    return this.#read(async () => {
+    return this.call(async () => {
       const value = await this.native.get(buffer(key));
       return value === undefined || value === null ? undefined : plain(value);
     });
   }
 
   getKey(selector: KeySelector): Promise<Bytes> {
-    return this.#read(async () => {
+    return this.call(async () => {
       const key = await this.native.getKey(nativeSelector(selector));
       if (key === undefined) return new Uint8Array(0);
       // System keys come after the ordinary key space. The port reports them as its end.
@@ -159,30 +149,19 @@ class Reads implements ReadTransaction {
 
   getRange(begin: Bytes | KeySelector, end: Bytes | KeySelector, options: RangeOptions = {}): Promise<RangeResult> {
     const { limit = 0, reverse = false, mode = 'want-all', iteration = 1 } = options;
-    return this.#read(async () => {
+    return this.call(async () => {
       if (!Number.isSafeInteger(limit) || limit < 0) {
         throw new DatabaseError(code.clientInvalidOperation, `the limit of a range must be an integer of at least 0, is ${limit}`);
       }
-      let [from, to] = [nativeSelector(asSelector(begin)), nativeSelector(asSelector(end))];
-      const items: KeyValue[] = [];
-      // FoundationDB limits the size of every answer, but the port returns `want-all` and `exact` complete.
-      for (let call = 0; ; call++) {
-        const left = limit === 0 ? 0 : limit - items.length;
-        const part = await this.native.getRangeNative(from, to, left, 0, MODE[mode], iteration + call, reverse);
-        for (const [key, value] of part.results) items.push({ key: plain(key), value: plain(value) });
-        const full = limit > 0 && items.length >= limit;
-        const last = part.results.at(-1)?.[0];
-        if (!part.more || full || last === undefined || (mode !== 'want-all' && mode !== 'exact')) return { items, more: part.more };
-        if (reverse) to = nativeSelector(keySelector.firstGreaterOrEqual(last));
-        else from = nativeSelector(keySelector.firstGreaterThan(last));
-      }
-    });
-  }
-
-  #read<T>(work: () => Promise<T>): Promise<T> {
-    return attempt(() => {
-      this.database.refuseWhenClosed();
-      return work();
+      const from = nativeSelector(asSelector(begin));
+      const to = nativeSelector(asSelector(end));
+      // In the client, `want-all` ends after 80 KB, and a further call would see what the transaction has written meanwhile. Only `exact` has
+      // no limit in bytes, and it needs one in items.
+      const wantsAll = mode === 'want-all';
+      const rows = wantsAll && limit === 0 ? INT32_MAX : Math.min(limit, INT32_MAX);
+      const modeCode = MODE_CODES[wantsAll ? 'exact' : mode];
+      const { results, more } = await this.native.getRangeNative(from, to, rows, 0, modeCode, Math.min(iteration, INT32_MAX), reverse);
+      return { items: results.map(([key, value]) => ({ key: plain(key), value: plain(value) })), more };
     });
   }
 }
@@ -193,14 +172,15 @@ class FoundationTransaction implements Transaction {
   readonly #native: FdbTransaction;
   readonly #options: TransactionOptions;
   readonly #reads: ReadTransaction;
+  readonly #ask: Caller = (work) => this.#database.call(this.#native, work);
   #committed = false;
 
   constructor(database: FoundationDatabase, native: FdbTransaction, options: TransactionOptions) {
     this.#database = database;
     this.#native = native;
     this.#options = options;
-    this.#reads = new Reads(database, native);
-    this.snapshot = new Reads(database, native.snapshot());
+    this.#reads = new Reads(this.#ask, native);
+    this.snapshot = new Reads(this.#ask, native.snapshot());
     this.#setOptions();
   }
 
@@ -229,22 +209,12 @@ class FoundationTransaction implements Transaction {
   }
 
   atomic(operation: AtomicOperation, key: Bytes, operand: Bytes): void {
-    this.#write(() => this.#native.atomicOpNative(MUTATION[operation], buffer(key), buffer(operand)));
+    this.#write(() => this.#native.atomicOpNative(MUTATION_CODES[operation], buffer(key), buffer(operand)));
   }
 
   watch(key: Bytes): Watch {
     const watch = this.#write(() => this.#native.watch(buffer(key), { throwAllErrors: true }));
-    const { watches } = this.#database;
-    watches.add(watch);
-    const changed = watch.promise.then(
-      () => {
-        watches.delete(watch);
-      },
-      (error: unknown) => {
-        watches.delete(watch);
-        throw translated(error);
-      },
-    );
+    const changed = attempt(async () => void (await this.#database.calls.add(watch.promise, () => watch.cancel())));
     // A program may ignore the promise, whose rejection must not count as unhandled.
     changed.catch(() => undefined);
     return { changed, cancel: () => watch.cancel() };
@@ -303,7 +273,8 @@ class FoundationTransaction implements Transaction {
   }
 
   versionstamp(): Promise<Bytes> {
-    const stamp = this.#ask(async () => plain(await this.#native.getVersionstamp().promise));
+    // `close` does not wait for it: the client leaves the stamp of a cancelled transaction pending.
+    const stamp = attempt(async () => plain(await this.#write(() => this.#native.getVersionstamp()).promise));
     // A program that retries may ignore the promise of the failed attempt, whose rejection must not count as unhandled.
     stamp.catch(() => undefined);
     return stamp;
@@ -314,9 +285,8 @@ class FoundationTransaction implements Transaction {
     if (!(error instanceof DatabaseError)) throw error;
     this.#committed = false;
     try {
-      await this.#native.rawOnError(error.code);
-    } catch (refused) {
-      const failure = translated(refused);
+      await this.#ask(() => this.#native.rawOnError(error.code));
+    } catch (failure) {
       throw failure instanceof DatabaseError && failure.code === error.code ? error : failure;
     }
     // A retry keeps the timeout, the retry limit and the retry delay, but clears the size limit.
@@ -344,13 +314,6 @@ class FoundationTransaction implements Transaction {
 
   #setOption(option: number, value: number | undefined): void {
     if (value !== undefined) this.#write(() => this.#native.setOption(option, value));
-  }
-
-  #ask<T>(work: () => Promise<T>): Promise<T> {
-    return attempt(() => {
-      this.#database.refuseWhenClosed();
-      return work();
-    });
   }
 
   #write<T>(work: () => T): T {
@@ -393,6 +356,6 @@ const asSelector = (bound: Bytes | KeySelector): KeySelector =>
 const nativeSelector = ({ key, orEqual, offset }: KeySelector): FdbKeySelector => ({
   key: buffer(key),
   orEqual,
-  offset,
+  offset: Math.max(-OFFSET_MAX, Math.min(offset, OFFSET_MAX)),
   _isKeySelector: true,
 });

@@ -81,7 +81,7 @@ export async function realPlatform(config: NodeConfig, { logs, signals }: Platfo
     for (const ignored of readableWarnings(config.sandboxes)) tracer.log.warn(ignored);
     const sandboxes = await sandboxesOf(config);
     if (sandboxes !== undefined) opened.push(sandboxes);
-    const database = loggedDatabase(await openDatabase(config, clock, random), tracer.log, clock);
+    const database = loggedDatabase(await openDatabase(config, clock, random, (why) => tracer.log.warn(why)), tracer.log, clock);
     opened.push(database);
     if (config.database.kind === 'foundationdb') {
       opened.push(watchCluster({ database, clock, log: tracer.log, clusterFile: findClusterFile(config.database.clusterFile) }));
@@ -151,13 +151,18 @@ async function sandboxesOf({ node, dataDirectory, sandboxes }: NodeConfig): Prom
   });
 }
 
-async function openDatabase({ node, database }: NodeConfig, clock: RealClock, random: RealRandom): Promise<Database> {
+async function openDatabase(
+  { node, database }: NodeConfig,
+  clock: RealClock,
+  random: RealRandom,
+  onStall: (why: string) => void,
+): Promise<Database> {
   switch (database.kind) {
     case 'embedded': {
       const { directory, bytesMax } = database;
       // Loaded only here: its native addon may be missing where nodes use FoundationDB.
       const { openEmbeddedDatabase } = await import('./embedded-database.js');
-      return openEmbeddedDatabase({ directory, clock, random, ...(bytesMax === undefined ? {} : { bytesMax }) });
+      return openEmbeddedDatabase({ directory, clock, random, onStall, ...(bytesMax === undefined ? {} : { bytesMax }) });
     }
     case 'foundationdb': {
       const { clusterFile, apiVersion } = database;

@@ -25,10 +25,12 @@ export class Committer {
   readonly #log: ByteStore;
   readonly #records: Records;
   readonly #bytesMax: number;
+  readonly #onLocked: () => void;
   #window = new ConflictWindow(0);
   #staleReadersCheckedAt = performance.now();
 
-  constructor({ root, meta, log, data }: OpenStore, bytesMax: number) {
+  constructor({ root, meta, log, data }: OpenStore, bytesMax: number, onLocked: () => void) {
+    this.#onLocked = onLocked;
     this.#root = root;
     this.#meta = meta;
     this.#log = log;
@@ -41,6 +43,7 @@ export class Committer {
     let isApplied = false;
     try {
       return this.#root.transactionSync(() => {
+        this.#onLocked();
         const results = this.#applyAll(batch, wallMicros());
         isApplied = true;
         return results;
@@ -73,7 +76,7 @@ export class Committer {
       const key = numberBytes(entry.version);
       this.#log.putSync(key, sealed(key, encodeEntry(entry)));
       this.#window.add(entry);
-      return { version, watchedValues: change.watchedKeys.map((watched) => this.#records.get(watched)) };
+      return { version };
     });
     if (this.#window.newest > before) {
       writeNumber(this.#meta, versionKey, this.#window.newest);

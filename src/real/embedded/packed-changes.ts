@@ -43,7 +43,6 @@ export function packChanges(changes: readonly Change[]): PackedChanges {
     list(change.reads, range);
     list(change.mutations, mutation);
     list(change.writeConflicts, range);
-    list(change.watchedKeys, add);
   });
   const bytes = new Uint8Array(size);
   let at = 0;
@@ -80,6 +79,5 @@ export function unpackChanges({ fields, bytes }: PackedChanges): readonly Change
     reads: list(() => ({ begin: view(), end: view() })),
     mutations: list(mutation),
     writeConflicts: list(() => ({ begin: copy(), end: copy() })),
-    watchedKeys: list(view),
   }));
 }

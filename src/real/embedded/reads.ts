@@ -1,9 +1,11 @@
 /** The reads of a transaction: merges stored items with the transaction's own writes and records what each read depends on. */
-import { type Bytes, type KeySelector, type KeyValue, type RangeOptions, type RangeResult } from '../../core/ports.js';
+import { type Bytes, type KeySelector, type KeyValue, keySelector, type RangeOptions, type RangeResult } from '../../core/ports.js';
+import { conflictOf, type ReadBound } from '../../database-client/range-conflict.js';
 import { firstItem, type ReadCache, type ReadItem } from '../../database-client/read-cache.js';
-import { ITEM_BYTES, rangeBytesMax } from '../../database-client/sizes.js';
+import { ANSWER_BYTES_MAX, CLIENT_ITEM_BYTES, ITEM_BYTES, rangeBytesMax } from '../../database-client/sizes.js';
 import { compareKeys, copyOf, earlier, END_KEY, FIRST_KEY, type KeyRange, keyAfter, keyOf, later, nameOf } from './key-order.js';
-import { checkBound, checkReadKey, ownSelector } from './legal.js';
+import { checkReadKey, ownSelector } from './legal.js';
+import type { Scan } from './long-reads.js';
 import type { Records } from './records.js';
 import type { Snapshot } from './snapshots.js';
 import { resolve, type WriteBuffer } from './write-buffer.js';
@@ -41,61 +43,84 @@ export function readKey(scope: ReadScope, givenKey: Bytes): Bytes | undefined {
 }
 
 /** Resolves a selector to a key, limited to the ordinary key space. */
-export async function readSelector(scope: ReadScope, selector: KeySelector): Promise<Bytes> {
-  return copyOf(await findKey(scope, ownSelector(selector)));
+export function* readSelector(scope: ReadScope, given: KeySelector): Scan<Bytes> {
+  const { key, passed } = yield* findKey(scope, ownSelector(given));
+  scope.dependOn(passed);
+  return copyOf(key);
 }
 
-export async function readRange(
+export function* readRange(
   scope: ReadScope,
   begin: Bytes | KeySelector,
   end: Bytes | KeySelector,
   options: RangeOptions = {},
-): Promise<RangeResult> {
+): Scan<RangeResult> {
   const { limit = 0, reverse = false } = options;
   const bytesMax = rangeBytesMax(options);
-  const [from, to] = [boundOf(begin), boundOf(end)];
-  // Waits only if a bound needs a read. The result must not include writes that follow the call.
-  const range: KeyRange = {
-    begin: from instanceof Uint8Array ? from : await findKey(scope, from),
-    end: to instanceof Uint8Array ? to : await findKey(scope, to),
-  };
-  if (compareKeys(range.begin, range.end) >= 0) return { items: [], more: false };
+  const from = selectorOf(begin);
+  const to = selectorOf(end);
+  if (from.offset >= to.offset && compareKeys(anchorOf(from), anchorOf(to)) >= 0) return { items: [], more: false };
 
-  const items: KeyValue[] = [];
-  const upTo = (key: Bytes): KeyRange => (reverse ? { begin: key, end: range.end } : { begin: range.begin, end: keyAfter(key) });
-  let bytes = 0;
-  let more = false;
-  for (const item of merged(scope, range, reverse)) {
-    items.push(item);
-    bytes += ITEM_BYTES + item.key.length + item.value.length;
-    more = (limit > 0 && items.length === limit) || (bytesMax > 0 && bytes >= bytesMax);
-    if (more) break;
-    if (items.length % ITEMS_A_TURN !== 0) continue;
-    // Recorded now, because the transaction may overwrite these keys while it waits, which would hide the dependency.
-    scope.dependOn(upTo(item.key));
-    await scope.pause();
-  }
-  const last = items.at(-1);
-  const seen = more && last !== undefined ? upTo(last.key) : range;
-  scope.buffer.refuseUnreadable(seen);
-  scope.dependOn(seen);
+  const range = { begin: yield* boundOf(scope, from), end: yield* boundOf(scope, to) };
+  const isEmpty = compareKeys(range.begin, range.end) >= 0;
+  const { items, more } = isEmpty ? { items: [], more: false } : yield* itemsIn(scope, range, { limit, bytesMax, reverse });
+
+  const [first, last] = [items[0], items.at(-1)].map((item) => item && nameOf(item.key));
+  const [low, high] = conflictOf({ begin: readBound(from, range.begin), end: readBound(to, range.end), reverse, more, first, last });
+  if (low < high) scope.dependOn({ begin: keyOf(low), end: keyOf(high) });
   return { items, more };
 }
 
-/** The bound as a key if that needs no read, else as a selector. */
-function boundOf(bound: Bytes | KeySelector): Bytes | KeySelector {
-  if (bound instanceof Uint8Array) {
-    checkBound(bound);
-    return copyOf(bound);
+/** 0 is no limit. */
+interface Batch {
+  readonly limit: number;
+  readonly bytesMax: number;
+  readonly reverse: boolean;
+}
+
+function* itemsIn(scope: ReadScope, range: KeyRange, { limit, bytesMax, reverse }: Batch): Scan<RangeResult> {
+  const items: KeyValue[] = [];
+  const isFull = bytesMax === 0 ? undefined : byteLimit(scope, bytesMax);
+  for (const item of merged(scope, range, reverse)) {
+    items.push(item);
+    if (items.length === limit || isFull?.(item) === true) {
+      scope.buffer.refuseUnreadable(reverse ? { begin: item.key, end: range.end } : { begin: range.begin, end: keyAfter(item.key) });
+      return { items, more: true };
+    }
+    if (items.length % ITEMS_A_TURN === 0) yield;
   }
-  const selector = ownSelector(bound);
-  return selector.offset === 1 ? anchorOf(selector) : selector;
+  scope.buffer.refuseUnreadable(range);
+  return { items, more: false };
+}
+
+/** Returns a function that takes each item, and says when either the client or the one response of a storage server has enough. */
+function byteLimit(scope: ReadScope, bytesMax: number): (item: KeyValue) => boolean {
+  let ofClient = 0;
+  let ofServer = 0;
+  return ({ key, value }) => {
+    ofClient += CLIENT_ITEM_BYTES + key.length + value.length;
+    if (scope.buffer.state(key) === undefined) ofServer += ITEM_BYTES + key.length + value.length;
+    return ofClient >= bytesMax || ofServer >= Math.min(bytesMax, ANSWER_BYTES_MAX);
+  };
+}
+
+const selectorOf = (bound: Bytes | KeySelector): KeySelector =>
+  ownSelector(bound instanceof Uint8Array ? keySelector.firstGreaterOrEqual(bound) : bound);
+
+const readBound = (selector: KeySelector, found: Bytes): ReadBound => ({
+  anchor: nameOf(anchorOf(selector)),
+  offset: selector.offset,
+  found: nameOf(found),
+});
+
+function* boundOf(scope: ReadScope, selector: KeySelector): Scan<Bytes> {
+  return selector.offset === 1 ? anchorOf(selector) : (yield* findKey(scope, selector)).key;
 }
 
 /** The first possible key after the selector's own. */
 const anchorOf = ({ key, orEqual }: KeySelector): Bytes => (orEqual ? earlier(keyAfter(key), END_KEY) : key);
 
-async function findKey(scope: ReadScope, selector: KeySelector): Promise<Bytes> {
+function* findKey(scope: ReadScope, selector: KeySelector): Scan<{ readonly key: Bytes; readonly passed: KeyRange }> {
   const anchor = anchorOf(selector);
   const forward = selector.offset > 0;
   const upTo = (key: Bytes | undefined): KeyRange =>
@@ -110,13 +135,10 @@ async function findKey(scope: ReadScope, selector: KeySelector): Promise<Bytes> 
       break;
     }
     visited++;
-    if (visited % ITEMS_A_TURN !== 0) continue;
-    scope.dependOn(upTo(key));
-    await scope.pause();
+    if (visited % ITEMS_A_TURN === 0) yield;
   }
   scope.buffer.refuseUnreadable(upTo(found));
-  scope.dependOn(upTo(found));
-  return found ?? (forward ? END_KEY : FIRST_KEY);
+  return { key: found ?? (forward ? END_KEY : FIRST_KEY), passed: upTo(found) };
 }
 
 /** Stored items and own writes, merged in order. */

@@ -1,5 +1,5 @@
 /** The embedded store as its transactions use it. */
-import type { Bytes, Clock, DatabaseError, Random, Watch } from '../../core/ports.js';
+import type { Bytes, Clock, Random, Watch } from '../../core/ports.js';
 import type { KeyRange } from './key-order.js';
 import type { Records } from './records.js';
 import type { Snapshot } from './snapshots.js';
@@ -13,8 +13,6 @@ export interface Change {
   readonly reads: readonly KeyRange[];
   readonly mutations: readonly Mutation[];
   readonly writeConflicts: readonly KeyRange[];
-  /** Keys whose values after the commit are needed. */
-  readonly watchedKeys: readonly Bytes[];
 }
 
 export interface CommitRequest extends Change {
@@ -25,8 +23,6 @@ export interface CommitRequest extends Change {
 export interface CommitOutcome {
   readonly version: number;
   readonly stamp: Bytes;
-  /** One value for each watched key. */
-  readonly watchedValues: readonly (Bytes | undefined)[];
 }
 
 /** The end of a commit as plain data, which can pass between threads. A failure has the arguments of a `DatabaseError`. */
@@ -35,7 +31,10 @@ export type CommitResult = Omit<CommitOutcome, 'stamp'> | { readonly code: numbe
 /** A watch that the store activates after the commit. */
 export interface PendingWatch extends Watch {
   readonly key: Bytes;
-  fail(error: DatabaseError): void;
+  /** Fires if this is not the value with which it began. */
+  sees(value: Bytes | undefined): void;
+  fire(): void;
+  fail(error: unknown): void;
 }
 
 /** The store as its transactions use it. */
@@ -43,6 +42,8 @@ export interface TransactionStore {
   readonly clock: Clock;
   readonly random: Random;
   readonly records: Records;
+  /** What commits are waiting for, once that has taken seconds. */
+  readonly stall: string | undefined;
   /** Throws 1101 when the store is closed. */
   refuseWhenClosed(): void;
   newestSnapshot(): Snapshot;
@@ -50,7 +51,7 @@ export interface TransactionStore {
   release(snapshot: Snapshot): void;
   commit(request: CommitRequest): Promise<CommitOutcome>;
   /** Throws 1032 when there are too many watches. */
-  newWatch(key: Bytes): PendingWatch;
-  /** From now on, any value other than this one fires the watch. */
-  activate(watch: PendingWatch, value: Bytes | undefined): void;
+  newWatch(key: Bytes, value: Bytes | undefined): PendingWatch;
+  /** From now on, commits of others fire the watch. */
+  activate(watch: PendingWatch): void;
 }

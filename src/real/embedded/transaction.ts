@@ -16,28 +16,29 @@ import {
   type TransactionOptions,
   type Watch,
 } from '../../core/ports.js';
-import { type Deferred, deferred } from '../deferred.js';
-import { checkedOptions } from '../transaction-options.js';
+import { deferred } from '../deferred.js';
 import { ReadCache } from '../../database-client/read-cache.js';
-import { MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
+import { CLEARED_KEY_BYTES_MAX, MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
+import { BROKEN_PROMISE, TRANSACTION_INVALID_VERSION } from '../../database-client/stamp-codes.js';
+import { checkedOptions } from '../../database-client/transaction-options.js';
+import { CommitWaiters } from './commit-waiters.js';
 import { compareKeys, copyOf, type KeyRange, mergeRanges, pooledCopyOf } from './key-order.js';
-import { checkBound, checkKey, checkOrder, checkRange, checkWrite } from './legal.js';
+import { checkBound, checkKey, checkOrder, checkRange, checkReadKey, checkWrite } from './legal.js';
+import { LongReads, type Scan } from './long-reads.js';
 import { splitPoints, storedBytes } from './range-sizes.js';
 import { type ReadScope, readKey, readRange, readSelector } from './reads.js';
 import { type Snapshot, tooOld, VERSION_LIFE_MICROS } from './snapshots.js';
-import type { PendingWatch, TransactionStore } from './transaction-store.js';
+import type { TransactionStore } from './transaction-store.js';
 import { WriteBuffer } from './write-buffer.js';
 
-const TRANSACTION_BYTES_MAX = 10_000_000;
 const RETRY_DELAY_MICROS_FIRST: Micros = 10_000;
-const RETRY_DELAY_MICROS_MAX: Micros = 1_000_000;
 
 type Phase = 'open' | 'committing' | 'committed';
 
 export class EmbeddedTransaction implements Transaction {
   readonly snapshot: ReadTransaction;
   readonly #store: TransactionStore;
-  readonly #options: TransactionOptions;
+  readonly #options: Required<TransactionOptions>;
   #phase: Phase = 'open';
   /** Why the transaction is unusable: it was cancelled or timed out. */
   #failure: DatabaseError | undefined;
@@ -60,11 +61,11 @@ export class EmbeddedTransaction implements Transaction {
   #buffer = new WriteBuffer();
   #reads: KeyRange[] = [];
   #writeConflicts: KeyRange[] = [];
-  #watches: PendingWatch[] = [];
+  readonly #waiters = new CommitWaiters();
+  readonly #longReads = new LongReads();
   /** The approximate size. It counts repeated writes of a key every time, as FoundationDB's client does. */
   #bytes = 0;
   #committedVersion: number | undefined;
-  #stamp: Deferred<Bytes> | undefined;
   /** End waits when the transaction is cancelled, reset or timed out. */
   readonly #interrupts = new Set<(error: DatabaseError) => void>();
 
@@ -74,8 +75,8 @@ export class EmbeddedTransaction implements Transaction {
     this.#startedAt = store.clock.monotonicMicros();
     this.snapshot = {
       get: (key) => this.#read(true, (scope) => readKey(scope, key)),
-      getKey: (selector) => this.#read(true, (scope) => readSelector(scope, selector)),
-      getRange: (begin, end, rangeOptions) => this.#read(true, (scope) => readRange(scope, begin, end, rangeOptions)),
+      getKey: (selector) => this.#scan(true, (scope) => readSelector(scope, selector)),
+      getRange: (begin, end, rangeOptions) => this.#scan(true, (scope) => readRange(scope, begin, end, rangeOptions)),
     };
   }
 
@@ -84,11 +85,11 @@ export class EmbeddedTransaction implements Transaction {
   }
 
   getKey(selector: KeySelector): Promise<Bytes> {
-    return this.#read(false, (scope) => readSelector(scope, selector));
+    return this.#scan(false, (scope) => readSelector(scope, selector));
   }
 
   getRange(begin: Bytes | KeySelector, end: Bytes | KeySelector, options?: RangeOptions): Promise<RangeResult> {
-    return this.#read(false, (scope) => readRange(scope, begin, end, options));
+    return this.#scan(false, (scope) => readRange(scope, begin, end, options));
   }
 
   set(key: Bytes, value: Bytes): void {
@@ -96,14 +97,17 @@ export class EmbeddedTransaction implements Transaction {
       checkWrite(key, value);
       this.#growByWrite(key, value.length, conflicts);
       this.#buffer.set(copyOf(key), pooledCopyOf(value), conflicts);
+      for (const watch of this.#waiters.watchesOf(key)) watch.sees(value);
     });
   }
 
   clear(key: Bytes): void {
     this.#write((conflicts) => {
-      if (!checkKey(key)) return;
+      checkReadKey(key);
+      if (key.length > CLEARED_KEY_BYTES_MAX) return;
       this.#grow((conflicts ? 2 : 1) * (RANGE_BYTES + 2 * key.length + 1));
       this.#buffer.clear(copyOf(key), conflicts);
+      for (const watch of this.#waiters.watchesOf(key)) watch.sees(undefined);
     });
   }
 
@@ -113,6 +117,7 @@ export class EmbeddedTransaction implements Transaction {
       const bytes = begin.length + end.length;
       this.#grow(MUTATION_BYTES + bytes + (conflicts ? RANGE_BYTES + bytes : 0));
       this.#buffer.clearRange(copyOf(begin), copyOf(end), conflicts);
+      for (const watch of this.#waiters.watchesOf({ begin, end })) watch.sees(undefined);
     });
   }
 
@@ -121,6 +126,7 @@ export class EmbeddedTransaction implements Transaction {
       checkWrite(key, operand);
       this.#growByWrite(key, operand.length, conflicts && operation !== 'set-versionstamped-key');
       this.#buffer.atomic(operation, copyOf(key), copyOf(operand), conflicts, this.#held?.version ?? 0);
+      for (const watch of this.#waiters.watchesOf(key)) watch.fire();
     });
   }
 
@@ -128,9 +134,9 @@ export class EmbeddedTransaction implements Transaction {
     try {
       this.#refuseUnlessOpen();
       if (!checkKey(key)) throw new DatabaseError(code.keyTooLarge, `a key of ${key.length} bytes is too long`);
-      this.#takeSnapshot();
-      const watch = this.#store.newWatch(copyOf(key));
-      this.#watches.push(watch);
+      const value = readKey(this.#scope(this.#generation, false), key);
+      const watch = this.#store.newWatch(copyOf(key), value);
+      this.#waiters.add(watch);
       return watch;
     } catch (error) {
       const changed = Promise.reject<void>(error);
@@ -187,8 +193,8 @@ export class EmbeddedTransaction implements Transaction {
       if (this.#held !== undefined || this.#wantedVersion !== undefined) {
         throw new DatabaseError(code.readVersionAlreadySet, 'the transaction has a read version already; set it before the first read');
       }
-      if (!Number.isSafeInteger(version) || version < 0) {
-        throw new DatabaseError(code.versionInvalid, `a read version must be an integer of at least 0, is ${version}`);
+      if (!Number.isSafeInteger(version) || version < 1) {
+        throw new DatabaseError(code.versionInvalid, `a read version must be an integer of at least 1, is ${version}`);
       }
       this.#wantedVersion = version;
     });
@@ -202,7 +208,9 @@ export class EmbeddedTransaction implements Transaction {
       await this.#commit(generation);
     } catch (error) {
       // After a reset, the snapshot belongs to the next attempt.
-      if (this.#generation === generation) this.#drop(error);
+      if (this.#generation !== generation) throw error;
+      this.#waiters.failStamp(TRANSACTION_INVALID_VERSION, 'its commit has failed');
+      this.#drop(error);
       throw error;
     }
   }
@@ -213,13 +221,8 @@ export class EmbeddedTransaction implements Transaction {
       if (this.#generation !== generation) throw reset();
     }
     if (this.#readFailure !== undefined) throw this.#readFailure;
-    const watches = this.#watches;
-    if (this.#buffer.mutations.length === 0 && this.#writeConflicts.length === 0) {
-      const values = watches.map(({ key }) => this.#store.records.get(key, this.#liveSnapshot().lmdb));
-      this.#finish(-1, undefined, watches, values);
-      return;
-    }
-    const limit = this.#options.sizeLimit ?? TRANSACTION_BYTES_MAX;
+    if (this.#buffer.mutations.length === 0 && this.#writeConflicts.length === 0) return this.#finish(-1, undefined);
+    const limit = this.#options.sizeLimit;
     const reads = mergeRanges(this.#reads);
     const bytes = this.#buffer.commitBytes([...reads, ...this.#writeConflicts]);
     if (bytes > limit) {
@@ -233,12 +236,11 @@ export class EmbeddedTransaction implements Transaction {
       reads,
       mutations: this.#buffer.mutations,
       writeConflicts: this.#writeConflicts,
-      watchedKeys: watches.map(({ key }) => key),
       wanted: () => this.#generation === generation && this.#failure === undefined,
     });
-    const { version, stamp, watchedValues } = await this.#interruptible(outcome);
+    const { version, stamp } = await this.#interruptible(outcome);
     if (this.#generation !== generation) throw reset();
-    this.#finish(version, stamp, watches, watchedValues);
+    this.#finish(version, stamp);
   }
 
   committedVersion(): number {
@@ -250,17 +252,14 @@ export class EmbeddedTransaction implements Transaction {
 
   versionstamp(): Promise<Bytes> {
     this.#refuseUnlessOpen();
-    this.#stamp ??= deferred<Bytes>();
-    // A program that retries may ignore the promise of the failed attempt, whose rejection must not count as unhandled.
-    this.#stamp.promise.catch(() => undefined);
-    return this.#stamp.promise;
+    return this.#waiters.versionstamp();
   }
 
   async onError(error: unknown): Promise<void> {
     this.#refuseWhenFailed();
     // The database cannot handle an error that the program itself threw.
     if (!(error instanceof DatabaseError)) throw error;
-    const { retryLimit = -1, retryDelayMicrosMax = RETRY_DELAY_MICROS_MAX } = this.#options;
+    const { retryLimit, retryDelayMicrosMax } = this.#options;
     if (!error.retryable || (retryLimit >= 0 && this.#retries >= retryLimit)) {
       this.cancel();
       throw error;
@@ -286,6 +285,10 @@ export class EmbeddedTransaction implements Transaction {
 
   cancel(): void {
     this.#fail(new DatabaseError(code.transactionCancelled, 'the transaction was cancelled'));
+  }
+
+  #scan<T>(snapshotOnly: boolean, scan: (scope: ReadScope) => Scan<T>): Promise<T> {
+    return this.#read(snapshotOnly, (scope) => this.#longReads.run(scan(scope), () => scope.pause()));
   }
 
   /** Starts the read at once. Its result counts only if the attempt has not ended. */
@@ -332,6 +335,7 @@ export class EmbeddedTransaction implements Transaction {
       if (this.#phase !== 'open') throw this.#usedDuringCommit();
       const conflicts = this.#nextWriteConflicts;
       this.#nextWriteConflicts = true;
+      this.#longReads.completeAll();
       write(conflicts);
     } catch (error) {
       if (!(error instanceof DatabaseError)) throw error;
@@ -389,17 +393,10 @@ export class EmbeddedTransaction implements Transaction {
     this.#grow(MUTATION_BYTES + key.length + valueBytes + (conflicts ? RANGE_BYTES + 2 * key.length + 1 : 0));
   }
 
-  #finish(version: number, stamp: Bytes | undefined, watches: readonly PendingWatch[], values: readonly (Bytes | undefined)[]): void {
+  #finish(version: number, stamp: Bytes | undefined): void {
     this.#phase = 'committed';
     this.#committedVersion = version;
-    if (stamp === undefined) {
-      this.#stamp?.reject(new DatabaseError(code.noCommitVersion, 'a read-only transaction has no versionstamp'));
-    } else {
-      this.#stamp?.resolve(stamp);
-    }
-    this.#stamp = undefined;
-    this.#watches = [];
-    for (const [i, watch] of watches.entries()) this.#store.activate(watch, values[i]);
+    for (const watch of this.#waiters.committed(stamp)) this.#store.activate(watch);
     this.#releaseSnapshot();
   }
 
@@ -417,15 +414,13 @@ export class EmbeddedTransaction implements Transaction {
     this.#bytes = 0;
     this.#committedVersion = undefined;
     this.#wantedVersion = undefined;
+    this.#waiters.failStamp(BROKEN_PROMISE, 'it was reset or retried');
     this.#drop(new DatabaseError(code.transactionCancelled, 'the transaction was reset or retried'));
   }
 
   #drop(why: unknown): void {
-    this.#stamp?.reject(why);
-    this.#stamp = undefined;
-    for (const watch of this.#watches)
-      watch.fail(new DatabaseError(code.operationCancelled, 'the transaction of the watch did not commit'));
-    this.#watches = [];
+    this.#waiters.fail(why);
+    this.#longReads.abandon();
     this.#releaseSnapshot();
   }
 
@@ -446,9 +441,9 @@ export class EmbeddedTransaction implements Transaction {
 
   #refuseWhenFailed(): void {
     this.#store.refuseWhenClosed();
-    const { timeoutMicros = 0 } = this.#options;
+    const { timeoutMicros } = this.#options;
     if (this.#failure === undefined && timeoutMicros > 0 && this.#store.clock.monotonicMicros() - this.#startedAt >= timeoutMicros) {
-      this.#fail(timedOut(timeoutMicros));
+      this.#fail(timedOut(timeoutMicros, this.#store.stall));
     }
     if (this.#failure !== undefined) throw this.#failure;
   }
@@ -480,9 +475,12 @@ export class EmbeddedTransaction implements Transaction {
     const interrupted = deferred<never>();
     const wake = (error: DatabaseError): void => interrupted.reject(error);
     this.#interrupts.add(wake);
-    const { timeoutMicros = 0 } = this.#options;
+    const { timeoutMicros } = this.#options;
     const left = this.#startedAt + timeoutMicros - this.#store.clock.monotonicMicros();
-    const timer = timeoutMicros > 0 ? this.#store.clock.after(Math.max(left, 0), () => this.#fail(timedOut(timeoutMicros))) : undefined;
+    const timer =
+      timeoutMicros > 0
+        ? this.#store.clock.after(Math.max(left, 0), () => this.#fail(timedOut(timeoutMicros, this.#store.stall)))
+        : undefined;
     try {
       return await Promise.race([work, interrupted.promise]);
     } finally {
@@ -494,5 +492,8 @@ export class EmbeddedTransaction implements Transaction {
 
 const reset = (): DatabaseError => new DatabaseError(code.transactionCancelled, 'the transaction was reset meanwhile');
 
-const timedOut = (micros: Micros): DatabaseError =>
-  new DatabaseError(code.transactionTimedOut, `the transaction took longer than its ${micros} µs`);
+const timedOut = (micros: Micros, stall: string | undefined): DatabaseError =>
+  new DatabaseError(
+    code.transactionTimedOut,
+    `the transaction took longer than its ${micros} µs${stall === undefined ? '' : `: ${stall}`}`,
+  );

@@ -21,11 +21,11 @@ export interface WatchedStore {
 
 class OneWatch implements PendingWatch {
   readonly #settled: Deferred<void> = deferred<void>();
-  /** The value that does not fire the watch. Set when the watch becomes active. */
-  expected: Bytes | undefined;
 
   constructor(
     readonly key: Bytes,
+    /** The value that does not fire the watch. */
+    readonly expected: Bytes | undefined,
     readonly ended: (watch: OneWatch) => void,
   ) {
     // A program may ignore the promise, whose rejection must not count as unhandled.
@@ -40,12 +40,16 @@ class OneWatch implements PendingWatch {
     this.fail(new DatabaseError(code.operationCancelled, 'the watch was cancelled'));
   }
 
+  sees(value: Bytes | undefined): void {
+    if (!same(value, this.expected)) this.fire();
+  }
+
   fire(): void {
     this.#settled.resolve();
     this.ended(this);
   }
 
-  fail(error: DatabaseError): void {
+  fail(error: unknown): void {
     this.#settled.reject(error);
     this.ended(this);
   }
@@ -63,11 +67,11 @@ export class Watches {
     this.#store = store;
   }
 
-  make(key: Bytes): PendingWatch {
+  make(key: Bytes, value: Bytes | undefined): PendingWatch {
     if (this.#all.size >= WATCHES_MAX) {
       throw new DatabaseError(code.tooManyWatches, `${WATCHES_MAX} watches are open already; cancel those that are not needed`);
     }
-    const watch = new OneWatch(key, (ended) => {
+    const watch = new OneWatch(key, value, (ended) => {
       this.#all.delete(ended);
       this.#active.delete(ended);
     });
@@ -75,9 +79,8 @@ export class Watches {
     return watch;
   }
 
-  activate(watch: PendingWatch, value: Bytes | undefined): void {
-    if (!(watch instanceof OneWatch) || !this.#all.has(watch)) return; // cancelled before its transaction committed
-    watch.expected = value;
+  activate(watch: PendingWatch): void {
+    if (!(watch instanceof OneWatch) || !this.#all.has(watch)) return; // ended before its transaction committed
     this.#active.add(watch);
     // The key may have changed since the transaction's snapshot.
     this.#seenVersion = -1;
@@ -107,7 +110,7 @@ export class Watches {
     try {
       if (snapshot.version === this.#seenVersion) return;
       this.#seenVersion = snapshot.version;
-      for (const watch of this.#active) if (!same(this.#store.value(watch.key, snapshot), watch.expected)) watch.fire();
+      for (const watch of this.#active) watch.sees(this.#store.value(watch.key, snapshot));
     } finally {
       this.#store.release(snapshot);
     }

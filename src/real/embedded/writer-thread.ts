@@ -2,6 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Micros } from '../../core/ports.js';
 import { Committer } from './committer.js';
+import { LockNote } from './lock-holder.js';
 import { openStore } from './open-store.js';
 import { type PackedChanges, unpackChanges } from './packed-changes.js';
 
@@ -16,11 +17,13 @@ export type WriterRequest = { readonly changes: PackedChanges; readonly wallMicr
 
 const { directory, bytesMax } = workerData as WriterSettings;
 const files = openStore(directory, bytesMax);
-const committer = new Committer(files, bytesMax);
+const note = new LockNote(directory);
+const committer = new Committer(files, bytesMax, () => note.write());
 parentPort?.postMessage('open');
 
 parentPort?.on('message', (request: WriterRequest) => {
   if (request === 'close') {
+    note.close();
     void files.root.close().then(() => parentPort?.close());
     return;
   }

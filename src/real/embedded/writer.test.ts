@@ -12,7 +12,6 @@ const change: Change = {
   reads: [],
   mutations: [{ do: 'set', key, value: key, conflicts: true }],
   writeConflicts: [],
-  watchedKeys: [],
 };
 
 test('a thread that cannot open the store fails its batch for certain, and the next batch starts another one', async () => {
@@ -23,7 +22,7 @@ test('a thread that cannot open the store fails its batch for certain, and the n
   const failure = { code: code.ioError, reason: expect.stringContaining(`${directory} cannot start`) };
   expect(await writer.commit([change, change], 0)).toEqual([failure, failure]);
   await rm(directory);
-  expect(await writer.commit([change], 0)).toEqual([{ version: 1, watchedValues: [] }]);
+  expect(await writer.commit([change], 0)).toEqual([{ version: 1 }]);
   await writer.close();
   await rm(parent, { recursive: true });
 });

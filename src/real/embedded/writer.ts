@@ -5,23 +5,34 @@
 import { Worker } from 'node:worker_threads';
 import { databaseErrorCode as code, type Micros } from '../../core/ports.js';
 import { messageOf } from '../../core/values.js';
+import { whyStalled } from './lock-holder.js';
 import { packChanges } from './packed-changes.js';
 import type { Change, CommitResult } from './transaction-store.js';
 import type { WriterRequest, WriterSettings } from './writer-thread.js';
 
+const STALL_MILLIS = 3_000;
+
 export class Writer {
+  /** What the batch under way is waiting for, once that has taken seconds. */
+  stall: string | undefined;
+  readonly #onStall: ((why: string) => void) | undefined;
   readonly #settings: WriterSettings;
   #thread: Worker | undefined;
   /** Ends the batch under way with a result for each change, or with one for all. */
   #settle: ((results: readonly CommitResult[] | CommitResult) => void) | undefined;
 
-  constructor(settings: WriterSettings) {
+  constructor(settings: WriterSettings, onStall?: (why: string) => void) {
+    this.#onStall = onStall;
     this.#settings = settings;
     this.#thread = this.#start();
   }
 
   /** One batch at a time. Resolves with a result for each change, and never rejects. */
   async commit(batch: readonly Change[], wallMicros: Micros): Promise<readonly CommitResult[]> {
+    const stalled = setTimeout(() => {
+      this.stall = whyStalled(this.#settings.directory);
+      this.#onStall?.(this.stall);
+    }, STALL_MILLIS);
     const results = await new Promise<readonly CommitResult[] | CommitResult>((resolve) => {
       const changes = packChanges(batch);
       this.#settle = resolve;
@@ -29,6 +40,8 @@ export class Writer {
       this.#thread.ref();
       this.#thread.postMessage({ changes, wallMicros } satisfies WriterRequest, [changes.bytes.buffer]);
     }).catch((error: unknown) => this.#failure(messageOf(error), false));
+    clearTimeout(stalled);
+    this.stall = undefined;
     this.#settle = undefined;
     this.#thread?.unref();
     return 'length' in results ? results : batch.map(() => results);

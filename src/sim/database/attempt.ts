@@ -4,10 +4,11 @@
  */
 import { type AtomicOperation, type Bytes, type DatabaseError, databaseErrorCode as code, type RangeResult } from '../../core/ports.js';
 import { ReadCache } from '../../database-client/read-cache.js';
-import { MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
+import { CLEARED_KEY_BYTES_MAX, MUTATION_BYTES, RANGE_BYTES } from '../../database-client/sizes.js';
+import { TRANSACTION_INVALID_VERSION } from '../../database-client/stamp-codes.js';
 import { KEY_BYTES_MAX, stampOffset, VALUE_BYTES_MAX, versionstamp } from './atomic.js';
 import { earlier, fromBinary, KEYS_END, keyAfter, toBinary } from './binary.js';
-import { databaseError, LazyError, TRANSACTION_INVALID_VERSION } from './codes.js';
+import { databaseError, LazyError } from './codes.js';
 import { commitBytes } from './commit-bytes.js';
 import type { Stretch } from './merge.js';
 import { type RangeQuery, RangeRead, type RangeReader } from './range-read.js';
@@ -200,8 +201,7 @@ export class Attempt implements RangeReader {
     if (this.#ignoresWrite()) return;
     const name = toBinary(key);
     if (name >= KEYS_END) return this.#refuseWrite(code.keyOutsideLegalRange);
-    // Such a key cannot exist.
-    if (name.length > KEY_BYTES_MAX) return;
+    if (name.length > CLEARED_KEY_BYTES_MAX) return;
     this.#approximateBytes += (conflicts ? 2 : 1) * (RANGE_BYTES + 2 * name.length + 1);
     this.#ownWrites().set(name, undefined, conflicts);
     if (this.#watches !== undefined) this.#notifyWatches(name, keyAfter(name), { value: undefined });
@@ -320,13 +320,13 @@ export class Attempt implements RangeReader {
   }
 
   /** Ends the attempt: all pending and later calls fail with this error. A commit that was already sent may still happen. */
-  abandon(ending: LazyError): void {
+  abandon(ending: LazyError, stampCode?: number): void {
     if (this.#ending !== undefined) return;
     this.#ending = ending;
     this.version.abandon(ending);
     for (const request of this.database.outstanding) if (request.attempt === this) request.abort(ending.error);
     if (this.#commit !== undefined) this.commitFailed(ending.error);
-    if (this.#committed === undefined) this.#rejectPending(() => ending.error);
+    if (this.#committed === undefined) this.#rejectPending(() => ending.error, stampCode);
   }
 
   /** The error of every call, once the attempt is abandoned. */

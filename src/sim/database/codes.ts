@@ -1,11 +1,6 @@
 /** Messages for the error codes of FoundationDB, the same wherever an error is thrown. */
 import { DatabaseError, databaseErrorCode as code } from '../../core/ports.js';
-
-/**
- * A program asked for the versionstamp of a commit that failed. Programs need not handle this code, so `databaseErrorCode` does not list
- * it.
- */
-export const TRANSACTION_INVALID_VERSION = 2020;
+import { BROKEN_PROMISE, TRANSACTION_INVALID_VERSION } from '../../database-client/stamp-codes.js';
 
 const MESSAGES: Readonly<Record<number, string>> = {
   [code.transactionTooOld]: 'the read version is more than five seconds old, so its data is gone',
@@ -37,6 +32,7 @@ const MESSAGES: Readonly<Record<number, string>> = {
   [code.readVersionAlreadySet]: 'the transaction has a read version already',
   [code.versionInvalid]: 'a read version is a positive integer',
   [TRANSACTION_INVALID_VERSION]: 'the transaction did not commit, so it has no versionstamp',
+  [BROKEN_PROMISE]: 'the transaction was reset or retried, so it has no versionstamp',
   [code.noCommitVersion]: 'the transaction wrote nothing, so it has no versionstamp',
 };
 

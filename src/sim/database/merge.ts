@@ -4,7 +4,7 @@
  */
 import { databaseErrorCode } from '../../core/ports.js';
 import { firstItem, type KnownRange, type ReadCache } from '../../database-client/read-cache.js';
-import { ANSWER_BYTES_MAX } from '../../database-client/sizes.js';
+import { ANSWER_BYTES_MAX, CLIENT_ITEM_BYTES } from '../../database-client/sizes.js';
 import { earlier, keyAfter, later } from './binary.js';
 import { databaseError } from './codes.js';
 import type { Item, Scan, ScanLimits } from './store.js';
@@ -16,9 +16,6 @@ export interface Stretch {
   /** The most that the merge can use. */
   readonly limits: ScanLimits;
 }
-
-/** Bytes that the client counts for an item besides its key and value. A storage server counts more. */
-const ITEM_BYTES = 8;
 
 export class Merge {
   readonly items: Item[] = [];
@@ -170,7 +167,7 @@ export class Merge {
 
   #push(item: Item): void {
     this.items.push(item);
-    this.#bytes += ITEM_BYTES + item.key.length + item.value.length;
+    this.#bytes += CLIENT_ITEM_BYTES + item.key.length + item.value.length;
     const { items, bytes } = this.#limits;
     this.more = (items > 0 && this.items.length >= items) || (bytes > 0 && this.#bytes >= bytes);
   }

@@ -1,5 +1,6 @@
 /** A read of a range or of a key selector: it merges what the store answers with own writes, and knows which keys its result depends on. */
 import type { Bytes, RangeResult } from '../../core/ports.js';
+import { conflictOf, type ReadBound } from '../../database-client/range-conflict.js';
 import type { ReadCache } from '../../database-client/read-cache.js';
 import { earlier, fromBinary, KEYS_END, keyAfter } from './binary.js';
 import { Merge, type Stretch } from './merge.js';
@@ -23,6 +24,8 @@ export interface RangeReader {
   readRange(overlay: Overlay | undefined, begin: string, end: string): void;
 }
 
+const readBound = (selector: Selector, found: string): ReadBound => ({ anchor: selectorStart(selector), offset: selector.offset, found });
+
 export class RangeRead {
   readonly #reader: RangeReader;
   readonly #overlay: Overlay | undefined;
@@ -45,17 +48,8 @@ export class RangeRead {
     const [low, high] = await Promise.all([this.#bound(begin), this.#bound(end)]);
     const { items, more } = await this.#scan(low, high, limits, reverse);
     if (!this.#snapshot) {
-      const last = more ? items.at(-1)?.key : undefined;
-      if (low < high) this.#readRange(reverse ? (last ?? low) : low, !reverse && last !== undefined ? keyAfter(last) : high);
-      // If a read stopped at its limit, a selector beyond the last item matters only as far as it could have moved before that item.
-      if (begin.offset !== 1) {
-        if (reverse && last !== undefined && begin.offset <= 0) this.#readRange(last, selectorStart(begin));
-        else this.#readSpan(begin, low);
-      }
-      if (end.offset !== 1) {
-        if (!reverse && last !== undefined && end.offset > 0) this.#readRange(selectorStart(end), keyAfter(last));
-        else this.#readSpan(end, high);
-      }
+      const bounds = { begin: readBound(begin, low), end: readBound(end, high) };
+      this.#readRange(...conflictOf({ ...bounds, reverse, more, first: items[0]?.key, last: items.at(-1)?.key }));
     }
     return { items: items.map(({ key, value }) => ({ key: fromBinary(key), value: new Uint8Array(value) })), more };
   }

@@ -14,6 +14,8 @@ import {
   type Watch,
 } from '../../core/ports.js';
 import { rangeBytesMax } from '../../database-client/sizes.js';
+import { BROKEN_PROMISE } from '../../database-client/stamp-codes.js';
+import { checkedOptions } from '../../database-client/transaction-options.js';
 import type { Scheduled } from '../host.js';
 import { Attempt } from './attempt.js';
 import { toBinary } from './binary.js';
@@ -24,13 +26,10 @@ import type { Client } from './request.js';
 
 /** First back-off. Each further one is twice as long, up to the limit of the transaction. */
 const BACKOFF_MICROS_MIN: Micros = 10_000;
-const BACKOFF_MICROS_MAX: Micros = 1_000_000;
 /** Longest back-off while the proxies lack memory, whatever the limit of the transaction is. */
 const MEMORY_BACKOFF_MICROS_MAX: Micros = 30_000_000;
 /** Wait after 1007 and 1009, before the next attempt gets a new read version. */
 const VERSION_RETRY_MICROS: Micros = 10_000;
-const SIZE_LIMIT_MIN = 32;
-const SIZE_LIMIT_MAX = 10_000_000;
 
 export class SimTransaction implements Transaction {
   readonly #database: Client;
@@ -47,10 +46,11 @@ export class SimTransaction implements Transaction {
 
   constructor(database: Client, options: TransactionOptions) {
     this.#database = database;
-    this.#timeoutMicros = natural('timeoutMicros', options.timeoutMicros ?? 0, 0, Number.MAX_SAFE_INTEGER);
-    this.#retryLimit = natural('retryLimit', options.retryLimit ?? -1, -1, Number.MAX_SAFE_INTEGER);
-    this.#backoffMax = natural('retryDelayMicrosMax', options.retryDelayMicrosMax ?? BACKOFF_MICROS_MAX, 0, Number.MAX_SAFE_INTEGER);
-    this.#sizeLimit = natural('sizeLimit', options.sizeLimit ?? SIZE_LIMIT_MAX, SIZE_LIMIT_MIN, SIZE_LIMIT_MAX);
+    const { timeoutMicros, retryLimit, retryDelayMicrosMax, sizeLimit } = checkedOptions(options);
+    this.#timeoutMicros = timeoutMicros;
+    this.#retryLimit = retryLimit;
+    this.#backoffMax = retryDelayMicrosMax;
+    this.#sizeLimit = sizeLimit;
     this.#attempt = new Attempt(database, this.#sizeLimit);
     this.#startTimeout();
   }
@@ -187,7 +187,7 @@ export class SimTransaction implements Transaction {
 
   /** Starts a new attempt, without reads and writes. */
   #renew(): void {
-    this.#attempt.abandon(new LazyError(code.transactionCancelled));
+    this.#attempt.abandon(new LazyError(code.transactionCancelled), BROKEN_PROMISE);
     this.#attempt = new Attempt(this.#database, this.#sizeLimit);
   }
 
@@ -257,11 +257,4 @@ function ordered(begin: Bytes, end: Bytes): readonly [begin: string, end: string
 function rangeQuery(begin: Bytes | KeySelector, end: Bytes | KeySelector, options: RangeOptions): RangeQuery {
   const { limit = 0, reverse = false } = options;
   return { begin: bound(begin), end: bound(end), limits: { items: limit, bytes: rangeBytesMax(options) }, reverse };
-}
-
-function natural(name: string, value: number, min: number, max: number): number {
-  if (!Number.isSafeInteger(value) || value < min || value > max) {
-    throw databaseError(code.invalidOptionValue, `${name} is ${value}, not an integer from ${min} to ${max}`);
-  }
-  return value;
 }
