@@ -27,7 +27,7 @@ const ISOLATED_TESTS = [
   'src/node/probes.test.ts',
 ];
 /** They use real sockets, threads and timers, which must not outlast their test in a process that goes on to simulate. */
-const REAL_TESTS = ['{src/real,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
+const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
 
 const NOT_QUICK = ['**/node_modules/**', 'dist/**', ...Object.keys(SWEEPS), ...RELEASE_TESTS];
 const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000 };

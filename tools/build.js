@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
+import { buildFoundationdb } from './build-foundationdb.js';
 import { buildPage } from './build-page.js';
 import { bundlePackage } from './bundle-package.js';
 import { isCurrent, sourceDigest, writeStamp } from './build-stamp.js';
@@ -30,6 +31,7 @@ async function build() {
   if (status !== 0) return status ?? 1;
   await bundlePackage(root, fresh, manifest, config === 'tsconfig.bench.json');
   await buildPage(root, fresh);
+  await buildFoundationdb(root, fresh);
   for (const program of Object.values(manifest.bin)) chmodSync(join(fresh, relative('dist', program)), 0o755);
   writeStamp(fresh, digest);
   try {

@@ -43,7 +43,7 @@ export const LAYERS: readonly Layer[] = [
   { path: SIM, imports: [DATABASE_CLIENT], isPure: true },
   { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
   { path: REAL, imports: [DATABASE_CLIENT] },
-  { path: NODE, imports: [SIM, SIMULATION] },
+  { path: NODE, imports: [DATABASE_CLIENT, SIM, SIMULATION] },
   { path: SERVERS, imports: [SIM, SIMULATION, 'src/real/text-file.ts', NODE] },
   { path: RACES, imports: [SIM, SIMULATION, REAL, NODE, SERVERS] },
   { path: KELPIE_EVENTS, imports: [], isPure: true },

@@ -26,7 +26,7 @@ export const SINGLE_MODULE = /\.loaded\.js$/;
 
 let ownRoot: string | undefined;
 
-function findRoot(): string {
+export function findRoot(): string {
   let directory = dirname(fileURLToPath(import.meta.url));
   while (!existsSync(join(directory, 'package.json')) && dirname(directory) !== directory) directory = dirname(directory);
   return directory;

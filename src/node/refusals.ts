@@ -22,6 +22,7 @@ const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [/node:test$/, 'call node:assert directly in the program, and run the simulation from a test with check()'],
   [/^dgram\./, "UDP is not simulated; replace the module that uses it with the option 'modules'"],
   [/^fs\..*glob/, 'use fs.readdir, or a package such as glob'],
+  [/^the FoundationDB /, 'leave it out in simulations'],
   [/^SQLite/, 'use the package node-sqlite3-wasm, whose files are on the simulated disk'],
   [/^net\./, 'use a port or a path, not a descriptor or a handle'],
   [/^the native addon/, "if it only computes, name its package in the option 'addons'; otherwise replace it with the option 'modules'"],

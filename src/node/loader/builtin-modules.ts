@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import type { RunningProcess } from '../../core/environment.js';
 import { type Sqlite, sqliteOf } from '../sqlite/node-sqlite.js';
 import { threadStream } from '../thread-stream.js';
-import { foundationdb } from '../foundationdb.js';
+import { foundationdb } from '../foundationdb/package.js';
 import type { Agents } from '../http/http.js';
 import { pathsFrom, urlsFrom } from './own-paths.js';
 import { loading } from '../../sim/guard/gate.js';
@@ -65,12 +65,12 @@ export function builtinModules({ process, files, agents, running, patches, child
     path: () => paths,
     'path/posix': () => paths,
     url: () => urlsFrom(directory),
-    foundationdb: () => foundationdb(running.platform.database, () => running.hold()),
+    foundationdb: () => foundationdb(running, find),
     sqlite: (nodes) => sqliteOf(nodes as Sqlite, running, files),
     test: (nodes) => testModule(nodes as object, running),
     'thread-stream': () => threadStream(load, process.object),
   };
-  return (name) => {
+  const find = (name: string): unknown => {
     const bare = name.replace(/^node:/, '');
     if (loaded.has(bare)) return loaded.get(bare);
     // A copy shares the classes of the original.
@@ -79,4 +79,5 @@ export function builtinModules({ process, files, agents, running, patches, child
     loaded.set(bare, Object.hasOwn(made, bare) ? made[bare]?.(nodes) : nodes);
     return loaded.get(bare);
   };
+  return find;
 }

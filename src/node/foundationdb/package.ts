@@ -1,0 +1,51 @@
+/** The npm package `foundationdb` for a simulated process: its own JavaScript, which the build bundles, over a simulated native layer. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { compileFunction } from 'node:vm';
+import type { RunningProcess } from '../../core/environment.js';
+import type { Caveat } from '../../core/run.js';
+import { loading } from '../../sim/guard/gate.js';
+import { findRoot } from '../call-sites.js';
+import { NativeModule } from './native-module.js';
+
+interface Package {
+  setAPIVersion(version: number): void;
+  open: (...args: readonly unknown[]) => unknown;
+}
+
+type Evaluate = (...parameters: readonly unknown[]) => void;
+
+const DIRECTORY = '/app/node_modules/foundationdb/dist/lib';
+const PARAMETERS = ['module', 'exports', 'require', 'process', 'console', '__dirname'];
+const API_VERSION = 710;
+const WITHOUT_VERSION: Caveat = {
+  id: 'foundationdb/api-version',
+  text: 'A program opened FoundationDB without calling setAPIVersion, which works here but throws with the real package. Call it first.',
+};
+
+let evaluate: Evaluate | undefined;
+
+function compiled(): Evaluate {
+  const source = readFileSync(join(findRoot(), 'dist', 'foundationdb.cjs'), 'utf8');
+  return compileFunction(source, PARAMETERS, { filename: `${DIRECTORY}/index.js` }) as Evaluate;
+}
+
+/** @param builtin finds a module of Node as the process sees it. */
+export function foundationdb(running: RunningProcess, builtin: (name: string) => unknown): object {
+  evaluate ??= loading(compiled);
+  const native = new NativeModule(running);
+  const require = (name: string): unknown => (name === 'node-gyp-build' ? () => native : builtin(name));
+  const module = { exports: {} as Package };
+  evaluate(module, module.exports, require, builtin('process'), builtin('console'), DIRECTORY);
+
+  const { exports } = module;
+  const { open } = exports;
+  exports.open = (...args) => {
+    if (!native.hasApiVersion) {
+      running.caveat(WITHOUT_VERSION);
+      exports.setAPIVersion(API_VERSION);
+    }
+    return open(...args);
+  };
+  return exports;
+}
