@@ -224,7 +224,9 @@ describe.each(onPorts.map((fault) => [fault.id, fault] as const))('%s', (id, fau
       for (let seed = 1; seed <= SEEDS_MAX; seed++) {
         // Damage on a disk shows only after the page cache is gone, so disk faults run together with crashes, which stay enabled.
         const only = id.startsWith('disk/') ? [id, CRASHES] : [id];
-        const run = fault.scripted === true ? scripted(seed, fault) : draw(seed, workbench, { faults, only, chaosMicros: CHAOS_MICROS });
+        // The chaos phase is too short for a seed to draw an outage.
+        const isScripted = fault.scripted === true || id === 'database/outage';
+        const run = isScripted ? scripted(seed, fault) : draw(seed, workbench, { faults, only, chaosMicros: CHAOS_MICROS });
         const own = run.faults.filter((one) => one.id === id).map(({ label }) => label);
         const struck = await seenIn(run, []);
         expect(struck.verdict).toBe('pass');

@@ -42,6 +42,7 @@ import { commitUnknownLost } from './database/commit-unknown-lost.js';
 import { conflict } from './database/conflict.js';
 import { futureVersion } from './database/future-version.js';
 import { locked } from './database/locked.js';
+import { outage } from './database/outage.js';
 import { processBehind } from './database/process-behind.js';
 import { slowCommit } from './database/slow-commit.js';
 import { slowRead } from './database/slow-read.js';
@@ -237,6 +238,7 @@ export const faults: readonly Fault[] = [
   commitUnknownLost,
   transactionTooOld,
   futureVersion,
+  outage,
   processBehind,
   slowCommit,
   slowRead,

@@ -66,6 +66,7 @@ import { migrationRollback } from './migration/migration-rollback.js';
 import { monotonicity } from './wal/monotonicity.js';
 import { movesAreCarriedOut } from './responses/moves-are-carried-out.js';
 import { movesCoolDown } from './limits/moves-cool-down.js';
+import { noBlameForOutages } from './responses/no-blame-for-outages.js';
 import { noEffectOnFailure } from './responses/no-effect-on-failure.js';
 import { noLeak } from './liveness/no-leak.js';
 import { noLostWakeUp } from './liveness/no-lost-wake-up.js';
@@ -86,6 +87,7 @@ import { recoveryCompleteness } from './wal/recovery-completeness.js';
 import { registryAgrees } from './safety/registry-agrees.js';
 import { registryPlacementConsistency } from './registry/registry-placement-consistency.js';
 import { remindersAreNotEarly } from './limits/reminders-are-not-early.js';
+import { remindersAreNotLate } from './limits/reminders-are-not-late.js';
 import { remindersAreNotLost } from './reminders/reminders-are-not-lost.js';
 import { remindersFireOnce } from './reminders/reminders-fire-once.js';
 import { renewalRequiresOwnership } from './lease/renewal-requires-ownership.js';
@@ -178,6 +180,7 @@ const all: readonly Invariant[] = [
   monotonicity,
   movesAreCarriedOut,
   movesCoolDown,
+  noBlameForOutages,
   noEffectOnFailure,
   noLeak,
   noLostWakeUp,
@@ -198,6 +201,7 @@ const all: readonly Invariant[] = [
   registryAgrees,
   registryPlacementConsistency,
   remindersAreNotEarly,
+  remindersAreNotLate,
   remindersAreNotLost,
   remindersFireOnce,
   renewalRequiresOwnership,

@@ -8,6 +8,7 @@ import { backpressure } from './backpressure.js';
 import { checkpointRestore } from './checkpoint-restore.js';
 import { clusterSandboxes } from './cluster-sandboxes.js';
 import { crowdedNode } from './crowded-node.js';
+import { databaseOutages } from './database-outages.js';
 import { fastFailoverCluster } from './fast-failover-cluster.js';
 import { forwarding } from './forwarding.js';
 import { heartbeatFailover } from './heartbeat-failover.js';
@@ -51,6 +52,7 @@ export const scenarios: readonly Scenario[] = [
   checkpointRestore,
   clusterSandboxes,
   crowdedNode,
+  databaseOutages,
   fastFailoverCluster,
   forwarding,
   heartbeatFailover,

@@ -80,6 +80,7 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'snapshot-disks': ['suspended sandbox restored from the disk'],
   'split-brain': [],
   teleport: ['actor moved', 'sandbox ended for a teleport'],
+  'database-outages': [],
   'two-kills': ['innocent call suspected', 'suspected call served later'],
   'wal-recovery': [],
   'without-conflicts': [],

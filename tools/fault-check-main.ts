@@ -11,7 +11,7 @@ import { catalogue } from '../scenarios/kelpie-catalogue.js';
 import { checkEachFault, faultFigures, faultTable, isInert, whyInert } from './fault-check.js';
 
 /** The first has nearly all faults. */
-const SCENARIOS = ['kelpie-cluster', 'sandbox-pools', 'teleport'];
+const SCENARIOS = ['kelpie-cluster', 'sandbox-pools', 'teleport', 'database-outages'];
 const SEEDS_DEFAULT = 1_000;
 const PROGRESS_EVERY = 100;
 

@@ -40,6 +40,9 @@ export function whyInert({ id, seedsDrawn, seedsFired, disabled }: FaultCheck): 
   return `without effect: ${id} fired in ${counted(seedsFired, 'seed')}, and ${counted(disabled, 'run')} did not change without it`;
 }
 
+/** Enough to see every size of a scenario. */
+const BUDGET_SEEDS = 20;
+
 interface Tally {
   drawn: number;
   fired: number;
@@ -112,8 +115,17 @@ function outOfReach(fault: Fault, scenario: Scenario): string | undefined {
   const missing = fault.needs.filter((need) => !scenario.offers.includes(need));
   if (missing.length > 0) return `needs ${missing.join(', ')}`;
   if (fault.scripted === true) return 'never drawn';
+  if (!isEverAllowed(fault, scenario)) return 'not in the budget';
   if (fault.chooseSteps !== undefined) return 'only by name';
   return fault.beyondBudget === true ? 'beyond the budget' : undefined;
+}
+
+function isEverAllowed(fault: Fault, scenario: Scenario): boolean {
+  const cases = Array.from({ length: BUDGET_SEEDS }, (_, seed) => draw(seed, scenario, { faults: [] }));
+  return (
+    fault.beyondBudget === true ||
+    cases.some(({ workload, chaosMicros }) => fault.allowed?.(scenario.budget(workload, chaosMicros)) ?? true)
+  );
 }
 
 async function effectsOf(

@@ -32,6 +32,7 @@ export type DrawableScenario = Pick<
   | 'chaosMicros'
   | 'chaosMicrosOn'
   | 'faultFactor'
+  | 'mainFault'
   | 'faults'
   | 'network'
 >;

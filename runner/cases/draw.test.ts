@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { databaseOutages } from '../../scenarios/database-outages.js';
 import { type Fault, striking } from '../../src/core/fault.js';
 import { faults as registry } from '../../faults/index.js';
 import type { Case } from '../../src/core/run.js';
@@ -286,4 +287,16 @@ test('faults of single messages are not drawn where hosts have only connections'
   expect(() => draw(0, connected, { faults: registry, only: ['network/reorder'] })).toThrow(
     /acts on single messages, and the hosts of scenario/,
   );
+});
+
+describe('the main fault of a scenario', () => {
+  const hasIt = (seed: number, profile: 'swarm' | 'calm') =>
+    draw(seed, databaseOutages, { faults, profile }).faults.some(({ id }) => id === databaseOutages.mainFault);
+
+  it('is in every seed of a swarm, and of no other profile', () => {
+    for (let seed = 0; seed < 10; seed++) expect([hasIt(seed, 'swarm'), hasIt(seed, 'calm')]).toEqual([true, false]);
+  });
+
+  it('must exist', () =>
+    expect(() => draw(0, { ...databaseOutages, mainFault: 'database/outtage' }, { faults })).toThrow('does not exist'));
 });

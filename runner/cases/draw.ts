@@ -167,6 +167,9 @@ function drawFaults(random: Random, scenario: DrawableScenario, budget: Budget, 
         : whyNotDrawable(fault, scenario, profile, scenario.isOpenEnded === true ? withOther : budget);
     if (wrong !== undefined) throw new UsageError(wrong);
   }
+  const { mainFault } = scenario;
+  if (mainFault !== undefined && faults.length > 0 && !faults.some(({ id }) => id === mainFault))
+    throw new UsageError(`the mainFault '${mainFault}' of '${scenario.id}' does not exist; 'kelpie-dst list faults' shows all faults`);
   const draws = drawEpisodes(random, scenario, budget, profile, options, 0);
   if (scenario.isOpenEnded !== true) return draws;
   const faultOf = (one: FaultDraw): Fault => faults.find(({ id }) => id === one.id) as Fault; // it was drawn from these
@@ -198,7 +201,7 @@ function drawEpisodes(
   { faults, only }: DrawOptions,
   before: number,
 ): FaultDraw[] {
-  const density = Math.min(random.fork('density').pick(SWARM_PER_MILLE) * (scenario.faultFactor ?? 1), DENSEST_PER_MILLE);
+  const density = Math.min(Math.round(random.fork('density').pick(SWARM_PER_MILLE) * (scenario.faultFactor ?? 1)), DENSEST_PER_MILLE);
   const draws: FaultDraw[] = [];
   // By id, so that the order of the catalogue does not matter.
   for (const fault of [...faults].sort((a, b) => (a.id < b.id ? -1 : 1))) {
@@ -211,7 +214,8 @@ function drawEpisodes(
     if (fault.chooseSteps !== undefined && (only === undefined || scenario.isOpenEnded === true)) continue;
     const own = random.fork(fault.id);
     const isIn = own.fork('in');
-    if (only === undefined ? !chosen(profile, fault, density, isIn) : !only.includes(fault.id)) continue;
+    const isMain = profile === 'swarm' && fault.id === scenario.mainFault;
+    if (only === undefined ? !isMain && !chosen(profile, fault, density, isIn) : !only.includes(fault.id)) continue;
     const episodes = profile === 'all' || fault.chooseSteps !== undefined ? 1 : own.fork('episodes').pick(SWARM_EPISODES);
     for (let episode = before + 1; episode <= before + episodes; episode++) {
       const label = `${fault.id}#${episode}`;

@@ -64,6 +64,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   chaosMicros: true,
   chaosMicrosOn: true,
   faultFactor: true,
+  mainFault: true,
   knobs: true,
   means: true,
   withoutSpecs: true,

@@ -1,5 +1,6 @@
 /** All known bugs. A test fails for a file that is missing here. */
 import { activateBeforeMove } from './activate-before-move.js';
+import { blamedForOutage } from './blamed-for-outage.js';
 import { blindRelease } from './blind-release.js';
 import { callBesideStoppedCode } from './call-beside-stopped-code.js';
 import { checkpointSequenceFirst } from './checkpoint-sequence-first.js';
@@ -17,6 +18,7 @@ import { heartbeatLeaseUncoordinated } from './heartbeat-lease-uncoordinated.js'
 import { joinNoop } from './join-noop.js';
 import { keptBuffer } from './kept-buffer.js';
 import { kvWriteThrough } from './kv-write-through.js';
+import { lateAfterOutage } from './late-after-outage.js';
 import { lostOnMove } from './lost-on-move.js';
 import { lostUpdate } from './lost-update.js';
 import { memoryInterleaving } from './memory-interleaving.js';
@@ -61,6 +63,7 @@ export type { KnownBug };
 
 export const bugs: readonly KnownBug[] = [
   activateBeforeMove,
+  blamedForOutage,
   blindRelease,
   callBesideStoppedCode,
   checkpointSequenceFirst,
@@ -78,6 +81,7 @@ export const bugs: readonly KnownBug[] = [
   joinNoop,
   keptBuffer,
   kvWriteThrough,
+  lateAfterOutage,
   lostOnMove,
   lostUpdate,
   memoryInterleaving,

@@ -21,6 +21,8 @@ export const weights: ReadonlyMap<string, number> = new Map([
   ['without-lease-check', 2],
   // `wal-no-replay`, `wal-partial-replay`, `wal-no-fsync`
   ['wal-recovery', 3],
+  // `blamed-for-outage`
+  ['database-outages', 2],
   // `migration-no-abort`
   ['migration', 4],
   ['teleport', 2],

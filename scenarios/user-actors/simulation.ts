@@ -103,7 +103,8 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     offers: [...KELPIE_OFFERS, 'membership'],
     invariants: [
       // Only the bank of Kelpie's own scenarios has money to conserve.
-      ...allInvariantsExcept('conservation'),
+      // A user's actors may block their node or keep all deliveries busy, which no event shows.
+      ...allInvariantsExcept('conservation', 'no-blame-for-outages', 'reminders-are-not-late'),
       statedChecks,
       ...(options.models ?? []).map(({ invariant }) => invariant),
       ...(options.invariants ?? []),

@@ -10,7 +10,7 @@ import { leaseRecord } from './records.js';
 import { hasEnded, orDamage, readNode } from './registry-reads.js';
 import type { Runtime } from './runtime.js';
 import { inTransaction } from './store.js';
-import { Trials } from './trials.js';
+import { type TrialParts, Trials } from './trials.js';
 
 /**
  * `lost`: another claim holds the actor, or this incarnation has ended for the other members. `expired`: this node had stopped serving the
@@ -78,7 +78,7 @@ export const renewLeases: RenewLeases = async (runtime, claims) => {
 /** Why a claim ended without a release. */
 export type LeaseEnd = 'lease-expired' | 'lease-lost';
 
-export interface RenewalParts extends LeaseParts {
+export interface RenewalParts extends LeaseParts, TrialParts {
   readonly renew: RenewLeases;
 }
 
@@ -112,7 +112,11 @@ export class HeldLeases {
 
   constructor(runtime: Runtime<RenewalParts>) {
     this.#runtime = runtime;
-    this.trials = new Trials(runtime, { mayServe: (held) => mayServe(runtime, held), renewal: (held) => this.#held.get(held)?.renewal });
+    this.trials = new Trials(runtime, {
+      mayServe: (held) => mayServe(runtime, held),
+      renewal: (held) => this.#held.get(held)?.renewal,
+      isClosed: () => this.#closed,
+    });
   }
 
   get size(): number {

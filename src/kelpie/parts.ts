@@ -22,12 +22,13 @@ import { type MigrationParts, migrationParts } from './migration/migration-parts
 import { type RegisterNode, registerNode } from './node-registration.js';
 import { type PlacementParts, placementStrategies } from './placement.js';
 import { releaseActors, type ReleaseParts } from './releases.js';
-import { isCurrent, makeReminders } from './reminders/invocation-reminders.js';
+import { isCurrent, makeReminders, reminderTime } from './reminders/invocation-reminders.js';
 import { writeReminders } from './reminders/reminder-writes.js';
 import { callForReminder, type ReminderServiceParts } from './reminders/reminders.js';
 import { afterFailedForward } from './routed-call.js';
 import { type SandboxParts, sandboxParts } from './sandboxes/sandbox-parts.js';
 import { LatchedStopSignal, type StopSignal } from './stop-signal.js';
+import { retryRemoval } from './trials.js';
 
 /** Each file declares the parts that it uses; this is all of them, and those that only the node itself uses. */
 export interface KelpieParts
@@ -64,6 +65,7 @@ export const correctParts: KelpieParts = {
   // Leases, as their holders and as other nodes count them.
   leaseTerm: monotonicLeaseTerm,
   leaseJudge: (clock: Clock) => new ObservingLeaseJudge(clock),
+  retryRemoval,
   // Activation, from the first read to the last write.
   readValue: (transaction, key) => transaction.get(key),
   load: loadActor,
@@ -81,6 +83,7 @@ export const correctParts: KelpieParts = {
   // Reminders.
   reminders: makeReminders,
   isCurrent,
+  reminderTime,
   writeReminders,
   callForReminder,
   // Calls.

@@ -7,6 +7,7 @@ import type { Micros } from '../../core/ports.js';
 import type { ActorReminders, Reminder, ReminderOptions } from '../actor.js';
 import type { DueReminder } from '../call.js';
 import type { HeldClaim } from '../claims.js';
+import type { KelpieConfig } from '../config.js';
 import { KelpieError, checkCallOptions } from '../errors.js';
 import { reminderName } from '../ids.js';
 import { checkTextBytes, type Json, toJsonText } from '../json.js';
@@ -21,6 +22,7 @@ import {
 } from '../limits.js';
 import { growingPauseMicros } from '../retry.js';
 import type { Runtime } from '../runtime.js';
+import type { ReminderClock } from './reminder-clock.js';
 import { readReminders, reminderRequest, type ReminderRecords, type StoredReminder } from './reminder-records.js';
 
 /** `repeat`, `end`: the reminder was served and has another due time, or none. `retry`: it failed and is due again after a pause. */
@@ -63,8 +65,16 @@ export type IsCurrent = (stored: StoredReminder | undefined, due: DueReminder) =
 export const isCurrent: IsCurrent = (stored, due): stored is StoredReminder =>
   stored !== undefined && stored.plannedBy === due.plannedBy && stored.failures === due.failures;
 
+/** The time from which a new reminder counts. */
+export type ReminderTime = (clock: ReminderClock, config: KelpieConfig) => Promise<Micros>;
+
+/** While the database responds, the bounds of the time are at most three polls and a slow transaction apart. */
+export const reminderTime: ReminderTime = (clock, { reminderPollMicros, storeMicros }) =>
+  clock.closeLatest(3 * reminderPollMicros + storeMicros / 2);
+
 export interface InvocationReminderParts {
   readonly isCurrent: IsCurrent;
+  readonly reminderTime: ReminderTime;
 }
 
 /** Between the attempts to serve a reminder that fails. */
@@ -95,7 +105,7 @@ class BufferedReminders implements InvocationReminders {
 
   async set(name: string, options: ReminderOptions): Promise<void> {
     const { held, serves, check } = this.#options;
-    const { emitter, reminderClock } = this.#runtime;
+    const { config, emitter, parts, reminderClock } = this.#runtime;
     check();
     reminderName(name);
     checkCallOptions('reminders.set', options, OPTIONS, OF_A_REMINDER);
@@ -110,7 +120,7 @@ class BufferedReminders implements InvocationReminders {
     checkTextBytes(text, REMINDER_PAYLOAD_BYTES_MAX, `the payload of reminder ${name}`);
     const stored = await this.#load();
     // After the read, which may take long: the time until the reminder is due begins when it is set.
-    const dueMicros = (await reminderClock.latest()) + afterMicros;
+    const dueMicros = (await parts.reminderTime(reminderClock, config)) + afterMicros;
     check();
     const names = this.#names(stored);
     if (!names.has(name) && names.size >= REMINDERS_PER_ACTOR_MAX) {

@@ -32,6 +32,8 @@ export interface ClockRecord {
 const NEVER = Number.NEGATIVE_INFINITY;
 /** The clock gains or loses at most one of this many microseconds to follow a wall clock. */
 const CORRECTION_ONE_IN = 1_000;
+/** The bounds rest on the last three versions, so they are as close as they get once all of these are new. */
+const VERSIONS_TO_SETTLE = 3;
 
 export class ReminderClock {
   readonly #clock: Clock;
@@ -69,8 +71,24 @@ export class ReminderClock {
 
   /** A time that the clock has not passed. Waits until this node has seen the clock run. */
   async latest(): Promise<Micros> {
-    while (!this.known) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (!this.known) await this.#nextRecord();
     return this.#clock.monotonicMicros() + (this.#offset ?? this.#high);
+  }
+
+  /**
+   * Like `latest`, but if an outage has left the bounds further apart than this, it waits until the next versions have narrowed them. The upper
+   * bound would otherwise be too high by the whole outage.
+   */
+  async closeLatest(apartMicrosMax: Micros): Promise<Micros> {
+    const isVague = (): boolean => this.#offset === undefined && this.#high - this.#low > apartMicrosMax;
+    // A database that is always slow never narrows them.
+    const settled = this.#version + VERSIONS_TO_SETTLE;
+    while (!this.known || (isVague() && this.#version < settled)) await this.#nextRecord();
+    return this.#clock.monotonicMicros() + (this.#offset ?? this.#high);
+  }
+
+  #nextRecord(): Promise<void> {
+    return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   /** A time that the clock has reached; minus infinity when none is known. */

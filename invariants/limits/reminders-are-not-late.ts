@@ -1,0 +1,60 @@
+/**
+ * A fault delays only the reminders that it meets. One that is set after the last fault has healed is on time again, however long that fault
+ * lasted. `periods-are-kept` has the closer bound for the time before the first fault.
+ */
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { Micros } from '../../src/core/ports.js';
+import { SECOND } from '../../src/core/time.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+
+/** Another node may have to continue the clock first, which takes three polls and up to two timeouts of the store. */
+const LATE_MICROS_MAX: Micros = 15 * SECOND;
+
+class RemindersAreNotLateChecker implements Checker {
+  readonly #activeFaults = new Set<string>();
+  /** The delay with which each reminder was last set. */
+  readonly #delays = new Map<string, Micros>();
+  /** By reminder and the commit that has planned it. */
+  readonly #waiting = new Map<string, { readonly event: number; readonly dueMicros: Micros }>();
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    switch (body.type) {
+      case 'reminder.set':
+        if (this.#activeFaults.size === 0) this.#delays.set(`${body.actor} ${body.name}`, body.afterMicros);
+        return undefined;
+      case 'reminder.write': {
+        // Counted from here, because the code of the call may have taken long since it set the reminder.
+        const key = `${body.actor} ${body.name} ${body.after?.plannedBy}`;
+        const delay = body.why === 'set' ? this.#delays.get(`${body.actor} ${body.name}`) : undefined;
+        if (delay === undefined) this.#waiting.delete(key);
+        else this.#waiting.set(key, { event: event.index, dueMicros: event.at + delay });
+        return undefined;
+      }
+      case 'reminder.find': {
+        const key = `${body.actor} ${body.name} ${body.plannedBy}`;
+        const set = this.#waiting.get(key);
+        this.#waiting.delete(key);
+        if (set === undefined || event.at - set.dueMicros <= LATE_MICROS_MAX) return undefined;
+        const expected = `reminder ${body.name} of ${body.actor} is found within ${LATE_MICROS_MAX} us of its time`;
+        const seen = `it is ${event.at - set.dueMicros} us late, without a fault since it was set`;
+        return violationAt(event, expected, seen, undefined, [set.event]);
+      }
+      default:
+        if (body.type === 'fault' && body.action === 'begins') this.#activeFaults.add(body.label);
+        if (body.type === 'fault' && body.action === 'heals') this.#activeFaults.delete(body.label);
+        this.#delays.clear();
+        this.#waiting.clear();
+        return undefined;
+    }
+  }
+}
+
+export const remindersAreNotLate: Invariant<EventBody> = {
+  id: 'reminders-are-not-late',
+  statement: 'A reminder that meets no fault is found within 15 s of its time, even right after a long outage.',
+  kind: 'always',
+  eventTypes: ['fault', 'kill', 'crash', 'pause', 'reminder.set', 'reminder.write', 'reminder.find'],
+  start: () => new RemindersAreNotLateChecker(),
+};
