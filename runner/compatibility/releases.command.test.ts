@@ -28,7 +28,7 @@ const PASSES = /"verdict": ?"pass"/;
 const FAILS = /"verdict": ?"violation"/;
 const SHELF = 'storm --scenario ./shelf.sim.ts --workers 1 --no-shrink';
 const KELPIE = 'storm --scenario wal-recovery --bug wal-no-fsync --workers 1 --no-shrink';
-const USUAL_COMMANDS = /^replay .*shelf\.json|^report |^check-history |^run --seed |storm-bare|shelf.*--resume/;
+const USUAL_COMMANDS = /^replay |^report |^check-history |^run --seed |storm-bare|shelf.*--resume/;
 
 const second = copyOf('dec4951');
 const third = copyOf('5138d65');
