@@ -99,7 +99,7 @@ test('a simulation may opt out of the strict config, and gets the caveats of a c
 });
 
 test.each(['env', 'stdin'])('the field %s of a sandbox command gives a warning', (field) => {
-  checkedCommand({ program: 'one', timeoutMicros: 1, outputBytesMax: 1, [field]: 'x' } as never);
+  checkedCommand({ program: 'one', timeoutMicros: 1, outputBytesMax: 1, [field]: 'x' });
   expect(warn.mock.calls).toEqual([[expect.stringContaining(`has no option '${field}'`)]]);
 });
 

@@ -27,11 +27,12 @@ export default simulation('deposits', async (sim) => {
 });`;
 
 describe.each([
-  ['the oldest peers', oldest('vitest'), oldest(PGLITE)],
-  ['the latest peers', 'latest', 'latest'],
+  // Vitest 4.0.0 cannot load its coverage providers with the latest Vite 7.
+  ['the oldest peers', oldest('vitest'), oldest(PGLITE), ['vite@7.1.11']],
+  ['the latest peers', 'latest', 'latest', []],
   // For CI, whose result must not change with a new release.
-  ['pinned peers', '5.1.2', '0.6.2'],
-])('%s', (_name, vitest, pglite) => {
+  ['pinned peers', '5.1.2', '0.6.2', ['vite@8.4.6']],
+])('%s', (_name, vitest, pglite, others) => {
   let project: UserProject;
   beforeAll(() => {
     project = new UserProject({
@@ -40,7 +41,7 @@ describe.each([
       'locked.sim.js': DEPOSITS.replace('LOCK', "'for update'"),
     });
     const ofVitest = ['vitest', '@vitest/coverage-v8', '@vitest/coverage-istanbul'].map((name) => `${name}@${vitest}`);
-    project.install([...ofVitest, `${PGLITE}@${pglite}`, `pg@${devDependencies.pg}`]);
+    project.install([...ofVitest, ...others, `${PGLITE}@${pglite}`, `pg@${devDependencies.pg}`]);
   }, 600_000);
   afterAll(() => project.remove());
 

@@ -8,7 +8,8 @@ const project = new UserProject({
   'app.cjs': `const fs = require('fs');
     require('http').createServer((request, response) => {
       if (request.url.includes('denied') || request.headers.denied) return response.writeHead(401).end();
-      setTimeout(() => fs.writeFileSync('done', request.url), request.url === '/late' ? 30_000 : 0);
+      if (request.url === '/late') setTimeout(() => fs.writeFileSync('late', ''), 30_000);
+      else fs.writeFileSync('done', request.url, { flush: true });
       response.end();
     }).listen(80);`,
   'fails.cjs': "throw new Error('another program');",
@@ -42,8 +43,8 @@ const OF_DESCRIPTION: Cases = {
   headers: [{ denied: 'yes' }, /gets 401/],
   parameters: [{ name: 'denied-too' }, /denied-too/, { openapi: './api.json' }],
   ignore: [['*done*'], /changes nothing that is compared|no request writes/],
-  instances: [3, /instances/],
-  settleMs: [40_000, /"caveats":\[\]/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],
+  instances: [1, /"onTwoInstances":0/],
+  settleMs: [40_000, /work-lost-after-the-response\/late/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],
   strict: [true, /because 'strict' is set/, { unknown: 1 }],
 };
 const OF_CHECK: Cases = {
