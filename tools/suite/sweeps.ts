@@ -84,6 +84,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/runs/young-worlds.command.test.ts': { seconds: 9, sample: /replaced-nodes/ },
   'runner/spec-checking/counterexamples/replay.test.ts': { seconds: 13, sample: /^KelpieActorState/ },
   'runner/spec-checking/counterexamples/search.test.ts': { seconds: 5, sample: /the same violation/ },
+  'runner/spec-checking/model-checkers/agreement.test.ts': { seconds: 8 },
   'runner/spec-checking/model-checkers/recorded-verdicts.test.ts': { seconds: 60 },
   'runner/spec-checking/model-checkers/specs.test.ts': { seconds: 236 },
   'runner/spec-checking/model-checkers/tlc.test.ts': {
@@ -96,8 +97,10 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'scenarios/scenarios.test.ts': { seconds: 63, sample: /^(?:actor-lifecycle|the )/ },
   'scenarios/user-actors/simulation.test.ts': { seconds: 14, sample: /finds an await/ },
   'src/kelpie/agents/agents-storm.test.ts': { seconds: 20, sample: /kept only/ },
+  'src/kelpie/hosting/hosting.test.ts': { seconds: 11 },
   'src/node/fs/sqlite.test.ts': { seconds: 7, sample: /transactions .mixed/ },
   'src/real/embedded-database.processes.test.ts': { seconds: 11, sample: /loses no acknowledged write/ },
+  'src/real/embedded-database.test.ts': { seconds: 19, sample: /watch|long range read|32 bits/ },
   'src/real/fdb-database.test.ts': { seconds: 18, sample: /^(?!.*keeps the Database)/ },
   'src/servers/postgres/as-real-server.test.ts': { seconds: 18 },
   'src/servers/postgres/migration.test.ts': { seconds: 61, sample: /has a caveat if a client/ },
@@ -105,4 +108,6 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'src/servers/postgres/sessions.test.ts': { seconds: 12 },
   'src/servers/postgres/setup/concurrent-build.test.ts': { seconds: 9, sample: /is not known/ },
   'src/servers/postgres/single-session/caveats.test.ts': { seconds: 8, sample: /another connection/ },
+  'tools/mutants/compile-check.test.ts': { seconds: 14 },
+  'tools/mutants/tests-beside.test.ts': { seconds: 7 },
 };
