@@ -174,13 +174,13 @@ describe('faults', () => {
     const drawable = registry
       .filter((fault) => fault.beyondBudget !== true && fault.scripted !== true && fault.chooseSteps === undefined)
       .map(({ id }) => id);
-    // The numbers are those of the largest scenarios, Kelpie's, which have no PostgreSQL.
+    // The numbers are those of the largest scenarios, Kelpie's, which have no PostgreSQL and are too short for an outage.
     const ofPostgres = new Set<string>(registry.filter(({ needs }) => needs.includes('postgres')).map(({ id }) => id));
     const met = new Set<string>();
     const sizes = seeds(1_000).map((seed) => {
-      const ids = [...new Set(draw(seed, everything, { faults: registry }).faults.map(({ id }) => id))].sort();
+      const ids = [...new Set(draw(seed, everything, { faults: registry, chaosMicros: 60_000_000 }).faults.map(({ id }) => id))].sort();
       for (const [i, one] of ids.entries()) for (const other of ids.slice(i + 1)) met.add(`${one} ${other}`);
-      return ids.filter((id) => !ofPostgres.has(id)).length;
+      return ids.filter((id) => !ofPostgres.has(id) && id !== 'database/outage').length;
     });
     const share = (least: number, most: number): number => sizes.filter((size) => size >= least && size <= most).length / sizes.length;
     expect(share(0, 0)).toBeGreaterThan(0.1);
@@ -291,12 +291,12 @@ test('faults of single messages are not drawn where hosts have only connections'
 
 describe('the main fault of a scenario', () => {
   const hasIt = (seed: number, profile: 'swarm' | 'calm') =>
-    draw(seed, databaseOutages, { faults, profile }).faults.some(({ id }) => id === databaseOutages.mainFault);
+    draw(seed, databaseOutages, { faults: registry, profile }).faults.some(({ id }) => id === databaseOutages.mainFault);
 
-  it('is in every seed of a swarm, and of no other profile', () => {
+  test('is in every seed of a swarm, and of no other profile', () => {
     for (let seed = 0; seed < 10; seed++) expect([hasIt(seed, 'swarm'), hasIt(seed, 'calm')]).toEqual([true, false]);
   });
 
-  it('must exist', () =>
-    expect(() => draw(0, { ...databaseOutages, mainFault: 'database/outtage' }, { faults })).toThrow('does not exist'));
+  test('must exist', () =>
+    expect(() => draw(0, { ...databaseOutages, mainFault: 'database/outtage' }, { faults: registry })).toThrow('does not exist'));
 });

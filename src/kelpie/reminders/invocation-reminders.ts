@@ -68,9 +68,9 @@ export const isCurrent: IsCurrent = (stored, due): stored is StoredReminder =>
 /** The time from which a new reminder counts. */
 export type ReminderTime = (clock: ReminderClock, config: KelpieConfig) => Promise<Micros>;
 
-/** While the database responds, the bounds of the time are at most three polls and a slow transaction apart. */
+/** While the database responds, the bounds of the time are at most three polls apart, or a few slow transactions. */
 export const reminderTime: ReminderTime = (clock, { reminderPollMicros, storeMicros }) =>
-  clock.closeLatest(3 * reminderPollMicros + storeMicros / 2);
+  clock.closeLatest(Math.max(3 * reminderPollMicros, storeMicros / 2));
 
 export interface InvocationReminderParts {
   readonly isCurrent: IsCurrent;

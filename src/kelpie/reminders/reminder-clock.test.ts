@@ -96,3 +96,21 @@ test('a node that has seen the clock run continues it, and any other one trusts 
   expect(follower.count(stored).micros).toBe(1_000_004 * SECOND);
   expect(new ReminderClock(fresh).count(stored).micros).toBe(1_003_604 * SECOND);
 });
+
+test('a node that continues the clock after an outage does not set it back', () => {
+  let now = 0;
+  const machine = new ManualClock(() => now, 0);
+  const clock = new ReminderClock(machine);
+  const recordOf = (version: number, seconds: number) => ({
+    ...writer,
+    version,
+    micros: seconds * SECOND,
+    storedMicros: (version - 1) * SECOND,
+  });
+  // The fourth version is written before the outage, and read after it.
+  for (const [index, seconds] of [1, 2, 3, 60].entries()) {
+    now = seconds * SECOND;
+    clock.saw(recordOf(index + 1, index + 1), machine.monotonicMicros(), machine.monotonicMicros());
+  }
+  expect(clock.count(recordOf(5, 60)).micros).toBe(60 * SECOND);
+});

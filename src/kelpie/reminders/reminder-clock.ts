@@ -34,6 +34,8 @@ const NEVER = Number.NEGATIVE_INFINITY;
 const CORRECTION_ONE_IN = 1_000;
 /** The bounds rest on the last three versions, so they are as close as they get once all of these are new. */
 const VERSIONS_TO_SETTLE = 3;
+/** Several times what the clock loses at a handover, which is a poll and a transaction. */
+const HANDOVER_LOSS_MICROS: Micros = 5_000_000;
 
 export class ReminderClock {
   readonly #clock: Clock;
@@ -52,6 +54,7 @@ export class ReminderClock {
   /** Start of the last read, and of the last one that showed an earlier version. */
   #readMicros = NEVER;
   #earlierMicros = NEVER;
+  #versionsSeen = 0;
   readonly #waiting: (() => void)[] = [];
 
   constructor(clock: Clock) {
@@ -82,8 +85,8 @@ export class ReminderClock {
   async closeLatest(apartMicrosMax: Micros): Promise<Micros> {
     const isVague = (): boolean => this.#offset === undefined && this.#high - this.#low > apartMicrosMax;
     // A database that is always slow never narrows them.
-    const settled = this.#version + VERSIONS_TO_SETTLE;
-    while (!this.known || (isVague() && this.#version < settled)) await this.#nextRecord();
+    const settled = this.#versionsSeen + VERSIONS_TO_SETTLE;
+    while (!this.known || (isVague() && this.#versionsSeen < settled)) await this.#nextRecord();
     return this.#clock.monotonicMicros() + (this.#offset ?? this.#high);
   }
 
@@ -108,6 +111,7 @@ export class ReminderClock {
       this.#high = storedMicros - withoutEarlier;
       this.#low = micros - endedMicros;
       this.#version = version;
+      this.#versionsSeen++;
       this.#sinceMicros = endedMicros;
       this.#earlierMicros = this.#readMicros;
     }
@@ -120,7 +124,8 @@ export class ReminderClock {
     const now = this.#clock.monotonicMicros();
     const wall = this.#clock.wallMicros();
     if (this.#offset === undefined) {
-      this.#offset = this.known ? this.#low : Math.max(this.#low, wall - now);
+      const low = this.#lowWith(stored, now);
+      this.#offset = this.known ? low : Math.max(low, wall - now);
     } else {
       const most = Math.floor((now - this.#correctedMicros) / CORRECTION_ONE_IN);
       this.#offset += Math.max(-most, Math.min(most, wall - now - this.#offset));
@@ -132,6 +137,15 @@ export class ReminderClock {
       micros: this.#offset + now,
       storedMicros: this.#offset + seenMicros,
     };
+  }
+
+  /** The lower bound, given a record that may be newer than the one that `#low` rests on. */
+  #lowWith(stored: ClockRecord | undefined, now: Micros): number {
+    if (stored === undefined) return this.#low;
+    // With two unseen versions, another node may have continued the clock from a lower bound. To undo that would hasten its reminders.
+    const lostMicros = stored.version > this.#version + 1 ? HANDOVER_LOSS_MICROS : 0;
+    // Either may be behind by a whole outage, if it was written before that and first read after it.
+    return Math.max(this.#low - lostMicros, stored.micros - now);
   }
 
   /** This node has written its time, and no other node continues the clock before this moment of the monotonic clock. */

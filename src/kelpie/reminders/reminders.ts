@@ -12,6 +12,7 @@ import { fromUtf8 } from '../json.js';
 import { nextKey } from '../keys.js';
 import type { NodeAccess, NodeService } from '../node-service.js';
 import { dropOldest } from '../oldest.js';
+import { growingPauseMicros } from '../retry.js';
 import { inTransaction, readRange } from '../store.js';
 import { countTime, stopCounting } from './count-time.js';
 import { type DueEntry, decodeDue, reminderKeys, reminderRequest } from './reminder-records.js';
@@ -184,7 +185,8 @@ export class Reminders implements NodeService<ReminderServiceParts> {
     const times = (this.#failed.get(key)?.times ?? 0) + 1;
     this.#failed.delete(key);
     if (!answer.ok) {
-      const pause = Math.min(PAUSE_MICROS_MAX, PAUSE_MICROS_MIN * 2 ** Math.min(times, 10));
+      // Random, or reminders that have overloaded their actor together would do so at every attempt.
+      const pause = growingPauseMicros(times, { min: PAUSE_MICROS_MIN, max: PAUSE_MICROS_MAX }, platform.random);
       this.#failed.set(key, { times, untilMicros: clock.monotonicMicros() + pause });
       dropOldest(this.#failed, FAILED_MAX);
     }
