@@ -58,12 +58,10 @@ test('a killed storm is reported, and resumed with the seeds that were left', ()
 });
 
 /** Events that a mapping no longer knows would be no observations. */
-test.each(
-  selected<readonly [string, number]>(/^events/, [
-    ['events.jsonl', 77],
-    ['cluster-events.jsonl', 1_182],
-  ]),
-)('the trace %s is checked against the specs, with each of its %i observations', (file, count) => {
+test.each([
+  ['events.jsonl', 77],
+  ['cluster-events.jsonl', 1_182],
+])('the trace %s is checked against the specs, with each of its %i observations', (file, count) => {
   const { code, stdout, stderr } = kelpie(folder, ['spec', 'trace', file, '--json']);
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   const { rows } = JSON.parse(stdout) as { readonly rows: readonly { readonly observations: number }[] };

@@ -15,10 +15,8 @@ export class LongestFirst extends BaseSequencer {
 
 export class OnlySamples extends BaseSequencer {
   override sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const narrowed = files.map((file) => {
-      const testNamePattern = sweepOf(file)?.sample;
-      return testNamePattern === undefined ? file : file.project.createSpecification(file.moduleId, { testNamePattern });
-    });
-    return super.sort(narrowed);
+    // Vitest knows each specification by its identity, so a new one would not run.
+    for (const file of files) Object.assign(file, { testNamePattern: sweepOf(file)?.sample });
+    return super.sort(files);
   }
 }
