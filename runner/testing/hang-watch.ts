@@ -15,6 +15,8 @@ const REQUESTED = 2;
 const IDLE = 0;
 const RUNNING = 1;
 const TERMINATED = 2;
+/** The last look before the termination. */
+const HOLDING = 3;
 const LOOK_MS = 50;
 /** Key of a global function, which is all that the inspector can call. */
 const BEFORE_TERMINATION = 'kelpie-dst.beforeTermination';
@@ -36,9 +38,11 @@ setInterval(() => {
     since = now;
     usedBefore = process.cpuUsage();
   } else if (now - since >= timeoutMs * ((user + system) / 1000 >= timeoutMs ? 1 : ${WALL_FACTOR})) {
+    if (Atomics.compareExchange(numbers, ${STATE}, ${RUNNING}, ${HOLDING}) !== ${RUNNING}) return;
+    Atomics.wait(numbers, ${STATE}, ${HOLDING}, ${LOOK_MS});
+    if (Atomics.load(numbers, ${STATE}) !== ${HOLDING}) return;
     const session = new Session();
     session.connectToMainThread();
-    Atomics.store(numbers, ${STATE}, ${IDLE});
     session.post('Runtime.evaluate', { expression: "globalThis[Symbol.for('${BEFORE_TERMINATION}')]()" });
     session.post('Runtime.terminateExecution', () => session.disconnect());
     Atomics.store(numbers, ${REQUESTED}, 1);
@@ -88,7 +92,18 @@ export class HangWatch {
     return undefined;
   };
 
-  readonly wasTerminated = (): boolean => Atomics.load(this.#numbers, STATE) === TERMINATED;
+  /**
+   * Every tick of a simulation asks this. An endless chain of ticks waits here for its termination: between two ticks, Node could enter an
+   * async context after `leaveAsyncContexts`.
+   */
+  readonly wasTerminated = (): boolean => {
+    if (Atomics.load(this.#numbers, STATE) === HOLDING) for (;;);
+    return this.#isTerminated;
+  };
+
+  get #isTerminated(): boolean {
+    return Atomics.load(this.#numbers, STATE) === TERMINATED;
+  }
 
   get #reason(): string {
     return `the program did not return within ${this.#timeoutMs / 1_000} s of CPU time: look for a loop that never ends`;
@@ -96,6 +111,8 @@ export class HangWatch {
 
   /** Interrupts the code that hangs. That code must not continue before it is terminated, or it would enter a context again. */
   readonly #beforeTermination = (): void => {
+    // The guard asks `wasTerminated` too, and must not be held here.
+    Atomics.store(this.#numbers, STATE, IDLE);
     unguarded(leaveAsyncContexts);
     Atomics.store(this.#numbers, STATE, TERMINATED);
     while (Atomics.load(this.#numbers, REQUESTED) === 0);
@@ -129,14 +146,14 @@ export class HangWatch {
     let looking: NodeJS.Timeout | undefined;
     const hung = new Promise<string>((resolve) => {
       looking = setInterval(() => {
-        if (this.wasTerminated()) resolve(this.#reason);
+        if (this.#isTerminated) resolve(this.#reason);
       }, LOOK_MS);
     });
     return {
       hung,
       end: () => {
         clearInterval(looking);
-        if (this.wasTerminated()) this.hangs++;
+        if (this.#isTerminated) this.hangs++;
         Atomics.store(this.#numbers, STATE, IDLE);
       },
     };
