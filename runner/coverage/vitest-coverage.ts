@@ -71,11 +71,13 @@ function asV8Script(file: string, counts: FileCounts): Profiler.ScriptCoverage[]
     .filter(({ startOffset, endOffset }) => startOffset < endOffset);
   if (ranges.length === 0) return [];
   const whole = { startOffset: 0, endOffset: code.length + 1, count: 0 };
+  // In Vitest 4.0 a range includes its end, which is the start of the next one. The shortest range holds, and functions are never joined.
+  const firstCharacters = ranges.map((range) => [{ ...range, endOffset: range.startOffset + 1 }]);
   return [
     {
       scriptId: '0',
       url: pathToFileURL(file).href + QUERY,
-      functions: [{ functionName: '', isBlockCoverage: true, ranges: [whole, ...ranges] }],
+      functions: [[whole, ...ranges], ...firstCharacters].map((own) => ({ functionName: '', isBlockCoverage: true, ranges: own })),
     },
   ];
 }
