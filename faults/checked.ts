@@ -45,6 +45,7 @@ export const checked: Readonly<Record<string, { readonly fired: number; readonly
   'database/conflict': { fired: 51, hadEffect: 5 },
   'database/future-version': { fired: 63, hadEffect: 5 },
   'database/locked': { fired: 58, hadEffect: 5 },
+  'database/outage': { fired: 1000, hadEffect: 5 },
   'database/process-behind': { fired: 75, hadEffect: 5 },
   'database/slow-commit': { fired: 62, hadEffect: 5 },
   'database/slow-read': { fired: 56, hadEffect: 5 },
