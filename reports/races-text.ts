@@ -1,5 +1,6 @@
 /** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
 import { Chalk } from 'chalk';
+import { isRoutineSql, writtenTables } from '../src/wire/sql.js';
 import { junitSuite } from './junit.js';
 import type { RaceFinding, RaceStep, RacesReport } from './races-report.js';
 import { counted, folded, printable, printableLines } from './text.js';
@@ -10,11 +11,7 @@ const STEP_LENGTH_MAX = 120;
 const RESULT_LENGTH_MAX = 36;
 const LIST_MAX = 8;
 const WIDTH = 130;
-/** Statements of SQL that drivers send. The SET of Redis is not among them. */
-const ROUTINE =
-  /^(?:begin|start transaction|show|set (?:local|session|transaction|time zone|\w+ ?(?==)|\w+ to))\b(?![^;]*\bisolation level (?:repeatable|serializable))/i;
 const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file )?([^\s#]*?\w)[^\w\s]*[:#]/;
-const WRITTEN_TABLE = /^(?:insert into|update|delete from) (?:"?\w+"?\.)?"?(\w+)/i;
 /** The last rank among the steps. */
 const UNRELATED_READ = 3;
 const ONLY_READS = /^(?:select|h?get\w*|exists|reads)\b/i;
@@ -31,9 +28,9 @@ function shortened(text: string): string {
 
 /** Of many steps, keeps those about the data that differs, and then the writes. */
 function shownSteps({ steps: all, outcomes }: RaceFinding): readonly RaceStep[] {
-  const steps = all.filter(({ text }) => !ROUTINE.test(text));
+  const steps = all.filter(({ text }) => !isRoutineSql(text));
   const differing = outcomes.flatMap(({ facts }) => facts.flatMap((fact) => NAME_OF_FACT.exec(fact)?.[1] ?? []));
-  const names = [...differing, ...steps.flatMap(({ text }) => WRITTEN_TABLE.exec(text)?.[1] ?? [])];
+  const names = [...differing, ...steps.flatMap(({ text }) => writtenTables(text))];
   const rank = ({ request, text }: RaceStep): number =>
     request === '' ? 0 : (names.some((name) => text.includes(name)) ? 0 : 2) + (ONLY_READS.test(text) ? 1 : 0);
   const kept = new Set(

@@ -14,6 +14,7 @@ export interface Layer {
 export const CORE = 'src/core/';
 const CHECKERS = 'src/checkers/';
 const DATABASE_CLIENT = 'src/database-client/';
+const WIRE = 'src/wire/';
 const SIM = 'src/sim/';
 const SIMULATION = 'src/simulation/';
 const REAL = 'src/real/';
@@ -28,7 +29,7 @@ const INVARIANTS = 'invariants/';
 const SPECS = 'specs/';
 const SCENARIOS = 'scenarios/';
 const RUNNER = 'runner/';
-const FRAMEWORK = [CHECKERS, SIM, SIMULATION, REAL, NODE, SERVERS, RACES, FAULTS, REPORTS];
+const FRAMEWORK = [CHECKERS, WIRE, SIM, SIMULATION, REAL, NODE, SERVERS, RACES, FAULTS, REPORTS];
 const ALL_OF_KELPIE = [KELPIE, INVARIANTS, SPECS, SCENARIOS];
 const EVERYTHING = [...FRAMEWORK, ...ALL_OF_KELPIE, RUNNER];
 
@@ -40,23 +41,24 @@ export const LAYERS: readonly Layer[] = [
   { path: CORE, imports: [], isPure: true },
   { path: CHECKERS, imports: [], isPure: true },
   { path: DATABASE_CLIENT, imports: [], isPure: true },
+  { path: WIRE, imports: [] },
   { path: SIM, imports: [DATABASE_CLIENT], isPure: true },
   { path: SIMULATION, imports: [SIM, CHECKERS], isPure: true },
   { path: REAL, imports: [DATABASE_CLIENT] },
-  { path: NODE, imports: [DATABASE_CLIENT, SIM, SIMULATION] },
-  { path: SERVERS, imports: [SIM, SIMULATION, 'src/real/text-file.ts', NODE] },
-  { path: RACES, imports: [SIM, SIMULATION, REAL, NODE, SERVERS] },
+  { path: NODE, imports: [DATABASE_CLIENT, WIRE, SIM, SIMULATION] },
+  { path: SERVERS, imports: [WIRE, SIM, SIMULATION, 'src/real/text-file.ts', NODE] },
+  { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
+  { path: RACES, imports: [WIRE, SIM, SIMULATION, REAL, NODE, SERVERS, FAULTS] },
   { path: KELPIE_EVENTS, imports: [], isPure: true },
   { path: KELPIE, imports: [KELPIE_EVENTS], isPure: true },
   { path: 'src/kelpie/hosting/', imports: [KELPIE, REAL] },
-  { path: FAULTS, imports: ['src/sim/random.ts'], isPure: true },
   { path: SPECS, imports: [KELPIE_EVENTS], isPure: true },
   { path: INVARIANTS, imports: [KELPIE_EVENTS, CHECKERS], isPure: true },
   { path: SCENARIOS, imports: [KELPIE, INVARIANTS, CHECKERS], types: [SIM], isPure: true },
   { path: 'scenarios/counterexamples/', imports: [KELPIE, INVARIANTS, SCENARIOS, CHECKERS, SIM], isPure: true },
   { path: 'scenarios/user-actors/', imports: [KELPIE, INVARIANTS, SPECS, SCENARIOS, CHECKERS, SIMULATION], types: [SIM] },
   { path: 'scenarios/kelpie-catalogue.ts', imports: [...ALL_OF_KELPIE, FAULTS], isPure: true },
-  { path: REPORTS, imports: [] },
+  { path: REPORTS, imports: [WIRE] },
   { path: RUNNER, imports: FRAMEWORK },
   { path: 'runner/entries/', imports: EVERYTHING },
   { path: 'runner/real-node/', imports: EVERYTHING },

@@ -1,10 +1,14 @@
 /** Puts a wrong outcome beside the serial ones, with only what differs between them. */
-import { type Comparer, MASKED, type Masked, render } from './comparer.js';
-import { type Objection, PROBLEMS } from './judge.js';
-import type { Fact, Outcome, Serial, Trial } from './plan.js';
-import { kindOf, type SourceKind } from './sources.js';
-import { statusOf } from './statuses.js';
-import { responseFacts } from './volatile.js';
+import type { Fact } from './facts.js';
+import { type Comparer, type Masked, MASKED, render } from './judge/comparer.js';
+import { statusOf } from './judge/statuses.js';
+import { responseFacts } from './judge/volatile.js';
+import type { Outcome } from './observation.js';
+import { kindOf } from './sources.js';
+import { storeKindOf } from './stores/lookup.js';
+import type { Serial, Trial } from './trial.js';
+import type { Objection } from './trials/experiment.js';
+import { trialKindOf } from './trials/lookup.js';
 
 export interface ComparedOutcome {
   /** Such as `withdraw, then deposit`. */
@@ -18,12 +22,16 @@ export interface ComparedOutcome {
 const FACT_LENGTH_MAX = 110;
 const FACTS_MAX = 4;
 const ID_LENGTH = 9;
-/** For a source of which only other outcomes show something. */
-const LACKING: Partial<Record<SourceKind, string>> = { table: 'no such row', redis: 'no such key', file: 'no such file' };
 
-function labelOf({ sent }: Serial, { kind, sent: all }: Trial): string {
-  if (kind === 'concurrent' && sent.length > 0)
-    return `${sent.length < all.length ? 'only ' : ''}${sent.map(({ name }) => name).join(', then ')}`;
+/** For a source of which only other outcomes show something. */
+function lackingText(source: string): string {
+  const item = kindOf(source) === 'file' ? 'file' : storeKindOf(source)?.item;
+  return `${source}: ${item === undefined ? 'none' : `no such ${item}`}`;
+}
+
+function labelOf({ sent }: Serial, trial: Trial): string {
+  if (trialKindOf(trial).isRace && sent.length > 0)
+    return `${sent.length < trial.sent.length ? 'only ' : ''}${sent.map(({ name }) => name).join(', then ')}`;
   return ['not sent', 'sent once', 'sent twice'][sent.length] ?? '';
 }
 
@@ -73,13 +81,11 @@ export function compare(
   } of withoutRejected ?? expected) {
     if (first !== undefined && !serial.has(labelOf(one, trial))) serial.set(labelOf(one, trial), first);
   }
-  const isRetry = problem.startsWith('retry') || problem === 'repeated' || problem === 'lost-ttl';
-  const wrong = trial.kind === 'concurrent' ? 'at the same time' : isRetry ? 'retried' : 'interrupted';
-  const all = [...serial, [wrong, outcome] as const];
-  const showsBodies = trial.kind === 'concurrent' && problem !== 'state' && problem !== 'recorded';
+  const all = [...serial, [problem.label, outcome] as const];
+  const showsBodies = problem.showsBodies === true;
   const isShown = ([source]: Fact): boolean =>
-    sources?.includes(source) ?? (trial.kind === 'concurrent' || !comparer.rules.journals.includes(source));
-  const facts = all.map(([, one]) => (showsBodies ? responseFacts(one) : comparer.compared(one.state).filter(isShown)));
+    sources?.includes(source) ?? (trialKindOf(trial).isRace || !comparer.rules.journals.includes(source));
+  const facts = all.map(([, one]) => (showsBodies ? responseFacts(one.results) : comparer.compared(one.state).filter(isShown)));
   const common = facts.reduce((shared, own) => comparer.minus(shared, comparer.minus(shared, own)));
   const differing = facts.map((own) => comparer.minus(own, common));
   // Bodies may differ only in which values are equal.
@@ -101,7 +107,7 @@ export function compare(
         return `${count > 1 ? `${count} times ` : ''}${textOf(fact, shown.toSpliced(at, 1).flat(), comparer)}`;
       });
     const lacking = [...new Set(shown.flat().map(([source]) => source))].filter((source) => !listed.some(([one]) => one === source));
-    const lines = [...texts, ...lacking.map((source) => `${source}: ${LACKING[kindOf(source)] ?? 'none'}`)];
+    const lines = [...texts, ...lacking.map(lackingText)];
     return {
       label,
       isWrong: at === all.length - 1,
@@ -113,9 +119,9 @@ export function compare(
 
 /** The message of a saved case, on one line. */
 export function objectionText(trial: Trial, objection: Objection, comparer: Comparer): string {
-  const subject = (trial.kind === 'serial' ? trial.sent.slice(1) : trial.sent).map(({ name }) => name).join(' and ');
+  const subject = (trialKindOf(trial).isRace ? trial.sent : trial.sent.slice(0, 1)).map(({ name }) => name).join(' and ');
   const lines = compare(trial, objection, comparer).map(
     ({ label, statuses, facts }) => `${label}: ${[statuses.join(', '), ...facts].filter(Boolean).join('; ')}`,
   );
-  return [`${subject} ${PROBLEMS[objection.problem].says}`, ...lines].join(' | ');
+  return [`${subject} ${objection.problem.says}`, ...lines].join(' | ');
 }

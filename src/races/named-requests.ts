@@ -3,15 +3,16 @@ import { resolve } from 'node:path';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { loading } from '../sim/guard/gate.js';
-import { plainHeaders } from './client.js';
 import { checkRequest, type RaceHeaders, type RaceRequest, type RacesDefinition } from './definition.js';
 import { type Fields, type Imported, readDocument } from './imported/document.js';
 import { exactJson } from './imported/exact-numbers.js';
 import { harRequests } from './imported/har.js';
 import { openApiRequests } from './imported/openapi.js';
-import type { RequestFacts } from './plan.js';
+import type { RequestFacts } from './observation.js';
+import { plainHeaders } from './service/client.js';
 import { routeOf } from './sources.js';
-import { IDEMPOTENCY_KEY } from './stores.js';
+
+const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 
 export interface NamedRequests {
   readonly requests: ReadonlyMap<string, RaceRequest>;

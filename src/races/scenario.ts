@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
 import type { HostHandle } from '../core/hosts.js';
+import { keepIgnored } from '../core/ignored-input.js';
 import type { Platform } from '../core/ports.js';
 import type { Case, Caveat, FaultDraw, Workload } from '../core/run.js';
 import type { Scenario, Stage } from '../core/scenario.js';
@@ -13,24 +14,25 @@ import { UsageError } from '../core/usage-error.js';
 import { messageOf } from '../core/values.js';
 import type { Watching } from '../core/watching.js';
 import { nodeEnvironment } from '../node/environment.js';
+import { currentProcess } from '../node/process/current-process.js';
 import { simulation } from '../node/simulation.js';
 import type { Simulated, SimulateOptions } from '../sim/simulate-options.js';
 import { simulate } from '../sim/simulate.js';
 import { plainCase } from '../simulation/discovery.js';
 import { hostStarter } from '../simulation/host-starter.js';
 import { Checks } from '../simulation/running-checks.js';
-import { Comparer } from './comparer.js';
 import { objectionText } from './comparison.js';
 import { checkDefinition, type RacesDefinition } from './definition.js';
-import { type Baseline, judge, samplesOfCase, serialOf } from './judge.js';
-import { type AppStep, type Observation, PLAN, type Plan } from './plan.js';
-import { play, type RacesEvent } from './play.js';
-import { Service, type Surroundings } from './service.js';
-import { Tap } from './tap.js';
-import { withLearned } from './volatile.js';
-import type { Layout, Snapshot } from './snapshot.js';
-import { currentProcess } from '../node/process/current-process.js';
-import { keepIgnored } from '../core/ignored-input.js';
+import { Comparer } from './judge/comparer.js';
+import { type Baseline, Judge } from './judge/judge.js';
+import { withLearned } from './judge/volatile.js';
+import type { AppStep, Observation } from './observation.js';
+import { type Plan, PLAN } from './plan.js';
+import { Service, type Snapshot, type SnapshotUse } from './service/service.js';
+import { type RacesEvent, TrialStage } from './service/stage.js';
+import { Tap } from './service/tap.js';
+import { serialOf } from './trial.js';
+import { playerOf, samplesOfCase, trialKindOf } from './trials/lookup.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 3_600_000;
@@ -87,13 +89,12 @@ export function caseOf(plan: Plan, seed: number, faults: readonly FaultDraw[] = 
   };
 }
 
-const planOf = (workload: Workload): Plan => workload['plan'] as Plan;
+const planOf = (workload: Workload): Plan => workload['plan'] as unknown as Plan;
 
 /** What the run in this thread has so far. */
 interface Current {
   tap?: Tap;
-  apps: HostHandle<number>[];
-  isRacing: boolean;
+  stage?: TrialStage;
   observation?: Observation;
   mistake?: string;
 }
@@ -121,12 +122,12 @@ function stepOf(
 export function racesScenario(definition: RacesDefinition, file: string): RacesScenario {
   const ignored = checkDefinition(definition);
   const base = simulation(ID, { timeoutMs: TIMEOUT_MS }, () => undefined);
-  let current: Current = { apps: [], isRacing: false };
+  let current: Current = {};
   let known: { readonly key: string; readonly baselines: readonly Baseline[] } | undefined;
-  const layouts = new Map<string, readonly Layout[]>();
+  const remembered = new Map<string, unknown>();
   let hasLayouts = false;
   /** `value` is undefined if the setup allows none, and a function while it is being taken. */
-  let snapshot: { readonly key: string; value: Surroundings['snapshot'] } | undefined;
+  let snapshot: { readonly key: string; value: SnapshotUse } | undefined;
   const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['plan']]);
   const environment: Environment = {
     ...nodeEnvironment,
@@ -139,27 +140,13 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   async function client(platform: Platform, stage: Stage<Parts>): Promise<void> {
     const { trial, habits, rules } = planOf(stage.workload);
     const tap = new Tap(habits, () => platform.clock.monotonicMicros() / 1_000);
-    const own: Current = { tap, apps: [], isRacing: false };
+    const own: Current = { tap };
     current = own;
     try {
       const fresh = await stage.parts.program();
-      const start = habits.usesSnapshot ? snapshot?.value : undefined;
-      const earliestMs = typeof start === 'object' ? start.atMs : 0;
-      const service = new Service(fresh, {
-        host: hostStarter(stage.hosts, environment),
-        tap,
-        directory: dirname(file),
-        habits,
-        layouts,
-        snapshot: start,
-        apps: own.apps,
-      });
-      const onMissed = (): void => (rules === undefined ? undefined : currentProcess('races').caveat(MISSED));
-      const onRacing = (isRacing: boolean): void => void (own.isRacing = isRacing);
-      own.observation = await play(
-        { definition: fresh, service, tap, tracer: platform.tracer, random: platform.random.fork('races'), earliestMs, onMissed, onRacing },
-        trial,
-      );
+      const service = new Service(fresh, { host: hostStarter(stage.hosts, environment), tap, directory: dirname(file), remembered });
+      own.stage = new TrialStage(service, platform, habits.usesSnapshot ? snapshot?.value : undefined);
+      own.observation = await playerOf(trial).play(trial, own.stage);
     } catch (error) {
       // The error of a host that has ended goes on with its output.
       const message = messageOf(error).replace(/^(host .* has ended.*)\n[\s\S]*/, '$1');
@@ -168,6 +155,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       throw error;
     }
     if (rules === undefined) return;
+    if (own.stage.hasMissed) currentProcess('races').caveat(MISSED);
     if (known === undefined) throw new Error('the serial runs of this case are missing; it must be run by a command');
     const comparer = new Comparer(
       withLearned(
@@ -175,7 +163,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
         known.baselines.map(({ outcomes }) => outcomes),
       ),
     );
-    const objection = judge(trial, own.observation, known.baselines, comparer);
+    const objection = trialKindOf(trial).assess(trial, own.observation, new Judge(comparer, known.baselines));
     if (objection !== undefined) new Checks(platform, stage).assert(false, objectionText(trial, objection, comparer));
   }
 
@@ -221,20 +209,27 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       await prepare(run, options);
       const [steps, workerSteps]: [AppStep[], AppStep[]] = [[], []];
       let receivedMicros: number | undefined;
-      const isIdle = planOf(run.workload).trial.kind === 'idle';
-      current = { apps: [], isRacing: false };
+      const isIdle = planOf(run.workload).trial.sent.length === 0;
+      current = {};
       const onStep = (step: Step): void => {
-        const { tap, isRacing } = current;
+        const { tap, stage } = current;
         const isApp = tap?.apps[0] === step.host;
-        if (!isRacing || tap === undefined || !(isApp || tap.workers.has(step.host))) return;
+        if (stage?.isRacing !== true || tap === undefined || !(isApp || tap.workers.has(step.host))) return;
         if (step.operation.kind === 'receive' && step.operation.peer === 'test') receivedMicros ??= step.atMicros;
         const own = stepOf(step, tap, isIdle ? 0 : (receivedMicros ?? step.atMicros));
         if (own !== undefined && isApp) steps.push(own);
         else if (own?.kind === 'message') workerSteps.push(own);
       };
       const simulated = await simulate(run, { ...options, scenario, onStep });
-      const { observation, mistake, apps } = current;
-      return { ...simulated, observation, mistake: simulated.badInput ?? mistake, steps, workerSteps, output: outputOf(apps) };
+      const { observation, mistake, stage } = current;
+      return {
+        ...simulated,
+        observation,
+        mistake: simulated.badInput ?? mistake,
+        steps,
+        workerSteps,
+        output: outputOf(stage?.service.hosts.apps ?? []),
+      };
     },
     assume(run, baselines) {
       known = { key: keyOf(run), baselines };
@@ -244,7 +239,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       await prepare(run, watching);
       if (rules === undefined || known?.key === keyOf(run)) return;
       const baselines: Baseline[] = [];
-      for (const [serial, samples] of samplesOfCase(trial, habits.allowsPrompt)) {
+      for (const [serial, samples] of samplesOfCase(trial, habits)) {
         const runs: Observed[] = [];
         for (let nth = 0; nth < samples; nth++)
           runs.push(await scenario.observe(caseOf({ trial: serial, habits }, Number(run.seed) + nth), { ...watching, faults: [] }));

@@ -19,19 +19,24 @@ const DAY_ENDS_MS = 797 * 60_000;
 /** The day that lies so many milliseconds ahead. */
 export const daysAhead = (ms: number): number => Math.ceil((ms - DAY_ENDS_MS) / DAY_MS);
 
-export const keySource = (key: string): string => `redis ${patternOf(key)}`;
 export const fileSource = (path: string): string => `file ${path.replace(/[^/.]+/g, patternOf)}`;
-export const callSource = (method: string, host: string, path: string): string =>
-  `call ${method} ${host}${patternOf(path.split('?')[0] ?? '')}`;
+export const callRoute = (method: string, host: string, path: string): string => `${method} ${host}${patternOf(path.split('?')[0] ?? '')}`;
+export const callSource = (method: string, host: string, path: string): string => `call ${callRoute(method, host, path)}`;
 export const readSource = (name: string): string => `read ${name}`;
 export const responseSource = (name: string): string => `response ${name}`;
 
 export const LOG_FILES: readonly string[] = ['file *.log', 'file */log/*', 'file */logs/*'];
 
-export type SourceKind = 'table' | 'redis' | 'file' | 'call' | 'read' | 'response';
+/** `stored`: in a server. `read`: the response to a GET that shows state. `response` and `status`: of the requests of a trial. */
+type SourceKind = 'stored' | 'file' | 'call' | 'read' | 'response' | 'status';
 
 export const kindOf = (source: string): SourceKind =>
-  (/^(redis|file|call|read|response) /.exec(source)?.[1] as SourceKind | undefined) ?? 'table';
+  (/^(file|call|read|response|status) /.exec(source)?.[1] as SourceKind | undefined) ?? 'stored';
+
+export const isCall = (source: string): boolean => kindOf(source) === 'call';
+export const isRead = (source: string): boolean => kindOf(source) === 'read';
+/** Whether the service keeps it, in a store or a file. */
+export const isKept = (source: string): boolean => kindOf(source) === 'stored' || kindOf(source) === 'file';
 
 /** JSON and forms become structures, so that their fields are compared one by one. */
 export function structured(text: string, contentType = ''): unknown {
@@ -52,10 +57,3 @@ export const partsOf = (name: string): Readonly<Record<string, string>> =>
       .filter(Boolean)
       .entries(),
   );
-
-/** Whether the SQL has the name of this table as a word. */
-export const namesTable = (sql: string, source: string): boolean =>
-  sql
-    .toLowerCase()
-    .split(/\W+/)
-    .includes(source.slice(source.lastIndexOf('/') + 1).toLowerCase());

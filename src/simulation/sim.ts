@@ -16,6 +16,8 @@ export interface ServerProgram<Methods extends object> {
   (): Promise<void>;
   /** Called by `sim.host`, which adds the result to the handle. */
   methodsOf(handle: HostHandle<unknown>): Methods;
+  /** Such as `PostgreSQL`. By this name, `races` knows how to read its state. */
+  readonly product?: string;
   /** The policy of its host when the option `restart` is left out. */
   readonly restart?: RestartPolicy;
 }

@@ -1,9 +1,10 @@
 /** Finds the Redis counters that give out ids. A killed request may use one up, as with a sequence. */
-import { serialOf } from '../../../src/races/judge.js';
-import type { Fact, Result } from '../../../src/races/plan.js';
+import type { Fact } from '../../../src/races/facts.js';
+import { statusOf } from '../../../src/races/judge/statuses.js';
+import type { Result } from '../../../src/races/observation.js';
 import { partsOf } from '../../../src/races/sources.js';
-import { statusOf } from '../../../src/races/statuses.js';
-import { keysOfCommand, underscored } from './profile.js';
+import { serialOf } from '../../../src/races/trial.js';
+import { keysOfCommand, underscored } from './key-roles.js';
 import type { Alone, Studying } from './studying.js';
 
 const GIVES_IDS = /(?:^|[:_.-])(?:ids?|seq|sequence|next[_-]?\w*)$/i;

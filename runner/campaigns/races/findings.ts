@@ -3,22 +3,13 @@
  * cause if they have the same route, are both races or both interruptions, and concern the same data.
  */
 import type { RaceFinding } from '../../../reports/races-report.js';
-import type { Comparer } from '../../../src/races/comparer.js';
 import { compare } from '../../../src/races/comparison.js';
-import { type Objection, PROBLEMS } from '../../../src/races/judge.js';
-import { isOverlapping } from '../../../src/races/plan.js';
-import type { Observed } from '../../../src/races/scenario.js';
-import type { Experiment } from './experiments.js';
-import { type Diagnosis, diagnose, type Kind, remedyOf } from './kinds.js';
-import type { Profile } from './profile.js';
+import type { Comparer } from '../../../src/races/judge/comparer.js';
+import type { Profile } from '../../../src/races/profile.js';
+import { type Attempt, type Diagnosis, levelOf } from '../../../src/races/trials/experiment.js';
+import { trialKindOf } from '../../../src/races/trials/lookup.js';
+import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
 import type { Recorded } from './races-worker.js';
-
-export interface Suspicion {
-  readonly experiment: Experiment;
-  readonly observed: Observed;
-  /** Undefined if the run did not come to its end. */
-  readonly objection: Objection | undefined;
-}
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
 export interface Found {
@@ -28,32 +19,46 @@ export interface Found {
 
 interface Cause extends Diagnosis {
   readonly level: RaceFinding['level'];
+  readonly sources: readonly string[];
   readonly isRace: boolean;
   /** The routes that may have the bug. */
   readonly routes: readonly string[];
 }
 
-const MESSAGE_LENGTH_MAX = 70;
 /** Kinds whose remedy fixes no other kind. */
-const SEPARATE: readonly Kind[] = ['repeated despite its idempotency key', 'lock left behind'];
+const SEPARATE: readonly string[] = ['repeated despite its idempotency key', 'lock left behind'];
 /** Warnings that no other warning explains. */
-const OF_REJECTIONS: readonly Kind[] = ['unhandled conflict', 'write after a rejection'];
+const OF_REJECTIONS: readonly string[] = ['unhandled conflict', 'write after a rejection'];
 
-export const levelOf = ({ objection }: Pick<Suspicion, 'objection'>): RaceFinding['level'] =>
-  objection === undefined ? 'error' : PROBLEMS[objection.problem].level;
+/** Where the state differs from the nearest serial one. */
+export function wrongSourcesOf({ experiment, objection }: Attempt, comparer: Comparer): readonly string[] {
+  if (objection === undefined) return [];
+  const { isRace } = trialKindOf(experiment.trial);
+  const counts = (source: string): boolean => isRace || !comparer.rules.journals.includes(source);
+  const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
+  const differences = serials.map(({ state }) => comparer.differing(objection.outcome.state, state).filter(counts));
+  return objection.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
+}
 
-function causeOf({ experiment, observed, objection }: Suspicion, comparer: Comparer): Cause {
-  const { trial, profiles } = experiment;
-  const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined;
-  const diagnosis: Diagnosis =
-    objection === undefined
-      ? { kind: observed.run.verdict === 'crash' ? 'crash' : 'no response', culprit: profiles[0] as Profile, sources: [] }
-      : diagnose(experiment, objection, comparer);
+function diagnosisOf({ experiment, objection, failure }: Attempt, sources: readonly string[]): Diagnosis {
+  if (objection !== undefined) return trialKindOf(experiment.trial).diagnose(experiment, objection, sources);
+  const culprit = experiment.profiles[0] as Profile;
+  return failure?.isCrash === true
+    ? { kind: 'crash', culprit, remedy: FOR_CRASH }
+    : { kind: 'no response', culprit, remedy: FOR_NO_RESPONSE };
+}
+
+function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
+  const { trial, profiles } = suspicion.experiment;
+  const sources = wrongSourcesOf(suspicion, comparer);
+  const diagnosis = diagnosisOf(suspicion, sources);
+  const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
   return {
     ...diagnosis,
-    level: levelOf({ objection }),
-    isRace: trial.kind === 'concurrent',
-    routes: (isAttributed && diagnosis.kind !== 'race' ? [diagnosis.culprit] : profiles).map(({ route }) => route),
+    sources,
+    level: levelOf(suspicion) ?? 'warning',
+    isRace: trialKindOf(trial).isRace,
+    routes: (isAttributed ? [diagnosis.culprit] : profiles).map(({ route }) => route),
   };
 }
 
@@ -72,36 +77,19 @@ function explains(known: Cause, cause: Cause): boolean {
   );
 }
 
-function howOf({ experiment: { trial, profiles }, observed, objection }: Suspicion): string {
-  const [first, ...others] = trial.sent;
-  const shown = (signature: string): string => {
-    const text = profiles[0]?.result.messages.find((one) => one.signature === signature)?.text ?? signature;
-    return `\`${text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`}\``;
-  };
-  const names = others.map(({ name }) => (name === first?.name ? `another ${name}` : name)).join(' and ');
-  const race =
-    first?.holdAt === undefined
-      ? `${first?.name} ran together with ${names}`
-      : isOverlapping(trial.sent)
-        ? `${first.name} ran ${shown(first.holdAt.signature)} at the same time as a statement of ${names}`
-        : `${first.name} was held before ${first.holdsReply === true ? 'the reply to ' : ''}${shown(first.holdAt.signature)} while ${names} ran`;
-  const lost =
-    trial.kind === 'lose' && trial.lostAt !== undefined ? `lost the response to ${shown(trial.lostAt.signature)}` : 'lost its client';
-  const killed = 'worker' in trial ? `was interrupted by a kill of the host ${trial.worker}` : 'was killed halfway';
-  const interruption =
-    trial.kind === 'serial' ? 'was sent again with the same key, as after a lost response' : trial.kind === 'kill' ? killed : lost;
-  const start =
-    trial.kind === 'concurrent' ? `${race}${trial.instances === 2 ? ' on a second instance' : ''}` : `${first?.name} ${interruption}`;
-  const edge = trial.before.length === 0 ? '' : `After ${trial.before.length} earlier ${trial.before.length === 1 ? 'one' : 'ones'}, `;
-  const { reason = observed.run.pending.join('; ') } = observed.run;
-  return `${edge}${start}. ${objection === undefined ? reason.split('\n').slice(0, 3).join('\n') : `${trial.kind === 'concurrent' ? 'They' : 'It'} ${PROBLEMS[objection.problem].says}.`}`;
+function howOf({ experiment, objection, failure }: Attempt): string {
+  const kind = trialKindOf(experiment.trial);
+  const earlier = experiment.trial.before.length;
+  const edge = earlier === 0 ? '' : `After ${earlier} earlier ${earlier === 1 ? 'one' : 'ones'}, `;
+  const result = failure?.reason.split('\n').slice(0, 3).join('\n') ?? `${kind.isRace ? 'They' : 'It'} ${objection?.problem.says}.`;
+  return `${edge}${kind.describe(experiment)}. ${result}`;
 }
 
 /**
  * The first suspicion with a cause is the one reported. One on two instances would suggest that a single instance is safe, so one that shows
  * the same on a single instance goes before it. A request that races with itself reads best without a hold, which is its last trial.
  */
-export function singleInstanceFirst(suspicions: readonly Suspicion[], comparer: Comparer): readonly Suspicion[] {
+export function singleInstanceFirst(suspicions: readonly Attempt[], comparer: Comparer): readonly Attempt[] {
   const keys = new Map(
     suspicions.map((one) => {
       const { level, kind, culprit, routes } = causeOf(one, comparer);
@@ -118,25 +106,25 @@ export class Findings {
   readonly all: Found[] = [];
   readonly #causes = new Map<Found, Cause>();
   /** Warnings wait for the end, since an error may explain them. */
-  readonly #waiting: Suspicion[] = [];
+  readonly #waiting: Attempt[] = [];
 
   /** False for a warning, which is kept for `warnings`, and for an error with a known cause, which is counted there. */
-  isNewError(suspicion: Suspicion, comparer: Comparer): boolean {
+  isNewError(suspicion: Attempt, comparer: Comparer): boolean {
     if (causeOf(suspicion, comparer).level === 'error') return this.isDue(suspicion, comparer);
     this.#waiting.push(suspicion);
     return false;
   }
 
   /** Those that name one request come first, and explain the others. */
-  warnings(): readonly Suspicion[] {
-    const rank = ({ experiment: { trial }, objection }: Suspicion): number =>
-      2 * Number(trial.sent.length > 2 || (trial.kind === 'concurrent' && trial.sent[0]?.holdAt === undefined)) +
-      Number(objection?.problem === 'bodies');
+  warnings(): readonly Attempt[] {
+    const rank = ({ experiment: { trial }, objection }: Attempt): number =>
+      2 * Number(trial.sent.length > 2 || (trialKindOf(trial).isRace && trial.sent[0]?.holdAt === undefined)) +
+      Number(objection?.problem.isVague === true);
     return this.#waiting.splice(0).sort((a, b) => rank(a) - rank(b));
   }
 
   /** Whether it needs a finding of its own. Otherwise it is counted with the one that explains it. */
-  isDue(suspicion: Suspicion, comparer: Comparer): boolean {
+  isDue(suspicion: Attempt, comparer: Comparer): boolean {
     const cause = causeOf(suspicion, comparer);
     const [{ finding } = {}] = [...this.#causes].find(([, known]) => explains(known, cause)) ?? [];
     if (finding === undefined) return true;
@@ -148,7 +136,7 @@ export class Findings {
     return false;
   }
 
-  add(suspicion: Suspicion, recorded: Recorded, comparer: Comparer): Found {
+  add(suspicion: Attempt, recorded: Recorded, comparer: Comparer): Found {
     const { experiment, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit } = cause;
@@ -162,7 +150,7 @@ export class Findings {
       how: howOf(suspicion),
       steps: recorded.steps,
       outcomes: objection === undefined ? [] : compare(experiment.trial, objection, comparer),
-      remedy: remedyOf(cause),
+      remedy: cause.remedy,
       count: 1,
       alsoWith: [],
     };

@@ -1,8 +1,9 @@
 /** Finds the patterns of `ignore` that match nothing in any run, which are probably typos. */
 import { nearest } from '../../../src/core/nearest.js';
-import { matcherOf, pathsIn } from '../../../src/races/comparer.js';
-import type { Fact, Observation } from '../../../src/races/plan.js';
-import { responseFacts } from '../../../src/races/volatile.js';
+import type { Fact } from '../../../src/races/facts.js';
+import { matcherOf, pathsIn } from '../../../src/races/judge/comparer.js';
+import { responseFacts } from '../../../src/races/judge/volatile.js';
+import type { Observation } from '../../../src/races/observation.js';
 
 export class IgnorePatterns {
   #unmatched: readonly string[] = [];
@@ -14,9 +15,9 @@ export class IgnorePatterns {
     if (survey !== undefined) this.#unmatched = survey.options.ignore;
     if (this.#unmatched.length === 0) return;
     const facts: readonly Fact[] = [
-      ...(survey?.tables.map((table): Fact => [table, null]) ?? []),
+      ...(survey?.collections.map((table): Fact => [table, null]) ?? []),
       ...(survey?.states.flat() ?? []),
-      ...[observation, ...(retry === undefined ? [] : [retry])].flatMap((outcome) => [...outcome.state, ...responseFacts(outcome)]),
+      ...[observation, ...(retry === undefined ? [] : [retry])].flatMap((outcome) => [...outcome.state, ...responseFacts(outcome.results)]),
     ];
     const paths = [...new Set(facts.flatMap(([source, value]) => pathsIn(value, source)))].filter((path) => !this.#paths.has(path));
     for (const path of paths) this.#paths.add(path);

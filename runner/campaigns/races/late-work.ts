@@ -1,13 +1,13 @@
 /** Work that is left to a timer or a slow worker, such as a write-behind buffer. Trials must wait for it, or they see it only by accident. */
 import type { Caveat } from '../../../src/core/run.js';
-import type { Comparer } from '../../../src/races/comparer.js';
-import { serialOf } from '../../../src/races/judge.js';
-import type { Fact, Habits, Observation, RequestFacts, Serial } from '../../../src/races/plan.js';
-import { isReadMethod } from '../../../src/races/protocols.js';
-import { jobStateOf } from '../../../src/races/queues.js';
-import { isSuccess } from '../../../src/races/statuses.js';
-import { expiresSoon } from '../../../src/races/stores.js';
-import { type Idle, isDoneAtResponse, repetitionsOf, type Studying } from './studying.js';
+import { jobStateOf } from '../../../src/races/facts.js';
+import type { Habits } from '../../../src/races/habits.js';
+import type { Comparer } from '../../../src/races/judge/comparer.js';
+import { isSuccess } from '../../../src/races/judge/statuses.js';
+import type { Observation, RequestFacts } from '../../../src/races/observation.js';
+import { repetitionsOf, type Serial, serialOf } from '../../../src/races/trial.js';
+import { isReadMethod } from '../../../src/wire/http.js';
+import { type Idle, isDoneAtResponse, type Studying } from './studying.js';
 
 /** Covers a delay of 10 s, like the wait for the slowest polling. */
 const LONG_SETTLE_MS = 12_500;
@@ -30,16 +30,10 @@ export const lateWorkId = (name: string): string => `races/late-work/${name}`;
 
 const watching = (names: readonly string[]): Serial => ({ ...serialOf(names), readsAtMs: [LONG_SETTLE_MS, WATCH_MS] });
 
-/** The sources that the service has changed between two states. A key that expires is no work. */
-export function workBetween(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly string[] {
-  const removed = comparer.minus(before, after).filter((fact) => !expiresSoon(fact));
-  return [...new Set([...comparer.minus(after, before), ...removed].map(([source]) => source))];
-}
-
 /** For each later reading, the work since the one before. */
 function changesOf(observation: Pick<Observation, 'state' | 'later'> | undefined, comparer: Comparer): readonly (readonly string[])[] {
   const { state = [], later = [] } = observation ?? {};
-  return later.map((after, at) => workBetween(later[at - 1] ?? state, after, comparer));
+  return later.map((after, at) => comparer.workBetween(later[at - 1] ?? state, after));
 }
 
 function isWarm({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Message } from '../../../src/races/plan.js';
+import type { Message } from '../../../src/races/observation.js';
 import { backgroundOf, restlessIn } from './polling.js';
 
 const DURATION_MS = 64_000;
@@ -53,6 +53,9 @@ test('a worker that polls often prolongs no wait', () => {
 });
 
 test('a key that slow polling creates and keeps changing is skipped, unlike one that then stays', () => {
-  const state = (ticks: number) => [['redis ticks', { value: ticks }] as const, ['redis ready', { value: 1 }] as const];
+  const state = (ticks: number) => [
+    ['redis ticks', { value: ticks }, { name: ['ticks'] }] as const,
+    ['redis ready', { value: 1 }] as const,
+  ];
   expect(restlessIn({ states: [[], state(1), state(2)] }).ignored).toEqual(['redis ticks']);
 });

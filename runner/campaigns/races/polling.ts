@@ -1,9 +1,11 @@
 /** What a service repeats without requests, and so how long a trial waits for the work that follows a response. */
-import { matcherOf } from '../../../src/races/comparer.js';
-import type { AppStep, Fact, Habits, Message, Rules, Survey } from '../../../src/races/plan.js';
-import { SQL_ENDS_TRANSACTION } from '../../../src/races/protocols.js';
-import { fileSource, kindOf, LOG_FILES } from '../../../src/races/sources.js';
-import { differingPaths } from '../../../src/races/volatile.js';
+import type { Fact } from '../../../src/races/facts.js';
+import type { Habits } from '../../../src/races/habits.js';
+import { matcherOf } from '../../../src/races/judge/comparer.js';
+import type { Rules } from '../../../src/races/judge/rules.js';
+import { differingPaths } from '../../../src/races/judge/volatile.js';
+import type { AppStep, Message, Survey } from '../../../src/races/observation.js';
+import { fileSource, LOG_FILES } from '../../../src/races/sources.js';
 
 const SETTLE_MS = 1_500;
 /** Polling that is rarer than this is not waited for. */
@@ -33,7 +35,7 @@ export function backgroundOf(
   steps: readonly Pick<AppStep, 'kind' | 'object' | 'atMs'>[],
 ): Pick<Habits, 'background' | 'settleMs'> {
   const polled = periodsOf(
-    [...messages, ...ofOtherHosts].filter(({ text }) => !SQL_ENDS_TRANSACTION.test(text)),
+    [...messages, ...ofOtherHosts].filter(({ transaction }) => transaction !== 'end'),
     durationMs,
   );
   const written = periodsOf(
@@ -54,7 +56,7 @@ export function restlessIn({ states: [first = [], second = [], third = []] }: Pi
   const isRestless = (source: string): boolean => {
     const [a, b, c] = [of(first, source), of(second, source), of(third, source)];
     // Whether it exists yet depends on how long a trial takes. A table would hide too much else.
-    const beginsLate = a.length === 0 && kindOf(source) !== 'table' && differingPaths(b, c).length > 0;
+    const beginsLate = a.length === 0 && c.some(([, , traits]) => traits?.name !== undefined) && differingPaths(b, c).length > 0;
     return beginsLate || (a.length < b.length && b.length < c.length);
   };
   return {

@@ -1,9 +1,9 @@
 /** Thread of `races`: plays one plan for each order. */
+import type { RaceStep } from '../../../reports/races-report.js';
 import type { Case, Run } from '../../../src/core/run.js';
-import type { Baseline } from '../../../src/races/judge.js';
+import type { Baseline } from '../../../src/races/judge/judge.js';
 import { isRacesScenario, type Observed } from '../../../src/races/scenario.js';
 import { keepStandIns } from '../../../src/sim/guard.js';
-import type { RaceStep } from '../../../reports/races-report.js';
 import { logOf } from '../../cases/case-file.js';
 import type { BatchProgressBuffers } from '../../runs/batch-progress.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';

@@ -1,7 +1,7 @@
 /** Runs plans on worker threads, each at most once. */
 import type { Case, FaultDraw } from '../../../src/core/run.js';
 import { canonical } from '../../../src/core/trace.js';
-import type { Baseline } from '../../../src/races/judge.js';
+import type { Baseline } from '../../../src/races/judge/judge.js';
 import type { Plan } from '../../../src/races/plan.js';
 import { caseOf, type Observed } from '../../../src/races/scenario.js';
 import { runCase } from '../../runs/run-case.js';

@@ -2,8 +2,9 @@
 import { plainWords, shownText } from '../../../reports/plain-events.js';
 import type { RaceStep } from '../../../reports/races-report.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
-import type { RacesEvent } from '../../../src/races/play.js';
-import { keySource, kindOf, namesTable } from '../../../src/races/sources.js';
+import type { RacesEvent } from '../../../src/races/service/stage.js';
+import { isCall } from '../../../src/races/sources.js';
+import { storeKindOf } from '../../../src/races/stores/lookup.js';
 
 /** Statements and commands as a server got them, and the calls of the app. */
 function textOf(event: TraceEvent): string | undefined {
@@ -27,10 +28,8 @@ const FINDS_NOTHING = / -> (?:(?:SELECT|UPDATE|DELETE) 0|nil|\[\])$/;
 
 /** Whether the text of a step names this table, key or called host. */
 function concerns(text: string, source: string): boolean {
-  const kind = kindOf(source);
-  if (kind === 'table') return namesTable(text, source);
-  if (kind === 'call') return text.startsWith(`calls ${source.split(/[ /]/)[2]}:`);
-  return keySource(text.split(' ')[1] ?? '') === source;
+  if (isCall(source)) return text.startsWith(`calls ${source.split(/[ /]/)[2]}:`);
+  return storeKindOf(source)?.isNamedIn(text, source) === true;
 }
 
 /** @param sources where the state is wrong. What jobs and timers do there is shown too. */

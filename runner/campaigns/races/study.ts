@@ -1,18 +1,25 @@
 /** Learns a service from serial runs: what it does in the background, what it generates, and what each request reads and writes. */
 import type { Caveat } from '../../../src/core/run.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { Comparer } from '../../../src/races/comparer.js';
-import { serialOf } from '../../../src/races/judge.js';
-import type { Fact, Habits, Observation, RequestFacts, Result, Rules, Survey } from '../../../src/races/plan.js';
-import { isReadMethod } from '../../../src/races/protocols.js';
-import { fileSource, keySource, kindOf, readSource } from '../../../src/races/sources.js';
-import { isAccepted, isRejected, isSuccess } from '../../../src/races/statuses.js';
-import { expiresSoon } from '../../../src/races/stores.js';
-import { withLearned } from '../../../src/races/volatile.js';
+import { expiresSoon, type Fact } from '../../../src/races/facts.js';
+import type { Habits } from '../../../src/races/habits.js';
+import { Comparer } from '../../../src/races/judge/comparer.js';
+import type { Rules } from '../../../src/races/judge/rules.js';
+import { isAccepted, isRejected, isSuccess } from '../../../src/races/judge/statuses.js';
+import { withLearned } from '../../../src/races/judge/volatile.js';
+import type { Observation, RequestFacts, Result, Survey } from '../../../src/races/observation.js';
+import { type Profile, profileOf } from '../../../src/races/profile.js';
+import { fileSource, kindOf, readSource } from '../../../src/races/sources.js';
+import { storeKindOf } from '../../../src/races/stores/lookup.js';
+import { postgresKind } from '../../../src/races/stores/postgres/postgres.js';
+import { keySource } from '../../../src/races/stores/redis/keys.js';
+import { redisKind } from '../../../src/races/stores/redis/redis.js';
+import { serialOf } from '../../../src/races/trial.js';
+import { isReadMethod } from '../../../src/wire/http.js';
 import { countersOf } from './counters.js';
+import { cachesIn, isServedFromMemory, namesJournal, rateLimitsIn, slotsIn } from './key-roles.js';
 import { awaitLateWork, lateWorkId, warmedUp } from './late-work.js';
 import { backgroundOf } from './polling.js';
-import { cachesIn, isServedFromMemory, namesJournal, type Profile, profileOf, rateLimitsIn, slotsIn } from './profile.js';
 import type { Runs } from './runs.js';
 import { type Alone, isDoneAtResponse, Studying, withOutput } from './studying.js';
 
@@ -55,7 +62,7 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
   const failing = first.filter((one) => !isSuccess(one.result) && !mayBeRead(one));
   refuse(failing, survey, notTried);
   const working = first.filter((one) => !failing.includes(one));
-  const isJournal = (source: string): boolean => kindOf(source) !== 'table' || namesJournal(source);
+  const isJournal = (source: string): boolean => storeKindOf(source) !== postgresKind || namesJournal(source);
   const isRead = async (one: Alone): Promise<boolean> =>
     mayBeRead(one) &&
     plain.differing(plainBase, one.state).every((source) => isJournal(source) && kindOf(source) !== 'call') &&
@@ -140,12 +147,12 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
     ...changes.flatMap(rateLimitsOf),
     ...changes.flatMap(({ again, second }) => (isRejected(again) ? stored(second) : [])),
     ...ofReads.flatMap(({ second }) => stored(second)),
-    ...survey.tables.filter(namesJournal),
+    ...survey.collections.filter(namesJournal),
     // Such as a count of all requests.
     ...(routes.size < 3
       ? []
       : stored(changes[0]?.first ?? []).filter(
-          (source) => kindOf(source) === 'redis' && everyOne.every((one) => one.first.includes(source)),
+          (source) => storeKindOf(source) === redisKind && everyOne.every((one) => one.first.includes(source)),
         )),
   ];
   const rules = { ...learned, journals: [...new Set(journals)].sort(), ignored: [...new Set([...learned.ignored, ...caches])] };
@@ -166,8 +173,8 @@ export async function study(runs: Runs, seed: number, only: readonly string[]): 
       const isCounted = isAccepted(again) && second.length > 0;
       const usesCacheInMemory =
         result.messages.length > 0 && [readSource(request.name), ...changed].some((one) => fromMemory.includes(one));
-      const seen = { request, result, steps: own, workerSteps, changed, isRepeated, isCounted, usesCacheInMemory };
-      return profileOf(seen, survey.tables, survey.indirect);
+      const seen = { ...request, result, steps: own, workerSteps, changed, isRepeated, isCounted, usesCacheInMemory };
+      return profileOf(seen);
     });
   const ineffective = changes
     .filter(({ request }) => !isReadMethod(request.method) && !caveats.some(({ id }) => id === lateWorkId(request.name)))

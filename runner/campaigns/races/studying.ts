@@ -1,21 +1,22 @@
 /** The serial runs of a study, with the habits that are known so far. */
 import { UsageError } from '../../../src/core/usage-error.js';
-import { Comparer } from '../../../src/races/comparer.js';
-import { serialOf } from '../../../src/races/judge.js';
-import type { AppStep, Fact, Habits, Observation, RequestFacts, Result, Serial, Survey, Trial } from '../../../src/races/plan.js';
-import { isReadMethod } from '../../../src/races/protocols.js';
+import type { Fact } from '../../../src/races/facts.js';
+import type { Habits } from '../../../src/races/habits.js';
+import { Comparer } from '../../../src/races/judge/comparer.js';
+import { statusOf } from '../../../src/races/judge/statuses.js';
+import { differingPaths } from '../../../src/races/judge/volatile.js';
+import type { AppStep, Observation, RequestFacts, Result, Survey } from '../../../src/races/observation.js';
 import type { Observed } from '../../../src/races/scenario.js';
 import { kindOf, LOG_FILES } from '../../../src/races/sources.js';
-import { statusOf } from '../../../src/races/statuses.js';
-import { differingPaths } from '../../../src/races/volatile.js';
+import { repetitionsOf, type Serial, serialOf, type Trial } from '../../../src/races/trial.js';
+import { SURVEY } from '../../../src/races/trials/survey.js';
+import { isReadMethod } from '../../../src/wire/http.js';
 import { restlessIn } from './polling.js';
 import type { Runs } from './runs.js';
 
 /** Polling seldom meets a request in each of these runs, if the request takes less than this part of its period. */
 const PERIOD_SHARE_MAX = 0.5;
 const POLLING_SAMPLES = 6;
-/** A request is repeated so often to find a limit. */
-export const REPEATS_MAX = 25;
 /** Changes a number of seconds, however it is rounded. */
 const TICK_MS = 1_100;
 const REASON_LINES_MAX = 10;
@@ -62,13 +63,6 @@ export function isDoneAtResponse({ messages, durationMs }: Result, steps: readon
   );
 }
 
-/** One request again and again, until its status changes. */
-export const repetitionsOf = (name: string, { allowsPrompt }: Habits): Serial => ({
-  ...serialOf(Array<string>(REPEATS_MAX).fill(name)),
-  endsAtChange: true,
-  ...(allowsPrompt && { isPrompt: true }),
-});
-
 export class Studying {
   readonly #runs: Runs;
   readonly #seed: number;
@@ -79,13 +73,13 @@ export class Studying {
     this.#seed = seed;
   }
 
-  run(trial: Trial, nth = 0, habits: Partial<Habits> = {}): Promise<Observed> {
+  run(trial: Trial | Serial, nth = 0, habits: Partial<Habits> = {}): Promise<Observed> {
     return this.#runs.observe({ trial, habits: { ...this.habits, ...habits } }, this.#seed + nth);
   }
 
   /** Watches the service without requests. */
   async idle(): Promise<Idle> {
-    const observed = await this.run({ kind: 'idle', before: [], sent: [], instances: 1 });
+    const observed = await this.run(SURVEY);
     const survey = observationOf(observed, 'without any request').survey as Survey;
     const { volatile, ignored } = restlessIn(survey);
     const comparer = new Comparer({ volatile, names: [], journals: [], ignored: [...ignored, ...LOG_FILES, ...survey.options.ignore] });

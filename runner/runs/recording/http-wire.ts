@@ -4,16 +4,13 @@ import { isSecretName } from '../../../reports/credentials.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { headOf } from '../../../src/sim/step-labels.js';
+import { type Direction, finalStatusOf, isReadMethod, requestLineOf, startOfMessage } from '../../../src/wire/http.js';
 import type { Write } from './call-origins.js';
 import { cut, observe } from './observe.js';
 
 /** Bytes of a message that are kept. */
 const KEPT_MAX = 8_192;
 const BODY_MAX = 120;
-const REQUEST_LINE = /^([A-Z]{3,7}) (\S+) HTTP\/1\.[01]\r\n/;
-/** Informational responses, except that of an upgrade, are followed by another one. */
-const STATUS_LINE = /^HTTP\/1\.[01] (101|[2-5]\d\d)/;
-const READING: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 interface Exchange {
   request: string;
@@ -25,26 +22,10 @@ interface Exchange {
   responded?: TraceEvent;
 }
 
-function withoutChunks(body: string): string {
-  let [rest, whole] = [body, ''];
-  for (let head = /^([\da-f]+).*\r\n/i.exec(rest); head !== null; head = /^([\da-f]+).*\r\n/i.exec(rest)) {
-    const end = head[0].length + Number.parseInt(head[1] ?? '', 16);
-    whole += rest.slice(head[0].length, end);
-    rest = rest.slice(end + 2);
-  }
-  return whole;
-}
-
-function parsed(message: string): { readonly headers: Readonly<Record<string, string>>; readonly body: string } {
-  const end = message.includes('\r\n\r\n') ? message.indexOf('\r\n\r\n') : message.length;
-  const headers = Object.fromEntries(
-    [...message.slice(0, end).matchAll(/\r\n([^:\r]+): *([^\r]*)/g)].map(([, name = '', value = '']) => [
-      name.toLowerCase(),
-      isSecretName(name) ? MASK : value,
-    ]),
-  );
-  const raw = message.slice(end + 4);
-  const text = Buffer.from(headers['transfer-encoding'] === 'chunked' ? withoutChunks(raw) : raw, 'latin1').toString();
+function parsed(bytes: string, direction: Direction): { readonly headers: Readonly<Record<string, string>>; readonly body: string } {
+  const message = startOfMessage(Buffer.from(bytes, 'latin1'), direction);
+  const headers = Object.fromEntries([...(message?.headers ?? [])].map(([name, value]) => [name, isSecretName(name) ? MASK : value]));
+  const text = message?.body.toString() ?? '';
   if (headers['content-encoding'] !== undefined) return { headers, body: `(${headers['content-encoding']})` };
   if (text.slice(0, BODY_MAX).includes('\0') || text.slice(0, BODY_MAX).includes('\ufffd')) return { headers, body: '(binary)' };
   // The error page of express, without its stack.
@@ -89,7 +70,7 @@ export class HttpWire {
     const exchanges = this.#exchanges.get(write.connection) ?? [];
     if (write.isServer) this.#respondsToStreams(event, write);
     if (write.isServer) return this.#responds(event, exchanges, text);
-    const [, method, path] = REQUEST_LINE.exec(text) ?? [];
+    const { method, path } = requestLineOf(text) ?? {};
     const last = exchanges.at(-1);
     if (method !== undefined) {
       const isSame = ({ node, incarnation, body }: TraceEvent): boolean =>
@@ -120,11 +101,12 @@ export class HttpWire {
   /** Adds to the events of each exchange what was sent in the end. */
   describe(): void {
     for (const { request, response, asked, handled, responded } of [...this.#exchanges.values(), this.#overHttp2].flat()) {
-      const [, method = '', path = ''] = REQUEST_LINE.exec(request) ?? [];
-      const [sent, received] = [parsed(request), parsed(response ?? '')];
+      const { method = '', path = '' } = requestLineOf(request) ?? {};
+      const sent = parsed(request, 'REQUEST');
+      const received = parsed(response ?? '', 'RESPONSE');
       const texts = {
         request: `${method} ${path} ${sent.body}`.trim(),
-        ...(response === undefined ? {} : { result: `${STATUS_LINE.exec(response)?.[1]} ${received.body}`.trim() }),
+        ...(response === undefined ? {} : { result: `${finalStatusOf(response)} ${received.body}`.trim() }),
       };
       const url = [`URL ${handled?.node}${path.split('?')[0]}`];
       for (const event of [asked, asked && this.#answers.get(asked)]) if (event !== undefined) observe(event, texts);
@@ -134,7 +116,7 @@ export class HttpWire {
         else if (handled !== undefined) observe(responded, { otherPartners: [...otherPartners, handled.index] });
       }
       if (handled !== undefined)
-        observe(handled, { ...texts, headers: sent.headers, partner: asked?.index, [READING.has(method) ? 'reads' : 'writes']: url });
+        observe(handled, { ...texts, headers: sent.headers, partner: asked?.index, [isReadMethod(method) ? 'reads' : 'writes']: url });
     }
   }
 
@@ -149,7 +131,7 @@ export class HttpWire {
   }
 
   #responds(event: TraceEvent, exchanges: readonly Exchange[], text: string): void {
-    const begins = STATUS_LINE.test(text);
+    const begins = finalStatusOf(text) !== undefined;
     const exchange = begins ? exchanges.find((one) => one.response === undefined) : exchanges.findLast((one) => one.response !== undefined);
     if (exchange === undefined || (exchange.response?.length ?? 0) >= KEPT_MAX) return;
     exchange.response = (exchange.response ?? '') + text;

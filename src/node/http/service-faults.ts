@@ -8,6 +8,7 @@ import type net from 'node:net';
 import { PassThrough, Writable } from 'node:stream';
 import type { RunningProcess } from '../../core/environment.js';
 import type { ServiceVerdict } from '../../core/seams.js';
+import { unframedResponse } from '../../wire/http.js';
 import { peerOf } from '../net/addresses.js';
 import { isHttp2Server } from './http2.js';
 
@@ -39,13 +40,11 @@ function capture(handle: Handle, request: http.IncomingMessage, captured: (respo
   Object.defineProperty(response, 'chunkedEncoding', NEVER);
   response.assignSocket(withSocketMethods(sink));
   response.once('finish', () => {
-    const bytes = Buffer.concat(chunks);
-    const end = bytes.indexOf('\r\n\r\n');
-    const lines = bytes.toString('latin1', 0, end).split('\r\n').slice(1);
-    const headers = lines.map((line) => line.split(/: (.*)/s, 2)).filter(([name = '']) => !FRAMING.test(name));
+    const { rawHeaders, body } = unframedResponse(Buffer.concat(chunks));
+    const headers = rawHeaders.filter(([name]) => !FRAMING.test(name));
     request.resume();
     response.emit('close');
-    captured({ status: response.statusCode, headers: headers.flat(), body: bytes.subarray(end + 4) });
+    captured({ status: response.statusCode, headers: headers.flat(), body });
   });
   handle(request, response);
 }

@@ -1,7 +1,7 @@
 /** The requests of a HAR 1.2 file, as browsers and proxies export it. */
 import { UsageError } from '../../core/usage-error.js';
 import type { RaceRequest } from '../definition.js';
-import { isReadMethod } from '../protocols.js';
+import { isReadMethod } from '../../wire/http.js';
 import { structured } from '../sources.js';
 import { type Fields, fieldsOf, type Imported, isSendable, listOf, stringOf } from './document.js';
 import { mayHaveLongNumber } from './exact-numbers.js';

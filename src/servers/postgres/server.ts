@@ -156,5 +156,5 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
       },
     };
   };
-  return Object.assign(keepIgnored(program, [...ignored, ...ignoredInSchema]), { methodsOf });
+  return Object.assign(keepIgnored(program, [...ignored, ...ignoredInSchema]), { methodsOf, product: 'PostgreSQL' });
 }

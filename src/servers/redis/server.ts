@@ -152,5 +152,9 @@ export function redis(options: RedisOptions = {}): ServerProgram<RedisMethods> {
       host.state?.process.tcp.isListening() === true ? host.state : undefined,
     );
   };
-  return Object.assign(keepIgnored(program, ignored), { methodsOf, restart: appendOnly === undefined ? 'never' : 'on-failure' } as const);
+  return Object.assign(keepIgnored(program, ignored), {
+    methodsOf,
+    product: 'Redis',
+    restart: appendOnly === undefined ? 'never' : 'on-failure',
+  } as const);
 }

@@ -1,0 +1,26 @@
+/** What earlier runs have shown about the service, and a run needs. */
+import { z } from 'zod';
+
+export const NAMES = z.array(z.string()).readonly();
+
+export const HABITS = z.strictObject({
+  /** Signatures of the messages that it sends without any request. */
+  background: NAMES,
+  /** Those of them that requests send too. They are no background while a request waits for its response. */
+  shared: NAMES.optional(),
+  settleMs: z.number().min(0),
+  /** A wait for work that follows the start or the setup once, after a delay. */
+  warmUpMs: z.number().min(0).optional(),
+  /** Whether all work of a request precedes its response. Only then do two requests without a pause run one after the other. */
+  allowsPrompt: z.boolean(),
+  /** Whether runs start from a snapshot of the setup, where one can be taken. */
+  usesSnapshot: z.boolean(),
+  /** The requests whose responses are state. */
+  reads: NAMES,
+  /** The counters that give out ids. */
+  counters: NAMES,
+  /** Sources that exist only during a request, such as locks and temporary files. */
+  transient: NAMES,
+});
+
+export type Habits = z.infer<typeof HABITS>;

@@ -1,0 +1,82 @@
+/** What one run shows of a service, as plain data. */
+import type { StepAddress } from '../core/steps.js';
+import type { JsonValue } from '../simulation/sim.js';
+import type { Operation } from '../wire/protocol.js';
+import type { Access } from './access.js';
+import type { Fact } from './facts.js';
+
+/** An operation that a program of the service has sent. */
+export interface Message extends Operation, Access {
+  /** How often the request has sent this signature, from 1. */
+  readonly occurrence: number;
+  /** Since the request was sent. */
+  readonly atMs: number;
+}
+
+export interface Result {
+  readonly name: string;
+  /** 0 without a response. The body then says why. */
+  readonly status: number;
+  readonly body: JsonValue;
+  readonly durationMs: number;
+  /** What the app sent between this request and the next. */
+  readonly messages: readonly Message[];
+}
+
+export interface Outcome {
+  readonly results: readonly Result[];
+  readonly state: readonly Fact[];
+}
+
+export interface RequestFacts {
+  readonly name: string;
+  readonly method: string;
+  /** Method and path without ids. Requests with the same route run the same code. */
+  readonly route: string;
+  readonly hasIdempotencyKey: boolean;
+  /** It comes from an OpenAPI document or a HAR file. */
+  readonly isImported: boolean;
+}
+
+/** What only the idle trial reports. */
+export interface Survey {
+  readonly requests: readonly RequestFacts[];
+  /** Entries of imported files that cannot be used, each with its reason. */
+  readonly unusable: readonly string[];
+  /** Requests of the setup with a status from 400, which may be intended. */
+  readonly rejectedInSetup: readonly string[];
+  readonly portAdvice: readonly string[];
+  /** The sources that exist even without items, such as tables. */
+  readonly collections: readonly string[];
+  /** At the beginning, in the middle and at the end. */
+  readonly states: readonly (readonly Fact[])[];
+  /** Those of the app. */
+  readonly messages: readonly Message[];
+  readonly ofOtherHosts: readonly Message[];
+  readonly durationMs: number;
+  readonly options: {
+    readonly ignore: readonly string[];
+    readonly instances: 1 | 2;
+    readonly settleMs: number | undefined;
+    readonly hasSetup: boolean;
+  };
+}
+
+export interface Observation extends Outcome {
+  readonly retry?: Outcome;
+  /** The states at `readsAtMs`. */
+  readonly later?: readonly (readonly Fact[])[];
+  readonly survey?: Survey;
+  /** Whether the last request of a concurrent trial had to wait for something inside the app, and not for a server. */
+  readonly isBlockedInApp?: boolean;
+}
+
+/** A step of the app or a worker while it worked on the requests. */
+export interface AppStep {
+  readonly address: StepAddress;
+  readonly kind: 'message' | 'response' | 'disk' | 'timer';
+  /** The signature of a message, the path of a file, or the length of a timer. */
+  readonly object: string;
+  /** Since the app got the request, or in a run without requests since the run began. */
+  readonly atMs: number;
+}

@@ -1,0 +1,67 @@
+/** Sends one request to the service, on a connection of its own. */
+import http from 'node:http';
+import { noteSecrets } from '../../core/secrets/known-secrets.js';
+import type { JsonValue } from '../../simulation/sim.js';
+import { decoded, encoded } from '../bodies.js';
+import type { RaceHeaders, RaceRequest, RaceResponse } from '../definition.js';
+import { structured } from '../sources.js';
+
+/** Longer than any lock timeout that a service is likely to have. */
+const RESPONSE_TIMEOUT_MS = 120_000;
+
+/** With names in lower case. A `Headers` or a `Map` has no properties, and would otherwise count as empty. */
+export function plainHeaders(headers: RaceHeaders = {}): RaceHeaders {
+  const entries = Symbol.iterator in headers ? [...(headers as Iterable<readonly [string, string]>)] : Object.entries(headers);
+  return Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), value]));
+}
+
+/** A redirect has its result in `Location`. The app's own origin is left out, since it differs between instances. */
+export function contentOf({ body, headers: { location } }: RaceResponse, apps: readonly string[]): JsonValue {
+  if (typeof location !== 'string') return body as JsonValue;
+  const target = location.replace(/^https?:\/\/([^/:]+)(?::\d+)?/, (origin, host: string) => (apps.includes(host) ? '' : origin));
+  return { location: target, ...(body !== '' && { body: body as JsonValue }) };
+}
+
+export interface Exchange {
+  /** Never rejects. Without a response, the status is 0 and the body says why. */
+  readonly response: Promise<RaceResponse>;
+  disconnect(): void;
+}
+
+export function send(url: URL, [method, path, given, headers]: RaceRequest): Exchange {
+  noteSecrets('', path);
+  for (const [name, value] of Object.entries(plainHeaders(headers))) noteSecrets(name, value);
+  const request = http.request({
+    host: url.hostname,
+    port: url.port,
+    method: method.toUpperCase(),
+    // What is encoded already stays so.
+    path: url.pathname.replace(/\/$/, '') + path.replace(/[^!-~]+/g, encodeURIComponent),
+    headers: plainHeaders(headers),
+    agent: false,
+  });
+  const timer = setTimeout(() => request.destroy(new Error(`no response in ${RESPONSE_TIMEOUT_MS / 1_000} s`)), RESPONSE_TIMEOUT_MS);
+  const response = new Promise<RaceResponse>((resolve) => {
+    const failed = ({ message }: Error): void => resolve({ status: 0, headers: {}, body: message });
+    request.on('error', failed).on('response', (message) => {
+      const parts: Buffer[] = [];
+      message.on('data', (part: Buffer) => parts.push(part));
+      message.on('error', failed).on('end', () => {
+        const text = decoded(Buffer.concat(parts), message.headers['content-encoding']);
+        resolve({ status: message.statusCode ?? 0, headers: message.headers, body: structured(text, message.headers['content-type']) });
+      });
+    });
+  }).finally(() => clearTimeout(timer));
+  encoded(given).then(
+    ([body, type]) => {
+      noteSecrets('', body);
+      const usual = { 'content-type': type, 'content-length': body === undefined ? undefined : Buffer.byteLength(body) };
+      // With the header Expect, Node has sent them already.
+      for (const [name, value] of request.headersSent ? [] : Object.entries(usual))
+        if (value !== undefined && !request.hasHeader(name)) request.setHeader(name, value);
+      request.end(body);
+    },
+    (error: Error) => request.destroy(error),
+  );
+  return { response, disconnect: () => void request.destroy(new Error('the client has disconnected')) };
+}

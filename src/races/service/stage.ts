@@ -1,0 +1,101 @@
+/** What a trial plays on: the running service, and the steps that all kinds of trial share. */
+import type { Platform, ProgramEvent, Random, Tracer } from '../../core/ports.js';
+import { FIRST_RANGE } from '../id-ranges.js';
+import type { Outcome, Result } from '../observation.js';
+import type { Sent, Trial } from '../trial.js';
+import { contentOf } from './client.js';
+import type { Service, SnapshotUse } from './service.js';
+import type { Aim, Tap } from './tap.js';
+import { sleep } from './waiting.js';
+
+/** Runs differ by a random wait, so that whatever depends on the time shows as volatile. */
+const SHIFT_MS_MAX = 2_000;
+/** Likewise for what is derived from an id, such as an invoice number. A killed request may use up an id. */
+const ID_SHIFT_MAX = 1_000;
+
+export type RacesEvent =
+  | { readonly type: 'races.send'; readonly name: string; readonly isRetry: boolean }
+  | { readonly type: 'races.hold'; readonly name: string; readonly message: string }
+  | { readonly type: 'races.release' }
+  | { readonly type: 'races.end' };
+
+export interface Started {
+  readonly result: Promise<Result>;
+  isDone(): boolean;
+  disconnect(): void;
+}
+
+export class TrialStage {
+  readonly service: Service;
+  readonly tap: Tap;
+  /** From the first request of the trial until its work has ended. */
+  isRacing = false;
+  /** Whether the app has not sent a message at which the trial was to hold or interrupt it. */
+  hasMissed = false;
+  readonly #tracer: Tracer;
+  readonly #random: Random;
+  readonly #snapshot: SnapshotUse;
+
+  constructor(service: Service, { tracer, random }: Platform, snapshot: SnapshotUse) {
+    this.service = service;
+    this.tap = service.tap;
+    this.#tracer = tracer;
+    this.#random = random.fork('races');
+    this.#snapshot = snapshot;
+  }
+
+  emit(event: RacesEvent & ProgramEvent): void {
+    this.#tracer.emit(event);
+  }
+
+  /** Brings the service to the moment at which the trial begins. Throws UsageError if it does not start, or its setup fails. */
+  async open({ instances, before }: Trial): Promise<void> {
+    const { service } = this;
+    const earliestMs = typeof this.#snapshot === 'object' ? Math.ceil(this.#snapshot.atMs) : 0;
+    await sleep(earliestMs + this.#random.int(4 * SHIFT_MS_MAX));
+    await service.start(instances, this.#snapshot);
+
+    const firstId = FIRST_RANGE + this.#random.fork('ids').int(ID_SHIFT_MAX);
+    for (const store of service.stores) store.prepare?.(this.tap.habits, firstId);
+    for (const name of before) {
+      await service.send({ name }).response;
+      await service.settle();
+    }
+    await sleep(this.#random.int(SHIFT_MS_MAX));
+    this.isRacing = true;
+  }
+
+  start(sent: Sent, aim?: Aim): Started {
+    this.emit({ type: 'races.send', name: sent.name, isRetry: false });
+    return this.#send(sent, aim);
+  }
+
+  retry(sent: Sent): Promise<Result> {
+    this.emit({ type: 'races.send', name: sent.name, isRetry: true });
+    return this.#send(sent, undefined).result;
+  }
+
+  /** Waits for the work of these requests, and reads the state. */
+  async outcomeOf(results: readonly Result[]): Promise<Outcome> {
+    await this.service.settle();
+    this.isRacing = false;
+    this.emit({ type: 'races.end' });
+    return { results, state: await this.service.state() };
+  }
+
+  #send(sent: Sent, aim: Aim | undefined): Started {
+    const { tap } = this;
+    const messages = tap.begin(aim);
+    const begunMs = performance.now();
+    const exchange = this.service.send(sent);
+    let isDone = false;
+    tap.openRequests++;
+    const result = exchange.response.then((response): Result => {
+      isDone = true;
+      tap.openRequests--;
+      const body = contentOf(response, tap.apps);
+      return { name: sent.name, status: response.status, body, durationMs: performance.now() - begunMs, messages };
+    });
+    return { result, isDone: () => isDone, disconnect: () => exchange.disconnect() };
+  }
+}

@@ -1,0 +1,233 @@
+/** Sits between the programs of a service and their outgoing connections. It notes what they send, and acts on a chosen message. */
+import type { RunningProcess } from '../../core/environment.js';
+import type { TcpConnection, TcpHandler } from '../../core/tcp.js';
+import type { Operation, Protocol, Reader } from '../../wire/protocol.js';
+import type { Access } from '../access.js';
+import type { Habits } from '../habits.js';
+import type { Message } from '../observation.js';
+import { type Call, callsIn, type Conversation } from '../stores/calls/calls.js';
+import { accessOfCall, callProtocol } from '../stores/calls/protocol.js';
+import { isNamed, type MessageName } from '../trial.js';
+import { Line } from './line.js';
+
+export interface Aim {
+  readonly at: MessageName;
+  /** Called before that message is written. */
+  act(line: Line): void;
+}
+
+/** How the messages to one host are read. */
+interface Peer {
+  readonly protocol: Protocol;
+  accessOf(operation: Operation): Access;
+}
+
+interface Tapped {
+  readonly process: RunningProcess;
+  readonly peer: Peer;
+  readonly reader: Reader;
+  readonly line: Line;
+  readonly send: TcpConnection['send'];
+  /** Unless the peer is a store. */
+  readonly conversation: Conversation | undefined;
+  /** Whether its last step was background work. */
+  isBackground: boolean;
+}
+
+type Done = Parameters<TcpConnection['send']>[1];
+
+const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+export class Tap {
+  /** The hosts of the app, the first instance first. */
+  readonly apps: string[] = [];
+  /** By the name of the host. */
+  readonly stores = new Map<string, Peer>();
+  /** The latest main process of each instance. */
+  readonly processes = new Map<string, RunningProcess>();
+  /** The other programs of the service that nobody has connected to. A fake that is called is no worker. */
+  readonly workers = new Set<string>();
+  /** The latest of each host. */
+  readonly incarnations = new Map<string, number>();
+  /** Those on which the app has listened, in that order. */
+  readonly ports = new Set<number>();
+  readonly nowMs: () => number;
+  habits: Habits;
+  /** When a program has last sent something that is no background work. */
+  activeAtMs = 0;
+  /** The message that is being handed to the network at this moment. */
+  sending: Message | undefined;
+  /** Whether the aim since `begin` was met. */
+  isHit = false;
+  /** Whether a message since `begin` waits behind a held one. */
+  isQueued = false;
+  /** Requests of the trial that wait for their response. */
+  openRequests = 0;
+  /** Called with the messages of workers and other hosts. Their signatures begin with the name of the host. */
+  onOtherHost: ((message: Message) => void) | undefined;
+  /** The connections that were used since `begin`, and wait for their server. */
+  readonly #waiting = new Set<Tapped>();
+  readonly #conversations: Conversation[] = [];
+  #messages: Message[] = [];
+  #begunMs = 0;
+  #aim: Aim | undefined;
+  #isReleased = false;
+
+  constructor(habits: Habits, nowMs: () => number) {
+    this.habits = habits;
+    this.nowMs = nowMs;
+  }
+
+  get port(): number | undefined {
+    return [...this.ports][0];
+  }
+
+  get isWaitingForServer(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /** A request is sent now. Returns the list to which the messages of the app are added until the next call. */
+  begin(aim?: Aim): readonly Message[] {
+    this.#messages = [];
+    this.#waiting.clear();
+    this.#aim = aim;
+    if (aim !== undefined) this.#isReleased = false;
+    this.isHit = false;
+    this.isQueued = false;
+    this.#begunMs = this.nowMs();
+    this.activeAtMs = this.#begunMs;
+    return this.#messages;
+  }
+
+  release(): void {
+    this.#isReleased = true;
+    this.#aim = undefined;
+  }
+
+  /** The HTTP requests and mails that programs have sent to other hosts than the app. */
+  calls(): readonly Call[] {
+    return this.#conversations.flatMap(callsIn);
+  }
+
+  /** Call it before the process uses the network. */
+  attach(process: RunningProcess): void {
+    const { tcp, node } = process;
+    if (this.apps.includes(node)) this.processes.set(node, process);
+    this.incarnations.set(node, process.incarnation);
+
+    const connect = tcp.connect.bind(tcp);
+    tcp.connect = (from, to, handler) => {
+      const connection = connect(from, to, handler);
+      if (connection.remote.node !== node) this.workers.delete(connection.remote.node);
+      if (!this.apps.includes(connection.remote.node)) this.#watch(process, connection, handler);
+      return connection;
+    };
+
+    const listen = tcp.listen.bind(tcp);
+    tcp.listen = (port, accept, options) => {
+      // Such an app has a proxy on its machine in production. Fastify listens there by default.
+      const isLocal = this.apps.includes(node) && options?.address === '127.0.0.1';
+      const listener = listen(port, accept, isLocal ? { ...options, address: '0.0.0.0' } : options);
+      if (node === this.apps[0] && typeof listener.port === 'number') this.ports.add(listener.port);
+      return listener;
+    };
+  }
+
+  #watch(process: RunningProcess, connection: TcpConnection, handler: TcpHandler): void {
+    const host = connection.remote.node;
+    const peer: Peer = this.stores.get(host) ?? { protocol: callProtocol, accessOf: (operation) => accessOfCall(host, operation) };
+    const conversation: Conversation | undefined = this.stores.has(host) ? undefined : { peer: host, sent: [] };
+    if (conversation !== undefined) this.#conversations.push(conversation);
+    const line = new Line(process, connection, handler, {
+      isReleased: () => this.#isReleased,
+      onResumed: () => void (this.activeAtMs = this.nowMs()),
+    });
+    const send = connection.send.bind(connection);
+    const tapped: Tapped = { process, peer, reader: peer.protocol(host), line, send, conversation, isBackground: false };
+
+    connection.send = (bytes, done) => this.#sends(tapped, bytes, done);
+    const data = handler.data.bind(handler);
+    handler.data = (bytes) => {
+      this.#receives(tapped, bytes);
+      data(bytes);
+    };
+  }
+
+  #receives(tapped: Tapped, bytes: Uint8Array): void {
+    this.#waiting.delete(tapped);
+    tapped.reader.received?.(bufferOf(bytes));
+  }
+
+  #sends(tapped: Tapped, bytes: Uint8Array, done: Done): void {
+    const { node } = tapped.process;
+    const isApp = this.apps.includes(node);
+    const operations = tapped.reader
+      .sent(bufferOf(bytes))
+      .map((one) => (isApp ? one : { ...one, signature: `${node}: ${one.signature}` }))
+      .filter((one) => this.#isForeground(tapped, one));
+    if (operations.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
+
+    const messages = isApp ? this.#note(tapped, operations) : this.#noteOfOtherHost(tapped, operations);
+    const step = messages.find(({ isStep }) => isStep);
+    if (isApp && step !== undefined) this.#reaches(tapped, step);
+    this.#write(tapped, bytes, step, done);
+  }
+
+  #isForeground(tapped: Tapped, { signature, isStep, transaction }: Operation): boolean {
+    const { background, shared = [] } = this.habits;
+    if (!isStep) return !background.includes(signature) || transaction === 'begin';
+    const isOfRequest = this.openRequests > 0 && shared.includes(signature);
+    // The end of a transaction belongs to whatever ran in it.
+    if (transaction !== 'end') tapped.isBackground = background.includes(signature) && !isOfRequest;
+    return !tapped.isBackground;
+  }
+
+  /** Only one message of a write is a step. The others travel with it. */
+  #note({ peer }: Tapped, operations: readonly Operation[]): readonly Message[] {
+    const step = operations.find(({ isStep }) => isStep);
+    return operations.map((operation) => {
+      const previous = this.#messages.findLast(({ signature }) => signature === operation.signature);
+      const message: Message = {
+        ...operation,
+        ...peer.accessOf(operation),
+        isStep: operation === step,
+        occurrence: (previous?.occurrence ?? 0) + 1,
+        atMs: this.nowMs() - this.#begunMs,
+      };
+      this.#messages.push(message);
+      return message;
+    });
+  }
+
+  #noteOfOtherHost({ peer }: Tapped, operations: readonly Operation[]): readonly Message[] {
+    const steps = operations.filter(({ isStep }) => isStep);
+    const messages = steps.map((operation) => ({ ...operation, ...peer.accessOf(operation), occurrence: 1, atMs: this.nowMs() }));
+    for (const message of messages) this.onOtherHost?.(message);
+    return messages;
+  }
+
+  #reaches(tapped: Tapped, step: Message): void {
+    const { line } = tapped;
+    if (line.isHolding) {
+      this.isQueued = true;
+      line.hold();
+    } else this.#waiting.add(tapped);
+
+    if (this.#aim === undefined || !isNamed(step, this.#aim.at)) return;
+    this.isHit = true;
+    this.#aim.act(line);
+  }
+
+  #write({ process, line, send, conversation }: Tapped, bytes: Uint8Array, step: Message | undefined, done: Done): void {
+    // The program takes a held write for sent.
+    const isHeld = line.isHolding;
+    line.inTurn(() => {
+      this.sending = step;
+      send(bytes, isHeld ? () => undefined : done);
+      this.sending = undefined;
+      // A fault may have killed the process before the write.
+      if (process.isAlive()) conversation?.sent.push(bytes);
+    });
+    if (isHeld) done();
+  }
+}

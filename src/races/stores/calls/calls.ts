@@ -1,0 +1,34 @@
+/** The complete HTTP requests and mails among the bytes of a connection. */
+import { type HttpMessage, httpMessagesIn } from '../../../wire/http.js';
+import { decoded } from '../../bodies.js';
+import { type Mail, mailsIn } from './mail.js';
+import { SMTP } from './protocol.js';
+
+export interface Conversation {
+  readonly peer: string;
+  readonly sent: Uint8Array[];
+}
+
+export interface Call {
+  readonly peer: string;
+  readonly method: string;
+  readonly path: string;
+  readonly headers: ReadonlyMap<string, string>;
+  readonly body: string;
+}
+
+const textOf = ({ body, headers }: HttpMessage): string => decoded(body, headers.get('content-encoding'));
+
+/** The Message-ID of a mail serves as its idempotency key. */
+function mailCall(peer: string, { messageId, ...content }: Mail): Call {
+  return { peer, method: SMTP, path: '', headers: new Map([['idempotency-key', messageId]]), body: JSON.stringify(content) };
+}
+
+export function callsIn({ peer, sent }: Conversation): readonly Call[] {
+  const bytes = Buffer.concat(sent);
+  const requests = httpMessagesIn(bytes, 'REQUEST').filter(({ isComplete }) => isComplete);
+  return [
+    ...mailsIn(bytes).map((mail) => mailCall(peer, mail)),
+    ...requests.map((request) => ({ ...request, peer, body: textOf(request) })),
+  ];
+}

@@ -1,0 +1,6 @@
+/** Every kind of store. */
+import { postgresKind } from './postgres/postgres.js';
+import { redisKind } from './redis/redis.js';
+import type { StoreKind } from './store.js';
+
+export const STORE_KINDS: readonly StoreKind[] = [postgresKind, redisKind];

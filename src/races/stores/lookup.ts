@@ -1,0 +1,17 @@
+/** Finds the kind of store behind an operation or a source. */
+import type { Operation } from '../../wire/protocol.js';
+import { kindOf } from '../sources.js';
+import { STORE_KINDS } from './index.js';
+import type { StoreKind } from './store.js';
+
+export const storeKindNamed = (name: string | undefined): StoreKind | undefined => STORE_KINDS.find((kind) => kind.name === name);
+
+export const isToStore = ({ protocol }: Operation): boolean => storeKindNamed(protocol) !== undefined;
+
+export const isMultiplexed = ({ protocol }: Operation): boolean => storeKindNamed(protocol)?.isMultiplexed === true;
+
+export function storeKindOf(source: string): StoreKind | undefined {
+  if (kindOf(source) !== 'stored') return undefined;
+  const matching = STORE_KINDS.filter(({ prefix }) => source.startsWith(prefix));
+  return matching.toSorted((a, b) => b.prefix.length - a.prefix.length)[0];
+}

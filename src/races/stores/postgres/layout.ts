@@ -1,0 +1,80 @@
+/** What the databases of a server have after the setup. To query the catalog takes a third of a run, so one run does it for all. */
+import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
+import { identifier } from '../../../servers/postgres/direct-session.js';
+import type { PostgresMethods } from '../../../servers/postgres/server.js';
+import { END_OF_RANGES, FIRST_RANGE } from '../../id-ranges.js';
+
+/** Of a larger table, only the rows that were written after the setup are read. The others are counted. */
+const ROWS_READ_MAX = 200;
+const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
+const TABLES = `select n.nspname as schema, c.relname as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
+/** A function that names no relation and calls nothing, such as one that sets `updated_at`, is left out. */
+const INDIRECT = String.raw`with own as (select p.oid, proname, prosrc from pg_proc p join pg_language l on l.oid = prolang
+    where pronamespace::regnamespace::text !~ '^(pg_|information_schema$)' and lanname in ('sql', 'plpgsql')),
+  querying as (select * from own f where prosrc ~* '^$|\m(from|insert|update|execute)\s'
+    or exists (select from own g where strpos(lower(f.prosrc), lower(g.proname) || '(') > 0))
+  select viewname as name from pg_views where schemaname !~ '^(pg_|information_schema$)'
+  union select proname from querying
+  union select relname from pg_class where oid in (
+    select coalesce(tgrelid, adrelid, conrelid) from querying f join pg_depend d on refclassid = 'pg_proc'::regclass and refobjid = f.oid
+    left join pg_trigger t on t.oid = objid left join pg_attrdef a on a.oid = objid left join pg_constraint c on c.oid = objid)
+  order by 1`;
+const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
+  where seqincrement > 0 and seqmax >= ${END_OF_RANGES} and seqmin < ${FIRST_RANGE} order by 1`;
+const SMALL_SEQUENCES =
+  'select quote_literal(seqrelid::regclass::text) as literal from pg_sequence where seqincrement > 0 and seqmax = 32767 order by 1';
+
+export type Query = <Row>(sql: string, values?: readonly unknown[]) => Row[];
+
+export interface Table {
+  readonly source: string;
+  /** As SQL names it. */
+  readonly path: string;
+  readonly isLarge: boolean;
+}
+
+export interface Layout {
+  readonly database: string;
+  readonly tables: readonly Table[];
+  /** Names, without schemas, through which a statement can reach any table: views, functions, and tables that call such functions. */
+  readonly indirect: readonly string[];
+  /** As literals of SQL. */
+  readonly sequences: readonly string[];
+  /** Those of `smallserial`, which have no room for a range of their own. */
+  readonly smallSequences: readonly string[];
+}
+
+export function queryIn(server: PostgresMethods, database: string): Query {
+  return (sql, values = []) => server.query(sql, values, { database });
+}
+
+/** The condition for the rows of `t` that are younger than a transaction. */
+export const writtenAfter = (transaction: number): string => `t.xmin::text::bigint > ${transaction}`;
+
+export function tablesIn(query: Query): readonly { readonly name: string; readonly path: string }[] {
+  return query<{ schema: string; name: string }>(TABLES).map(({ schema, name }) => ({
+    name: schema === 'public' ? name : `${schema}/${name}`,
+    path: `${identifier(schema)}.${identifier(name)}`,
+  }));
+}
+
+/** Undefined for a database without tables. */
+function layoutOf(server: PostgresMethods, database: string, prefix: string): Layout | undefined {
+  const query = queryIn(server, database);
+  const isLarge = (path: string): boolean => query(`select from ${path} offset ${ROWS_READ_MAX} limit 1`).length > 0;
+  const tables = tablesIn(query).map(({ name, path }) => ({ source: prefix + name, path, isLarge: isLarge(path) }));
+  if (tables.length === 0) return undefined;
+  return {
+    database,
+    tables,
+    indirect: query<{ name: string }>(INDIRECT).map(({ name }) => name),
+    sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal),
+    smallSequences: query<{ literal: string }>(SMALL_SEQUENCES).map(({ literal }) => literal),
+  };
+}
+
+export function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
+  const databases = queryIn(server, MAIN_DATABASE)<{ name: string }>(DATABASES);
+  return databases.flatMap(({ name }, nth) => layoutOf(server, name, nth === 0 ? prefix : `${prefix}${name}/`) ?? []);
+}

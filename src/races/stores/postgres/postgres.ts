@@ -1,0 +1,104 @@
+/** PostgreSQL as a store: each row is a fact. */
+import type { HostHandle } from '../../../core/hosts.js';
+import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
+import { overlapNextStatements, type PostgresMethods } from '../../../servers/postgres/server.js';
+import type { Operation } from '../../../wire/protocol.js';
+import { identifiersIn, readsRelation, writtenTables } from '../../../wire/sql.js';
+import { type Access, ANY } from '../../access.js';
+import type { Fact } from '../../facts.js';
+import type { Habits } from '../../habits.js';
+import { FIRST_RANGE, startOfSequence } from '../../id-ranges.js';
+import type { Store, StoreKind, StorePlace } from '../store.js';
+import { type Layout, layoutsOf } from './layout.js';
+import { withBossJob } from './pg-boss.js';
+import { POSTGRES, postgresProtocol } from './protocol.js';
+import { rowsOf, rowsOfNewTables } from './rows.js';
+import { restoringScripts, type Script } from './snapshot.js';
+
+const CURRENT_TRANSACTION = 'select txid_current() % 4294967296 as id';
+
+type Server = HostHandle<unknown> & PostgresMethods;
+
+/** Without its host, database and schema, in lower case. */
+const bareNameOf = (source: string): string => source.slice(source.lastIndexOf('/') + 1).toLowerCase();
+
+class PostgresStore implements Store<readonly Script[]> {
+  readonly #server: Server;
+  readonly #place: StorePlace;
+  /** Of its tables, where a service has several servers. */
+  readonly #prefix: string;
+  /** Each database with the transaction that ends the setup. */
+  #databases: readonly { readonly layout: Layout; readonly since: number }[] = [];
+  collections: readonly string[] = [];
+
+  constructor(server: Server, place: StorePlace) {
+    this.#server = server;
+    this.#place = place;
+    this.#prefix = place.nth === 0 ? '' : `${server.name}/`;
+  }
+
+  prepare(_habits: Habits, firstId: number): void {
+    let ranges = 0;
+    this.#databases = this.#layouts().map((layout) => {
+      const spread = layout.sequences.map((name) => `select setval(${name}, ${startOfSequence(firstId, ++ranges)});`);
+      // These only differ between seeds, so that their ids are masked.
+      const shifted = layout.smallSequences.map((name) => `select setval(${name}, nextval(${name}) + ${firstId - FIRST_RANGE});`);
+      return { layout, since: this.#transactionAfter([...spread, ...shifted], layout.database) };
+    });
+    this.collections = this.#layouts().flatMap(({ tables }) => tables.map(({ source }) => source));
+  }
+
+  accessOf({ text, isWrite }: Operation): Access {
+    const identifiers = identifiersIn(text);
+    const named = this.collections.filter((source) => identifiers.has(bareNameOf(source)));
+    const isIndirect = this.#databases.some(({ layout }) => layout.indirect.some((name) => identifiers.has(name.toLowerCase())));
+    const readsAny = isIndirect || (named.length === 0 && readsRelation(text));
+
+    const targets = writtenTables(text).map((name) => name.toLowerCase());
+    const written = named.filter((source) => targets.includes(bareNameOf(source)));
+    return {
+      reads: new Set(readsAny ? [...named, ANY] : named),
+      writes: new Set(isWrite && written.length === 0 ? [ANY] : written),
+    };
+  }
+
+  facts(): readonly Fact[] {
+    const known = this.#databases.flatMap(({ layout, since }) => rowsOf(this.#server, layout, since));
+    const layouts = this.#databases.length === 0 ? [{ database: MAIN_DATABASE, tables: [] }] : this.#layouts();
+    const created = layouts.flatMap((layout) => rowsOfNewTables(this.#server, layout, this.#prefix));
+    return [...known.flatMap(withBossJob), ...created];
+  }
+
+  beginSnapshot(): () => readonly Script[] | undefined {
+    const since = this.#transactionAfter([], MAIN_DATABASE);
+    return () => restoringScripts(this.#server, this.#layouts(), since);
+  }
+
+  restore(scripts: readonly Script[]): void {
+    for (const { database, sql } of scripts) this.#server.query(sql, [], { database });
+  }
+
+  overlap(): void {
+    overlapNextStatements(this.#server);
+  }
+
+  #layouts(): readonly Layout[] {
+    return this.#place.remember(() => layoutsOf(this.#server, this.#prefix));
+  }
+
+  #transactionAfter(statements: readonly string[], database: string): number {
+    const [row] = this.#server.query<{ id: number }>([...statements, CURRENT_TRANSACTION].join(''), [], { database });
+    return row?.id ?? 0;
+  }
+}
+
+export const postgresKind: StoreKind = {
+  name: POSTGRES,
+  item: 'row',
+  prefix: '',
+  isMultiplexed: false,
+  protocol: postgresProtocol,
+  remedies: {},
+  isNamedIn: (text, source) => identifiersIn(text).has(bareNameOf(source)),
+  open: (host, place) => new PostgresStore(host as Server, place),
+};

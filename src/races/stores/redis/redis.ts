@@ -1,0 +1,127 @@
+/** Redis as a store: each key is a fact. */
+import type { HostHandle } from '../../../core/hosts.js';
+import type { RedisMethods } from '../../../servers/redis/handle.js';
+import { DATABASES } from '../../../servers/redis/settings.js';
+import type { JsonValue } from '../../../simulation/sim.js';
+import type { Operation } from '../../../wire/protocol.js';
+import { type Access, ANY } from '../../access.js';
+import type { Fact } from '../../facts.js';
+import type { Habits } from '../../habits.js';
+import { startOfCounter } from '../../id-ranges.js';
+import { RETRY_WAITS_MS } from '../../service/waiting.js';
+import { daysAhead, partsOf } from '../../sources.js';
+import type { Store, StoreKind } from '../store.js';
+import { bullFacts, bullPrefixOf } from './bull.js';
+import { Keys, keySource, type RedisWords } from './keys.js';
+import { REDIS, redisProtocol } from './protocol.js';
+
+const LISTS_KEYS = /^(?:keys|scan) /;
+const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
+
+/** Runs take different times, so the value has a TTL only in days. */
+function expiryOf(ttlMs: number): boolean | string {
+  if (ttlMs === Number.POSITIVE_INFINITY) return false;
+  const days = daysAhead(ttlMs);
+  return days > 0 ? `in ${days} d` : true;
+}
+
+class RedisStore implements Store<readonly RedisWords[]> {
+  readonly #keys: Keys;
+  readonly #command: RedisMethods['command'];
+  readonly #counters = new Set<string>();
+  /** Temporary keys of a killed process that expire too late. Only the retry can show whether they are locks. */
+  readonly #lingering = new Set<string>();
+  #transient: readonly string[] = [];
+
+  constructor({ command }: RedisMethods) {
+    this.#command = command;
+    this.#keys = new Keys(command);
+  }
+
+  prepare({ transient, counters }: Habits, firstId: number): void {
+    this.#transient = transient;
+    // The commands of a request do not show which database its client has selected.
+    for (let database = 0; database < DATABASES && counters.length > 0; database++) {
+      this.#command('SELECT', database);
+      for (const key of counters) this.#spread(key, firstId);
+    }
+    this.#keys.each((key) => {
+      const prefix = this.#queueShownBy(key);
+      if (prefix !== undefined) this.#spread(`${prefix}id`, firstId);
+    });
+  }
+
+  accessOf({ text, keys, isWrite }: Operation): Access {
+    const sources = new Set(LISTS_KEYS.test(text) ? [ANY] : keys.map(keySource));
+    return { reads: sources, writes: isWrite ? sources : new Set() };
+  }
+
+  facts(): readonly Fact[] {
+    const queues = this.#queues();
+    return this.#keys.each((key) => this.#factsOf(key, queues)).flat();
+  }
+
+  beginSnapshot(): () => readonly RedisWords[] | undefined {
+    return () => this.#keys.restoringCommands();
+  }
+
+  restore(commands: readonly RedisWords[]): void {
+    for (const words of commands) this.#command(...words);
+  }
+
+  expire(): void {
+    const queues = this.#queues();
+    this.#keys.each((key) => {
+      if (!this.#transient.includes(keySource(key)) || queues.some((prefix) => key.startsWith(prefix))) return;
+      const ttlMs = this.#keys.ttlMsOf(key);
+      if (ttlMs <= PATIENCE_MS) this.#command('DEL', key);
+      else if (Number.isFinite(ttlMs)) this.#lingering.add(key);
+    });
+  }
+
+  #factsOf(key: string, queues: readonly string[]): readonly Fact[] {
+    if (this.#counters.has(key) || this.#lingering.has(key)) return [];
+    const value = this.#keys.read(key);
+    const queue = queues.find((prefix) => key.startsWith(prefix));
+    if (queue !== undefined) return bullFacts(queue, key.slice(queue.length), value);
+
+    const source = keySource(key);
+    // A count of requests in progress at zero is a released lock.
+    if (value === '0' && this.#transient.includes(source)) return [];
+    const ttlMs = this.#keys.ttlMsOf(key);
+    const parts = partsOf(key);
+    return [[source, { key: parts, value, expires: expiryOf(ttlMs) } as JsonValue, { name: Object.values(parts), ttlMs }]];
+  }
+
+  #queueShownBy(key: string): string | undefined {
+    return bullPrefixOf(key, (field) => this.#keys.typeOf(key) === 'hash' && this.#command('HEXISTS', key, field) === 1);
+  }
+
+  /** The start of the keys of each. */
+  #queues(): readonly string[] {
+    return this.#keys.each((key) => this.#queueShownBy(key)).filter((prefix) => prefix !== undefined);
+  }
+
+  #spread(counter: string, firstId: number): void {
+    this.#counters.add(counter);
+    this.#command('SET', counter, startOfCounter(firstId, [...this.#counters].indexOf(counter)));
+  }
+}
+
+export const redisKind: StoreKind = {
+  name: REDIS,
+  item: 'key',
+  prefix: keySource(''),
+  isMultiplexed: true,
+  protocol: redisProtocol,
+  remedies: {
+    'lost update': 'Let Redis compute the new value (INCRBY, HINCRBY, RPUSH), or read and write in one Lua script.',
+    'check then insert': 'Write with SET NX, HSETNX or SADD and check the reply, or check and write in one Lua script.',
+    'check then update': 'Change the value first (DECRBY, GETDEL) and check the reply, or check and write in one Lua script.',
+    'write skew': 'Check and write in one Lua script.',
+    race: 'Run the commands of the first request in one MULTI or one Lua script.',
+    'partial write': 'Run all writes of the request in one MULTI or one Lua script.',
+  },
+  isNamedIn: (text, source) => keySource(text.split(' ')[1] ?? '') === source,
+  open: (host) => new RedisStore(host as HostHandle<unknown> & RedisMethods),
+};

@@ -1,0 +1,48 @@
+/** Contract: a store reads and restores the state of one server, without network or faults. `index.ts` lists the kinds. */
+import type { HostHandle } from '../../core/hosts.js';
+import type { Operation, Protocol } from '../../wire/protocol.js';
+import type { Access } from '../access.js';
+import type { Fact } from '../facts.js';
+import type { Habits } from '../habits.js';
+
+export interface Store<Saved = unknown> {
+  /** The sources that exist even without items, such as tables. */
+  readonly collections?: readonly string[];
+  /** Called after the setup. @param firstId where the first range of ids begins in this run */
+  prepare?(habits: Habits, firstId: number): void;
+  /** The sources that an operation of its protocol uses. */
+  accessOf(operation: Operation): Access;
+  /** The committed state. */
+  facts(): readonly Fact[];
+  /** Called before the setup. Returns the function that saves the state after it, or returns undefined if it cannot. */
+  beginSnapshot(): () => Saved | undefined;
+  restore(saved: Saved): void;
+  /** Skips the time that a patient client would wait for the locks of a killed process. */
+  expire?(): void;
+  /** Makes the operations that arrive next run at the same time. */
+  overlap?(): void;
+}
+
+export interface StorePlace {
+  /** How many hosts of this kind come before it. */
+  readonly nth: number;
+  /** What all runs of a thread share about this host, such as its tables. The first run makes it. */
+  remember<T>(make: () => T): T;
+}
+
+export interface StoreKind {
+  /** The `product` of its server program, and the `protocol` of its operations. */
+  readonly name: string;
+  /** What it calls one fact, such as `row`. */
+  readonly item: string;
+  /** Its sources begin with this. */
+  readonly prefix: string;
+  /** Whether the requests of an app usually share one connection, on which the server runs one operation at a time. */
+  readonly isMultiplexed: boolean;
+  readonly protocol: Protocol;
+  /** By the kind of finding, where the usual remedy does not fit this store. */
+  readonly remedies: Readonly<Record<string, string>>;
+  /** Whether an operation, as a report shows it, names this source. */
+  isNamedIn(text: string, source: string): boolean;
+  open(host: HostHandle<unknown>, place: StorePlace): Store;
+}

@@ -1,0 +1,74 @@
+/** Two or three requests overlap. */
+import { isConflict, statusOf } from '../../judge/statuses.js';
+import type { Result } from '../../observation.js';
+import type { Sent } from '../../trial.js';
+import { type Attempt, levelOf, shownMessage } from '../experiment.js';
+import type { TrialKind } from '../trial-kind.js';
+import { assessRace, serialOrders } from './assess.js';
+import { diagnoseRace } from './diagnose.js';
+import type { Race } from './pairs.js';
+import { type Concurrent, CONCURRENT, isOverlapping, playConcurrent } from './play.js';
+import { RACE_ROUNDS } from './rounds.js';
+
+function isRejectedDuringHold({ experiment: { trial }, observation }: Attempt): boolean {
+  if (observation === undefined || observation.isBlockedInApp === true || trial.sent[0]?.holdAt === undefined) return false;
+  const [held, other] = observation.results.map(isConflict);
+  return held === false && other === true;
+}
+
+const firstStepOf = (result: Result | undefined): string | undefined => result?.messages.find(({ isStep }) => isStep)?.signature;
+
+/**
+ * A second instance sends the same messages, unless the first has kept a request from sending them: by a lock in memory, a shared connection,
+ * or a rejection. One request twice at the same moment is always tried on two.
+ */
+function needsSecondInstance({ experiment: { trial, profiles }, observation }: Attempt): boolean {
+  const [first, second, third] = trial.sent;
+  if (trial.instances === 2 || third !== undefined || second?.holdAt !== undefined) return false;
+  if (first?.holdAt === undefined) return first?.name === second?.name && second?.afterMs === undefined;
+
+  const alone = profiles[1]?.result;
+  const duringHold = observation?.results[1];
+  const beginsOtherwise = firstStepOf(alone) !== undefined && firstStepOf(duringHold) !== firstStepOf(alone);
+  return observation?.isBlockedInApp === true || beginsOtherwise || statusOf(duringHold) !== statusOf(alone);
+}
+
+/** The same, with the second request on a second instance. */
+function onTwoInstances({ trial, ...rest }: Race): Race {
+  const sent = trial.sent.map((one, at): Sent => (at === 1 ? { ...one, isSecond: true } : one));
+  return { ...rest, trial: { ...trial, instances: 2, sent } };
+}
+
+function overlapText(race: Race): string {
+  const [first, ...others] = race.trial.sent;
+  const names = others.map(({ name }) => (name === first?.name ? `another ${name}` : name)).join(' and ');
+  if (first?.holdAt === undefined) return `${first?.name} ran together with ${names}`;
+  const message = shownMessage(race, first.holdAt);
+  if (isOverlapping(race.trial.sent)) return `${first.name} ran ${message} at the same time as a statement of ${names}`;
+  return `${first.name} was held before ${first.holdsReply === true ? 'the reply to ' : ''}${message} while ${names} ran`;
+}
+
+export const concurrentKind: TrialKind<Concurrent> = {
+  names: ['concurrent'],
+  schema: CONCURRENT,
+  isRace: true,
+  rounds: RACE_ROUNDS,
+  countsAs: ({ sent, instances }) => [sent.length > 2 ? 'triples' : 'interleavings', ...(instances === 2 ? ['onTwoInstances'] : [])],
+  play: playConcurrent,
+  baselines: serialOrders,
+  assess: (_trial, observation, judge) => assessRace(observation, judge),
+
+  async followUp(attempt, search) {
+    const { experiment } = attempt;
+    if (levelOf(attempt) === 'error') return [attempt];
+    if (experiment.trial.before.length === 0 && isRejectedDuringHold(attempt)) search.lead(experiment);
+    if (!needsSecondInstance(attempt) || !(await search.hasSecondInstance())) return [attempt];
+
+    const onTwo = await search.pursue(onTwoInstances(experiment));
+    // A second warning would say nothing new.
+    return [attempt, ...onTwo.filter((one) => levelOf(attempt) === undefined || levelOf(one) === 'error')];
+  },
+
+  diagnose: diagnoseRace,
+  describe: (race) => `${overlapText(race)}${race.trial.instances === 2 ? ' on a second instance' : ''}`,
+};

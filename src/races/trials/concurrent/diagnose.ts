@@ -1,0 +1,153 @@
+/** Names the kind of bug behind a race, from what the held request reads before the hold and writes after it. */
+import { joined } from '../../access.js';
+import { factsIn } from '../../facts.js';
+import { isConflict, isRejected } from '../../judge/statuses.js';
+import type { Message, Outcome } from '../../observation.js';
+import { isWriter, type Profile } from '../../profile.js';
+import { isCall, isRead, kindOf } from '../../sources.js';
+import { isNamed, type Trial } from '../../trial.js';
+import type { Diagnosis, Objection } from '../experiment.js';
+import { FOR_NO_RESPONSE, FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
+import { RACE_PROBLEMS } from './assess.js';
+import type { Race } from './pairs.js';
+import { isOverlapping } from './play.js';
+
+const REMEDIES = {
+  'lost update':
+    'Compute the new value in the store (set n = n + $1, INCRBY), lock the row when it is read (select ... for update), or write only if a version is unchanged.',
+  'check then insert':
+    'Add a unique index and handle its violation, or use insert ... on conflict. A check before the insert cannot see a concurrent one.',
+  'check then update':
+    'Put the condition into the update (update ... where stock > 0) and check the row count, or lock the row when it is read (select ... for update).',
+  'write skew':
+    'Add a unique or exclusion constraint, lock a row that both requests need, or use serializable isolation and retry on SQLSTATE 40001.',
+  'stale cache':
+    'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
+  'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
+  'race within a statement':
+    'A statement, function or trigger cannot see the uncommitted rows of another transaction. Add a unique or exclusion constraint, or take a lock before it reads.',
+  'lock released by another':
+    'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
+  race: 'Make the steps of the first request atomic with a transaction or a lock.',
+  'overwritten value':
+    'Write only if there is no value yet (coalesce, SET NX, insert ... on conflict do nothing), and respond with what is stored.',
+  'different response': 'The state and the statuses are those of a serial order. This is harmless unless clients depend on the body.',
+  'inconsistent read': 'Read everything in one statement, or in one transaction with repeatable read.',
+  'visible intermediate state': 'Put all writes of the first request into one transaction.',
+  'read after the write':
+    'This is harmless if the value is only displayed. If it must be unique, take it from the write itself (returning).',
+  'stale check':
+    'Each request responded as if it had come first. If only one may succeed, as with a booking, this is a bug: put the condition into the write (update ... where, SET NX) and check its result.',
+  'unhandled conflict':
+    'Retry the transaction, or respond with 409, when the database reports a deadlock, a serialization failure or a duplicate key.',
+  'write after a rejection': "This is harmless if the data only records the rejection, as a metric does. Then add it to 'ignore'.",
+  'repeated call': FOR_REPEATED_CALL,
+  'no response': FOR_NO_RESPONSE,
+} as const;
+
+const AFTER_REJECTION =
+  "A rejected request must leave nothing behind, so take the lock before the first write. If what differs only counts attempts, as a rate limit does, add it to 'ignore'.";
+
+type Kind = keyof typeof REMEDIES;
+
+interface Gap {
+  readonly kind: Kind;
+  readonly culprit: Profile;
+}
+
+/** How the outcome differs from all serial ones. */
+interface Evidence {
+  readonly sources: readonly string[];
+  /** Those of them that have more items. */
+  readonly grown: readonly string[];
+  readonly hasMoreSuccesses: boolean;
+}
+
+const isPlainRead = ({ verb }: Message): boolean => verb === 'read';
+
+function evidenceOf({ outcome, expected }: Objection, sources: readonly string[]): Evidence {
+  const serials = expected.flatMap(({ outcomes }) => outcomes);
+  const exceeds = (count: (one: Outcome) => number): boolean => serials.every((serial) => count(outcome) > count(serial));
+  return {
+    sources,
+    grown: sources.filter((source) => exceeds(({ state }) => factsIn(state, source).length)),
+    hasMoreSuccesses: exceeds(({ results }) => results.filter((one) => !isRejected(one)).length),
+  };
+}
+
+/** The kind if the gap is in `held`, which has sent `earlier` before `other` writes. `race` if it has read nothing that matters. */
+function kindOfGap(held: Profile, earlier: readonly Message[], other: Profile, { sources, grown, hasMoreSuccesses }: Evidence): Kind {
+  if (grown.some(isCall)) return 'repeated call';
+  if (sources.length > 0 && !sources.some((source) => kindOf(source) === 'stored')) {
+    const mayCache = held.usesCacheInMemory || held.touches.some(({ keys }) => keys.length > 0);
+    return sources.every(isRead) && mayCache ? 'stale cache' : 'race in the app';
+  }
+
+  const checks = earlier.filter((message) => isPlainRead(message) || message.hasQuery === true);
+  const contested = [...joined(checks).reads].filter((source) => other.writes.has(source));
+  if (contested.length === 0) return held.touches.length === 0 ? 'race in the app' : 'race';
+
+  const written = contested.filter((source) => held.writes.has(source));
+  const isInserted = written.some((source) => grown.includes(source));
+  const hasSnapshot = held.touches.some(({ takesSnapshot }) => takesSnapshot === true);
+  if (written.length === 0 || (hasSnapshot && (isInserted || hasMoreSuccesses))) return 'write skew';
+  if (isInserted) return 'check then insert';
+  return hasMoreSuccesses ? 'check then update' : 'lost update';
+}
+
+/** The gap is in the held request, unless that only holds a lock while the other reads too early. */
+function gapOf({ trial, profiles }: Race, evidence: Evidence): Gap {
+  const [held, other] = profiles as readonly [Profile, Profile];
+  const holdAt = held.touches.findIndex((message) => isNamed(message, trial.sent[0]?.holdAt));
+  const kind = kindOfGap(held, holdAt === -1 ? held.touches : held.touches.slice(0, holdAt + 1), other, evidence);
+  if (kind !== 'race') return { kind, culprit: held };
+
+  const reverse = kindOfGap(other, other.touches, held, evidence);
+  if (reverse !== 'race') return { kind: reverse, culprit: other };
+  return { kind: isOverlapping(trial.sent) ? 'race within a statement' : 'race', culprit: held };
+}
+
+/** Whether a request was rejected while the first was held, and its repetition then succeeded. */
+function isUnlocked({ sent }: Trial, { results: [first, second, third] }: Outcome): boolean {
+  if (first === undefined || second === undefined || second.name !== third?.name) return false;
+  const isOnlyFirstHeld = sent[0]?.holdAt !== undefined && sent[1]?.holdAt === undefined;
+  return isOnlyFirstHeld && first.status < 400 && isConflict(second) && third.status < 400;
+}
+
+function readsOnlyBeforeWriting({ touches }: Profile): boolean {
+  const firstWrite = touches.findIndex(({ isWrite }) => isWrite);
+  const lastRead = touches.findLastIndex((message) => isPlainRead(message) && message.reads.size > 0);
+  return lastRead !== -1 && lastRead < firstWrite;
+}
+
+function kindOfResponses(profiles: readonly Profile[], { problem, outcome }: Objection): Kind {
+  if (problem === RACE_PROBLEMS.noResponse) return 'no response';
+  if (problem === RACE_PROBLEMS.recorded) return 'write after a rejection';
+  if (problem === RACE_PROBLEMS.rejected) return 'unhandled conflict';
+  if (problem === RACE_PROBLEMS.bodies) return profiles.every(readsOnlyBeforeWriting) ? 'stale check' : 'read after the write';
+  const [heldWrites, ...othersWrite] = profiles.map(isWriter);
+  if (heldWrites === false) return 'inconsistent read';
+  if (!othersWrite.includes(true)) return 'visible intermediate state';
+  return outcome.results.some(isRejected) ? 'different response' : 'overwritten value';
+}
+
+function withRemedy({ kind, culprit }: Gap): Diagnosis {
+  // The gap is in the store in which it reads what it also writes.
+  const checks = culprit.touches.filter((message) => isPlainRead(message) && [...message.reads].some((one) => culprit.writes.has(one)));
+  const inGap = checks.length > 0 ? checks : culprit.touches.filter(({ isWrite }) => isWrite);
+  return { kind, culprit, remedy: remedyInStore(kind, inGap) ?? REMEDIES[kind] };
+}
+
+export function diagnoseRace(race: Race, objection: Objection, sources: readonly string[]): Diagnosis {
+  const { problem, outcome, withoutRejected = [] } = objection;
+  const [held, other] = race.profiles as readonly [Profile, Profile];
+  if (problem !== RACE_PROBLEMS.state && problem !== RACE_PROBLEMS.status)
+    return withRemedy({ kind: kindOfResponses(race.profiles, objection), culprit: held });
+  if (problem === RACE_PROBLEMS.state && isUnlocked(race.trial, outcome))
+    return withRemedy({ kind: 'lock released by another', culprit: other });
+
+  const gap = gapOf(race, evidenceOf(objection, sources));
+  // If all requests but one got a conflict, the difference comes from a rejected one.
+  const isLeftByRejected = withoutRejected.some(({ serial }) => serial.sent.length < 2);
+  return isLeftByRejected ? { ...gap, remedy: AFTER_REJECTION } : withRemedy(gap);
+}

@@ -1,0 +1,101 @@
+/** The interleavings of two requests, from their profiles. */
+import { ANY, conflict, joined } from '../../access.js';
+import type { Message } from '../../observation.js';
+import { DATA_FILES, FILES, MEMORY, type Profile, withoutLastTimers } from '../../profile.js';
+import { isMultiplexed, isToStore, storeKindOf } from '../../stores/lookup.js';
+import { nameOfMessage, type Sent } from '../../trial.js';
+import type { Experiment } from '../experiment.js';
+import type { Concurrent } from './play.js';
+
+/** A request that has not ended so long after its usual time waits for the one that is held. */
+const HOLD_MS = 300;
+/** Starts at different moments, for a request that waits for timers or its disk. */
+const OFFSETS_MAX = 6;
+
+export type Race = Experiment<Concurrent>;
+export type Timing = Omit<Sent, 'name'>;
+
+export const heldAt = (message: Message | undefined): Timing => (message === undefined ? {} : { holdAt: nameOfMessage(message) });
+
+export function raceOf(profiles: readonly Profile[], timings: readonly Timing[], before: readonly string[] = []): Race {
+  const endsMs = profiles.flatMap(({ result }) => [result.durationMs, result.messages.at(-1)?.atMs ?? 0]);
+  const holdMs = HOLD_MS + Math.ceil(Math.max(...endsMs));
+  const sent = profiles.map(({ name }, at) => ({ name, ...timings[at] }));
+  return { trial: { kind: 'concurrent', before, sent, instances: 1, holdMs }, profiles };
+}
+
+/** Whether it is unknown at which step the held request uses what the other one changes. */
+function isOpaque(held: Profile, other: Profile): boolean {
+  if (held.usesCacheInMemory && other.usesCacheInMemory) return true;
+  return other.writes.has(DATA_FILES) || [MEMORY, FILES].some((resource) => held.reads.has(resource) || held.writes.has(resource));
+}
+
+/** The first trial that fails is the one reported, and a hold directly before a write reads best. */
+function rankOfHold(message: Message): number {
+  if (!message.isWrite) return 2;
+  return isMultiplexed(message) ? 1 : 0;
+}
+
+/** The messages of `held` before which `other` can make a difference: it conflicts with something before and with something after. */
+export function holdPoints(held: Profile, other: Profile): readonly Message[] {
+  const steps = held.touches.filter(({ isStep }) => isStep);
+  const hasGap = (step: Message, at: number): boolean => {
+    // On a connection that both requests may share, they go on in lockstep behind the first message that conflicts.
+    const hasOwnConnection = isToStore(step) && !isMultiplexed(step);
+    const earlier = steps.slice(0, hasOwnConnection ? at : at + 1);
+    return conflict(joined(earlier), other) && conflict(joined(steps.slice(at)), other);
+  };
+  const points = isOpaque(held, other) ? steps : steps.filter(hasGap);
+  return points.toSorted((a, b) => rankOfHold(a) - rankOfHold(b));
+}
+
+const holds = (held: Profile, other: Profile): readonly Timing[][] => holdPoints(held, other).map((message) => [heldAt(message)]);
+
+/** After its last message, a request can still put an old value into a cache in memory. */
+function heldReplies(held: Profile, other: Profile): readonly Timing[][] {
+  const last = held.touches.findLast(({ isStep }) => isStep);
+  return last !== undefined && held.usesCacheInMemory && other.usesCacheInMemory ? [[{ ...heldAt(last), holdsReply: true }]] : [];
+}
+
+/** The second request starts between the steps of the first that cannot be held. */
+function offsets(first: Profile): readonly Timing[][] {
+  const steps = withoutLastTimers(first.steps);
+  if (!steps.some(({ kind }) => kind === 'timer' || kind === 'disk')) return [];
+  const times = [...new Set([0, ...steps.map(({ atMs }) => atMs)])];
+  const middles = times.slice(1).map((atMs, at) => Math.round(500 * (atMs + (times[at] ?? 0))) / 1_000);
+  const stride = Math.ceil(middles.length / OFFSETS_MAX);
+  return middles.filter((_middle, at) => at % stride === 0).map((afterMs) => [{}, { afterMs }]);
+}
+
+/** The statements that may read and then write: in their own text, or in a function or trigger. */
+function withGapWithin({ touches, result }: Profile): readonly Message[] {
+  const named = joined(result.messages.filter(({ isWrite }) => isWrite)).reads;
+  return touches.filter((touch) => {
+    if (!touch.isStep || !isToStore(touch) || isMultiplexed(touch)) return false;
+    const isIndirect = touch.reads.has(ANY) && touch.writes.size > 0 && touch.transaction !== 'end';
+    // A trigger behind a cascade shows only by a change of a table that no statement writes.
+    const isTriggered = (source: string): boolean => source === ANY || (storeKindOf(source)?.name === touch.protocol && !named.has(source));
+    return touch.hasGapWithin === true || isIndirect || (touch.isWrite && [...touch.writes].some(isTriggered));
+  });
+}
+
+/** The statements to run at the same time. The race of `insert ... where not exists` lies within one statement. */
+function overlaps(a: Profile, b: Profile): readonly Timing[][] {
+  return withGapWithin(a).flatMap((own) => {
+    const partners = a === b ? [own] : withGapWithin(b).filter((other) => conflict(own, other));
+    return partners.map((other) => [heldAt(own), heldAt(other)]);
+  });
+}
+
+/** Each step of one request is held while the other runs. They also start together, which finds races in memory. */
+export function interleavings(a: Profile, b: Profile, before: readonly string[] = []): readonly Race[] {
+  const inBothOrders = (timingsOf: (first: Profile, second: Profile) => readonly Timing[][]): readonly Race[] => [
+    ...timingsOf(a, b).map((timings) => raceOf([a, b], timings, before)),
+    ...(a === b ? [] : timingsOf(b, a)).map((timings) => raceOf([b, a], timings, before)),
+  ];
+  return [
+    ...[holds, heldReplies, offsets].flatMap(inBothOrders),
+    raceOf([a, b], [], before),
+    ...overlaps(a, b).map((timings) => raceOf([a, b], timings, before)),
+  ];
+}

@@ -1,0 +1,56 @@
+/** Held messages are released together, when the last request has ended or has had `holdMs`. If all are held, their statements overlap. */
+import { z } from 'zod';
+import type { Observation } from '../../observation.js';
+import type { Started, TrialStage } from '../../service/stage.js';
+import type { Aim } from '../../service/tap.js';
+import { sleep, until } from '../../service/waiting.js';
+import { type Sent, TRIAL_FIELDS } from '../../trial.js';
+
+/** After a response, while another request is held. */
+const AFTERMATH_MS = 20;
+
+export const CONCURRENT = z.strictObject({ kind: z.literal('concurrent'), ...TRIAL_FIELDS, holdMs: z.number().min(0) });
+
+export type Concurrent = z.infer<typeof CONCURRENT>;
+
+export const isOverlapping = (sent: readonly Sent[]): boolean => sent.every(({ holdAt }) => holdAt !== undefined);
+
+function aimOf({ holdAt, holdsReply }: Sent): Aim | undefined {
+  return holdAt && { at: holdAt, act: (line) => (holdsReply === true ? line.holdReply() : line.hold()) };
+}
+
+/** Lets a request run until it is held, has ended, or waits for a held one. Returns whether it is held. */
+async function advance(stage: TrialStage, { name, holdAt, holdsReply }: Sent, started: Started, holdMs: number): Promise<boolean> {
+  const { tap } = stage;
+  // The message may follow the response.
+  await until(() => tap.isHit || (holdAt === undefined && started.isDone()), holdMs);
+  if (tap.isHit)
+    stage.emit({ type: 'races.hold', name, message: `${holdsReply === true ? 'the reply to ' : ''}${holdAt?.signature ?? ''}` });
+  else if (started.isDone()) await sleep(AFTERMATH_MS);
+  if (holdAt !== undefined && !tap.isHit) stage.hasMissed = true;
+  return tap.isHit;
+}
+
+export async function playConcurrent(trial: Concurrent, stage: TrialStage): Promise<Observation> {
+  await stage.open(trial);
+  const { tap, service } = stage;
+  const all: Started[] = [];
+  let isHolding = false;
+  for (const sent of trial.sent) {
+    const { afterMs = 0, holdAt } = sent;
+    if (afterMs > 0) await sleep(afterMs);
+    const started = stage.start(sent, aimOf(sent));
+    all.push(started);
+    if (holdAt === undefined && !isHolding) continue;
+    if (await advance(stage, sent, started, trial.holdMs)) isHolding = true;
+  }
+
+  const isLastWaiting = isHolding && all.at(-1)?.isDone() === false;
+  const isBlockedInApp = isLastWaiting && (tap.isQueued || !tap.isWaitingForServer);
+  if (isHolding) stage.emit({ type: 'races.release' });
+  if (isOverlapping(trial.sent)) for (const store of service.stores) store.overlap?.();
+  tap.release();
+
+  const results = await Promise.all(all.map(({ result }) => result));
+  return { ...(await stage.outcomeOf(results)), isBlockedInApp };
+}

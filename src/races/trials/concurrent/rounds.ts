@@ -1,0 +1,96 @@
+/** Which requests overlap: each with itself, also at a limit, then different ones, and then three. */
+import type { Random } from '../../../core/ports.js';
+import { conflict } from '../../access.js';
+import { statusOf } from '../../judge/statuses.js';
+import type { Message } from '../../observation.js';
+import { isWriter, type Profile } from '../../profile.js';
+import { REPEATS_MAX, repetitionsOf } from '../../trial.js';
+import type { Planning } from '../experiment.js';
+import type { Round } from '../trial-kind.js';
+import { heldAt, holdPoints, interleavings, type Race, raceOf, type Timing } from './pairs.js';
+import type { Concurrent } from './play.js';
+
+/** Random triples may repeat, and there may be fewer than wanted. */
+const TRIES_PER_TRIPLE = 20;
+
+function withThemselves(search: Planning): readonly Race[] {
+  const writers = search.profiles.filter(isWriter);
+  search.count('pairs', writers.length);
+  return writers.flatMap((one) => interleavings(one, one));
+}
+
+/** 0 if its status never changes. */
+async function successesOf({ name }: Profile, search: Planning): Promise<number> {
+  const { results = [] } = (await search.observe(repetitionsOf(name, search.habits))) ?? {};
+  return statusOf(results.at(-1)) === statusOf(results[0]) ? 0 : results.length - 1;
+}
+
+/** A limit breaks only at its edge. So a request is repeated until its status changes, and the last one that succeeds is raced. */
+async function atLimits(search: Planning): Promise<readonly Race[]> {
+  const counted = search.profiles.filter((one) => isWriter(one) && one.isCounted);
+  const found = await Promise.all(counted.map(async (profile) => ({ profile, successes: await successesOf(profile, search) })));
+
+  const unlimited = found.filter(({ successes }) => successes === 0).map(({ profile }) => profile.name);
+  if (unlimited.length > 0) search.notTried(`a limit of ${unlimited.join(', ')}: none shows within ${REPEATS_MAX} repetitions`);
+  const limited = found.filter(({ successes }) => successes > 1);
+  search.count('limits', limited.length);
+  return limited.flatMap(({ profile, successes }) => interleavings(profile, profile, Array<string>(successes - 1).fill(profile.name)));
+}
+
+function withOthers(search: Planning): readonly Race[] {
+  const { profiles } = search;
+  const pairs = profiles.flatMap((a, at) => profiles.slice(at + 1).map((b) => [a, b] as const));
+  const meeting = pairs.filter(([a, b]) => conflict(a, b));
+  const apart = pairs.length - meeting.length;
+  if (apart > 0) search.notTried(`${apart} of ${pairs.length} pairs of different requests, in which neither writes what the other uses`);
+  search.count('pairs', meeting.length);
+  return meeting.flatMap(([a, b]) => interleavings(a, b));
+}
+
+/** A request that is rejected during a hold may release the lock of the held one. Its repetition shows that. */
+function repeatingRejected({ leads }: Planning): readonly Race[] {
+  const races = leads.filter((lead): lead is Race => lead.trial.kind === 'concurrent');
+  const pairOf = ({ trial }: Race): string => JSON.stringify(trial.sent.map(({ name }) => name));
+  const placeInPair = (race: Race): number => races.filter((other) => pairOf(other) === pairOf(race)).indexOf(race);
+  return races
+    .toSorted((a, b) => placeInPair(a) - placeInPair(b))
+    .map(({ trial, profiles }) => ({
+      trial: { ...trial, sent: [...trial.sent, ...trial.sent.slice(-1)] },
+      profiles: [...profiles, ...profiles.slice(-1)],
+    }));
+}
+
+function threeOf(profile: Profile): Race {
+  const atFirstWrite = heldAt(holdPoints(profile, profile).find(({ isWrite }) => isWrite));
+  return raceOf([profile, profile, profile], [atFirstWrite, atFirstWrite]);
+}
+
+/** The first request meets both others. Two are held, and the third runs. */
+function randomTriple(profiles: readonly Profile[], random: Random): Race {
+  const first = random.pick(profiles.filter(isWriter));
+  const met = profiles.filter((one) => conflict(first, one));
+  const second = random.pick(met);
+  const third = random.pick(met);
+  const anyOf = (points: readonly Message[]): Timing => heldAt(points.length === 0 ? undefined : random.pick(points));
+  return raceOf([first, second, third], [anyOf(holdPoints(first, second)), anyOf(holdPoints(second, third))]);
+}
+
+function inThrees(search: Planning): readonly Race[] {
+  const { profiles, triples: wanted } = search;
+  const random = search.random.fork('triples');
+  const distinct = new Map(profiles.filter(isWriter).map((one) => [one.name, threeOf(one)]));
+  for (let tries = 0; distinct.size > 0 && distinct.size < wanted && tries < TRIES_PER_TRIPLE * wanted; tries++) {
+    const race = randomTriple(profiles, random);
+    distinct.set(JSON.stringify(race.trial.sent), race);
+  }
+  // Many pairs may share one lock, and must leave room for other triples.
+  const repeating = repeatingRejected(search).slice(0, Math.ceil(wanted / 2));
+  return [...repeating, ...distinct.values()].slice(0, wanted);
+}
+
+export const RACE_ROUNDS: readonly Round<Concurrent>[] = [
+  { rank: 10, plan: withThemselves },
+  { rank: 20, plan: atLimits },
+  { rank: 40, plan: withOthers },
+  { rank: 50, plan: inThrees },
+];

@@ -1,0 +1,101 @@
+/** What a search and the kinds of trial hand each other. */
+import type { Random } from '../../core/ports.js';
+import type { FaultDraw } from '../../core/run.js';
+import type { Habits } from '../habits.js';
+import type { Comparer } from '../judge/comparer.js';
+import type { Baseline } from '../judge/judge.js';
+import type { Observation, Outcome } from '../observation.js';
+import type { Profile } from '../profile.js';
+import type { MessageName, Trial } from '../trial.js';
+
+export interface Experiment<T extends Trial = Trial> {
+  readonly trial: T;
+  readonly faults?: readonly FaultDraw[];
+  /** Added to the seed. */
+  readonly nth?: number;
+  /** Those of `trial.sent`. A finding is attributed to the first. */
+  readonly profiles: readonly Profile[];
+}
+
+export type Level = 'error' | 'warning';
+
+export interface Problem {
+  readonly level: Level;
+  /** Completes a sentence about the requests. */
+  readonly says: string;
+  /** What the report calls the wrong outcome, such as `at the same time`. */
+  readonly label: string;
+  /** Whether the responses are wrong, and not the state. */
+  readonly showsBodies?: true;
+  /** Whether another warning about the same requests would say more. */
+  readonly isVague?: true;
+}
+
+export interface Objection {
+  readonly problem: Problem;
+  /** The outcome that is wrong: that of the trial, or of its retry. */
+  readonly outcome: Outcome;
+  /** What it was compared with. */
+  readonly expected: readonly Baseline[];
+  /** If requests got a conflict that no serial order gets: the serial runs without them. */
+  readonly withoutRejected?: readonly Baseline[];
+  /** The sources that are wrong, if the others do not matter. */
+  readonly sources?: readonly string[];
+}
+
+/** An experiment that was played and assessed. */
+export interface Attempt<T extends Trial = Trial> {
+  readonly experiment: Experiment<T>;
+  readonly observation: Observation | undefined;
+  readonly objection: Objection | undefined;
+  /** If the run did not come to its end. */
+  readonly failure: { readonly isCrash: boolean; readonly reason: string } | undefined;
+}
+
+/** Undefined if nothing is wrong. */
+export const levelOf = ({ objection, failure }: Attempt): Level | undefined => (failure === undefined ? objection?.problem.level : 'error');
+
+export interface Diagnosis {
+  /** Such as `lost update`. It is part of the finding's id, so it must never change. */
+  readonly kind: string;
+  /** The request whose code has the gap. */
+  readonly culprit: Profile;
+  readonly remedy: string;
+}
+
+/** What a round may use to plan. */
+export interface Planning {
+  readonly profiles: readonly Profile[];
+  readonly habits: Habits;
+  /** What earlier rounds have noted with `Pursuit.lead`, in the order of their plans. */
+  readonly leads: readonly Experiment[];
+  readonly triples: number;
+  readonly random: Random;
+  /** Plays a trial without assessing it. */
+  observe(trial: Trial): Promise<Observation | undefined>;
+  /** Adds to a count of the summary. */
+  count(name: string, added: number): void;
+  notTried(what: string): void;
+}
+
+/** What a follow-up may use. */
+export interface Pursuit {
+  readonly comparer: Comparer;
+  hasSecondInstance(): Promise<boolean>;
+  /** Plays a variant of the same trial. */
+  observe(experiment: Experiment): Promise<Observation | undefined>;
+  /** Plays and assesses a variant of the same trial. */
+  attempt<T extends Trial>(experiment: Experiment<T>): Promise<Attempt<T>>;
+  /** Makes a further trial, which is counted and followed up. */
+  pursue(experiment: Experiment): Promise<readonly Attempt[]>;
+  /** Notes an experiment for later rounds. */
+  lead(experiment: Experiment): void;
+}
+
+const MESSAGE_LENGTH_MAX = 70;
+
+/** A message of the first request, for a sentence. */
+export function shownMessage({ profiles }: Experiment, { signature }: MessageName): string {
+  const text = profiles[0]?.result.messages.find((one) => one.signature === signature)?.text ?? signature;
+  return `\`${text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`}\``;
+}

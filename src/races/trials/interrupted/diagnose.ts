@@ -1,0 +1,71 @@
+/** Names the kind of bug behind an interruption. */
+import { factsIn, jobStateOf, sourcesOf } from '../../facts.js';
+import type { Profile } from '../../profile.js';
+import { isCall } from '../../sources.js';
+import type { Diagnosis, Experiment, Objection, Problem } from '../experiment.js';
+import { FOR_REPEATED_CALL, remedyInStore, storesOf } from '../remedies.js';
+import { INTERRUPTION_PROBLEMS } from './assess.js';
+import type { Interrupted } from './play.js';
+
+const REMEDIES = {
+  'repeated call': FOR_REPEATED_CALL,
+  'missing call': 'Record the call in the same transaction as the data, and send it from there until it succeeds (an outbox).',
+  'partial write': 'Put all writes of the request into one transaction. Take an idempotency key in that same transaction.',
+  'unsafe recovery':
+    'A job that is interrupted runs again from its start. Record its id under a unique index, in the same transaction as its work.',
+  'failed job': 'Let the queue retry the job (attempts in BullMQ, retryLimit in pg-boss), and make it safe to repeat.',
+  'lock left behind':
+    'Release the lock on every path, including an error and a client that disconnects. A lock outside the process needs a TTL of seconds or minutes, set by the command that takes it.',
+  'work lost after the response':
+    'Store the work, or a job for it, before the response is sent. Remove a job only after its work, or in the same transaction.',
+  'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
+  'failing retry': 'Recognize work that is done already, and respond as to any repeated request. This client takes it for failed.',
+  'key that never expires':
+    'Write the key and set its TTL in one MULTI or one Lua script. A rate limit that never resets locks its client out.',
+} as const;
+
+const WITH_CALL =
+  'A call to another service cannot join a transaction. Store all data and a record of the call in one step, and send the call from there with an idempotency key until it succeeds (an outbox).';
+
+type Kind = keyof typeof REMEDIES;
+
+const KINDS = new Map<Problem, Kind>([
+  [INTERRUPTION_PROBLEMS.lostAfterResponse, 'work lost after the response'],
+  [INTERRUPTION_PROBLEMS.retryBlocked, 'lock left behind'],
+  [INTERRUPTION_PROBLEMS.retryFails, 'failing retry'],
+  [INTERRUPTION_PROBLEMS.repairedByRetry, 'half done until retried'],
+  [INTERRUPTION_PROBLEMS.lostTtl, 'key that never expires'],
+]);
+
+function kindAfterRetry({ outcome, expected }: Objection, sources: readonly string[]): Kind {
+  const calls = sources.filter(isCall);
+  if (calls.length === 0) return 'partial write';
+  const once = expected[0]?.outcomes[0]?.state ?? [];
+  const hasMore = (source: string): boolean => factsIn(outcome.state, source).length > factsIn(once, source).length;
+  return calls.some(hasMore) ? 'repeated call' : 'missing call';
+}
+
+function kindOfState({ recoveryMs }: Interrupted, objection: Objection, sources: readonly string[]): Kind {
+  if (objection.problem === INTERRUPTION_PROBLEMS.retry) return kindAfterRetry(objection, sources);
+  const failedJobs = objection.outcome.state.filter((fact) => jobStateOf(fact) === 'failed');
+  if (sourcesOf(failedJobs).some((source) => sources.includes(source))) return 'failed job';
+  return recoveryMs === undefined ? 'partial write' : 'unsafe recovery';
+}
+
+function remedyOfPartialWrite({ touches }: Profile): string {
+  const writes = touches.filter(({ isWrite }) => isWrite);
+  if (writes.some(({ protocol }) => protocol === 'call')) return WITH_CALL;
+  const stores = storesOf(writes).map(({ name }) => name);
+  if (stores.length < 2) return remedyInStore('partial write', writes) ?? REMEDIES['partial write'];
+  return `${stores.join(' and ')} share no transaction. Keep what decides in one of them, and use the other as a cache or write it from a job that retries.`;
+}
+
+export function diagnoseInterruption(
+  { trial, profiles }: Experiment<Interrupted>,
+  objection: Objection,
+  sources: readonly string[],
+): Diagnosis {
+  const culprit = profiles[0] as Profile;
+  const kind = KINDS.get(objection.problem) ?? kindOfState(trial, objection, sources);
+  return { kind, culprit, remedy: kind === 'partial write' ? remedyOfPartialWrite(culprit) : REMEDIES[kind] };
+}

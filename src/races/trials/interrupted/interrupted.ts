@@ -1,0 +1,100 @@
+/** A request is killed, loses its client or loses the response to a call. Then it is retried. */
+import { killProcess } from '../../../../faults/crash/kill-process.js';
+import type { FaultDraw } from '../../../core/run.js';
+import { jobStateOf } from '../../facts.js';
+import { isConflict } from '../../judge/statuses.js';
+import type { AppStep } from '../../observation.js';
+import { isWriter, type Profile } from '../../profile.js';
+import { isRead } from '../../sources.js';
+import { nameOfMessage } from '../../trial.js';
+import { type Attempt, type Experiment, levelOf, type Pursuit, shownMessage } from '../experiment.js';
+import type { TrialKind } from '../trial-kind.js';
+import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice } from './assess.js';
+import { diagnoseInterruption } from './diagnose.js';
+import { type Interrupted, INTERRUPTED, playInterrupted } from './play.js';
+
+const RESTART_MICROS = 100_000;
+/** By default, BullMQ runs the job of a dead worker again within 90 s, and pg-boss within 17 min. */
+const RECOVERIES_MS: readonly number[] = [125_000, 1_200_000];
+
+type Interruption = Experiment<Interrupted>;
+
+function interruptionOf(profile: Profile, how: Pick<Interrupted, 'kind' | 'worker' | 'lostAt'>): Interruption {
+  return { trial: { ...how, before: [], sent: [{ name: profile.name }], instances: 1 }, profiles: [profile] };
+}
+
+function killBefore({ address }: AppStep, profile: Profile, target: Pick<Interrupted, 'worker'>): Interruption {
+  // Without its machine, so that it loses only its memory.
+  const params = { startMicros: 0, durationMicros: RESTART_MICROS, nodes: [address.host] };
+  const fault: FaultDraw = { id: killProcess.id, label: `${killProcess.id}#1`, params, before: address };
+  return { ...interruptionOf(profile, { kind: 'kill', ...target }), faults: [fault] };
+}
+
+/**
+ * A kill of the app before each message, change of the disk and response, and of a worker before each message. A client that disconnects, and
+ * a lost response to each call that writes.
+ */
+function interruptionsOf(profile: Profile): readonly Interruption[] {
+  const calls = profile.touches.filter(({ protocol, isWrite }) => protocol === 'call' && isWrite);
+  return [
+    ...profile.steps.filter(({ kind }) => kind !== 'timer').map((step) => killBefore(step, profile, {})),
+    ...profile.workerSteps.map((step) => killBefore(step, profile, { worker: step.address.host })),
+    interruptionOf(profile, { kind: 'lose' }),
+    ...calls.map((call) => interruptionOf(profile, { kind: 'lose', lostAt: nameOfMessage(call) })),
+  ];
+}
+
+function variantOf({ experiment }: Attempt<Interrupted>, change: Partial<Interrupted>): Interruption {
+  return { ...experiment, trial: { ...experiment.trial, ...change } };
+}
+
+/** A queue or an outbox resumes interrupted work when its lease ends. If the service does so, the trial is judged after that. */
+async function afterRecovery(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
+  const { observation, objection } = attempt;
+  if (observation === undefined || objection === undefined) return attempt;
+  const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
+  const open = serials.flatMap(({ state }) => search.comparer.differing(observation.state, state));
+  for (const recoveryMs of RECOVERIES_MS) {
+    const waiting = variantOf(attempt, { recoveryMs });
+    const { state: recovered = [] } = (await search.observe(waiting)) ?? {};
+    if (recovered.some((fact) => jobStateOf(fact) === 'active')) continue;
+    const work = search.comparer.workBetween(observation.state, recovered);
+    const hasResumed = work.some((source) => !isRead(source) && open.includes(source));
+    return hasResumed ? search.attempt(waiting) : attempt;
+  }
+  return attempt;
+}
+
+/** An interrupted request may have left a claim that expires. Its retry is then rejected as "in progress", and a later one succeeds. */
+async function afterLease(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
+  if (levelOf(attempt) !== 'error' || attempt.observation?.retry?.results.some(isConflict) !== true) return attempt;
+  const patient = await search.attempt(variantOf(attempt, { isPatient: true }));
+  // Only the patient client shows whether a lock stays.
+  const addsNothing = levelOf(patient) === 'error' && attempt.objection?.problem !== INTERRUPTION_PROBLEMS.retryBlocked;
+  return addsNothing ? attempt : patient;
+}
+
+function interruptionText(interruption: Interruption): string {
+  const { kind, worker, lostAt } = interruption.trial;
+  if (kind === 'kill') return worker === undefined ? 'was killed halfway' : `was interrupted by a kill of the host ${worker}`;
+  return lostAt === undefined ? 'lost its client' : `lost the response to ${shownMessage(interruption, lostAt)}`;
+}
+
+export const interruptedKind: TrialKind<Interrupted> = {
+  names: ['kill', 'lose'],
+  schema: INTERRUPTED,
+  isRace: false,
+  rounds: [{ rank: 30, plan: ({ profiles }) => profiles.filter(isWriter).flatMap(interruptionsOf) }],
+  countsAs: ({ kind }) => [kind === 'kill' ? 'crashPoints' : 'lostResponses'],
+  play: playInterrupted,
+  baselines: neverOnceAndTwice,
+  assess: assessInterruption,
+
+  async followUp(attempt, search) {
+    const recovered = await afterRecovery(attempt, search);
+    return [await afterLease(recovered, search)];
+  },
+
+  diagnose: diagnoseInterruption,
+  describe: (interruption) => `${interruption.trial.sent[0]?.name} ${interruptionText(interruption)}`,
+};

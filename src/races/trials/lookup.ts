@@ -1,0 +1,33 @@
+/** Finds the kind of a trial. */
+import { canonical } from '../../core/trace.js';
+import type { Habits } from '../habits.js';
+import type { Serial, Trial } from '../trial.js';
+import { TRIAL_KINDS } from './index.js';
+import { surveyPlayer } from './survey.js';
+import type { Player, TrialKind } from './trial-kind.js';
+
+/** The survey is played like a trial, and never assessed. */
+export const PLAYERS: readonly Player[] = [...TRIAL_KINDS, surveyPlayer];
+
+function among<Kind extends Player>(kinds: readonly Kind[], trial: Trial): Kind {
+  const found = kinds.find(({ names }) => names.includes(trial.kind));
+  if (found === undefined) throw new Error(`there is no kind of trial '${trial.kind}'`);
+  return found;
+}
+
+export const playerOf = (trial: Trial): Player => among(PLAYERS, trial);
+export const trialKindOf = (trial: Trial): TrialKind => among(TRIAL_KINDS, trial);
+
+const distinct = (serials: readonly Serial[]): readonly Serial[] => [...new Map(serials.map((one) => [canonical(one), one])).values()];
+
+/** The baselines of a trial, each once. `all` begins with `usual`. */
+export function serialsOf(trial: Trial, habits: Habits): { readonly usual: readonly Serial[]; readonly all: readonly Serial[] } {
+  const { usual, others } = trialKindOf(trial).baselines(trial, habits);
+  return { usual: distinct(usual), all: distinct([...usual, ...others]) };
+}
+
+/** The serial trials that a saved case is compared with, each with its number of seeds. Two show what a changed service generates. */
+export function samplesOfCase(trial: Trial, habits: Habits): readonly (readonly [serial: Serial, seeds: number])[] {
+  const { usual, all } = serialsOf(trial, habits);
+  return all.map((serial, at) => [serial, at < usual.length ? 2 : 1]);
+}

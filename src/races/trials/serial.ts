@@ -1,0 +1,75 @@
+/** Requests in turn. Such runs are the baselines of all kinds. Only a request that is sent twice with one idempotency key is assessed. */
+import type { Fact } from '../facts.js';
+import { statusOf } from '../judge/statuses.js';
+import type { Result } from '../observation.js';
+import type { Profile } from '../profile.js';
+import type { TrialStage } from '../service/stage.js';
+import { sleep } from '../service/waiting.js';
+import { isRead } from '../sources.js';
+import { inTurn, type Serial, SERIAL, serialOf } from '../trial.js';
+import type { Experiment, Planning, Problem } from './experiment.js';
+import type { TrialKind } from './trial-kind.js';
+
+const REPEATED: Problem = { level: 'error', says: 'had its effect twice', label: 'retried' };
+
+async function sendInTurn(trial: Serial, stage: TrialStage): Promise<readonly Result[]> {
+  const { sent, restartAfter, worker, isPrompt, endsAtChange, recoveryMs } = trial;
+  const { service } = stage;
+  const results: Result[] = [];
+  for (const one of sent) {
+    if (results.length > 0 && isPrompt !== true) await service.settle();
+    if (results.length === restartAfter) await service.restart(worker);
+    results.push(await stage.start(one).result);
+    if (recoveryMs !== undefined && results.length === 1) await sleep(recoveryMs);
+    if (endsAtChange === true && statusOf(results[0]) !== statusOf(results.at(-1))) break;
+  }
+  if (recoveryMs !== undefined && sent.length === 0) await sleep(recoveryMs);
+  if (results.length === restartAfter) {
+    await service.settle();
+    await service.restart(worker);
+  }
+  return results;
+}
+
+function withOneKey({ profiles }: Planning): readonly Experiment<Serial>[] {
+  const repeated = profiles.filter(({ hasIdempotencyKey, isRepeated }) => hasIdempotencyKey && isRepeated);
+  return repeated.map((profile) => ({ trial: serialOf([profile.name, profile.name]), profiles: [profile] }));
+}
+
+export const serialKind: TrialKind<Serial> = {
+  names: ['serial'],
+  schema: SERIAL,
+  isRace: false,
+  rounds: [{ rank: 60, plan: withOneKey }],
+  countsAs: () => [],
+
+  async play(trial, stage) {
+    await stage.open(trial);
+    const results = await sendInTurn(trial, stage);
+    const respondedMs = performance.now();
+    const outcome = await stage.outcomeOf(results);
+
+    const later: (readonly Fact[])[] = [];
+    for (const atMs of trial.readsAtMs ?? []) {
+      await sleep(Math.max(0, Math.ceil(respondedMs + atMs - performance.now())));
+      later.push(await stage.service.state());
+    }
+    return { ...outcome, later };
+  },
+
+  baselines: ({ sent, before }) => ({ usual: [inTurn(sent.slice(1), before)], others: [] }),
+
+  assess({ sent }, outcome, judge) {
+    const once = sent.slice(1);
+    if (judge.leaves(once, outcome.state, { hasAttempts: true, isLeftOut: isRead })) return undefined;
+    return { problem: REPEATED, outcome, expected: judge.baselinesOf(once) };
+  },
+
+  diagnose: ({ profiles }) => ({
+    kind: 'repeated despite its idempotency key',
+    culprit: profiles[0] as Profile,
+    remedy: 'Store the key under a unique index in the same transaction as the work, and respond with the stored result.',
+  }),
+
+  describe: ({ trial }) => `${trial.sent[0]?.name} was sent again with the same key, as after a lost response`,
+};

@@ -1,0 +1,52 @@
+/** Watches the service without requests. */
+import { z } from 'zod';
+import type { Message, Survey } from '../observation.js';
+import type { TrialStage } from '../service/stage.js';
+import { sleep } from '../service/waiting.js';
+import { TRIAL_FIELDS } from '../trial.js';
+import type { Player } from './trial-kind.js';
+
+/** Long enough to see twice what a service does every 30 s. */
+const IDLE_MS = 64_000;
+
+const IDLE = z.strictObject({ kind: z.literal('idle'), ...TRIAL_FIELDS });
+
+export const SURVEY: z.infer<typeof IDLE> = { kind: 'idle', before: [], sent: [], instances: 1 };
+
+async function watch({ service, tap }: TrialStage): Promise<Pick<Survey, 'states' | 'messages' | 'ofOtherHosts'>> {
+  const states = [await service.state()];
+  const messages: Message[] = [];
+  const ofOtherHosts: Message[] = [];
+  tap.onOtherHost = (message) => void ofOtherHosts.push(message);
+  const begunMs = tap.nowMs();
+  for (let half = 0; half < 2; half++) {
+    const seen = tap.begin();
+    const offsetMs = tap.nowMs() - begunMs;
+    await sleep(IDLE_MS / 2);
+    messages.push(...seen.map((one) => ({ ...one, atMs: offsetMs + one.atMs })));
+    states.push(await service.state());
+  }
+  tap.onOtherHost = undefined;
+  return { states, messages, ofOtherHosts };
+}
+
+export const surveyPlayer: Player<typeof SURVEY> = {
+  names: ['idle'],
+  schema: IDLE,
+  async play(trial, stage) {
+    await stage.open(trial);
+    const { service } = stage;
+    const { ignore = [], instances = 2, settleMs, setUp = [] } = service.definition;
+    const survey: Survey = {
+      ...(await watch(stage)),
+      requests: service.named.facts,
+      unusable: service.named.unusable,
+      rejectedInSetup: service.rejectedInSetup,
+      portAdvice: service.hosts.portAdvice,
+      collections: service.stores.flatMap(({ collections = [] }) => collections),
+      durationMs: IDLE_MS,
+      options: { ignore, instances, settleMs, hasSetup: typeof setUp === 'function' || setUp.length > 0 },
+    };
+    return { results: [], state: [], survey };
+  },
+};

@@ -1,0 +1,45 @@
+/** Contract: a kind of trial plans experiments, plays each, and says what is wrong with an outcome. `index.ts` lists the kinds. */
+import type { z } from 'zod';
+import type { Habits } from '../habits.js';
+import type { Judge } from '../judge/judge.js';
+import type { Observation } from '../observation.js';
+import type { TrialStage } from '../service/stage.js';
+import type { Serial, Trial } from '../trial.js';
+import type { Attempt, Diagnosis, Experiment, Objection, Planning, Pursuit } from './experiment.js';
+
+export interface Player<T extends Trial = Trial> {
+  /** The values of `kind` in its trials. */
+  readonly names: readonly T['kind'][];
+  readonly schema: z.ZodType<T>;
+  /** Runs inside the simulation. */
+  play(trial: T, stage: TrialStage): Promise<Observation>;
+}
+
+export interface TrialKind<T extends Trial = Trial> extends Player<T> {
+  /** Whether requests overlap in it. Findings of races and of interruptions have different causes. */
+  readonly isRace: boolean;
+  readonly rounds: readonly Round<T>[];
+  /** The counts of the summary to which a trial adds. */
+  countsAs(trial: T): readonly string[];
+  baselines(trial: T, habits: Habits): Baselines;
+  /** Undefined if the outcome is acceptable. It is pure. */
+  assess(trial: T, observation: Observation, judge: Judge): Objection | undefined;
+  /** Plays the variants that an attempt calls for, and returns the attempts that stand in its place. */
+  followUp?(attempt: Attempt<T>, search: Pursuit): Promise<readonly Attempt[]>;
+  /** @param sources where the state differs from the nearest serial one */
+  diagnose(experiment: Experiment<T>, objection: Objection, sources: readonly string[]): Diagnosis;
+  /** What was done, as a sentence without its period. */
+  describe(experiment: Experiment<T>): string;
+}
+
+export interface Round<T extends Trial = Trial> {
+  /** The rounds of all kinds run in this order. */
+  readonly rank: number;
+  plan(search: Planning): readonly Experiment<T>[] | Promise<readonly Experiment<T>[]>;
+}
+
+/** The serial trials whose outcomes a trial may have. Most outcomes equal a usual one, which saves running the others. */
+export interface Baselines {
+  readonly usual: readonly Serial[];
+  readonly others: readonly Serial[];
+}

@@ -1,0 +1,39 @@
+/** Contract: a protocol reads the bytes of a connection into operations. Nothing above it parses a statement, a command or a request. */
+
+/** `lock` reads and locks. `none` uses no data: a handshake, a setting, or the edge of a transaction. */
+export type Verb = 'none' | 'read' | 'lock' | 'insert' | 'update' | 'delete' | 'expire';
+
+/** A statement, command or call. */
+export interface Operation {
+  /** The name of its kind of store. Otherwise `call` for an HTTP/1 request or a mail, and `other` for anything else. */
+  readonly protocol: string;
+  /** The SQL, the command, or method and path. */
+  readonly text: string;
+  /** The text without its values. Saved cases aim at it, so it must never change. */
+  readonly signature: string;
+  readonly verb: Verb;
+  /** The single items that it names, such as keys. */
+  readonly keys: readonly string[];
+  readonly isWrite: boolean;
+  /** Whether it can be held. Handshakes and the beginning of a transaction cannot. */
+  readonly isStep: boolean;
+  readonly transaction?: 'begin' | 'end' | undefined;
+  /** It makes its transaction read from one snapshot, without protection from write skew. */
+  readonly takesSnapshot?: boolean;
+  /** It is a write that contains a query. */
+  readonly hasQuery?: boolean;
+  /** Another session can write between its own read and its own write. */
+  readonly hasGapWithin?: boolean;
+  /** It has an effect that no store shows, as a published message does. */
+  readonly leavesNoState?: boolean;
+}
+
+/** Follows one connection. */
+export interface Reader {
+  /** Returns the operations that begin in these bytes of the client. */
+  sent(bytes: Buffer): readonly Operation[];
+  received?(bytes: Buffer): void;
+}
+
+/** @param peer the host that the client has connected to */
+export type Protocol = (peer: string) => Reader;
