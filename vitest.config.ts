@@ -59,6 +59,7 @@ export default defineConfig(({ mode }) => ({
     env: { NODE_EXTRA_CA_CERTS: '', CA_CERTS_FOR_NPM: process.env['NODE_EXTRA_CA_CERTS'] ?? '' },
     // Tests are bounded by seeds. This only ends one that hangs.
     testTimeout: 120_000,
+    hookTimeout: 120_000,
     sequence: { sequencer: mode === 'samples' ? OnlySamples : LongestFirst },
     reporters: ['default', ...(forbidsSkips ? [new NoSkips(mode === 'samples')] : []), './tools/suite/closing-line.ts'],
     projects: PROJECTS.map((test) => ({ extends: true, test: { ...test, env: { KELPIE_DST_FULL: mode === 'full' ? '1' : '' } } })),
