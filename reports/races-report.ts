@@ -28,6 +28,8 @@ export interface RaceFinding {
     readonly facts: readonly string[];
   }[];
   readonly remedy: string;
+  /** The entries of `bestEffort` with which this trial would pass. */
+  readonly bestEffort?: readonly string[];
   /** Trials with this cause, and their further requests. */
   readonly count: number;
   readonly alsoWith: readonly string[];
@@ -51,6 +53,8 @@ export interface Tried {
   readonly triples: number;
   /** Including the serial ones. */
   readonly runs: number;
+  /** Those of them in a service that was running already. */
+  readonly warmRuns: number;
 }
 
 export interface RacesReport {
@@ -63,6 +67,8 @@ export interface RacesReport {
   readonly notTried: readonly string[];
   /** Parts of the state that are ignored, or differ even between equal serial runs. */
   readonly notCompared: readonly string[];
+  /** Differences that did not count, each with its evidence and the trials that passed with it. Without a number, it is skipped in all. */
+  readonly excuses: readonly { readonly what: string; readonly why: string; readonly trials?: number }[];
   readonly notes: readonly string[];
   /** Those of the notes that name an `ignore` pattern or an accepted id that matched nothing. Empty after `--only` or a stop. */
   readonly unmatched: readonly string[];

@@ -50,9 +50,15 @@ function shownSteps({ steps: all, outcomes }: RaceFinding): readonly RaceStep[] 
 
 const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...new Set(requests)].join(' with ')}`;
 
+const declaration = (paths: readonly string[]): string =>
+  `bestEffort: [${paths.map((path) => `'${path.replace(/['\\]/g, '\\$&')}'`).join(', ')}]`;
+
+const excuseText = ({ what, why, trials }: RacesReport['excuses'][number]): string =>
+  `${what}${trials === undefined ? '' : ` in ${counted(trials, 'trial')}`}: ${why}`;
+
 export function findingText(finding: RaceFinding, colour: boolean): string {
   const paint = new Chalk({ level: colour ? 1 : 0 });
-  const { level, how, outcomes, remedy, reproduce } = finding;
+  const { level, how, outcomes, remedy, bestEffort, reproduce } = finding;
   const steps = shownSteps(finding);
   const widthOf = (texts: readonly string[]): number => Math.max(0, ...texts.map((text) => printable(text).length));
   const nameWidth = widthOf(steps.map(({ request }) => request));
@@ -80,6 +86,9 @@ export function findingText(finding: RaceFinding, colour: boolean): string {
     ...[stepLines, outcomeLines].flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
     '',
     ...folded(`Usual remedy: ${remedy}`, WIDTH).map((line) => `  ${line}`),
+    ...(bestEffort === undefined
+      ? []
+      : [`  If such a write may be lost or repeated, add to the description: ${printable(declaration(bestEffort))}`]),
     ...(reproduce === undefined ? [] : [`  ${printable(reproduce)}`]),
     '\n',
   ].join('\n');
@@ -96,6 +105,7 @@ export function summaryText({
   tried,
   notTried,
   notCompared,
+  excuses,
   notes,
   caveats,
   acceptedFile,
@@ -126,12 +136,15 @@ export function summaryText({
     ...listed('tried', [work.join(', ')]),
     ...listed('not tried', notTried),
     ...listed('not compared', notCompared.length === 0 ? [] : folded(notCompared.join(', '), WIDTH - 16)),
+    ...listed('excused', excuses.map(excuseText)),
     ...listed('note', notes),
     ...listed(
       'caveat',
       caveats.map(({ text }) => text),
     ),
-    ...listed('took', [`${(wallMs / 1_000).toFixed(1)} s for ${counted(tried.runs, 'run')}`]),
+    ...listed('took', [
+      `${(wallMs / 1_000).toFixed(1)} s for ${counted(tried.runs, 'run')}, ${tried.runs - tried.warmRuns} of them in a newly started app`,
+    ]),
     ...(open.length === 0
       ? []
       : [

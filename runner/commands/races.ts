@@ -1,30 +1,22 @@
 /** `races`: finds races and partial writes in a service, by comparing concurrent and interrupted requests with serial ones. */
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { InferredOptionTypes } from 'yargs';
-import { masked, maskedData } from '../../reports/credentials.js';
 import { jsonDocument } from '../../reports/json-document.js';
-import type { RaceFinding, RacesReport } from '../../reports/races-report.js';
-import { findingText, racesJunit, summaryText } from '../../reports/races-text.js';
+import { findingText, summaryText } from '../../reports/races-text.js';
 import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { messageOf } from '../../src/core/values.js';
 import { isRacesScenario } from '../../src/races/scenario.js';
-import { acceptedPathOf, readAccepted } from '../campaigns/races/accepted.js';
-import { Explorer } from '../campaigns/races/explorer.js';
-import type { Found } from '../campaigns/races/findings.js';
-import { Runs } from '../campaigns/races/runs.js';
-import { study } from '../campaigns/races/study.js';
-import { type ProgressView, progressView } from '../campaigns/storm/progress-view.js';
+import { showProgress } from '../campaigns/races/progress.js';
+import { Reporting } from '../campaigns/races/reporting.js';
+import { Runs, Stopped } from '../campaigns/races/running/runs.js';
+import { Threads } from '../campaigns/races/running/threads.js';
+import { Explorer } from '../campaigns/races/search/explorer.js';
 import { isModulePath } from '../cases/bundle.js';
-import { writeCaseFile } from '../cases/case-file.js';
-import { moduleFor, replayCommandOf } from '../cases/case-module.js';
-import { openProject, type Project } from '../cases/project.js';
-import { unwritten, writeResult } from '../files/write-whole.js';
+import { openProject } from '../cases/project.js';
 import { printJson, printText } from '../output/print.js';
-import { expectedOf, verdictOf } from '../runs/case-verdict.js';
 import type { Command } from './command.js';
 import { parseDuration } from './duration.js';
-import { COLOUR_FLAG, JSON_FLAG, once, WORKERS_FLAG, wantsColour, wholeNumber, workersOf } from './flags.js';
+import { COLOUR_FLAG, JSON_FLAG, once, wantsColour, wholeNumber, WORKERS_FLAG, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 
 const OUT_DEFAULT = '.kelpie-dst/races';
@@ -35,7 +27,9 @@ const RACES_FLAGS = {
   only: { type: 'string', array: true, requiresArg: true, describe: 'Race only this request, and those with GET; may be repeated' },
   seed: { type: 'string', describe: 'Decides what the service generates, and the triples; 0 by default', coerce: once('seed') },
   triples: { type: 'string', describe: `How many trials have three requests; ${TRIPLES_DEFAULT} by default`, coerce: once('triples') },
-  budget: { type: 'string', describe: 'Wall time, such as 5m, after which no more trials begin', coerce: once('budget') },
+  budget: { type: 'string', describe: 'Wall time, such as 5m, after which no more runs begin', coerce: once('budget') },
+  'fail-fast': { type: 'boolean', default: false, describe: 'Stop at the first error that is not accepted' },
+  cold: { type: 'boolean', default: false, describe: 'Start the app again for every trial, instead of restoring its data' },
   workers: WORKERS_FLAG,
   out: { type: 'string', describe: `Directory for the cases, report.json and junit.xml; ${OUT_DEFAULT} by default`, coerce: once('out') },
   json: JSON_FLAG,
@@ -61,24 +55,6 @@ export const racesCommand: Command<RacesArguments> = {
   },
 };
 
-async function save({ finding, recorded }: Found, path: string, project: Project): Promise<Pick<RaceFinding, 'saved' | 'reproduce'>> {
-  const { run, log } = recorded;
-  const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
-  const files = run.files === undefined ? {} : { files: run.files };
-  await writeCaseFile(path, {
-    case: run.case,
-    expected: expectedOf(verdictOf(run)),
-    reproduce,
-    ...moduleFor(path, project, run.scenario),
-    log,
-    ...files,
-  });
-  if (run.verdict !== 'pass') return { saved: path, reproduce };
-  throw new UsageError(
-    `the finding ${finding.id} does not repeat, so the service takes something from outside the simulation, or keeps state between runs; 'kelpie-dst run --check-determinism' on a simulation of it shows where`,
-  );
-}
-
 async function races(args: RacesArguments, signal: AbortSignal): Promise<number> {
   const begunMs = performance.now();
   const seed = args.seed === undefined ? 0 : wholeNumber('seed', args.seed, 0, NUMBER_MAX);
@@ -89,81 +65,53 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const project = await openProject([file]);
   if (!project.scenarios.some(isRacesScenario))
     throw new UsageError(`'${file}' describes no races; export default defineRaces({ app, hosts, requests })`);
-  const acceptedFile = acceptedPathOf(file);
-  const accepted = await readAccepted(acceptedFile);
-  const out = args.out ?? OUT_DEFAULT;
-  await mkdir(out, { recursive: true }).catch((error: unknown) => {
-    throw unwritten(out, 'directory', error);
-  });
-  const stem = file.replace(/^.*[\\/]|(?:\.races)?\.\w+$/g, '');
-  const additions = new Map<Found, Partial<RaceFinding>>();
-  const findingOf = (found: Found): RaceFinding => ({ ...found.finding, ...additions.get(found) });
-  const colour = wantsColour(args.color, process.stdout, process.env);
-  let view: ProgressView | undefined;
-  const endView = (): void => {
-    view?.end();
-    view = undefined;
-  };
-  const runs = new Runs({ ...project.workers, workers, signal });
-  let explorer: Explorer | undefined;
-  try {
-    explorer = new Explorer(runs, await study(runs, seed, args.only ?? []), {
-      seed,
-      triples,
-      concurrency: 2 * workers,
-      isOver: () => performance.now() - begunMs >= budgetMs,
-      onProgress(done, total) {
-        view ??= progressView(total, done, process.stderr, args.json, 'trials');
-        view.update(done, additions.size, total);
-      },
-      async onFinding(found) {
-        const id = masked(found.finding.id);
-        const reason = accepted.get(found.finding.id) ?? accepted.get(id);
-        const path = join(out, `${stem}-${id.replace(/[^\w.-]+/g, '-').slice(0, 120)}.json`);
-        const isTaken = [...additions.values()].some(({ saved }) => saved?.toLowerCase() === path.toLowerCase());
-        const saved = await save(found, isTaken ? path.replace(/\.json$/, `-${additions.size}.json`) : path, project);
-        additions.set(found, { ...saved, ...(reason === undefined ? {} : { accepted: reason }) });
-        if (args.json || reason !== undefined) return;
-        endView();
-        printText(findingText(findingOf(found), colour));
-      },
-    });
-    await explorer.explore();
-  } catch (error) {
-    if (!signal.aborted || explorer === undefined) throw error;
-  } finally {
-    endView();
-    await runs.end();
-  }
-  const { isComplete, notes, notTried, ...explored } = explorer.report();
-  const findings = [...additions.keys()].map(findingOf);
-  const hasErrors = findings.some((one) => one.level === 'error' && one.accepted === undefined);
-  const isWhole = isComplete && !signal.aborted;
-  const gone = [...accepted.keys()].filter((id) => !findings.some((one) => one.id === id || masked(one.id) === id));
-  // A part of the search says nothing about the rest.
-  const unmatched =
-    isWhole && args.only === undefined
-      ? [...runs.ignored.notes(), ...gone.map((id) => `${acceptedFile} accepts ${id}, which was not found`)]
-      : [];
-  const report: RacesReport = {
+  const reporting = await Reporting.open({
     file,
     seed,
-    verdict: hasErrors ? 'violation' : isWhole && explored.tried.pairs > 0 ? 'pass' : 'unknown',
-    findings,
-    ...explored,
-    notTried: [
-      ...notTried,
-      ...(signal.aborted ? ['the remaining trials, because the command was interrupted'] : []),
-      ...(isWhole && explored.tried.pairs === 0 ? ['anything at all, because no request writes; add one that does'] : []),
-    ],
-    notes: [...notes, ...unmatched],
-    unmatched,
-    acceptedFile,
-    wallMs: Math.round(performance.now() - begunMs),
-  };
+    project,
+    out: args.out ?? OUT_DEFAULT,
+    isPartial: args.only !== undefined,
+    begunMs,
+  });
+  const colour = wantsColour(args.color, process.stdout, process.env);
+
+  const ending = new AbortController();
+  const threads = new Threads({ ...project.workers, workers, signal: AbortSignal.any([signal, ending.signal]) });
+  const isOver = (): boolean => performance.now() - begunMs >= budgetMs;
+  const runs = new Runs({ seed, isOver, execute: (order, onBegin) => threads.execute(order, onBegin) });
+  const explorer: Explorer = new Explorer(runs, {
+    seed,
+    only: args.only ?? [],
+    triples,
+    workers,
+    isCold: args.cold,
+    async onFinding(found) {
+      const finding = await reporting.save(found);
+      // A job that is killed still leaves what it has found.
+      await reporting.write(reporting.report(explorer, runs, 'the search had not ended'));
+      if (finding.accepted !== undefined) return;
+      progress.clear();
+      if (!args.json) printText(findingText(finding, colour));
+      if (args['fail-fast'] && finding.level === 'error') throw new Stopped('of --fail-fast');
+    },
+  });
+  const progress = showProgress(explorer, runs, process.stderr, args.json);
+
+  let stoppedBecause: string | undefined;
+  try {
+    await explorer.explore();
+  } catch (error) {
+    if (!signal.aborted && !(error instanceof Stopped)) throw error;
+    stoppedBecause = signal.aborted ? 'the command was interrupted' : messageOf(error);
+  } finally {
+    progress.end();
+    ending.abort();
+    await threads.end();
+  }
+
+  const report = reporting.report(explorer, runs, stoppedBecause);
   if (args.json) printJson(jsonDocument(report));
   else printText(summaryText(report));
-  await writeResult(join(out, 'report.json'), 'report', jsonDocument(report));
-  await writeResult(join(out, 'junit.xml'), 'report', racesJunit(maskedData(report)));
+  await reporting.write(report);
   return signal.aborted ? EXIT.interrupted : { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided }[report.verdict];
 }

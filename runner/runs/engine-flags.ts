@@ -40,3 +40,8 @@ export function tuneEngine(workers: number): void {
   for (const flag of ALWAYS) setFlagsFromString(flag);
   if (workers >= availableParallelism()) for (const flag of WITHOUT_HELPERS) setFlagsFromString(flag);
 }
+
+/** For `races`, whose trials send PostgreSQL many short statements. Optimising its code would take a gigabyte, and more time than it saves. */
+export function tuneEngineForServices(): void {
+  for (const flag of ['--no-wasm-dynamic-tiering', '--no-wasm-tier-up']) setFlagsFromString(flag);
+}

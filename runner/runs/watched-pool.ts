@@ -61,10 +61,12 @@ export class WatchedPool {
    * Rejects when aborted, and if an order never began.
    * @param worker The module whose default export takes the order. A thread keeps its loaded modules, so later orders find the program
    *   under test already compiled.
+   * @param onBegin is called when a thread is free. If it throws, the order does not begin.
    */
   async run<Order extends { readonly batchProgress: BatchProgressBuffers }, Answer>(
     worker: URL,
     order: Omit<Order, 'batchProgress'>,
+    onBegin?: () => void,
   ): Promise<Attempt<Answer>> {
     const signal = this.#signal;
     signal?.throwIfAborted();
@@ -72,6 +74,7 @@ export class WatchedPool {
     await this.#takeThread();
     try {
       signal?.throwIfAborted();
+      onBegin?.();
       for (let loads = 1; ; loads++) {
         const attempt = await this.#watched<Answer>(worker, order);
         if (attempt !== 'never-began') return attempt;

@@ -6,6 +6,8 @@ export const ANY = '(any)';
 export interface Access {
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
+  /** Whether the store may reject a duplicate of what it writes. */
+  readonly isGuarded?: boolean;
 }
 
 export const joined = (all: readonly Access[]): Access => ({

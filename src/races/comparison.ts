@@ -1,10 +1,13 @@
 /** Puts a wrong outcome beside the serial ones, with only what differs between them. */
-import type { Fact } from './facts.js';
-import { type Comparer, type Masked, MASKED, render } from './judge/comparer.js';
+import { type Fact, factsIn, sourcesOf } from './facts.js';
+import type { Comparer } from './judge/comparer.js';
+import { type Masked, MASKED, render } from './judge/masked.js';
+import { groupedBy, unique } from './judge/paths.js';
+import { recordsOf } from './judge/rules.js';
 import { statusOf } from './judge/statuses.js';
+import { shownTime } from './judge/times.js';
 import { responseFacts } from './judge/volatile.js';
-import type { Outcome } from './observation.js';
-import { kindOf } from './sources.js';
+import { isRead, kindOf } from './sources.js';
 import { storeKindOf } from './stores/lookup.js';
 import type { Serial, Trial } from './trial.js';
 import type { Objection } from './trials/experiment.js';
@@ -22,6 +25,8 @@ export interface ComparedOutcome {
 const FACT_LENGTH_MAX = 110;
 const FACTS_MAX = 4;
 const ID_LENGTH = 9;
+/** The order of the cells of a fact. */
+const RANK = { differing: 0, plain: 1, generated: 2 };
 
 /** For a source of which only other outcomes show something. */
 function lackingText(source: string): string {
@@ -47,74 +52,84 @@ function leavesOf(value: Masked, path = ''): readonly (readonly [path: string, l
 
 const shownId = (id: string): string => (id.length > ID_LENGTH ? `${id.slice(0, ID_LENGTH - 3)}...` : id);
 
+/** The cells in which a fact has another time of day than a peer that is otherwise equal. */
+function timesOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): readonly string[] {
+  const sameDay = peers.filter((peer) => comparer.formsOf(peer).shape === comparer.formsOf(fact).shape);
+  const times = sameDay.flatMap((peer) => comparer.otherTimes(fact, peer));
+  return unique(times.map((time) => `${time.path.slice(fact[0].length + 1)}=${shownTime(time)}`));
+}
+
 /** @param peers the facts of the other outcomes. What tells this one from them comes first. */
 function textOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): string {
-  const shapesOf = (one: Fact): readonly string[] => leavesOf(comparer.masked(one)).map(([path, leaf]) => `${path}=${render(leaf)}`);
-  const others = peers.filter((one) => one[0] === fact[0] && comparer.shape(one) !== comparer.shape(fact)).map(shapesOf);
-  const own = shapesOf(fact);
-  const [nearest = []] = others.toSorted(
-    (a, b) => b.filter((one) => own.includes(one)).length - a.filter((one) => own.includes(one)).length,
-  );
-  const leaves = leavesOf(comparer.masked(fact)).map(([path, leaf], at) => ({
-    text: `${path === '' ? '' : `${path}=`}${render(leaf, shownId)}`,
-    rank: others.length > 0 && !nearest.includes(own[at] ?? '') ? 0 : /<time|<random>|<id |null$/.test(own[at] ?? '') ? 2 : 1,
-  }));
-  const isName = (at: number): boolean => comparer.rules.names.some((path) => `${fact[0]}.${own[at]}` === `${path}=<random>`);
-  const telling = leaves.filter(({ rank }, at) => rank < 2 || isName(at));
-  const useful = telling.length > 0 ? telling : leaves;
-  const text = `${fact[0]}: ${useful
-    .sort((a, b) => a.rank - b.rank)
-    .map((one) => one.text)
-    .join(' ')}`;
+  const [source] = fact;
+  const cellsOf = (one: Fact): readonly { shape: string; text: string }[] =>
+    leavesOf(comparer.formsOf(one).masked).map(([path, leaf]) => ({
+      shape: `${path}=${render(leaf)}`,
+      text: `${path && `${path}=`}${render(leaf, shownId)}`,
+    }));
+  const cells = cellsOf(fact);
+  const others = factsIn(peers, source)
+    .filter((peer) => !comparer.isAlike(peer, fact))
+    .map((peer) => cellsOf(peer).map(({ shape }) => shape));
+  const sharedWith = (shapes: readonly string[]): number => shapes.filter((one) => cells.some(({ shape }) => shape === one)).length;
+  const [nearest] = others.toSorted((a, b) => sharedWith(b) - sharedWith(a));
+
+  const rankOf = (shape: string): number => {
+    if (nearest?.includes(shape) === false) return RANK.differing;
+    return /<time|<random>|<id |null$/.test(shape) ? RANK.generated : RANK.plain;
+  };
+  const isName = (shape: string): boolean => comparer.rules.names.some((path) => `${source}.${shape}` === `${path}=<random>`);
+  const telling = cells.filter(({ shape }) => rankOf(shape) !== RANK.generated || isName(shape));
+  const shown = (telling.length > 0 ? telling : cells).toSorted((a, b) => rankOf(a.shape) - rankOf(b.shape));
+  const text = `${source}: ${[...timesOf(fact, peers, comparer), ...shown.map((cell) => cell.text)].join(' ')}`;
   return text.length <= FACT_LENGTH_MAX ? text : `${text.slice(0, FACT_LENGTH_MAX - 3)}...`;
 }
 
-export function compare(
-  trial: Trial,
-  { problem, outcome, expected, withoutRejected, sources }: Objection,
-  comparer: Comparer,
-): readonly ComparedOutcome[] {
-  const serial = new Map<string, Outcome>();
-  for (const {
-    serial: one,
-    outcomes: [first],
-  } of withoutRejected ?? expected) {
-    if (first !== undefined && !serial.has(labelOf(one, trial))) serial.set(labelOf(one, trial), first);
-  }
-  const all = [...serial, [problem.label, outcome] as const];
-  const showsBodies = problem.showsBodies === true;
-  const isShown = ([source]: Fact): boolean =>
-    sources?.includes(source) ?? (trialKindOf(trial).isRace || !comparer.rules.journals.includes(source));
-  const facts = all.map(([, one]) => (showsBodies ? responseFacts(one.results) : comparer.compared(one.state).filter(isShown)));
+type Bags = readonly (readonly Fact[])[];
+
+/** For each outcome, the facts that not all have. */
+function distinctive(facts: Bags, showsBodies: boolean, comparer: Comparer): Bags {
   const common = facts.reduce((shared, own) => comparer.minus(shared, comparer.minus(shared, own)));
   const differing = facts.map((own) => comparer.minus(own, common));
+  const sources = sourcesOf(differing.flat());
   // Bodies may differ only in which values are equal.
-  const varying = new Set(differing.flat().map(([source]) => source));
-  const uncommon = showsBodies ? facts.map((own) => own.filter(([source]) => varying.size === 0 || varying.has(source))) : differing;
+  if (showsBodies) return facts.map((own) => own.filter(([source]) => sources.length === 0 || sources.includes(source)));
   // Reads mostly repeat what the stores have.
-  const hasStored = uncommon.flat().some(([source]) => kindOf(source) !== 'read');
-  const shown = uncommon.map((own) => own.filter(([source]) => !hasStored || kindOf(source) !== 'read'));
-  const countIn = (own: readonly Fact[], fact: Fact): number => own.filter((one) => comparer.shape(one) === comparer.shape(fact)).length;
-  return all.map(([label, { results }], at) => {
-    const [own = [], whole = []] = [shown[at], facts[at]];
-    // Of equal rows, an outcome shows how many it has in all.
-    const alike = shown.flat().filter((fact) => !showsBodies && countIn(whole, fact) > 0);
-    const listed = showsBodies ? own : [...new Map([...own, ...alike].map((fact) => [comparer.shape(fact), fact])).values()];
-    const texts = listed
-      .toSorted(([a], [b]) => Number(a > b) - Number(a < b))
-      .map((fact) => {
-        const count = showsBodies ? 1 : countIn(whole, fact);
-        return `${count > 1 ? `${count} times ` : ''}${textOf(fact, shown.toSpliced(at, 1).flat(), comparer)}`;
-      });
-    const lacking = [...new Set(shown.flat().map(([source]) => source))].filter((source) => !listed.some(([one]) => one === source));
-    const lines = [...texts, ...lacking.map(lackingText)];
-    return {
-      label,
-      isWrong: at === all.length - 1,
-      statuses: results.map(statusOf),
-      facts: lines.length <= FACTS_MAX + 1 ? lines : [...lines.slice(0, FACTS_MAX), `and ${lines.length - FACTS_MAX} more`],
-    };
-  });
+  return sources.every(isRead) ? differing : differing.map((own) => own.filter(([source]) => !isRead(source)));
+}
+
+/** Of rows that are alike, an outcome shows all that it has. */
+function linesOf(all: readonly Fact[], shown: Bags, at: number, showsBodies: boolean, comparer: Comparer): readonly string[] {
+  const listed = showsBodies ? (shown[at] ?? []) : all.filter((fact) => shown.flat().some((one) => comparer.isAlike(fact, one)));
+  const peers = shown.toSpliced(at, 1).flat();
+  const texts = listed.toSorted(([a], [b]) => Number(a > b) - Number(a < b)).map((fact) => textOf(fact, peers, comparer));
+  const withCounts = [...groupedBy(texts, String)].map(([text, { length }]) => (length > 1 ? `${length} times ${text}` : text));
+  const lacking = sourcesOf(shown.flat()).filter((source) => !sourcesOf(listed).includes(source));
+  const lines = [...(showsBodies ? texts : withCounts), ...lacking.map(lackingText)];
+  return lines.length <= FACTS_MAX + 1 ? lines : [...lines.slice(0, FACTS_MAX), `and ${lines.length - FACTS_MAX} more`];
+}
+
+export function compare(trial: Trial, objection: Objection, comparer: Comparer): readonly ComparedOutcome[] {
+  const { problem, outcome, expected, withoutRejected, sources } = objection;
+  const serials = (withoutRejected ?? expected).flatMap(({ serial, outcomes }) =>
+    outcomes.map((one) => ({ ...one, label: labelOf(serial, trial) })),
+  );
+  const firsts = serials.filter((one, at) => serials.findIndex(({ label }) => label === one.label) === at);
+  const all = [...firsts, { ...outcome, label: problem.label }];
+
+  const showsBodies = problem.showsBodies === true;
+  const records = trialKindOf(trial).isRace
+    ? []
+    : recordsOf(comparer.rules).filter(({ except, requests }) => (except ?? requests) === undefined);
+  const isShown = ([source]: Fact): boolean => sources?.includes(source) ?? !records.some(({ path }) => path === source);
+  const facts = all.map(({ results, state }) => (showsBodies ? responseFacts(results) : comparer.compared(state).filter(isShown)));
+  const shown = distinctive(facts, showsBodies, comparer);
+  return all.map(({ label, results }, at) => ({
+    label,
+    isWrong: at === all.length - 1,
+    statuses: results.map(statusOf),
+    facts: linesOf(facts[at] ?? [], shown, at, showsBodies, comparer),
+  }));
 }
 
 /** The message of a saved case, on one line. */

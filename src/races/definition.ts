@@ -61,6 +61,11 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * rows, it still counts which rows were written, even if only an ignored column changed.
    */
   readonly ignore?: readonly string[];
+  /**
+   * State in which a write may be missing or extra, such as a view counter or an activity feed. It is named as in `ignore`. Its values must still
+   * be ones that serial runs write, and everything else is compared as usual. A finding prints the entry that would accept it.
+   */
+  readonly bestEffort?: readonly string[];
   /** 1 for a service that never runs twice at the same time; 2 by default. */
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
@@ -82,6 +87,7 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   headers: true,
   parameters: true,
   ignore: true,
+  bestEffort: true,
   instances: true,
   settleMs: true,
 };
@@ -104,7 +110,7 @@ export function checkRequest(owner: string, request: unknown): RaceRequest {
 /** Returns its unknown options. Throws UsageError for a wrong value. */
 export function checkDefinition(definition: RacesDefinition): readonly Ignored[] {
   checkShape('the description of races', definition, OPTIONS);
-  const { app, url, hosts = {}, setUp = [], requests, openapi, har, ignore = [], instances = 2, settleMs = 1 } = definition;
+  const { app, url, hosts = {}, setUp = [], requests, openapi, har, instances = 2, settleMs = 1 } = definition;
   const need = (isRight: boolean, name: keyof RacesDefinition, wanted: string): void => {
     if (!isRight) throw new UsageError(`the description of races: '${name}' must be ${wanted}, not ${JSON.stringify(definition[name])}`);
   };
@@ -115,7 +121,10 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   const hasRequests = typeof requests === 'function' || (isObject(requests) && !Array.isArray(requests));
   need(hasRequests || (requests === undefined && (openapi ?? har) !== undefined), 'requests', `like { order: ${REQUEST_EXAMPLE} }`);
   for (const name of ['openapi', 'har'] as const) need(typeof (definition[name] ?? '') === 'string', name, 'the path of a file');
-  need(Array.isArray(ignore) && ignore.every((name) => typeof name === 'string'), 'ignore', "like ['audit', 'users.last_seen']");
+  for (const name of ['ignore', 'bestEffort'] as const) {
+    const patterns = definition[name] ?? [];
+    need(Array.isArray(patterns) && patterns.every((pattern) => typeof pattern === 'string'), name, "like ['audit', 'users.last_seen']");
+  }
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
   const ignored = unknownOptions('the description of races', definition, OPTIONS);

@@ -8,13 +8,17 @@ export const HABITS = z.strictObject({
   background: NAMES,
   /** Those of them that requests send too. They are no background while a request waits for its response. */
   shared: NAMES.optional(),
+  isBeforeSurvey: z.boolean().optional(),
   settleMs: z.number().min(0),
   /** A wait for work that follows the start or the setup once, after a delay. */
   warmUpMs: z.number().min(0).optional(),
   /** Whether all work of a request precedes its response. Only then do two requests without a pause run one after the other. */
   allowsPrompt: z.boolean(),
+  hasSetup: z.boolean().optional(),
   /** Whether runs start from a snapshot of the setup, where one can be taken. */
   usesSnapshot: z.boolean(),
+  /** Whether the app then starts on that data, as after a restart, and so finds its migrations done. */
+  startsOnData: z.literal(true).optional(),
   /** The requests whose responses are state. */
   reads: NAMES,
   /** The counters that give out ids. */

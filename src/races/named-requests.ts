@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { loading } from '../sim/guard/gate.js';
+import { isReadMethod } from '../wire/http.js';
 import { checkRequest, type RaceHeaders, type RaceRequest, type RacesDefinition } from './definition.js';
 import { type Fields, type Imported, readDocument } from './imported/document.js';
 import { exactJson } from './imported/exact-numbers.js';
@@ -11,6 +12,7 @@ import { openApiRequests } from './imported/openapi.js';
 import type { RequestFacts } from './observation.js';
 import { plainHeaders } from './service/client.js';
 import { routeOf } from './sources.js';
+import { isGraphQlQuery } from './stores/calls/call-facts.js';
 
 const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 
@@ -59,6 +61,8 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
       name,
       method: method.toUpperCase(),
       route: operation === undefined ? route : `${route} ${operation}`,
+      isQuery: isReadMethod(method) || isGraphQlQuery(body),
+      content: typeof body === 'string' ? body : exactJson([body instanceof Uint8Array ? null : body, all]),
       hasIdempotencyKey,
       isImported,
     });

@@ -3,7 +3,7 @@ import type { StepAddress } from '../core/steps.js';
 import type { JsonValue } from '../simulation/sim.js';
 import type { Operation } from '../wire/protocol.js';
 import type { Access } from './access.js';
-import type { Fact } from './facts.js';
+import type { Excuse, Fact } from './facts.js';
 
 /** An operation that a program of the service has sent. */
 export interface Message extends Operation, Access {
@@ -11,6 +11,17 @@ export interface Message extends Operation, Access {
   readonly occurrence: number;
   /** Since the request was sent. */
   readonly atMs: number;
+  /** Whether an effect may become permanent with it: it writes outside a transaction, or ends one that has written. */
+  readonly commits: boolean;
+  /** Set when its reply says so. */
+  changesNothing?: boolean;
+}
+
+/** The sources that these messages read without writing them. */
+export function consultedBy(messages: readonly Message[]): ReadonlySet<string> {
+  return new Set(
+    messages.flatMap(({ reads, writes, hasQuery }) => [...reads].filter((source) => hasQuery === true || !writes.has(source))),
+  );
 }
 
 export interface Result {
@@ -26,6 +37,8 @@ export interface Result {
 export interface Outcome {
   readonly results: readonly Result[];
   readonly state: readonly Fact[];
+  /** What the state leaves out. */
+  readonly excuses?: readonly Excuse[];
 }
 
 export interface RequestFacts {
@@ -33,6 +46,10 @@ export interface RequestFacts {
   readonly method: string;
   /** Method and path without ids. Requests with the same route run the same code. */
   readonly route: string;
+  /** Whether it is meant only to read: by its method, or as a query of GraphQL. */
+  readonly isQuery: boolean;
+  /** Its body and headers, as JSON. */
+  readonly content: string;
   readonly hasIdempotencyKey: boolean;
   /** It comes from an OpenAPI document or a HAR file. */
   readonly isImported: boolean;
@@ -54,8 +71,11 @@ export interface Survey {
   readonly messages: readonly Message[];
   readonly ofOtherHosts: readonly Message[];
   readonly durationMs: number;
+  /** Whether a snapshot would save migrations or a setup, and why there can be none. */
+  readonly snapshot: { readonly isUseful: boolean; readonly obstacle: string | undefined };
   readonly options: {
     readonly ignore: readonly string[];
+    readonly bestEffort: readonly string[];
     readonly instances: 1 | 2;
     readonly settleMs: number | undefined;
     readonly hasSetup: boolean;
@@ -66,6 +86,8 @@ export interface Observation extends Outcome {
   readonly retry?: Outcome;
   /** The states at `readsAtMs`. */
   readonly later?: readonly (readonly Fact[])[];
+  /** The state for `readsBeforeLast`. */
+  readonly previous?: readonly Fact[] | undefined;
   readonly survey?: Survey;
   /** Whether the last request of a concurrent trial had to wait for something inside the app, and not for a server. */
   readonly isBlockedInApp?: boolean;
@@ -77,6 +99,8 @@ export interface AppStep {
   readonly kind: 'message' | 'response' | 'disk' | 'timer';
   /** The signature of a message, the path of a file, or the length of a timer. */
   readonly object: string;
+  /** It is a message after which a kill leaves the same as before it. */
+  readonly isRevocable?: boolean;
   /** Since the app got the request, or in a run without requests since the run began. */
   readonly atMs: number;
 }

@@ -17,3 +17,9 @@ export const PLAN: z.ZodType<Plan> = z.strictObject({
   habits: HABITS,
   rules: RULES.optional(),
 });
+
+/** The setup may have put a limit into the memory of the app, so trials that go to a limit make the whole setup. */
+export function planFor(trial: Trial, habits: Habits): Plan {
+  const reachesLimit = trial.before.length > 0 || 'endsAtChange' in trial;
+  return { trial, habits: reachesLimit && habits.hasSetup === true ? { ...habits, usesSnapshot: false } : habits };
+}

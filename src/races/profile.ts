@@ -25,6 +25,8 @@ export interface Seen extends RequestFacts {
   readonly isCounted: boolean;
   /** Whether it fills or changes a copy of stored data in the memory of the app. */
   readonly usesCacheInMemory: boolean;
+  /** Whether it sends other messages once the app has run for a while. */
+  readonly differsWhenWarm: boolean;
 }
 
 export interface Profile extends Access, Seen {

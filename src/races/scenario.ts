@@ -1,12 +1,10 @@
 /** A definition as a scenario. The plan of a run is in the workload of its case, so every command that takes a case can replay a finding. */
 import { dirname } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
 import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
-import type { HostHandle } from '../core/hosts.js';
 import { keepIgnored } from '../core/ignored-input.js';
 import type { Platform } from '../core/ports.js';
-import type { Case, Caveat, FaultDraw, Workload } from '../core/run.js';
+import type { Case, Caveat, FaultDraw, Run, Workload } from '../core/run.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Step } from '../core/steps.js';
 import { canonical, type Sentences } from '../core/trace.js';
@@ -16,6 +14,7 @@ import type { Watching } from '../core/watching.js';
 import { nodeEnvironment } from '../node/environment.js';
 import { currentProcess } from '../node/process/current-process.js';
 import { simulation } from '../node/simulation.js';
+import { loading } from '../sim/guard/gate.js';
 import type { Simulated, SimulateOptions } from '../sim/simulate-options.js';
 import { simulate } from '../sim/simulate.js';
 import { plainCase } from '../simulation/discovery.js';
@@ -23,22 +22,24 @@ import { hostStarter } from '../simulation/host-starter.js';
 import { Checks } from '../simulation/running-checks.js';
 import { objectionText } from './comparison.js';
 import { checkDefinition, type RacesDefinition } from './definition.js';
+import type { Habits } from './habits.js';
 import { Comparer } from './judge/comparer.js';
 import { type Baseline, Judge } from './judge/judge.js';
+import type { Rules } from './judge/rules.js';
 import { withLearned } from './judge/volatile.js';
-import type { AppStep, Observation } from './observation.js';
+import type { Observation } from './observation.js';
 import { type Plan, PLAN } from './plan.js';
-import { Service, type Snapshot, type SnapshotUse } from './service/service.js';
+import { NOT_PLAYED, type Played, Playing } from './service/playing.js';
+import { Service, type Snapshot } from './service/service.js';
 import { type RacesEvent, TrialStage } from './service/stage.js';
 import { Tap } from './service/tap.js';
 import { serialOf } from './trial.js';
-import { playerOf, samplesOfCase, trialKindOf } from './trials/lookup.js';
+import { samplesOfCase, trialKindOf } from './trials/lookup.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 3_600_000;
 /** No trial has it. A run with the seed of its snapshot would generate the same ids again. */
 const SETUP_SEED = Number.MAX_SAFE_INTEGER;
-const OUTPUT_LINES_MAX = 20;
 
 const MISSED: Caveat = {
   id: 'races/not-held',
@@ -52,17 +53,22 @@ const SENTENCES: Sentences<RacesEvent> = {
   'races.end': () => 'reads the state',
 };
 
-export interface Observed extends Simulated {
-  /** Undefined if the run has failed before its end. */
-  readonly observation: Observation | undefined;
+export interface Observed extends Played {
+  readonly run: Run;
   /** Why the description is wrong or the service did not start. */
   readonly mistake: string | undefined;
-  readonly steps: readonly AppStep[];
-  /** The messages that workers have sent meanwhile. */
-  readonly workerSteps: readonly AppStep[];
-  /** The last lines that the app has printed. */
-  readonly output: readonly string[];
 }
+
+export interface WarmPlayed extends Played {
+  readonly hasMissed: boolean;
+  /** Why no trial can follow. */
+  readonly obstacle: string | undefined;
+  /** Simulated time since the setup. */
+  readonly ageMs: number;
+}
+
+/** Takes the result of a warm trial, and returns the next plan, or undefined to end the run. */
+export type NextPlan = (played: WarmPlayed) => Plan | undefined;
 
 /** Taken from the module again for each run, so that the fakes in it have no state from the run before. */
 interface Parts {
@@ -70,8 +76,10 @@ interface Parts {
 }
 
 export interface RacesScenario extends Scenario<Parts> {
-  /** Runs a case without judging it. */
-  observe(run: Case, options: Pick<SimulateOptions, 'faults' | 'keepAlive'> & Watching): Promise<Observed>;
+  /** Runs a case without judging it. With `next`, the run is warm: it starts the service, and plays the plans that it gets. */
+  observe(run: Case, options: Pick<SimulateOptions, 'faults'> & Watching, next?: NextPlan): Promise<Observed>;
+  /** What the last run of this thread has shown. */
+  observedIn(simulated: Simulated): Observed;
   /** Saves `prepareCase` the serial runs of this case. */
   assume(run: Case, baselines: readonly Baseline[]): void;
 }
@@ -91,99 +99,86 @@ export function caseOf(plan: Plan, seed: number, faults: readonly FaultDraw[] = 
 
 const planOf = (workload: Workload): Plan => workload['plan'] as unknown as Plan;
 
-/** What the run in this thread has so far. */
-interface Current {
-  tap?: Tap;
-  stage?: TrialStage;
-  observation?: Observation;
-  mistake?: string;
+const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['plan']]);
+/** The habits on which the data after the setup depends. */
+export const setupKeyOf = ({ background, settleMs, warmUpMs = 0 }: Habits): string => canonical([background, settleMs, warmUpMs]);
+
+/** Undefined if the outcome is acceptable. */
+function objectionTo({ trial }: Plan, rules: Rules, observation: Observation, baselines: readonly Baseline[]): string | undefined {
+  const groups = baselines.map(({ outcomes }) => outcomes);
+  const objection = trialKindOf(trial).assess(trial, observation, new Judge(new Comparer(withLearned(rules, groups)), baselines));
+  return objection && objectionText(trial, objection, new Comparer(rules));
 }
 
-/** Without colors, and with only the top of each stack. */
-function outputOf(apps: readonly HostHandle<number>[]): readonly string[] {
-  const lines = apps.flatMap(({ logs }) => logs).map((line) => stripVTControlCharacters(line));
-  return lines.filter((_, at) => ![at, at - 1, at - 2].every((one) => /^\s+at /.test(lines[one] ?? ''))).slice(-OUTPUT_LINES_MAX);
-}
-
-/** @param sinceMicros when the app got the request */
-function stepOf(
-  { operation: { kind, peer, object }, host, step, occurrence, atMicros }: Step,
-  tap: Tap,
-  sinceMicros: number,
-): AppStep | undefined {
-  const common = { address: { host, step, occurrence }, atMs: (atMicros - sinceMicros) / 1_000 };
-  if (kind === 'disk' || kind === 'timer') return { ...common, kind, object };
-  if (kind !== 'send') return undefined;
-  if (tap.sending !== undefined) return { ...common, kind: 'message', object: tap.sending.signature };
-  return peer === 'test' ? { ...common, kind: 'response', object } : undefined;
+async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
+  const { stage } = playing;
+  const begunMs = performance.now();
+  for (;;) {
+    const played = { ...playing.played, hasMissed: stage.hasMissed, obstacle: stage.service.obstacle, ageMs: performance.now() - begunMs };
+    const plan = loading(() => next(played));
+    if (plan === undefined) return;
+    await playing.play(plan);
+  }
 }
 
 /** @param file with the definition */
 export function racesScenario(definition: RacesDefinition, file: string): RacesScenario {
   const ignored = checkDefinition(definition);
   const base = simulation(ID, { timeoutMs: TIMEOUT_MS }, () => undefined);
-  let current: Current = {};
+  /** Of the run in this thread. */
+  let current: { playing?: Playing; mistake?: string } = {};
+  let nextPlan: NextPlan | undefined;
   let known: { readonly key: string; readonly baselines: readonly Baseline[] } | undefined;
+  /** What the last run with `SETUP_SEED` has left for the others. */
+  let prepared: { readonly key: string; snapshot?: Snapshot | undefined } | undefined;
   const remembered = new Map<string, unknown>();
-  let hasLayouts = false;
-  /** `value` is undefined if the setup allows none, and a function while it is being taken. */
-  let snapshot: { readonly key: string; value: SnapshotUse } | undefined;
-  const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['plan']]);
   const environment: Environment = {
     ...nodeEnvironment,
     attach(process) {
-      if (process.node !== 'test') current.tap?.attach(process);
+      if (process.node !== 'test') current.playing?.stage.tap.attach(process);
       return nodeEnvironment.attach(process);
     },
   };
 
-  async function client(platform: Platform, stage: Stage<Parts>): Promise<void> {
-    const { trial, habits, rules } = planOf(stage.workload);
+  async function play(plan: Plan, platform: Platform, stage: Stage<Parts>): Promise<Observation | undefined> {
+    const { habits } = plan;
     const tap = new Tap(habits, () => platform.clock.monotonicMicros() / 1_000);
-    const own: Current = { tap };
-    current = own;
-    try {
-      const fresh = await stage.parts.program();
-      const service = new Service(fresh, { host: hostStarter(stage.hosts, environment), tap, directory: dirname(file), remembered });
-      own.stage = new TrialStage(service, platform, habits.usesSnapshot ? snapshot?.value : undefined);
-      own.observation = await playerOf(trial).play(trial, own.stage);
-    } catch (error) {
+    const surroundings = { host: hostStarter(stage.hosts, environment), tap, directory: dirname(file), remembered };
+    const service = new Service(await stage.parts.program(), surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
+    const playing = new Playing(new TrialStage(service, platform));
+    current.playing = playing;
+    if (nextPlan === undefined) return playing.play(plan);
+
+    await playing.stage.begin(1);
+    // A run that knows the background work would have waited longer.
+    const isEarly = habits.isBeforeSurvey === true && service.wasCutShort;
+    if (!habits.usesSnapshot) prepared = { key: isEarly ? '' : setupKeyOf(habits), snapshot: service.save() };
+    await playWarm(playing, nextPlan);
+    return undefined;
+  }
+
+  async function client(platform: Platform, stage: Stage<Parts>): Promise<void> {
+    const plan = planOf(stage.workload);
+    current = {};
+    const observation = await play(plan, platform, stage).catch((error: unknown) => {
       // The error of a host that has ended goes on with its output.
       const message = messageOf(error).replace(/^(host .* has ended.*)\n[\s\S]*/, '$1');
       // A misspelled option is a likely cause, and no report will list it.
-      own.mistake = [message, ...ignored.map(({ text }) => text)].join('\n');
+      current.mistake = [message, ...ignored.map(({ text }) => text)].join('\n');
       throw error;
-    }
-    if (rules === undefined) return;
-    if (own.stage.hasMissed) currentProcess('races').caveat(MISSED);
+    });
+    if (plan.rules === undefined || observation === undefined) return;
+    if (current.playing?.stage.hasMissed === true) currentProcess('races').caveat(MISSED);
     if (known === undefined) throw new Error('the serial runs of this case are missing; it must be run by a command');
-    const comparer = new Comparer(
-      withLearned(
-        rules,
-        known.baselines.map(({ outcomes }) => outcomes),
-      ),
-    );
-    const objection = trialKindOf(trial).assess(trial, own.observation, new Judge(comparer, known.baselines));
-    if (objection !== undefined) new Checks(platform, stage).assert(false, objectionText(trial, objection, comparer));
+    const objection = objectionTo(plan, plan.rules, observation, known.baselines);
+    if (objection !== undefined) new Checks(platform, stage).assert(false, objection);
   }
 
-  /** Learns the layouts and takes the snapshot in runs of their own, so that no other trace depends on which run came first in the thread. */
-  async function prepare(run: Case, watching: Watching): Promise<void> {
-    const { habits } = planOf(run.workload);
-    const setUp = (usesSnapshot: boolean): Promise<unknown> =>
-      simulate(caseOf({ trial: serialOf([]), habits: { ...habits, reads: [], counters: [], usesSnapshot } }, SETUP_SEED), {
-        ...watching,
-        scenario,
-        faults: [],
-      });
-    if (!hasLayouts) await setUp(false);
-    hasLayouts = true;
-    const key = canonical([habits.background, habits.settleMs, habits.warmUpMs ?? 0]);
-    if (!habits.usesSnapshot || snapshot?.key === key) return;
-    let taken: Snapshot | undefined;
-    snapshot = { key, value: (one) => void (taken = one) };
-    await setUp(true);
-    snapshot.value = taken;
+  /** Learns the layouts and takes the snapshot in a run of its own, so that no other trace depends on which run came first in the thread. */
+  async function prepare(habits: Habits, watching: Watching): Promise<void> {
+    if (prepared !== undefined && (!habits.usesSnapshot || prepared.key === setupKeyOf(habits))) return;
+    const run = caseOf({ trial: serialOf([]), habits: { ...habits, usesSnapshot: false } }, SETUP_SEED);
+    await scenario.observe(run, { ...watching, faults: [] }, () => undefined);
   }
 
   const scenario: RacesScenario = {
@@ -205,38 +200,33 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       const [issue] = PLAN.safeParse(workload['plan']).error?.issues ?? [];
       return issue === undefined ? undefined : `workload.plan.${issue.path.join('.')}: ${issue.message}`;
     },
-    async observe(run, options) {
-      await prepare(run, options);
-      const [steps, workerSteps]: [AppStep[], AppStep[]] = [[], []];
-      let receivedMicros: number | undefined;
-      const isIdle = planOf(run.workload).trial.sent.length === 0;
+    async observe(run, options, next) {
+      const { habits } = planOf(run.workload);
+      // A warm run that makes the whole setup prepares the thread on its way.
+      const prepares = next !== undefined && !habits.usesSnapshot;
+      if (prepares) {
+        prepared = { key: setupKeyOf(habits) };
+        remembered.clear();
+      } else await prepare(habits, options);
+
       current = {};
-      const onStep = (step: Step): void => {
-        const { tap, stage } = current;
-        const isApp = tap?.apps[0] === step.host;
-        if (stage?.isRacing !== true || tap === undefined || !(isApp || tap.workers.has(step.host))) return;
-        if (step.operation.kind === 'receive' && step.operation.peer === 'test') receivedMicros ??= step.atMicros;
-        const own = stepOf(step, tap, isIdle ? 0 : (receivedMicros ?? step.atMicros));
-        if (own !== undefined && isApp) steps.push(own);
-        else if (own?.kind === 'message') workerSteps.push(own);
-      };
-      const simulated = await simulate(run, { ...options, scenario, onStep });
-      const { observation, mistake, stage } = current;
-      return {
-        ...simulated,
-        observation,
-        mistake: simulated.badInput ?? mistake,
-        steps,
-        workerSteps,
-        output: outputOf(stage?.service.hosts.apps ?? []),
-      };
+      nextPlan = next;
+      const onStep = (step: Step): void => current.playing?.onStep(step);
+      const simulating = simulate(prepares ? { ...run, seed: SETUP_SEED } : run, { ...options, scenario, onStep });
+      return scenario.observedIn(await simulating.finally(() => (nextPlan = undefined)));
+    },
+    observedIn({ run, badInput }) {
+      const { playing, mistake } = current;
+      // It would keep the whole service in memory.
+      current = {};
+      return { ...(playing?.played ?? NOT_PLAYED), run, mistake: badInput ?? mistake };
     },
     assume(run, baselines) {
       known = { key: keyOf(run), baselines };
     },
     async prepareCase(run, watching) {
       const { trial, habits, rules } = planOf(run.workload);
-      await prepare(run, watching);
+      await prepare(habits, watching);
       if (rules === undefined || known?.key === keyOf(run)) return;
       const baselines: Baseline[] = [];
       for (const [serial, samples] of samplesOfCase(trial, habits)) {

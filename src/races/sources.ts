@@ -25,8 +25,6 @@ export const callSource = (method: string, host: string, path: string): string =
 export const readSource = (name: string): string => `read ${name}`;
 export const responseSource = (name: string): string => `response ${name}`;
 
-export const LOG_FILES: readonly string[] = ['file *.log', 'file */log/*', 'file */logs/*'];
-
 /** `stored`: in a server. `read`: the response to a GET that shows state. `response` and `status`: of the requests of a trial. */
 type SourceKind = 'stored' | 'file' | 'call' | 'read' | 'response' | 'status';
 

@@ -12,6 +12,8 @@ const SENT = z.strictObject({
   holdAt: MESSAGE_NAME.optional(),
   /** That message travels, and its reply is held back instead. */
   holdsReply: z.literal(true).optional(),
+  /** It is sent without its body and headers, to provoke a rejection. */
+  isSpoiled: z.literal(true).optional(),
   /** It is sent so long after the request before it. */
   afterMs: z.number().min(0).optional(),
 });
@@ -37,6 +39,8 @@ export const SERIAL = z.strictObject({
   isPrompt: z.literal(true).optional(),
   /** Ends at the first response whose status differs from those before. */
   endsAtChange: z.literal(true).optional(),
+  /** The state is also read before the last request. */
+  readsBeforeLast: z.literal(true).optional(),
   /** The state is read again at these times after the last response. */
   readsAtMs: z.array(z.number().min(0)).readonly().optional(),
 });
@@ -66,8 +70,8 @@ export function inTurn(sent: readonly Sent[], before: readonly string[] = []): S
 export const serialOf = (names: readonly string[]): Serial => inTurn(names.map((name) => ({ name })));
 
 /** One request again and again, until its status changes. */
-export const repetitionsOf = (name: string, { allowsPrompt }: Habits): Serial => ({
-  ...serialOf(Array<string>(REPEATS_MAX).fill(name)),
+export const repetitionsOf = (name: string, { allowsPrompt }: Habits, times = REPEATS_MAX): Serial => ({
+  ...serialOf(Array<string>(times).fill(name)),
   endsAtChange: true,
   ...(allowsPrompt && { isPrompt: true }),
 });

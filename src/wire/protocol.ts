@@ -26,13 +26,23 @@ export interface Operation {
   readonly hasGapWithin?: boolean;
   /** It has an effect that no store shows, as a published message does. */
   readonly leavesNoState?: boolean;
+  /** It follows others in one write, and the server may serve another client before it. */
+  readonly pipelined?: Pipelined | undefined;
+}
+
+export interface Pipelined {
+  /** Where it begins in the bytes. */
+  readonly offset: number;
+  /** Whether the write is longer than what the server reads at once. A shorter one is seldom divided. */
+  readonly isLong: boolean;
 }
 
 /** Follows one connection. */
 export interface Reader {
   /** Returns the operations that begin in these bytes of the client. */
   sent(bytes: Buffer): readonly Operation[];
-  received?(bytes: Buffer): void;
+  /** Returns true if these bytes of the server say that the last operation found nothing to change. */
+  received?(bytes: Buffer): boolean;
 }
 
 /** @param peer the host that the client has connected to */

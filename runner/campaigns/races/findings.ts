@@ -3,18 +3,26 @@
  * cause if they have the same route, are both races or both interruptions, and concern the same data.
  */
 import type { RaceFinding } from '../../../reports/races-report.js';
+import { canonical } from '../../../src/core/trace.js';
 import { compare } from '../../../src/races/comparison.js';
 import type { Comparer } from '../../../src/races/judge/comparer.js';
+import type { Sides } from '../../../src/races/judge/excuses.js';
+import { Judge } from '../../../src/races/judge/judge.js';
 import type { Profile } from '../../../src/races/profile.js';
-import { type Attempt, type Diagnosis, levelOf } from '../../../src/races/trials/experiment.js';
+import { type Attempt, type Diagnosis, type Experiment, levelOf } from '../../../src/races/trials/experiment.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
-import type { Recorded } from './races-worker.js';
+import type { Recorded } from './running/order.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
 export interface Found {
   readonly finding: Omit<RaceFinding, 'count' | 'alsoWith'> & { count: number; readonly alsoWith: string[] };
   readonly recorded: Recorded;
+  /** Its id in 0.3.0, if that was another. */
+  readonly formerId: string | undefined;
+  readonly round: number;
+  /** Of the experiment that it shows. */
+  readonly key: string;
 }
 
 interface Cause extends Diagnosis {
@@ -30,14 +38,19 @@ const SEPARATE: readonly string[] = ['repeated despite its idempotency key', 'lo
 /** Warnings that no other warning explains. */
 const OF_REJECTIONS: readonly string[] = ['unhandled conflict', 'write after a rejection'];
 
-/** Where the state differs from the nearest serial one. */
-export function wrongSourcesOf({ experiment, objection }: Attempt, comparer: Comparer): readonly string[] {
+/** The wrong state beside each serial one, without the cells that may differ. */
+export function sidesOf({ experiment, objection }: Attempt, comparer: Comparer): readonly Sides[] {
   if (objection === undefined) return [];
-  const { isRace } = trialKindOf(experiment.trial);
-  const counts = (source: string): boolean => isRace || !comparer.rules.journals.includes(source);
+  const judge = new Judge(comparer, objection.expected);
+  const hasAttempts = !trialKindOf(experiment.trial).isRace;
   const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
-  const differences = serials.map(({ state }) => comparer.differing(objection.outcome.state, state).filter(counts));
-  return objection.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
+  return serials.map(({ state }) => judge.excused({ own: objection.outcome.state, serial: state }, { hasAttempts }));
+}
+
+/** Where the state differs from the nearest serial one. */
+export function wrongSourcesOf(attempt: Attempt, comparer: Comparer): readonly string[] {
+  const differences = sidesOf(attempt, comparer).map(({ own, serial }) => comparer.differing(own, serial));
+  return attempt.objection?.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
 }
 
 function diagnosisOf({ experiment, objection, failure }: Attempt, sources: readonly string[]): Diagnosis {
@@ -102,8 +115,12 @@ export function singleInstanceFirst(suspicions: readonly Attempt[], comparer: Co
   ];
 }
 
+const keyOf = ({ trial, faults = [] }: Experiment): string => canonical([trial, faults]);
+
 export class Findings {
   readonly all: Found[] = [];
+  /** The number of the round that is being played. */
+  round = 0;
   readonly #causes = new Map<Found, Cause>();
   /** Warnings wait for the end, since an error may explain them. */
   readonly #waiting: Attempt[] = [];
@@ -126,9 +143,9 @@ export class Findings {
   /** Whether it needs a finding of its own. Otherwise it is counted with the one that explains it. */
   isDue(suspicion: Attempt, comparer: Comparer): boolean {
     const cause = causeOf(suspicion, comparer);
-    const [{ finding } = {}] = [...this.#causes].find(([, known]) => explains(known, cause)) ?? [];
+    const [{ finding, key } = {}] = [...this.#causes].find(([, known]) => explains(known, cause)) ?? [];
     if (finding === undefined) return true;
-    finding.count++;
+    if (key !== keyOf(suspicion.experiment)) finding.count++;
     const { sent } = suspicion.experiment.trial;
     // A third request may be a bystander.
     for (const { name } of sent.length > 2 ? [] : sent)
@@ -136,11 +153,12 @@ export class Findings {
     return false;
   }
 
-  add(suspicion: Attempt, recorded: Recorded, comparer: Comparer): Found {
+  add(suspicion: Attempt, recorded: Recorded, comparer: Comparer, bestEffort: readonly string[] | undefined): Found {
     const { experiment, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit } = cause;
-    const name = `${kind.replaceAll(' ', '-')}/${culprit.name}`;
+    const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${culprit.name}`;
+    const name = idOf(kind);
     const nth = this.all.filter(({ finding }) => finding.id.replace(/#\d+$/, '') === name).length + 1;
     const finding = {
       id: nth === 1 ? name : `${name}#${nth}`,
@@ -148,13 +166,14 @@ export class Findings {
       kind,
       requests: [culprit, ...experiment.profiles.toSpliced(experiment.profiles.indexOf(culprit), 1)].map((one) => one.name),
       how: howOf(suspicion),
-      steps: recorded.steps,
+      steps: recorded.recording?.steps ?? [],
       outcomes: objection === undefined ? [] : compare(experiment.trial, objection, comparer),
       remedy: cause.remedy,
+      ...(bestEffort && { bestEffort }),
       count: 1,
       alsoWith: [],
     };
-    const found = { finding, recorded };
+    const found = { finding, recorded, formerId: cause.formerKind && idOf(cause.formerKind), round: this.round, key: keyOf(experiment) };
     this.all.push(found);
     this.#causes.set(found, cause);
     return found;

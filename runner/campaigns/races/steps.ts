@@ -9,6 +9,8 @@ import { storeKindOf } from '../../../src/races/stores/lookup.js';
 /** Statements and commands as a server got them, and the calls of the app. */
 function textOf(event: TraceEvent): string | undefined {
   const { body, observed: { request, result = '', headers } = {} } = event;
+  // The requests of the trial are not the work of the app.
+  if (event.node === 'test') return undefined;
   if (body.type === 'request.failed') return plainWords(event);
   if (body.type === 'request' && 'to' in body && 'body' in body) {
     // What is observed has more detail, but may be missing or belong to another call if a held one is overtaken.

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Fact } from '../facts.js';
-import { LOG_FILES } from '../sources.js';
 import { Comparer } from './comparer.js';
 
 const NONE = { volatile: [], names: [], journals: [], ignored: [] };

@@ -3,11 +3,15 @@
  * no store and no kind of trial.
  */
 import { joined } from '../access.js';
-import { type Fact, sourcesOf } from '../facts.js';
+import { type Excuse, type Fact, sourcesOf } from '../facts.js';
 import type { Outcome, Result } from '../observation.js';
-import { isKept, isRead } from '../sources.js';
+import { isKept } from '../sources.js';
 import type { Serial } from '../trial.js';
 import type { Comparer } from './comparer.js';
+import { Excusing, type Sides } from './excuses.js';
+import { rearranged } from './order.js';
+import { type Leaf, leavesByPath, leavesIn, matcherOf } from './paths.js';
+import { type AttemptRecord, recordsOf } from './rules.js';
 import { statusOf } from './statuses.js';
 import { responseFacts } from './volatile.js';
 
@@ -29,6 +33,8 @@ export type Fit = 'all' | 'each' | 'statuses' | 'none';
 export interface Leniency {
   /** Whether a request was rejected or interrupted, so that records of attempts may differ. */
   readonly hasAttempts?: boolean;
+  /** Further cells that may differ in this trial. */
+  readonly notes?: readonly AttemptRecord[];
   readonly isLeftOut?: (source: string) => boolean;
 }
 
@@ -38,6 +44,9 @@ const statusFacts = (results: readonly Result[]): readonly Fact[] => results.map
 export class Judge {
   readonly comparer: Comparer;
   readonly baselines: readonly Baseline[];
+  /** What it took to find outcomes equal so far. */
+  readonly excuses: Excuse[] = [];
+  #serialLeaves: ReadonlyMap<string, readonly Leaf[]> | undefined;
 
   constructor(comparer: Comparer, baselines: readonly Baseline[]) {
     this.comparer = comparer;
@@ -87,12 +96,52 @@ export class Judge {
     return sourcesOf(state).filter((source) => isKept(source) && !changed.has(source) && !writes.has(source));
   }
 
-  /** Where journals differ, reads may too, since they can show a journal. */
-  #isEqual(own: readonly Fact[], serial: readonly Fact[], { hasAttempts = false, isLeftOut }: Leniency): boolean {
-    const { journals } = this.comparer.rules;
-    const journalsDiffer = hasAttempts && journals.length > 0 && this.comparer.differing(own, serial).some((one) => journals.includes(one));
-    const isExcused = (source: string): boolean => journalsDiffer && (journals.includes(source) || isRead(source));
-    const isCompared = ([source]: Fact): boolean => isLeftOut?.(source) !== true && !isExcused(source);
-    return this.comparer.isEqual(own.filter(isCompared), serial.filter(isCompared));
+  /** Whether no serial run has a value at this path. */
+  isEmptyInSerial(path: string): boolean {
+    return this.#serialLeavesAt(path).every(({ value }) => value === null || value === '');
+  }
+
+  /** Both states without the cells that may differ. */
+  excused(sides: Sides, leniency: Leniency): Sides & { readonly used: readonly Excuse[] } {
+    const { hasAttempts = false, notes = [] } = leniency;
+    const records = [...(hasAttempts ? this.#records() : []), ...notes, ...this.#declared(sides.own)];
+    if (records.length === 0) return { ...sides, used: [] };
+    const excusing = new Excusing(records, this.comparer);
+    return { ...excusing.apply(sides), used: [...excusing.used].map(({ path, why }) => ({ what: path, why })) };
+  }
+
+  #records(): readonly AttemptRecord[] {
+    const names = this.baselines.flatMap(({ serial }) => serial.sent.map(({ name }) => name));
+    return recordsOf(this.comparer.rules).filter(({ requests }) => requests?.some((name) => names.includes(name)) ?? true);
+  }
+
+  /** A missing or extra write leaves only values that some serial run has too. */
+  #declared(state: readonly Fact[]): readonly AttemptRecord[] {
+    const { comparer } = this;
+    const isKnown = (leaf: Leaf): boolean =>
+      this.#serialLeavesAt(leaf.path).some((serial) => comparer.shapeOf(serial) === comparer.shapeOf(leaf));
+    const hasKnownValues = (pattern: string): boolean => {
+      const names = matcherOf([pattern]);
+      return leavesIn(comparer.compared(state)).every((leaf) => !names(leaf.path) || isKnown(leaf));
+    };
+    const { bestEffort = [] } = comparer.rules;
+    return bestEffort.filter(hasKnownValues).map((path) => ({ path, why: "it is declared in 'bestEffort'", coversReads: true }));
+  }
+
+  #serialLeavesAt(path: string): readonly Leaf[] {
+    const serials = this.baselines.flatMap(({ outcomes }) => outcomes);
+    this.#serialLeaves ??= leavesByPath(serials.flatMap(({ state }) => this.comparer.compared(state)));
+    return this.#serialLeaves.get(path) ?? [];
+  }
+
+  #isEqual(ownState: readonly Fact[], serialState: readonly Fact[], leniency: Leniency): boolean {
+    const { comparer } = this;
+    const isCompared = ([source]: Fact): boolean => leniency.isLeftOut?.(source) !== true;
+    const { own, serial, used } = this.excused({ own: ownState.filter(isCompared), serial: serialState.filter(isCompared) }, leniency);
+    if (!comparer.isEqual(own, serial)) return false;
+
+    const why = 'serial runs only add to this list, or shuffle it';
+    this.excuses.push(...used, ...rearranged(serial, own, comparer).map((path) => ({ what: `the order of ${path}`, why })));
+    return true;
   }
 }

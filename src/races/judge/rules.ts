@@ -11,17 +11,63 @@ const GENERATED_NAMES = z.strictObject({
   maps: NAMES,
 });
 
+/** The markers of the items in which a volatile path was seen to keep its value, and to vary. */
+const CELLS = z.strictObject({ path: z.string(), steady: NAMES, varied: NAMES });
+
+const TIMES = z.strictObject({
+  /** Paths whose times move with the clock. Other times are exact. */
+  moving: NAMES,
+  /** Those of them that are numbers of seconds. */
+  inSeconds: NAMES,
+  /** Paths whose times have a random part. Only their day is compared. */
+  jittered: NAMES,
+});
+
+/** Cells that record attempts. They may differ after a rejection or an interruption. */
+const RECORD = z.strictObject({
+  path: z.string(),
+  /** The evidence, for the report. */
+  why: z.string(),
+  /** The markers of items that are real work. */
+  except: NAMES.optional(),
+  /** The item with this cell exists only after the first attempt. */
+  createsItem: z.literal(true).optional(),
+  /** The evidence holds only for these requests. */
+  requests: NAMES.optional(),
+  /** It is unknown which fields of responses show it, so a GET that reads its source may differ with it. */
+  coversReads: z.literal(true).optional(),
+});
+
 export const RULES = z.strictObject({
   /** Paths whose values differ between equal serial runs. */
   volatile: NAMES,
+  cells: z.array(CELLS).readonly().optional(),
   /** Volatile paths whose values also occur elsewhere. They may be renamed, but must stay equal to themselves. */
   names: NAMES,
-  /** Sources that record attempts. They are left out after a rejection or a kill. */
-  journals: NAMES,
+  generated: GENERATED_NAMES.optional(),
+  /** Without it, times are compared by their day. */
+  times: TIMES.optional(),
+  /** Paths of stored lists whose order is data. */
+  ordered: NAMES.optional(),
+  records: z.array(RECORD).readonly().optional(),
+  /** Whole sources that record attempts, in the cases of 0.3.0. */
+  journals: NAMES.optional(),
+  /** Sources in which background work looks for jobs. */
+  polled: NAMES.optional(),
+  /** With it, a file that is only appended to and never read is a log, unless it is listed here. */
+  dataFiles: NAMES.optional(),
   /** Patterns of paths that are never compared. */
   ignored: NAMES,
-  generated: GENERATED_NAMES.optional(),
+  /** Patterns of paths in which a write may be missing or extra. */
+  bestEffort: NAMES.optional(),
 });
 
 export type GeneratedNames = z.infer<typeof GENERATED_NAMES>;
+export type Cells = z.infer<typeof CELLS>;
+export type TimeRules = z.infer<typeof TIMES>;
+export type AttemptRecord = z.infer<typeof RECORD>;
 export type Rules = z.infer<typeof RULES>;
+
+export function recordsOf({ records = [], journals = [] }: Rules): readonly AttemptRecord[] {
+  return [...records, ...journals.map((path): AttemptRecord => ({ path, why: 'it records attempts', coversReads: true }))];
+}

@@ -61,7 +61,8 @@ export class ServiceHosts {
     return new URL(`http://${this.#in.tap.apps[instance]}:${this.#port ?? this.#in.tap.port}${this.#url.pathname}`);
   }
 
-  async startOthers(): Promise<void> {
+  /** @param images those of stores, by the name of the host */
+  async startOthers(images?: ReadonlyMap<string, unknown>): Promise<void> {
     const hosts = Object.entries(this.#definition.hosts ?? {}).map(
       ([name, one]): Described => ({ name, ...(typeof one === 'object' ? one : { program: one }) }),
     );
@@ -72,7 +73,7 @@ export class ServiceHosts {
 
       const kind = storeKindNamed((program as Partial<ServerProgram<object>>).product);
       if (kind === undefined) continue;
-      this.#openStore(kind, handle);
+      this.#openStore(kind, handle, images?.get(name));
       await handle.listening();
     }
   }
@@ -93,9 +94,10 @@ export class ServiceHosts {
     return this.#listening(this.apps[0] as HostHandle<number>, this.#port ?? this.#in.tap.port);
   }
 
-  #openStore(kind: StoreKind, handle: HostHandle<unknown>): void {
+  #openStore(kind: StoreKind, handle: HostHandle<unknown>, image: unknown): void {
     const { remembered, tap } = this.#in;
     const store = kind.open(handle, {
+      image,
       nth: this.#storeKinds.filter((earlier) => earlier === kind).length,
       remember<T>(make: () => T): T {
         if (!remembered.has(handle.name)) remembered.set(handle.name, make());

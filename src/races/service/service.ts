@@ -3,10 +3,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';
-import type { Fact } from '../facts.js';
-import { matcherOf } from '../judge/comparer.js';
+import { type Excuse, type Fact, isAppendOnly, type Period, sourcesOf } from '../facts.js';
+import { unique } from '../judge/paths.js';
 import { type NamedRequests, requestsOf } from '../named-requests.js';
-import { LOG_FILES, readSource } from '../sources.js';
+import { consultedBy } from '../observation.js';
+import { readSource } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
 import { fileFacts } from '../stores/files.js';
 import type { Store } from '../stores/store.js';
@@ -18,10 +19,10 @@ import { sleep } from './waiting.js';
 
 /** A service that never falls silent is read after so many times `settleMs`. */
 const SETTLES_MAX = 20;
+const UNSURVEYED_MS_MAX = 2_000;
 /** Between two requests of the setup. */
 const SETUP_SETTLE_MS = 50;
 const RESPONSE_LENGTH_MAX = 400;
-const isLog = matcherOf(LOG_FILES);
 
 /**
  * The data that a setup leaves in the stores, so that later runs can skip it. The memory of the app is not part of it: a run from a snapshot is
@@ -32,12 +33,10 @@ export interface Snapshot {
   readonly setup: unknown;
   /** By the name of the host. */
   readonly stores: ReadonlyMap<string, unknown>;
+  readonly images: ReadonlyMap<string, unknown>;
   /** When it was taken, from the start of the run. Runs begin no earlier, so that its timestamps are in their past. */
   readonly atMs: number;
 }
-
-/** Replaces the setup, or takes the snapshot that the setup leaves. */
-export type SnapshotUse = Snapshot | ((snapshot: Snapshot) => void) | undefined;
 
 const isPlainData = (value: unknown): boolean => value === undefined || isDeepStrictEqual(JSON.parse(JSON.stringify(value)), value);
 
@@ -47,10 +46,26 @@ export class Service {
   readonly tap: Tap;
   readonly rejectedInSetup: string[] = [];
   named: NamedRequests = { requests: new Map(), facts: [], unusable: [] };
+  /** What the states of this trial leave out. */
+  readonly excuses: Excuse[] = [];
+  /** Whether a wait has ended before the service fell silent. */
+  wasCutShort = false;
+  /** It replaces the setup. */
+  readonly snapshot: Snapshot | undefined;
+  /** Why no snapshot can replace the setup. */
+  againstSnapshot: string | undefined;
+  /** Whether its programs have used a store while they started. */
+  hasMigrated = false;
+  #saved: Snapshot['stores'] | undefined;
+  #setup: unknown;
+  #filesAfterSetup = '';
+  #setupPeriod: Period = { fromMs: 0, toMs: 0 };
+  #sinceMs = 0;
   readonly #directory: string;
   readonly #runBeganMs = Date.now();
 
-  constructor(definition: RacesDefinition, surroundings: Surroundings) {
+  constructor(definition: RacesDefinition, surroundings: Surroundings, snapshot: Snapshot | undefined) {
+    this.snapshot = snapshot;
     this.definition = definition;
     this.hosts = new ServiceHosts(definition, surroundings);
     this.tap = surroundings.tap;
@@ -61,30 +76,51 @@ export class Service {
     return [...this.hosts.stores.values()];
   }
 
-  /** Throws UsageError if it does not start, or the setup fails. */
-  async start(instances: number, snapshot: SnapshotUse): Promise<void> {
-    await this.hosts.startOthers();
-    // In turn, because an app may migrate its database when it starts.
-    while (this.hosts.apps.length < instances) await this.hosts.startApp();
-    await this.settle();
-
-    const setup = await this.#reachSetup(snapshot);
-    this.named = requestsOf(this.definition, setup, this.#directory, this.hosts.urlOf(0));
-    await this.settle();
+  /** Why the next trial cannot begin in this run. */
+  get obstacle(): string | undefined {
+    if (this.stores.length === 0) return 'its state is in no store';
+    if (this.#saved === undefined) return 'a store has data that cannot be restored';
+    return this.#dataFiles() === this.#filesAfterSetup ? undefined : 'the app writes files';
   }
 
-  send({ name, isSecond }: Sent): Exchange {
+  /** Starts it, or puts back the data that it had after its start. Throws UsageError if it does not start, or the setup fails. */
+  async begin(instances: number): Promise<void> {
+    this.#sinceMs = Date.now();
+    if (this.hosts.apps.length === 0) await this.#start(instances);
+    else {
+      if (this.hosts.apps.length < instances) await this.#startApps(instances);
+      this.#restore();
+    }
+    this.tap.forgetCalls();
+  }
+
+  /** Saves the data after the setup, for the next trials of this run. Returns it as a snapshot for other runs, unless it cannot replace the setup. */
+  save(): Snapshot | undefined {
+    const hosts = [...this.hosts.stores];
+    const stores = new Map(hosts.map(([name, store]) => [name, store.save()]));
+    if ([...stores.values()].includes(undefined)) return undefined;
+    this.#saved = stores;
+    if (this.againstSnapshot !== undefined) return undefined;
+    const images = new Map(this.hasMigrated ? hosts.map(([name, store]) => [name, store.image?.()]) : []);
+    return { setup: this.#setup, stores, images, atMs: Date.now() - this.#runBeganMs };
+  }
+
+  send({ name, isSecond, isSpoiled }: Sent): Exchange {
     const request = this.named.requests.get(name);
     if (request === undefined) throw new UsageError(`the description has no request '${name}' any more; run 'kelpie-dst races' again`);
-    return send(this.hosts.urlOf(isSecond === true ? 1 : 0), request);
+    const [method, path] = request;
+    return send(this.hosts.urlOf(isSecond === true ? 1 : 0), isSpoiled === true ? [method, path, {}] : request);
   }
 
   /** Waits until the work that follows a response has ended. */
   async settle(settleMs = this.tap.habits.settleMs): Promise<void> {
     const begunMs = performance.now();
+    // Before the survey, polling looks like work that never ends.
+    const limitMs = this.tap.habits.isBeforeSurvey === true ? Math.min(SETTLES_MAX * settleMs, UNSURVEYED_MS_MAX) : SETTLES_MAX * settleMs;
     for (;;) {
       const leftMs = Math.max(begunMs, this.tap.activeAtMs) + settleMs - performance.now();
-      if (leftMs <= 0 || performance.now() - begunMs > SETTLES_MAX * settleMs) return;
+      if (leftMs <= 0) return;
+      if (performance.now() - begunMs > limitMs) return void (this.wasCutShort = true);
       await sleep(Math.ceil(leftMs));
     }
   }
@@ -93,7 +129,8 @@ export class Service {
   async recover(): Promise<void> {
     await this.hosts.restarted();
     await this.settle();
-    for (const store of this.stores) store.expire?.();
+    const expired = this.stores.flatMap((store) => store.expire?.() ?? []);
+    this.excuses.push(...expired.map((what) => ({ what, why: 'it exists only during a request, and expires after a kill' })));
   }
 
   /** Restarts a worker, or else the first instance. */
@@ -104,26 +141,69 @@ export class Service {
     await this.recover();
   }
 
-  async state(): Promise<readonly Fact[]> {
+  /** @param reads the requests whose responses are part of it */
+  async state(reads = this.tap.habits.reads): Promise<readonly Fact[]> {
     const { tap } = this;
-    const files = this.#files().filter(([source]) => !tap.habits.transient.includes(source));
-    const facts = [...this.stores.flatMap((store) => store.facts()), ...files, ...callFacts(tap.calls())];
+    const calls = callFacts(tap.calls());
+    const isTemporary = ([source]: Fact): boolean => tap.habits.transient.includes(source);
+    const files = this.#files();
+    this.excuses.push(...calls.excuses, ...sourcesOf(files.filter(isTemporary)).map((what) => ({ what, why: 'it is a temporary file' })));
+    const facts = [...this.stores.flatMap((store) => store.facts()), ...files.filter((file) => !isTemporary(file)), ...calls.facts];
+
     // Last, since they may fill caches.
     tap.begin();
-    for (const name of tap.habits.reads) {
-      const response = await this.send({ name }).response;
-      facts.push([readSource(name), { status: response.status, body: contentOf(response, tap.apps) }]);
-    }
-    return facts;
+    for (const name of reads) facts.push(await this.#read(name));
+    const span = { fromMs: this.#sinceMs, toMs: Date.now(), setup: this.#setupPeriod };
+    return facts.map(([source, value, traits]) => [source, value, { ...traits, span }]);
+  }
+
+  async #read(name: string): Promise<Fact> {
+    const messages = this.tap.begin();
+    const response = await this.send({ name }).response;
+    return [readSource(name), { status: response.status, body: contentOf(response, this.tap.apps) }, { uses: [...consultedBy(messages)] }];
   }
 
   #files(): readonly Fact[] {
     return [...this.tap.processes.values()].flatMap(fileFacts);
   }
 
-  #reachSetup(snapshot: SnapshotUse): Promise<unknown> {
-    if (snapshot === undefined) return this.#setUp();
-    return typeof snapshot === 'function' ? this.#setUpFor(snapshot) : this.#restore(snapshot);
+  #dataFiles(): string {
+    return JSON.stringify(
+      unique(
+        this.#files()
+          .filter((file) => !isAppendOnly(file))
+          .map(([, value]) => JSON.stringify(value)),
+      ),
+    );
+  }
+
+  async #start(instances: number): Promise<void> {
+    const { snapshot } = this;
+    const startsOnData = snapshot !== undefined && this.tap.habits.startsOnData === true;
+    this.#saved = snapshot?.stores;
+    await this.hosts.startOthers(startsOnData ? snapshot.images : undefined);
+    if (startsOnData) this.#restore();
+    await this.#startApps(instances);
+    const filesAtStart = this.#dataFiles();
+    this.hasMigrated = this.tap.hasUsedStore;
+
+    this.#setup = snapshot === undefined ? await this.#setUp() : structuredClone(snapshot.setup);
+    await this.#warmUp();
+    // The start may have changed the data.
+    this.#restore();
+    this.named = requestsOf(this.definition, this.#setup, this.#directory, this.hosts.urlOf(0));
+    await this.settle();
+
+    this.#setupPeriod = { fromMs: snapshot === undefined ? this.#sinceMs : this.#runBeganMs, toMs: Date.now() };
+    this.#filesAfterSetup = this.#dataFiles();
+    if (this.#filesAfterSetup !== filesAtStart) this.againstSnapshot = 'the setup writes files';
+    if (!isPlainData(this.#setup)) this.againstSnapshot = "'setUp' returns something that is not JSON";
+  }
+
+  async #startApps(instances: number): Promise<void> {
+    // In turn, because an app may migrate its database when it starts.
+    while (this.hosts.apps.length < instances) await this.hosts.startApp();
+    await this.settle();
   }
 
   async #warmUp(): Promise<void> {
@@ -131,25 +211,8 @@ export class Service {
     if (warmUpMs !== undefined) await sleep(warmUpMs);
   }
 
-  async #restore({ stores, setup }: Snapshot): Promise<unknown> {
-    await this.#warmUp();
-    for (const [name, saved] of stores) this.hosts.stores.get(name)?.restore(saved);
-    return structuredClone(setup);
-  }
-
-  /** Takes a snapshot, unless the setup leaves something that none can hold. */
-  async #setUpFor(take: (snapshot: Snapshot) => void): Promise<unknown> {
-    const outsideStores = (): string => JSON.stringify([callFacts(this.tap.calls()), this.#files().filter(([source]) => !isLog(source))]);
-    const before = outsideStores();
-    const savers = [...this.hosts.stores].map(([name, store]) => ({ name, save: store.beginSnapshot() }));
-
-    const setup = await this.#setUp();
-    await this.settle();
-
-    const stores = new Map(savers.map(({ name, save }) => [name, save()]));
-    const isWhole = stores.size > 0 && ![...stores.values()].includes(undefined) && outsideStores() === before;
-    if (isWhole && isPlainData(setup)) take({ setup, stores, atMs: Date.now() - this.#runBeganMs });
-    return setup;
+  #restore(): void {
+    for (const [name, saved] of this.#saved ?? []) this.hosts.stores.get(name)?.restore(saved);
   }
 
   async #setUp(): Promise<unknown> {
@@ -169,7 +232,6 @@ export class Service {
       let setup: unknown;
       if (typeof setUp === 'function') setup = await setUp(sendOne, this.hosts.others);
       else for (const request of setUp) await sendOne(request);
-      await this.#warmUp();
       return setup;
     } catch (error) {
       const details = last === '' ? [] : [`Its last request: ${last}`, ...this.hosts.portAdvice];

@@ -4,7 +4,7 @@ import { FIRST_RANGE } from '../id-ranges.js';
 import type { Outcome, Result } from '../observation.js';
 import type { Sent, Trial } from '../trial.js';
 import { contentOf } from './client.js';
-import type { Service, SnapshotUse } from './service.js';
+import type { Service } from './service.js';
 import type { Aim, Tap } from './tap.js';
 import { sleep } from './waiting.js';
 
@@ -34,28 +34,34 @@ export class TrialStage {
   hasMissed = false;
   readonly #tracer: Tracer;
   readonly #random: Random;
-  readonly #snapshot: SnapshotUse;
+  readonly #ids: Random;
 
-  constructor(service: Service, { tracer, random }: Platform, snapshot: SnapshotUse) {
+  constructor(service: Service, { tracer, random }: Platform) {
     this.service = service;
     this.tap = service.tap;
     this.#tracer = tracer;
     this.#random = random.fork('races');
-    this.#snapshot = snapshot;
+    this.#ids = this.#random.fork('ids');
   }
 
   emit(event: RacesEvent & ProgramEvent): void {
     this.#tracer.emit(event);
   }
 
+  /** Brings the service to the state after its setup. */
+  async begin(instances: number): Promise<void> {
+    const { hosts, snapshot } = this.service;
+    if (hosts.apps.length === 0) await sleep(Math.ceil(snapshot?.atMs ?? 0) + this.#random.int(4 * SHIFT_MS_MAX));
+    await this.service.begin(instances);
+  }
+
   /** Brings the service to the moment at which the trial begins. Throws UsageError if it does not start, or its setup fails. */
   async open({ instances, before }: Trial): Promise<void> {
     const { service } = this;
-    const earliestMs = typeof this.#snapshot === 'object' ? Math.ceil(this.#snapshot.atMs) : 0;
-    await sleep(earliestMs + this.#random.int(4 * SHIFT_MS_MAX));
-    await service.start(instances, this.#snapshot);
+    this.hasMissed = false;
+    await this.begin(instances);
 
-    const firstId = FIRST_RANGE + this.#random.fork('ids').int(ID_SHIFT_MAX);
+    const firstId = FIRST_RANGE + this.#ids.int(ID_SHIFT_MAX);
     for (const store of service.stores) store.prepare?.(this.tap.habits, firstId);
     for (const name of before) {
       await service.send({ name }).response;
@@ -76,11 +82,11 @@ export class TrialStage {
   }
 
   /** Waits for the work of these requests, and reads the state. */
-  async outcomeOf(results: readonly Result[]): Promise<Outcome> {
+  async outcomeOf(results: readonly Result[], reads = this.tap.habits.reads): Promise<Outcome> {
     await this.service.settle();
     this.isRacing = false;
     this.emit({ type: 'races.end' });
-    return { results, state: await this.service.state() };
+    return { results, state: await this.service.state(reads), excuses: this.service.excuses.splice(0) };
   }
 
   #send(sent: Sent, aim: Aim | undefined): Started {

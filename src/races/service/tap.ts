@@ -2,7 +2,7 @@
 import type { RunningProcess } from '../../core/environment.js';
 import type { TcpConnection, TcpHandler } from '../../core/tcp.js';
 import type { Operation, Protocol, Reader } from '../../wire/protocol.js';
-import type { Access } from '../access.js';
+import { type Access, ANY } from '../access.js';
 import type { Habits } from '../habits.js';
 import type { Message } from '../observation.js';
 import { type Call, callsIn, type Conversation } from '../stores/calls/calls.js';
@@ -32,11 +32,27 @@ interface Tapped {
   readonly conversation: Conversation | undefined;
   /** Whether its last step was background work. */
   isBackground: boolean;
+  transaction: 'none' | 'reading' | 'writing';
+  last?: Message | undefined;
 }
 
 type Done = Parameters<TcpConnection['send']>[1];
 
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+type Followed = Omit<Message, 'occurrence' | 'atMs'>;
+
+/** Keeps track of the connection's transaction. */
+function follow(tapped: Tapped, operation: Operation): Followed {
+  const access = tapped.peer.accessOf(operation);
+  // A function may write too.
+  const mayWrite = operation.isWrite || (operation.isStep && access.reads.has(ANY));
+  if (operation.transaction === 'begin') tapped.transaction = 'reading';
+  if (mayWrite && tapped.transaction === 'reading') tapped.transaction = 'writing';
+  const commits = operation.transaction === 'end' ? tapped.transaction === 'writing' : mayWrite && tapped.transaction === 'none';
+  if (operation.transaction === 'end') tapped.transaction = 'none';
+  return { ...operation, ...access, commits };
+}
 
 export class Tap {
   /** The hosts of the app, the first instance first. */
@@ -55,8 +71,9 @@ export class Tap {
   habits: Habits;
   /** When a program has last sent something that is no background work. */
   activeAtMs = 0;
-  /** The message that is being handed to the network at this moment. */
-  sending: Message | undefined;
+  /** The messages that are being handed to the network at this moment. */
+  sending: readonly Message[] = [];
+  hasUsedStore = false;
   /** Whether the aim since `begin` was met. */
   isHit = false;
   /** Whether a message since `begin` waits behind a held one. */
@@ -106,7 +123,12 @@ export class Tap {
 
   /** The HTTP requests and mails that programs have sent to other hosts than the app. */
   calls(): readonly Call[] {
-    return this.#conversations.flatMap(callsIn);
+    return this.#conversations.flatMap((conversation) => callsIn(conversation).slice(conversation.earlier));
+  }
+
+  /** The calls so far are no part of the trial. */
+  forgetCalls(): void {
+    for (const conversation of this.#conversations) conversation.earlier = callsIn(conversation).length;
   }
 
   /** Call it before the process uses the network. */
@@ -136,14 +158,23 @@ export class Tap {
   #watch(process: RunningProcess, connection: TcpConnection, handler: TcpHandler): void {
     const host = connection.remote.node;
     const peer: Peer = this.stores.get(host) ?? { protocol: callProtocol, accessOf: (operation) => accessOfCall(host, operation) };
-    const conversation: Conversation | undefined = this.stores.has(host) ? undefined : { peer: host, sent: [] };
+    const conversation: Conversation | undefined = this.stores.has(host) ? undefined : { peer: host, sent: [], received: [], earlier: 0 };
     if (conversation !== undefined) this.#conversations.push(conversation);
     const line = new Line(process, connection, handler, {
       isReleased: () => this.#isReleased,
       onResumed: () => void (this.activeAtMs = this.nowMs()),
     });
     const send = connection.send.bind(connection);
-    const tapped: Tapped = { process, peer, reader: peer.protocol(host), line, send, conversation, isBackground: false };
+    const tapped: Tapped = {
+      process,
+      peer,
+      reader: peer.protocol(host),
+      line,
+      send,
+      conversation,
+      isBackground: false,
+      transaction: 'none',
+    };
 
     connection.send = (bytes, done) => this.#sends(tapped, bytes, done);
     const data = handler.data.bind(handler);
@@ -155,7 +186,9 @@ export class Tap {
 
   #receives(tapped: Tapped, bytes: Uint8Array): void {
     this.#waiting.delete(tapped);
-    tapped.reader.received?.(bufferOf(bytes));
+    tapped.conversation?.received.push(bytes);
+    const changesNothing = tapped.reader.received?.(bufferOf(bytes)) === true;
+    if (changesNothing && tapped.last !== undefined) tapped.last.changesNothing = true;
   }
 
   #sends(tapped: Tapped, bytes: Uint8Array, done: Done): void {
@@ -163,14 +196,27 @@ export class Tap {
     const isApp = this.apps.includes(node);
     const operations = tapped.reader
       .sent(bufferOf(bytes))
+      .map((one) => this.#follow(tapped, one))
       .map((one) => (isApp ? one : { ...one, signature: `${node}: ${one.signature}` }))
       .filter((one) => this.#isForeground(tapped, one));
     if (operations.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
 
-    const messages = isApp ? this.#note(tapped, operations) : this.#noteOfOtherHost(tapped, operations);
+    const messages = isApp ? this.#note(operations) : this.#noteOfOtherHost(operations);
     const step = messages.find(({ isStep }) => isStep);
+    tapped.last = messages.at(-1);
     if (isApp && step !== undefined) this.#reaches(tapped, step);
-    this.#write(tapped, bytes, step, done);
+
+    // A hold inside a pipeline divides the write.
+    const inner = messages.find((message) => isNamed(message, this.#aim?.at));
+    if (inner?.pipelined === undefined || inner === step) return this.#write(tapped, bytes, messages, done);
+    this.#write(tapped, bytes.subarray(0, inner.pipelined.offset), messages, () => undefined);
+    this.#reaches(tapped, inner);
+    this.#write(tapped, bytes.subarray(inner.pipelined.offset), [], done);
+  }
+
+  #follow(tapped: Tapped, operation: Operation): Followed {
+    this.hasUsedStore ||= operation.isStep && tapped.conversation === undefined;
+    return follow(tapped, operation);
   }
 
   #isForeground(tapped: Tapped, { signature, isStep, transaction }: Operation): boolean {
@@ -183,13 +229,12 @@ export class Tap {
   }
 
   /** Only one message of a write is a step. The others travel with it. */
-  #note({ peer }: Tapped, operations: readonly Operation[]): readonly Message[] {
+  #note(operations: readonly Followed[]): readonly Message[] {
     const step = operations.find(({ isStep }) => isStep);
     return operations.map((operation) => {
       const previous = this.#messages.findLast(({ signature }) => signature === operation.signature);
       const message: Message = {
         ...operation,
-        ...peer.accessOf(operation),
         isStep: operation === step,
         occurrence: (previous?.occurrence ?? 0) + 1,
         atMs: this.nowMs() - this.#begunMs,
@@ -199,9 +244,9 @@ export class Tap {
     });
   }
 
-  #noteOfOtherHost({ peer }: Tapped, operations: readonly Operation[]): readonly Message[] {
+  #noteOfOtherHost(operations: readonly Followed[]): readonly Message[] {
     const steps = operations.filter(({ isStep }) => isStep);
-    const messages = steps.map((operation) => ({ ...operation, ...peer.accessOf(operation), occurrence: 1, atMs: this.nowMs() }));
+    const messages = steps.map((operation) => ({ ...operation, occurrence: 1, atMs: this.nowMs() }));
     for (const message of messages) this.onOtherHost?.(message);
     return messages;
   }
@@ -218,13 +263,13 @@ export class Tap {
     this.#aim.act(line);
   }
 
-  #write({ process, line, send, conversation }: Tapped, bytes: Uint8Array, step: Message | undefined, done: Done): void {
+  #write({ process, line, send, conversation }: Tapped, bytes: Uint8Array, messages: readonly Message[], done: Done): void {
     // The program takes a held write for sent.
     const isHeld = line.isHolding;
     line.inTurn(() => {
-      this.sending = step;
+      this.sending = messages;
       send(bytes, isHeld ? () => undefined : done);
-      this.sending = undefined;
+      this.sending = [];
       // A fault may have killed the process before the write.
       if (process.isAlive()) conversation?.sent.push(bytes);
     });

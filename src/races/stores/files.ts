@@ -16,8 +16,8 @@ function contentOf(bytes: Uint8Array): unknown {
 
 export function fileFacts({ platform }: RunningProcess): readonly Fact[] {
   const files = (platform.disk as Session).device.tree.writtenFiles();
-  return [...files].map(([path, bytes]) => {
+  return [...files].map(([path, bytes, isAppendOnly]) => {
     const parts = partsOf(path);
-    return [fileSource(path), { path: parts, content: contentOf(bytes) } as JsonValue, { name: Object.values(parts) }];
+    return [fileSource(path), { path: parts, content: contentOf(bytes) } as JsonValue, { name: Object.values(parts), isAppendOnly }];
   });
 }

@@ -14,11 +14,14 @@ export interface Store<Saved = unknown> {
   accessOf(operation: Operation): Access;
   /** The committed state. */
   facts(): readonly Fact[];
-  /** Called before the setup. Returns the function that saves the state after it, or returns undefined if it cannot. */
-  beginSnapshot(): () => Saved | undefined;
+  /** Undefined if it has data that it cannot restore. */
+  save(): Saved | undefined;
+  /** Clients may be connected, but have no open transaction. */
   restore(saved: Saved): void;
-  /** Skips the time that a patient client would wait for the locks of a killed process. */
-  expire?(): void;
+  /** What `save` cannot hold, such as tables that the app has created. A later run opens the store with it. */
+  image?(): unknown;
+  /** Skips the time that a patient client would wait for the locks of a killed process. Returns their sources. */
+  expire?(): readonly string[];
   /** Makes the operations that arrive next run at the same time. */
   overlap?(): void;
 }
@@ -26,6 +29,8 @@ export interface Store<Saved = unknown> {
 export interface StorePlace {
   /** How many hosts of this kind come before it. */
   readonly nth: number;
+  /** The `image` of an earlier run, on which the server is to start. */
+  readonly image?: unknown;
   /** What all runs of a thread share about this host, such as its tables. The first run makes it. */
   remember<T>(make: () => T): T;
 }

@@ -1,6 +1,7 @@
 /** What a search and the kinds of trial hand each other. */
 import type { Random } from '../../core/ports.js';
 import type { FaultDraw } from '../../core/run.js';
+import type { Excuse } from '../facts.js';
 import type { Habits } from '../habits.js';
 import type { Comparer } from '../judge/comparer.js';
 import type { Baseline } from '../judge/judge.js';
@@ -13,6 +14,8 @@ export interface Experiment<T extends Trial = Trial> {
   readonly faults?: readonly FaultDraw[];
   /** Added to the seed. */
   readonly nth?: number;
+  /** It must be played in a newly started service. */
+  readonly isCold?: boolean;
   /** Those of `trial.sent`. A finding is attributed to the first. */
   readonly profiles: readonly Profile[];
 }
@@ -47,7 +50,11 @@ export interface Objection {
 export interface Attempt<T extends Trial = Trial> {
   readonly experiment: Experiment<T>;
   readonly observation: Observation | undefined;
+  /** Whether it was played in a newly started service. */
+  readonly isCold: boolean;
   readonly objection: Objection | undefined;
+  /** The differences that did not count. */
+  readonly excuses: readonly Excuse[];
   /** If the run did not come to its end. */
   readonly failure: { readonly isCrash: boolean; readonly reason: string } | undefined;
 }
@@ -58,6 +65,8 @@ export const levelOf = ({ objection, failure }: Attempt): Level | undefined => (
 export interface Diagnosis {
   /** Such as `lost update`. It is part of the finding's id, so it must never change. */
   readonly kind: string;
+  /** What 0.3.0 called it, so that an accepted id still matches. */
+  readonly formerKind?: string;
   /** The request whose code has the gap. */
   readonly culprit: Profile;
   readonly remedy: string;

@@ -1,7 +1,7 @@
 /** Requests in turn. Such runs are the baselines of all kinds. Only a request that is sent twice with one idempotency key is assessed. */
 import type { Fact } from '../facts.js';
 import { statusOf } from '../judge/statuses.js';
-import type { Result } from '../observation.js';
+import type { Observation, Result } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
@@ -10,15 +10,18 @@ import { inTurn, type Serial, SERIAL, serialOf } from '../trial.js';
 import type { Experiment, Planning, Problem } from './experiment.js';
 import type { TrialKind } from './trial-kind.js';
 
+const WARM_WAIT_MS_MAX = 60_000;
 const REPEATED: Problem = { level: 'error', says: 'had its effect twice', label: 'retried' };
 
-async function sendInTurn(trial: Serial, stage: TrialStage): Promise<readonly Result[]> {
+async function sendInTurn(trial: Serial, stage: TrialStage): Promise<Pick<Observation, 'results' | 'previous'>> {
   const { sent, restartAfter, worker, isPrompt, endsAtChange, recoveryMs } = trial;
   const { service } = stage;
   const results: Result[] = [];
+  let previous: Observation['previous'];
   for (const one of sent) {
     if (results.length > 0 && isPrompt !== true) await service.settle();
     if (results.length === restartAfter) await service.restart(worker);
+    if (trial.readsBeforeLast === true && results.length === sent.length - 1) previous = await service.state();
     results.push(await stage.start(one).result);
     if (recoveryMs !== undefined && results.length === 1) await sleep(recoveryMs);
     if (endsAtChange === true && statusOf(results[0]) !== statusOf(results.at(-1))) break;
@@ -28,7 +31,7 @@ async function sendInTurn(trial: Serial, stage: TrialStage): Promise<readonly Re
     await service.settle();
     await service.restart(worker);
   }
-  return results;
+  return { results, previous };
 }
 
 function withOneKey({ profiles }: Planning): readonly Experiment<Serial>[] {
@@ -40,12 +43,13 @@ export const serialKind: TrialKind<Serial> = {
   names: ['serial'],
   schema: SERIAL,
   isRace: false,
+  needsOwnStart: ({ restartAfter, recoveryMs = 0 }) => restartAfter !== undefined || recoveryMs > WARM_WAIT_MS_MAX,
   rounds: [{ rank: 60, plan: withOneKey }],
   countsAs: () => [],
 
   async play(trial, stage) {
     await stage.open(trial);
-    const results = await sendInTurn(trial, stage);
+    const { results, previous } = await sendInTurn(trial, stage);
     const respondedMs = performance.now();
     const outcome = await stage.outcomeOf(results);
 
@@ -54,7 +58,7 @@ export const serialKind: TrialKind<Serial> = {
       await sleep(Math.max(0, Math.ceil(respondedMs + atMs - performance.now())));
       later.push(await stage.service.state());
     }
-    return { ...outcome, later };
+    return { ...outcome, previous, later };
   },
 
   baselines: ({ sent, before }) => ({ usual: [inTurn(sent.slice(1), before)], others: [] }),

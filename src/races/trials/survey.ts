@@ -36,7 +36,9 @@ export const surveyPlayer: Player<typeof SURVEY> = {
   async play(trial, stage) {
     await stage.open(trial);
     const { service } = stage;
-    const { ignore = [], instances = 2, settleMs, setUp = [] } = service.definition;
+    const { ignore = [], bestEffort = [], instances = 2, settleMs, setUp = [] } = service.definition;
+    const hasSetup = typeof setUp === 'function' || setUp.length > 0;
+    const isUseful = service.stores.length > 0 && (hasSetup || service.hasMigrated);
     const survey: Survey = {
       ...(await watch(stage)),
       requests: service.named.facts,
@@ -44,8 +46,9 @@ export const surveyPlayer: Player<typeof SURVEY> = {
       rejectedInSetup: service.rejectedInSetup,
       portAdvice: service.hosts.portAdvice,
       collections: service.stores.flatMap(({ collections = [] }) => collections),
+      snapshot: { isUseful, obstacle: service.againstSnapshot },
       durationMs: IDLE_MS,
-      options: { ignore, instances, settleMs, hasSetup: typeof setUp === 'function' || setUp.length > 0 },
+      options: { ignore, bestEffort, instances, settleMs, hasSetup },
     };
     return { results: [], state: [], survey };
   },

@@ -11,6 +11,8 @@ export interface Player<T extends Trial = Trial> {
   /** The values of `kind` in its trials. */
   readonly names: readonly T['kind'][];
   readonly schema: z.ZodType<T>;
+  /** Whether it restarts a host or waits for minutes, so that it cannot share a running service with other trials. */
+  needsOwnStart?(trial: T): boolean;
   /** Runs inside the simulation. */
   play(trial: T, stage: TrialStage): Promise<Observation>;
 }

@@ -8,6 +8,8 @@ import { MAIN_DATABASE, nameOfMainDatabase, UNKNOWN_DATABASE } from './accounts.
 import { Connection, NEEDS_UNUSED_DATABASE, type Shared } from './connection.js';
 import { DirectSession, type Result, type Row } from './direct-session.js';
 import type { Cluster } from './engine/cluster.js';
+import type { FileTree } from './engine/files.js';
+import { DATA_DIRECTORY } from './engine/machine.js';
 import { CONNECTIONS_MAX } from './engine/postmaster.js';
 import { ServerEvents } from './events.js';
 import { WalWriter } from './wal-writer.js';
@@ -68,6 +70,12 @@ export class Database {
       for (const connection of [...shared.connections.values()]) connection.terminate();
       this.#isInUse = shared.connections.size > 0;
     });
+  }
+
+  /** A copy of its data directory. A server that starts on it recovers as after a crash. */
+  data(): FileTree {
+    this.query('checkpoint', [], undefined);
+    return this.#cluster.machine.files.tree(DATA_DIRECTORY);
   }
 
   overlapNextStatements(): void {

@@ -12,6 +12,7 @@ import { currentProcess } from '../../node/process/current-process.js';
 import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
 import { type Build, INSTALL } from './binary/builds.js';
 import { Database } from './database.js';
+import type { FileTree } from './engine/files.js';
 import { concurrentBuild } from './setup/concurrent-build.js';
 import { migrationSetup, type Place } from './setup/migration.js';
 import { PreparedCluster } from './setup/prepared-clusters.js';
@@ -63,7 +64,7 @@ const freeClusters: PreparedCluster[] = [];
 const freeInstances: PostgresInstance[] = [];
 
 /** A server in the state after the schema, for the rest of this run. */
-async function openServer(running: RunningProcess, schema: Schema | undefined, place: Place): Promise<Server> {
+async function openServer(running: RunningProcess, schema: Schema | undefined, place: Place, data: FileTree | undefined): Promise<Server> {
   const { ambient, names: run } = running;
   const onCaveat = (caveat: Caveat): void => running.caveat(caveat);
   if (ambient.inRealTime === undefined) throw new Error('this simulation cannot wait for real work');
@@ -84,7 +85,7 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
     const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory, onCaveat));
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(build));
     afterRun(run, () => freeClusters.push(prepared));
-    await prepared.reset(setup);
+    await prepared.reset(setup, data);
     return () => new Database(prepared.cluster);
   });
   return create();
@@ -94,6 +95,8 @@ interface Host {
   /** Its latest incarnation. */
   process?: RunningProcess;
   server?: Server;
+  /** It starts on this in place of its schema. */
+  data?: FileTree;
 }
 
 const hostsByHandle = new WeakMap<object, Host>();
@@ -102,6 +105,18 @@ const hostsByHandle = new WeakMap<object, Host>();
 export function overlapNextStatements(handle: PostgresMethods): void {
   const server = hostsByHandle.get(handle)?.server;
   if (server instanceof Database) server.overlapNextStatements();
+}
+
+/** The data of a running host, for `startFrom` in a later run. */
+export function savedData(handle: PostgresMethods): FileTree | undefined {
+  const server = hostsByHandle.get(handle)?.server;
+  return server instanceof Database ? server.data() : undefined;
+}
+
+/** Call it before the host has started. */
+export function startFrom(handle: PostgresMethods, data: FileTree): void {
+  const host = hostsByHandle.get(handle);
+  if (host !== undefined) host.data = data;
 }
 
 /**
@@ -125,7 +140,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
     const host = hosts.get(running.platform.node) ?? {};
     hosts.set(running.platform.node, host);
     if (host.server === undefined || host.process?.names !== running.names) {
-      host.server = await openServer(running, schema, { directory, host: running.platform.node, port });
+      host.server = await openServer(running, schema, { directory, host: running.platform.node, port }, host.data);
     }
     host.process = running;
     const listener = net.createServer();

@@ -9,6 +9,11 @@ export class CommandReader {
   /** A command is not complete before this many characters are there. */
   #needed = 0;
 
+  /** The bytes after the last command that `read` has returned. */
+  get unread(): number {
+    return this.#text.length;
+  }
+
   /** Returns the commands that are complete now. Throws ReplyError for what is no command, after which the connection has to end. */
   *read(bytes: Buffer): Generator<readonly string[]> {
     this.#text += bytes.toString('latin1');

@@ -58,6 +58,8 @@ export class SimulatedFile {
   /** Open handles. A file without names exists while it is open. */
   opens = 0;
   attributes: Attributes | undefined;
+  /** Whether programs have opened it only to append, as they open a log. Undefined before the first time. */
+  isAppendOnly: boolean | undefined;
 
   #cached: Content;
   #platter: Content;

@@ -94,7 +94,10 @@ export class SystemCalls {
         if (handles.size >= openFilesMax) throw failure('EMFILE', `${path} would be one open file more than ${openFilesMax}`);
         const place = lookUp(tree.root, path, followOf(flags));
         const file = this.#openAt(place, flags, permissions);
-        if (file.kind === 'file') tree.opened(file);
+        if (file.kind === 'file') {
+          tree.opened(file);
+          file.isAppendOnly = file.isAppendOnly !== false && flags.append && !flags.read;
+        }
         const opened: Opened = { path: named(path), file, place, flags, position: 0 };
         handles.add(opened);
         let descriptor = FIRST_DESCRIPTOR;

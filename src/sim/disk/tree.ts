@@ -232,10 +232,11 @@ export class Tree {
   }
 
   /** The files that programs have made or changed, with their paths from the root. */
-  *writtenFiles(directory = this.root, path = ''): Generator<readonly [path: string, content: Uint8Array]> {
+  *writtenFiles(directory = this.root, path = ''): Generator<readonly [path: string, content: Uint8Array, isAppendOnly: boolean]> {
     for (const [name, inode] of directory.entries) {
       if (inode.kind === 'directory') yield* this.writtenFiles(inode, `${path}/${name}`);
-      else if (!this.#shipped.has(inode)) yield [`${path}/${name}`, inode.read(0, inode.length)];
+      else if (!this.#shipped.has(inode))
+        yield [`${path}/${name}`, inode.read(0, inode.length), inode.kind === 'file' && inode.isAppendOnly === true];
     }
   }
 

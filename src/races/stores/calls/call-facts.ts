@@ -2,19 +2,19 @@
 import { isObject } from '../../../core/values.js';
 import type { JsonValue } from '../../../simulation/sim.js';
 import { isReadMethod } from '../../../wire/http.js';
-import type { Fact } from '../../facts.js';
+import { type Excuse, type Fact, sourcesOf } from '../../facts.js';
+import { leavesIn } from '../../judge/paths.js';
 import { callSource, partsOf, structured } from '../../sources.js';
 import type { Call } from './calls.js';
 
-/** A service that fetches an access token twice has done no harm. */
-const FETCHES_TOKEN = /^[^?]*\/(?:oauth\d?|(?:access_)?token)\/?(?:\?|$)/;
+const CREDENTIAL_HEADER = /auth|token|api-?key|session/i;
 /** Providers take a key as a header, under a name of their own, or as a field of the body. */
 const IDEMPOTENCY_FIELD = /idempoten(?:cy|ce)[_-]?(?:key|token)$|^paypal-request-id$/i;
 
 const contentOfCall = ({ body, headers }: Call): unknown => structured(body, headers.get('content-type'));
 
-function isGraphQlQuery({ body }: Call): boolean {
-  const { query } = structured(body) as { readonly query?: unknown };
+export function isGraphQlQuery(body: unknown): boolean {
+  const { query } = (body ?? {}) as { readonly query?: unknown };
   return typeof query === 'string' && /^\s*(?:query\b[^{]*)?\{/.test(query) && !/\bmutation\b/.test(query);
 }
 
@@ -37,8 +37,35 @@ function factOf(call: Call): Fact {
   return [callSource(call.method, call.peer, call.path), { path, body: contentOfCall(call) } as JsonValue, { name: Object.values(path) }];
 }
 
-export function callFacts(calls: readonly Call[]): readonly Fact[] {
-  const writing = calls.filter((call) => !isReadMethod(call.method) && !FETCHES_TOKEN.test(call.path) && !isGraphQlQuery(call));
-  const identities = writing.map(identityOf);
-  return writing.filter((_call, at) => identities.indexOf(identities[at] ?? '') === at).map(factOf);
+/** Whether it is a token request of OAuth (RFC 6749), or another call presents a value of its response as a credential. */
+function fetchesCredential(call: Call, credentials: readonly string[]): boolean {
+  const reply = structured(call.reply ?? '') as JsonValue;
+  if (/\bgrant_type\b/.test(call.body + call.path) || (isObject(reply) && 'access_token' in reply)) return true;
+  const isNew = (value: string): boolean => !credentialsOf(call).includes(value);
+  return leavesIn([['', reply]]).some(({ value }) => typeof value === 'string' && credentials.includes(value) && isNew(value));
+}
+
+/** Without their schemes, such as `Bearer`. */
+function credentialsOf({ headers }: Call): readonly string[] {
+  const presented = [...headers].filter(([name]) => CREDENTIAL_HEADER.test(name) && !IDEMPOTENCY_FIELD.test(name));
+  return presented.map(([, value]) => value.replace(/^\S+ /, ''));
+}
+
+export function callFacts(calls: readonly Call[]): { readonly facts: readonly Fact[]; readonly excuses: readonly Excuse[] } {
+  const credentials = calls.flatMap(credentialsOf);
+  const writing = calls.filter((call) => !isReadMethod(call.method) && !isGraphQlQuery(structured(call.body)));
+  const logins = sourcesOf(writing.filter((call) => fetchesCredential(call, credentials)).map(factOf));
+
+  const facts: Fact[] = [];
+  const excuses: Excuse[] = [];
+  const identities = new Set<string | symbol>();
+  for (const call of writing) {
+    const fact = factOf(call);
+    const identity = identityOf(call);
+    if (logins.includes(fact[0])) excuses.push({ what: fact[0], why: 'it only fetches a credential' });
+    else if (identities.has(identity)) excuses.push({ what: `a repeated ${fact[0]}`, why: 'its method or its key makes it idempotent' });
+    else facts.push(fact);
+    identities.add(identity);
+  }
+  return { facts, excuses };
 }

@@ -7,6 +7,9 @@ import { SMTP } from './protocol.js';
 export interface Conversation {
   readonly peer: string;
   readonly sent: Uint8Array[];
+  readonly received: Uint8Array[];
+  /** How many of its calls precede the trial. */
+  earlier: number;
 }
 
 export interface Call {
@@ -15,6 +18,8 @@ export interface Call {
   readonly path: string;
   readonly headers: ReadonlyMap<string, string>;
   readonly body: string;
+  /** The body of its response, if one has come. */
+  readonly reply?: string | undefined;
 }
 
 const textOf = ({ body, headers }: HttpMessage): string => decoded(body, headers.get('content-encoding'));
@@ -24,11 +29,13 @@ function mailCall(peer: string, { messageId, ...content }: Mail): Call {
   return { peer, method: SMTP, path: '', headers: new Map([['idempotency-key', messageId]]), body: JSON.stringify(content) };
 }
 
-export function callsIn({ peer, sent }: Conversation): readonly Call[] {
+export function callsIn({ peer, sent, received }: Conversation): readonly Call[] {
   const bytes = Buffer.concat(sent);
   const requests = httpMessagesIn(bytes, 'REQUEST').filter(({ isComplete }) => isComplete);
+  const responses = httpMessagesIn(Buffer.concat(received), 'RESPONSE');
+  const replies = responses.filter(({ status }) => status >= 200).map(textOf);
   return [
     ...mailsIn(bytes).map((mail) => mailCall(peer, mail)),
-    ...requests.map((request) => ({ ...request, peer, body: textOf(request) })),
+    ...requests.map((request, at) => ({ ...request, peer, body: textOf(request), reply: replies[at] })),
   ];
 }

@@ -44,6 +44,7 @@ const unknownProtocol: Protocol = (peer) => {
     },
     received() {
       isWriting = false;
+      return false;
     },
   };
 };
@@ -60,7 +61,7 @@ export const callProtocol: Protocol = (peer) => {
       reader ??= protocolOf(bytes.toString('latin1'))(peer);
       return reader.sent(bytes);
     },
-    received: (bytes) => reader?.received?.(bytes),
+    received: (bytes) => reader?.received?.(bytes) === true,
   };
 };
 

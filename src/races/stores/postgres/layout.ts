@@ -20,6 +20,8 @@ const INDIRECT = String.raw`with own as (select p.oid, proname, prosrc from pg_p
     select coalesce(tgrelid, adrelid, conrelid) from querying f join pg_depend d on refclassid = 'pg_proc'::regclass and refobjid = f.oid
     left join pg_trigger t on t.oid = objid left join pg_attrdef a on a.oid = objid left join pg_constraint c on c.oid = objid)
   order by 1`;
+const GUARDED =
+  'select distinct lower(relname) as name from pg_index join pg_class c on c.oid = indrelid where indisunique and not indisprimary';
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
   where seqincrement > 0 and seqmax >= ${END_OF_RANGES} and seqmin < ${FIRST_RANGE} order by 1`;
 const SMALL_SEQUENCES =
@@ -39,6 +41,8 @@ export interface Layout {
   readonly tables: readonly Table[];
   /** Names, without schemas, through which a statement can reach any table: views, functions, and tables that call such functions. */
   readonly indirect: readonly string[];
+  /** Tables with a unique index besides their primary key, without schemas and in lower case. */
+  readonly guarded: readonly string[];
   /** As literals of SQL. */
   readonly sequences: readonly string[];
   /** Those of `smallserial`, which have no room for a range of their own. */
@@ -69,6 +73,7 @@ function layoutOf(server: PostgresMethods, database: string, prefix: string): La
     database,
     tables,
     indirect: query<{ name: string }>(INDIRECT).map(({ name }) => name),
+    guarded: query<{ name: string }>(GUARDED).map(({ name }) => name),
     sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal),
     smallSequences: query<{ literal: string }>(SMALL_SEQUENCES).map(({ literal }) => literal),
   };
@@ -76,5 +81,7 @@ function layoutOf(server: PostgresMethods, database: string, prefix: string): La
 
 export function layoutsOf(server: PostgresMethods, prefix: string): readonly Layout[] {
   const databases = queryIn(server, MAIN_DATABASE)<{ name: string }>(DATABASES);
-  return databases.flatMap(({ name }, nth) => layoutOf(server, name, nth === 0 ? prefix : `${prefix}${name}/`) ?? []);
+  // The main database has its own name only after a client has connected.
+  const others = databases.slice(1).map(({ name }) => layoutOf(server, name, `${prefix}${name}/`));
+  return [layoutOf(server, MAIN_DATABASE, prefix), ...others].filter((layout) => layout !== undefined);
 }

@@ -1,7 +1,8 @@
 /** PostgreSQL as a store: each row is a fact. */
 import type { HostHandle } from '../../../core/hosts.js';
 import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
-import { overlapNextStatements, type PostgresMethods } from '../../../servers/postgres/server.js';
+import type { FileTree } from '../../../servers/postgres/engine/files.js';
+import { overlapNextStatements, type PostgresMethods, savedData, startFrom } from '../../../servers/postgres/server.js';
 import type { Operation } from '../../../wire/protocol.js';
 import { identifiersIn, readsRelation, writtenTables } from '../../../wire/sql.js';
 import { type Access, ANY } from '../../access.js';
@@ -13,7 +14,7 @@ import { type Layout, layoutsOf } from './layout.js';
 import { withBossJob } from './pg-boss.js';
 import { POSTGRES, postgresProtocol } from './protocol.js';
 import { rowsOf, rowsOfNewTables } from './rows.js';
-import { restoringScripts, type Script } from './snapshot.js';
+import { restoreDatabase, saveDatabase, type SavedDatabase } from './snapshot.js';
 
 const CURRENT_TRANSACTION = 'select txid_current() % 4294967296 as id';
 
@@ -22,7 +23,7 @@ type Server = HostHandle<unknown> & PostgresMethods;
 /** Without its host, database and schema, in lower case. */
 const bareNameOf = (source: string): string => source.slice(source.lastIndexOf('/') + 1).toLowerCase();
 
-class PostgresStore implements Store<readonly Script[]> {
+class PostgresStore implements Store<readonly SavedDatabase[]> {
   readonly #server: Server;
   readonly #place: StorePlace;
   /** Of its tables, where a service has several servers. */
@@ -35,6 +36,7 @@ class PostgresStore implements Store<readonly Script[]> {
     this.#server = server;
     this.#place = place;
     this.#prefix = place.nth === 0 ? '' : `${server.name}/`;
+    if (place.image !== undefined) startFrom(server, place.image as FileTree);
   }
 
   prepare(_habits: Habits, firstId: number): void {
@@ -59,6 +61,7 @@ class PostgresStore implements Store<readonly Script[]> {
     return {
       reads: new Set(readsAny ? [...named, ANY] : named),
       writes: new Set(isWrite && written.length === 0 ? [ANY] : written),
+      isGuarded: this.#databases.some(({ layout }) => layout.guarded.some((name) => targets.includes(name))),
     };
   }
 
@@ -69,13 +72,16 @@ class PostgresStore implements Store<readonly Script[]> {
     return [...known.flatMap(withBossJob), ...created];
   }
 
-  beginSnapshot(): () => readonly Script[] | undefined {
-    const since = this.#transactionAfter([], MAIN_DATABASE);
-    return () => restoringScripts(this.#server, this.#layouts(), since);
+  save(): readonly SavedDatabase[] {
+    return this.#layouts().map((layout) => saveDatabase(this.#server, layout));
   }
 
-  restore(scripts: readonly Script[]): void {
-    for (const { database, sql } of scripts) this.#server.query(sql, [], { database });
+  restore(databases: readonly SavedDatabase[]): void {
+    for (const saved of databases) restoreDatabase(this.#server, saved);
+  }
+
+  image(): FileTree | undefined {
+    return savedData(this.#server);
   }
 
   overlap(): void {

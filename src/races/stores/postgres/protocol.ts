@@ -5,6 +5,10 @@ import { sqlOperation } from '../../../wire/sql.js';
 
 export const POSTGRES = 'PostgreSQL';
 
+/** The tag of CommandComplete, which only ReadyForQuery follows. */
+const NO_ROWS = /(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b/;
+const TAG_BYTES_MAX = 20;
+
 export const postgresProtocol: Protocol = () => {
   const reader = new MessageReader('client');
   const prepared = new Map<string, string>();
@@ -40,5 +44,6 @@ export const postgresProtocol: Protocol = () => {
       const statements = reader.read(bytes).flatMap((message) => begunBy(message) ?? []);
       return statements.map((sql) => sqlOperation(POSTGRES, sql));
     },
+    received: (bytes) => NO_ROWS.test(bytes.subarray(-TAG_BYTES_MAX).toString('latin1')),
   };
 };

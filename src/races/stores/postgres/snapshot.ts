@@ -1,37 +1,49 @@
-/** Saves the rows and sequences of a server as the SQL that puts them back. */
+/** Saves the rows and sequences of a database, and puts back the tables whose content has changed. */
 import type { PostgresMethods } from '../../../servers/postgres/server.js';
-import { type Layout, type Query, queryIn, writtenAfter } from './layout.js';
+import { type Layout, type Query, queryIn } from './layout.js';
 
-const SEQUENCES = `select format('select setval(%L, %s);', format('%I.%I', schemaname, sequencename), last_value) as sql
-  from pg_sequences where last_value is not null order by 1`;
+const SEQUENCES = `select string_agg(format('select setval(%L, %s, %L);', format('%I.%I', schemaname, sequencename),
+  coalesce(last_value, start_value), last_value is not null), '') as sql from pg_sequences`;
 const COLUMNS = `select string_agg(quote_ident(attname), ', ' order by attnum) as names
   from pg_attribute where attrelid = $1::regclass and attnum > 0 and not attisdropped and attgenerated = ''`;
 /** Triggers and foreign keys have acted already. */
 const WITHOUT_TRIGGERS = 'set local session_replication_role = replica;';
 
-export interface Script {
-  readonly database: string;
-  readonly sql: string;
+export interface SavedDatabase {
+  readonly layout: Layout;
+  /** For each table, a hash of its rows and the SQL that puts them back. */
+  readonly tables: readonly { readonly hash: string | null; readonly sql: string }[];
+  readonly sequences: string;
 }
 
-function refilling(query: Query, path: string): readonly string[] {
-  const [{ rows } = {}] = query<{ rows?: string | null }>(`select quote_literal(array_agg(t.*)::text) as rows from ${path} t`);
-  const [{ names } = {}] = query<{ names?: string }>(COLUMNS, [path]);
-  const insert = `insert into ${path} (${names}) overriding system value select ${names} from unnest(${rows}::${path}[]);`;
-  return [`delete from ${path};`, ...(typeof rows === 'string' ? [insert] : [])];
+/** Null for an empty table. */
+function hashesOf(query: Query, { tables }: Layout): readonly (string | null)[] {
+  const hashes = tables.map(({ path }) => `(select sum(hashtextextended((t.*)::text, 0))::text from ${path} t)`);
+  return query<{ hashes: (string | null)[] }>(`select to_json(array[${hashes.join()}]) as hashes`)[0]?.hashes ?? [];
 }
 
-/** Undefined if the setup has changed a large table: to restore that takes longer than the setup. @param since a transaction before the setup */
-export function restoringScripts(server: PostgresMethods, layouts: readonly Layout[], since: number): readonly Script[] | undefined {
-  const scripts: Script[] = [];
-  for (const { database, tables } of layouts) {
-    const query = queryIn(server, database);
-    const hasChanged = (path: string): boolean => query(`select from ${path} t where ${writtenAfter(since)} limit 1`).length > 0;
-    if (tables.some(({ path, isLarge }) => isLarge && hasChanged(path))) return undefined;
+function inserting(query: Query, path: string): string {
+  const [{ rows } = {}] = query<{ rows?: string }>(`select quote_literal(array_agg(t.*)::text) as rows from ${path} t`);
+  const [{ names } = {}] = query<{ names?: string | null }>(COLUMNS, [path]);
+  const source = `from unnest(${rows}::${path}[]);`;
+  return names === null
+    ? `insert into ${path} select ${source}`
+    : `insert into ${path} (${names}) overriding system value select ${names} ${source}`;
+}
 
-    const rows = tables.flatMap(({ path, isLarge }) => (isLarge ? [] : refilling(query, path)));
-    const sequences = query<{ sql: string }>(SEQUENCES).map(({ sql }) => sql);
-    scripts.push({ database, sql: [WITHOUT_TRIGGERS, ...rows, ...sequences].join('\n') });
-  }
-  return scripts;
+export function saveDatabase(server: PostgresMethods, layout: Layout): SavedDatabase {
+  const query = queryIn(server, layout.database);
+  const hashes = hashesOf(query, layout);
+  const tables = layout.tables.map(({ path }, at) => {
+    const hash = hashes[at] ?? null;
+    return { hash, sql: `delete from ${path};${hash === null ? '' : inserting(query, path)}` };
+  });
+  return { layout, tables, sequences: query<{ sql: string | null }>(SEQUENCES)[0]?.sql ?? '' };
+}
+
+export function restoreDatabase(server: PostgresMethods, { layout, tables, sequences }: SavedDatabase): void {
+  const query = queryIn(server, layout.database);
+  const hashes = hashesOf(query, layout);
+  const changed = tables.filter(({ hash }, at) => hash !== hashes[at]);
+  query([WITHOUT_TRIGGERS, ...changed.map(({ sql }) => sql), sequences].join('\n'));
 }

@@ -79,18 +79,25 @@ export class Keys {
     return type.valueOf(String(reply).includes(NOT_UTF8) ? this.#command<List>('EVAL', ESCAPED_REPLY, 0, ...words) : reply);
   }
 
-  /** Undefined if there is a stream, or bytes that are no text. */
+  /** Undefined if a stream is empty or has a consumer group, or if there are bytes that are no text. */
   restoringCommands(): readonly RedisWords[] | undefined {
     const ofKeys = this.each((key, database) => this.#restoring(key, database));
     if (ofKeys.includes(undefined)) return undefined;
     return [['FLUSHALL'], ...ofKeys.flatMap((commands) => commands ?? []), ['SELECT', 0]];
   }
 
+  #restoringStream(key: string, entries: List): readonly RedisWords[] {
+    if (this.#command<List>('XINFO', 'GROUPS', key).length > 0) return [];
+    return (entries as readonly [string, string[]][]).map(([id, fields]) => ['XADD', key, id, ...fields]);
+  }
+
   #restoring(key: string, database: number): readonly RedisWords[] | undefined {
     const type = TYPES[this.typeOf(key)];
-    const write = type?.write?.(key, this.#command<readonly string[]>(...reading(type, key)));
-    if (write === undefined || write.join().includes(NOT_UTF8)) return undefined;
+    if (type === undefined) return undefined;
+    const reply = this.#command<readonly string[]>(...reading(type, key));
+    const writes = type.write === undefined ? this.#restoringStream(key, reply) : [type.write(key, reply)];
+    if (writes.length === 0 || writes.join().includes(NOT_UTF8)) return undefined;
     const ttlMs = this.ttlMsOf(key);
-    return [['SELECT', database], write, ...(Number.isFinite(ttlMs) ? [['PEXPIRE', key, ttlMs] as const] : [])];
+    return [['SELECT', database], ...writes, ...(Number.isFinite(ttlMs) ? [['PEXPIRE', key, ttlMs] as const] : [])];
   }
 }

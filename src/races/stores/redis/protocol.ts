@@ -10,6 +10,11 @@ const READ =
   /^(?:[mh]?get|hgetall|hmget|h?exists|p?ttl|type|keys|[hsz]?scan|[hlx]len|strlen|[lxz](?:rev)?range\w*|lindex|smembers|sm?ismember|[sz](?:inter|union|diff)|pfcount|xread|hkeys|hvals|z(?:rev)?rank|[sz]card|zscore|zcount|(?:un)?watch|multi)$/;
 const ONLY_KEYS = /^(?:mget|del|unlink|exists|watch|rename\w*|b?rpoplpush|s(?:inter|union|diff)(?:store)?|pf(?:count|merge))$/;
 const TWO_KEYS = /^(?:b?lmove|smove|copy|zrangestore)$/;
+/** Commands that reply with 0 or nil only if they have changed nothing. */
+const CONDITIONAL = /^(?:set|[hm]?setnx|sadd|[slz]rem|h?del|unlink|getdel|[lrs]pop|[ls]move) /;
+const DECLINED = /^(?::0|\$-1|_)$/;
+/** PROTO_IOBUF_LEN: what Redis reads from one client before it turns to the next. */
+const READ_BYTES = 16 * 1024;
 
 function keysOf(command: string, args: readonly string[]): readonly string[] {
   const counted = (at: number): readonly string[] => args.slice(at + 1, at + 1 + Number(args[at]));
@@ -44,5 +49,22 @@ function operationOf([name = '', ...args]: readonly string[]): Operation {
 
 export const redisProtocol: Protocol = () => {
   const reader = new CommandReader();
-  return { sent: (bytes) => [...reader.read(bytes)].map(operationOf) };
+  let isInMulti = false;
+  let last = '';
+  return {
+    sent(bytes) {
+      const operations: Operation[] = [];
+      let offset = 0;
+      for (const words of reader.read(bytes)) {
+        const operation = operationOf(words);
+        const follows = operation.isStep && !isInMulti && operations.some(({ isStep }) => isStep);
+        operations.push(follows ? { ...operation, pipelined: { offset, isLong: bytes.length > READ_BYTES } } : operation);
+        last = operation.signature;
+        isInMulti = last === 'multi' || (isInMulti && last !== 'exec' && last !== 'discard');
+        offset = bytes.length - reader.unread;
+      }
+      return operations;
+    },
+    received: (bytes) => CONDITIONAL.test(last) && DECLINED.test(bytes.toString('latin1', 0, bytes.indexOf('\r'))),
+  };
 };

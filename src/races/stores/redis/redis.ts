@@ -1,5 +1,6 @@
 /** Redis as a store: each key is a fact. */
 import type { HostHandle } from '../../../core/hosts.js';
+import { isObject } from '../../../core/values.js';
 import type { RedisMethods } from '../../../servers/redis/handle.js';
 import { DATABASES } from '../../../servers/redis/settings.js';
 import type { JsonValue } from '../../../simulation/sim.js';
@@ -16,6 +17,8 @@ import { Keys, keySource, type RedisWords } from './keys.js';
 import { REDIS, redisProtocol } from './protocol.js';
 
 const LISTS_KEYS = /^(?:keys|scan) /;
+/** Between key and field in the name of a counter. */
+const FIELD = ', field ';
 const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
 
 /** Runs take different times, so the value has a TTL only in days. */
@@ -23,6 +26,14 @@ function expiryOf(ttlMs: number): boolean | string {
   if (ttlMs === Number.POSITIVE_INFINITY) return false;
   const days = daysAhead(ttlMs);
   return days > 0 ? `in ${days} d` : true;
+}
+
+function integersIn(key: string, type: string, value: unknown): Readonly<Record<string, number>> {
+  const cells =
+    type === 'hash'
+      ? Object.entries(value as object).map(([field, own]): [string, unknown] => [key + FIELD + field, own])
+      : [[key, value] as const];
+  return Object.fromEntries(cells.flatMap(([name, own]) => (typeof own === 'string' && /^\d+$/.test(own) ? [[name, Number(own)]] : [])));
 }
 
 class RedisStore implements Store<readonly RedisWords[]> {
@@ -40,6 +51,7 @@ class RedisStore implements Store<readonly RedisWords[]> {
 
   prepare({ transient, counters }: Habits, firstId: number): void {
     this.#transient = transient;
+    this.#counters.clear();
     // The commands of a request do not show which database its client has selected.
     for (let database = 0; database < DATABASES && counters.length > 0; database++) {
       this.#command('SELECT', database);
@@ -61,36 +73,54 @@ class RedisStore implements Store<readonly RedisWords[]> {
     return this.#keys.each((key) => this.#factsOf(key, queues)).flat();
   }
 
-  beginSnapshot(): () => readonly RedisWords[] | undefined {
-    return () => this.#keys.restoringCommands();
+  save(): readonly RedisWords[] | undefined {
+    return this.#keys.restoringCommands();
   }
 
   restore(commands: readonly RedisWords[]): void {
     for (const words of commands) this.#command(...words);
   }
 
-  expire(): void {
+  expire(): readonly string[] {
     const queues = this.#queues();
-    this.#keys.each((key) => {
-      if (!this.#transient.includes(keySource(key)) || queues.some((prefix) => key.startsWith(prefix))) return;
+    const expired = this.#keys.each((key) => {
+      if (!this.#transient.includes(keySource(key)) || queues.some((prefix) => key.startsWith(prefix))) return [];
       const ttlMs = this.#keys.ttlMsOf(key);
       if (ttlMs <= PATIENCE_MS) this.#command('DEL', key);
       else if (Number.isFinite(ttlMs)) this.#lingering.add(key);
+      return Number.isFinite(ttlMs) ? [keySource(key)] : [];
     });
+    return expired.flat();
   }
 
   #factsOf(key: string, queues: readonly string[]): readonly Fact[] {
     if (this.#counters.has(key) || this.#lingering.has(key)) return [];
-    const value = this.#keys.read(key);
+    const value = this.#withoutCounters(key, this.#keys.read(key));
+    if (this.#keys.typeOf(key) === 'hash' && Object.keys(value as object).length === 0) return [];
     const queue = queues.find((prefix) => key.startsWith(prefix));
     if (queue !== undefined) return bullFacts(queue, key.slice(queue.length), value);
 
     const source = keySource(key);
+    const isZero = (isObject(value) ? Object.values(value) : [value]).join() === '0';
     // A count of requests in progress at zero is a released lock.
-    if (value === '0' && this.#transient.includes(source)) return [];
+    if (isZero && this.#transient.includes(source)) return [];
     const ttlMs = this.#keys.ttlMsOf(key);
     const parts = partsOf(key);
-    return [[source, { key: parts, value, expires: expiryOf(ttlMs) } as JsonValue, { name: Object.values(parts), ttlMs }]];
+    const type = this.#keys.typeOf(key);
+    const isUnordered = type === 'set' || type === 'zset';
+    const counters = Number.isFinite(ttlMs) ? {} : integersIn(key, type, value);
+    return [
+      [
+        source,
+        { key: parts, value, expires: expiryOf(ttlMs) } as JsonValue,
+        { name: Object.values(parts), ttlMs, isUnordered, counters, isZero },
+      ],
+    ];
+  }
+
+  #withoutCounters(key: string, value: unknown): unknown {
+    if (this.#counters.size === 0 || this.#keys.typeOf(key) !== 'hash') return value;
+    return Object.fromEntries(Object.entries(value as object).filter(([field]) => !this.#counters.has(key + FIELD + field)));
   }
 
   #queueShownBy(key: string): string | undefined {
@@ -104,7 +134,10 @@ class RedisStore implements Store<readonly RedisWords[]> {
 
   #spread(counter: string, firstId: number): void {
     this.#counters.add(counter);
-    this.#command('SET', counter, startOfCounter(firstId, [...this.#counters].indexOf(counter)));
+    const start = startOfCounter(firstId, [...this.#counters].indexOf(counter));
+    const [key = '', field] = counter.split(FIELD);
+    if (field === undefined) this.#command('SET', key, start);
+    else this.#command('HSET', key, field, start);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Overlapping requests must have the outcome of a serial order. */
 import type { Habits } from '../../habits.js';
 import type { Judge } from '../../judge/judge.js';
-import { isConflict, isRejected } from '../../judge/statuses.js';
+import { isConflict, isRejected, statusOf } from '../../judge/statuses.js';
 import type { Outcome } from '../../observation.js';
 import { inTurn, type Sent, type Serial, type Trial } from '../../trial.js';
 import type { Objection, Problem } from '../experiment.js';
@@ -17,6 +17,11 @@ export const RACE_PROBLEMS = {
   body: { level: 'warning', says: 'got a body that fits no serial order', ...ofResponses },
   bodies: { level: 'warning', says: 'got bodies that each fit a serial order, but not the same one', isVague: true, ...ofResponses },
   rejected: { level: 'warning', says: 'failed without an effect, with a status that does not ask for a retry', ...ofResponses },
+  dividedPipeline: {
+    level: 'warning',
+    says: 'left an outcome that no serial order has, though a pipeline this short is seldom divided',
+    label,
+  },
   recorded: { level: 'warning', says: 'got a rejection, and left data that no serial order writes', label },
 } as const satisfies Record<string, Problem>;
 
@@ -53,6 +58,9 @@ function withoutRejections({ results, state }: Outcome, judge: Judge): readonly 
     const others = results.filter((one) => !rejected.includes(one));
     const fit = judge.fitOf({ results: others, state }, { hasAttempts: true });
     if (fit === 'none') return [];
+    judge.excuses.push(
+      ...rejected.map((one) => ({ what: `status ${statusOf(one)} of ${one.name}`, why: 'the rejected request has left nothing behind' })),
+    );
     return [rejected.every(isConflict) ? OF_FIT[fit] : RACE_PROBLEMS.rejected];
   });
 }

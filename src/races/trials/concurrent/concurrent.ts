@@ -4,7 +4,7 @@ import type { Result } from '../../observation.js';
 import type { Sent } from '../../trial.js';
 import { type Attempt, levelOf, shownMessage } from '../experiment.js';
 import type { TrialKind } from '../trial-kind.js';
-import { assessRace, serialOrders } from './assess.js';
+import { assessRace, RACE_PROBLEMS, serialOrders } from './assess.js';
 import { diagnoseRace } from './diagnose.js';
 import type { Race } from './pairs.js';
 import { type Concurrent, CONCURRENT, isOverlapping, playConcurrent } from './play.js';
@@ -22,14 +22,17 @@ const firstStepOf = (result: Result | undefined): string | undefined => result?.
  * A second instance sends the same messages, unless the first has kept a request from sending them: by a lock in memory, a shared connection,
  * or a rejection. One request twice at the same moment is always tried on two.
  */
-function needsSecondInstance({ experiment: { trial, profiles }, observation }: Attempt): boolean {
+function needsSecondInstance({ experiment: { trial, profiles, isCold }, observation }: Attempt): boolean {
   const [first, second, third] = trial.sent;
   if (trial.instances === 2 || third !== undefined || second?.holdAt !== undefined) return false;
-  if (first?.holdAt === undefined) return first?.name === second?.name && second?.afterMs === undefined;
+  if (first?.holdAt === undefined) return isCold !== true && first?.name === second?.name && second?.afterMs === undefined;
 
   const alone = profiles[1]?.result;
   const duringHold = observation?.results[1];
-  const beginsOtherwise = firstStepOf(alone) !== undefined && firstStepOf(duringHold) !== firstStepOf(alone);
+  const usualSteps = alone?.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature) ?? [];
+  // A filled cache spares its first steps.
+  const firstSteps = profiles[1]?.differsWhenWarm === true ? usualSteps : usualSteps.slice(0, 1);
+  const beginsOtherwise = firstSteps.length > 0 && !firstSteps.includes(firstStepOf(duringHold) ?? '');
   return observation?.isBlockedInApp === true || beginsOtherwise || statusOf(duringHold) !== statusOf(alone);
 }
 
@@ -56,7 +59,12 @@ export const concurrentKind: TrialKind<Concurrent> = {
   countsAs: ({ sent, instances }) => [sent.length > 2 ? 'triples' : 'interleavings', ...(instances === 2 ? ['onTwoInstances'] : [])],
   play: playConcurrent,
   baselines: serialOrders,
-  assess: (_trial, observation, judge) => assessRace(observation, judge),
+
+  assess({ isRare }, observation, judge) {
+    const objection = assessRace(observation, judge);
+    if (isRare !== true) return objection;
+    return objection?.problem.level === 'error' ? { ...objection, problem: RACE_PROBLEMS.dividedPipeline } : undefined;
+  },
 
   async followUp(attempt, search) {
     const { experiment } = attempt;

@@ -4,7 +4,7 @@ import { factsIn } from '../../facts.js';
 import { isConflict, isRejected } from '../../judge/statuses.js';
 import type { Message, Outcome } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
-import { isCall, isRead, kindOf } from '../../sources.js';
+import { isCall, isKept, isRead, kindOf } from '../../sources.js';
 import { isNamed, type Trial } from '../../trial.js';
 import type { Diagnosis, Objection } from '../experiment.js';
 import { FOR_NO_RESPONSE, FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
@@ -29,6 +29,7 @@ const REMEDIES = {
   'lock released by another':
     'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
   race: 'Make the steps of the first request atomic with a transaction or a lock.',
+  'pipeline that is not atomic': 'Other clients can run between the commands of a pipeline. Send them in one MULTI or one Lua script.',
   'overwritten value':
     'Write only if there is no value yet (coalesce, SET NX, insert ... on conflict do nothing), and respond with what is stored.',
   'different response': 'The state and the statuses are those of a serial order. This is harmless unless clients depend on the body.',
@@ -73,6 +74,12 @@ function evidenceOf({ outcome, expected }: Objection, sources: readonly string[]
     grown: sources.filter((source) => exceeds(({ state }) => factsIn(state, source).length)),
     hasMoreSuccesses: exceeds(({ results }) => results.filter((one) => !isRejected(one)).length),
   };
+}
+
+/** Rows that are there twice are no lost update, even if the check has read another table. */
+function isOnlyDuplicated({ touches }: Profile, { sources, grown }: Evidence): boolean {
+  const inserted = joined(touches.filter(({ verb }) => verb === 'insert')).writes;
+  return grown.length > 0 && sources.filter(isKept).every((source) => grown.includes(source) && inserted.has(source));
 }
 
 /** The kind if the gap is in `held`, which has sent `earlier` before `other` writes. `race` if it has read nothing that matters. */
@@ -141,12 +148,17 @@ function withRemedy({ kind, culprit }: Gap): Diagnosis {
 export function diagnoseRace(race: Race, objection: Objection, sources: readonly string[]): Diagnosis {
   const { problem, outcome, withoutRejected = [] } = objection;
   const [held, other] = race.profiles as readonly [Profile, Profile];
+  const isInPipeline = held.touches.some((message) => !message.isStep && isNamed(message, race.trial.sent[0]?.holdAt));
+  if (isInPipeline) return withRemedy({ kind: 'pipeline that is not atomic', culprit: held });
   if (problem !== RACE_PROBLEMS.state && problem !== RACE_PROBLEMS.status)
     return withRemedy({ kind: kindOfResponses(race.profiles, objection), culprit: held });
   if (problem === RACE_PROBLEMS.state && isUnlocked(race.trial, outcome))
     return withRemedy({ kind: 'lock released by another', culprit: other });
 
-  const gap = gapOf(race, evidenceOf(objection, sources));
+  const evidence = evidenceOf(objection, sources);
+  const gap = gapOf(race, evidence);
+  if (gap.kind === 'lost update' && isOnlyDuplicated(gap.culprit, evidence))
+    return { ...withRemedy({ ...gap, kind: 'check then insert' }), formerKind: gap.kind };
   // If all requests but one got a conflict, the difference comes from a rejected one.
   const isLeftByRejected = withoutRejected.some(({ serial }) => serial.sent.length < 2);
   return isLeftByRejected ? { ...gap, remedy: AFTER_REJECTION } : withRemedy(gap);

@@ -11,9 +11,13 @@ import type { Concurrent } from './play.js';
 const HOLD_MS = 300;
 /** Starts at different moments, for a request that waits for timers or its disk. */
 const OFFSETS_MAX = 6;
+const PIPELINE_HOLDS_MAX = 4;
 
 export type Race = Experiment<Concurrent>;
 export type Timing = Omit<Sent, 'name'>;
+
+/** At most so many, at even distances. */
+const spread = <T>(items: readonly T[], max: number): readonly T[] => items.filter((_item, at) => at % Math.ceil(items.length / max) === 0);
 
 export const heldAt = (message: Message | undefined): Timing => (message === undefined ? {} : { holdAt: nameOfMessage(message) });
 
@@ -42,6 +46,8 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   const hasGap = (step: Message, at: number): boolean => {
     // On a connection that both requests may share, they go on in lockstep behind the first message that conflicts.
     const hasOwnConnection = isToStore(step) && !isMultiplexed(step);
+    // A hold before a read that the other request does not affect is the same as one after it.
+    if (hasOwnConnection && step.verb === 'read' && !conflict(step, other)) return false;
     const earlier = steps.slice(0, hasOwnConnection ? at : at + 1);
     return conflict(joined(earlier), other) && conflict(joined(steps.slice(at)), other);
   };
@@ -63,8 +69,7 @@ function offsets(first: Profile): readonly Timing[][] {
   if (!steps.some(({ kind }) => kind === 'timer' || kind === 'disk')) return [];
   const times = [...new Set([0, ...steps.map(({ atMs }) => atMs)])];
   const middles = times.slice(1).map((atMs, at) => Math.round(500 * (atMs + (times[at] ?? 0))) / 1_000);
-  const stride = Math.ceil(middles.length / OFFSETS_MAX);
-  return middles.filter((_middle, at) => at % stride === 0).map((afterMs) => [{}, { afterMs }]);
+  return spread(middles, OFFSETS_MAX).map((afterMs) => [{}, { afterMs }]);
 }
 
 /** The statements that may read and then write: in their own text, or in a function or trigger. */
@@ -87,6 +92,18 @@ function overlaps(a: Profile, b: Profile): readonly Timing[][] {
   });
 }
 
+/** Holds between the commands of a pipeline, which is not atomic. */
+function withinPipelines(held: Profile, other: Profile, before: readonly string[]): readonly Race[] {
+  const { touches } = held;
+  const hasGap = (at: number): boolean =>
+    conflict(joined(touches.slice(0, at)), other) && conflict(joined(touches.slice(at, at + 1)), other);
+  const points = touches.filter(({ pipelined, isStep }, at) => pipelined !== undefined && !isStep && hasGap(at));
+  return spread(points, PIPELINE_HOLDS_MAX).map((message) => {
+    const race = raceOf([held, other], [heldAt(message)], before);
+    return message.pipelined?.isLong === true ? race : { ...race, trial: { ...race.trial, isRare: true } };
+  });
+}
+
 /** Each step of one request is held while the other runs. They also start together, which finds races in memory. */
 export function interleavings(a: Profile, b: Profile, before: readonly string[] = []): readonly Race[] {
   const inBothOrders = (timingsOf: (first: Profile, second: Profile) => readonly Timing[][]): readonly Race[] => [
@@ -97,5 +114,7 @@ export function interleavings(a: Profile, b: Profile, before: readonly string[] 
     ...[holds, heldReplies, offsets].flatMap(inBothOrders),
     raceOf([a, b], [], before),
     ...overlaps(a, b).map((timings) => raceOf([a, b], timings, before)),
+    ...withinPipelines(a, b, before),
+    ...(a === b ? [] : withinPipelines(b, a, before)),
   ];
 }

@@ -9,7 +9,13 @@ import { type Sent, TRIAL_FIELDS } from '../../trial.js';
 /** After a response, while another request is held. */
 const AFTERMATH_MS = 20;
 
-export const CONCURRENT = z.strictObject({ kind: z.literal('concurrent'), ...TRIAL_FIELDS, holdMs: z.number().min(0) });
+export const CONCURRENT = z.strictObject({
+  kind: z.literal('concurrent'),
+  ...TRIAL_FIELDS,
+  holdMs: z.number().min(0),
+  /** The hold divides a pipeline that the server usually reads at once. */
+  isRare: z.literal(true).optional(),
+});
 
 export type Concurrent = z.infer<typeof CONCURRENT>;
 
@@ -27,7 +33,6 @@ async function advance(stage: TrialStage, { name, holdAt, holdsReply }: Sent, st
   if (tap.isHit)
     stage.emit({ type: 'races.hold', name, message: `${holdsReply === true ? 'the reply to ' : ''}${holdAt?.signature ?? ''}` });
   else if (started.isDone()) await sleep(AFTERMATH_MS);
-  if (holdAt !== undefined && !tap.isHit) stage.hasMissed = true;
   return tap.isHit;
 }
 
@@ -43,6 +48,8 @@ export async function playConcurrent(trial: Concurrent, stage: TrialStage): Prom
     all.push(started);
     if (holdAt === undefined && !isHolding) continue;
     if (await advance(stage, sent, started, trial.holdMs)) isHolding = true;
+    // A later request may wait for a held one instead.
+    stage.hasMissed ||= !isHolding;
   }
 
   const isLastWaiting = isHolding && all.at(-1)?.isDone() === false;

@@ -7,16 +7,26 @@ import { isWriter, type Profile } from '../../profile.js';
 import { REPEATS_MAX, repetitionsOf } from '../../trial.js';
 import type { Planning } from '../experiment.js';
 import type { Round } from '../trial-kind.js';
+import { likeliestOfEachRoute } from './likelihood.js';
 import { heldAt, holdPoints, interleavings, type Race, raceOf, type Timing } from './pairs.js';
 import type { Concurrent } from './play.js';
 
 /** Random triples may repeat, and there may be fewer than wanted. */
 const TRIES_PER_TRIPLE = 20;
 
+/** Each route gets its best trial before any gets a second. */
 function withThemselves(search: Planning): readonly Race[] {
   const writers = search.profiles.filter(isWriter);
   search.count('pairs', writers.length);
-  return writers.flatMap((one) => interleavings(one, one));
+  const races = new Map(writers.map((one) => [one, interleavings(one, one)]));
+  const best = likeliestOfEachRoute(writers).flatMap((one) => races.get(one)?.slice(0, 1) ?? []);
+  return [...new Set([...best, ...[...races.values()].flat()])];
+}
+
+/** A cache that earlier trials have filled may hide a race. */
+function withEmptyCaches({ profiles }: Planning): readonly Race[] {
+  const caching = profiles.filter((one) => isWriter(one) && one.differsWhenWarm);
+  return caching.map((one) => ({ ...raceOf([one, one], []), isCold: true }));
 }
 
 /** 0 if its status never changes. */
@@ -93,4 +103,5 @@ export const RACE_ROUNDS: readonly Round<Concurrent>[] = [
   { rank: 20, plan: atLimits },
   { rank: 40, plan: withOthers },
   { rank: 50, plan: inThrees },
+  { rank: 55, plan: withEmptyCaches },
 ];

@@ -1,22 +1,22 @@
 /** An interrupted request must be done or not done, and after its retry done once or twice. */
 import { canExpire, factsIn, neverExpires, sourcesOf } from '../../facts.js';
-import { Comparer } from '../../judge/comparer.js';
-import { Judge } from '../../judge/judge.js';
+import type { Judge } from '../../judge/judge.js';
+import { isWithin } from '../../judge/paths.js';
+import { type AttemptRecord, recordsOf } from '../../judge/rules.js';
 import { isAccepted, isConflict, statusOf } from '../../judge/statuses.js';
 import type { Observation, Outcome, Result } from '../../observation.js';
-import { isCall, isKept, isRead } from '../../sources.js';
+import { isCall, isRead } from '../../sources.js';
 import { inTurn, type Serial } from '../../trial.js';
 import type { Objection, Problem } from '../experiment.js';
 import type { Baselines } from '../trial-kind.js';
 import type { Interrupted } from './play.js';
-
-/** An outbox or a job table may record in these that work was interrupted. */
-const ATTEMPT_FIELDS = ['attempts', 'attempt_count', 'attemptCount', 'retries', 'retry_count', 'retryCount', 'last_error', 'lastError'];
+import { progressNotes } from './progress.js';
 
 export const INTERRUPTION_PROBLEMS = {
   halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
   lostAfterResponse: { level: 'error', says: 'was acknowledged, and its work was lost', label: 'interrupted' },
   repairedByRetry: { level: 'warning', says: 'stays half done until it is retried', label: 'interrupted' },
+  recordedFailure: { level: 'warning', says: 'left data that no serial order writes', label: 'interrupted' },
   retry: { level: 'error', says: 'was retried, and is then done neither once nor twice', label: 'retried' },
   retryBlocked: { level: 'error', says: 'then blocked its own retry', label: 'retried' },
   retryFails: { level: 'warning', says: 'is done, but its retry got an error status that no serial order gets', label: 'retried' },
@@ -37,12 +37,14 @@ export function neverOnceAndTwice({ kind, before, sent, recoveryMs, worker }: In
 
 class Assessment {
   readonly #judge: Judge;
+  readonly #isUnobserved: boolean;
   readonly #first: Outcome;
   readonly #retry: Outcome;
   readonly #once: readonly Result[];
   readonly #twice: readonly Result[];
 
-  constructor(judge: Judge, first: Outcome, retry: Outcome) {
+  constructor(judge: Judge, first: Outcome, retry: Outcome, { isUnobserved }: Interrupted) {
+    this.#isUnobserved = isUnobserved === true;
     this.#judge = judge;
     this.#first = first;
     this.#retry = retry;
@@ -53,19 +55,20 @@ class Assessment {
   objection(): Objection | undefined {
     const first = this.#first;
     // No service can make a call and a commit atomic. The retry shows whether it copes.
-    const looksNeverSent = this.#isAfter(first, [], isCall);
-    const looksDoneOnce = this.#isAfter(first, this.#once, isCall);
+    const isLeftOut = (source: string): boolean => isCall(source) || (this.#isUnobserved && isRead(source));
+    const looksNeverSent = this.#isAfter(first, [], isLeftOut);
+    const looksDoneOnce = this.#isAfter(first, this.#once, isLeftOut);
     const isAcknowledged = first.results.some(isAccepted);
     if (looksNeverSent && !looksDoneOnce && isAcknowledged) return this.#toFirst(PROBLEMS.lostAfterResponse);
     if (this.#isRetryBlocked()) return this.#toRetry(PROBLEMS.retryBlocked);
     if (looksNeverSent || looksDoneOnce) return this.#ofRetry();
 
-    const isRepaired = this.#isAfter(this.#retry, this.#once, this.#cachedBetween());
+    const isRepaired = this.#isAfter(this.#retry, this.#once);
     return this.#toFirst(isRepaired && !isAcknowledged ? PROBLEMS.repairedByRetry : PROBLEMS.halfDone);
   }
 
   #ofRetry(): Objection | undefined {
-    const isDone = [this.#once, this.#twice].some((done) => this.#isAfter(this.#retry, done, this.#cachedBetween()));
+    const isDone = [this.#once, this.#twice].some((done) => this.#isAfter(this.#retry, done));
     if (!isDone) return this.#toRetry(PROBLEMS.retry);
     return this.#hasUsualStatus() ? this.#lostTtl() : this.#toRetry(PROBLEMS.retryFails);
   }
@@ -87,12 +90,6 @@ class Assessment {
     return this.#isAfter(retry, this.#once, isLock) ? !this.#hasUsualStatus() : this.#isAfter(retry, [], isLock);
   }
 
-  /** Reading the state before the retry fills caches, which serial runs do not. Such reads stay as they were although the stores change. */
-  #cachedBetween(): (source: string) => boolean {
-    const changed = this.#judge.comparer.differing(this.#first.state, this.#retry.state);
-    return (source) => changed.some(isKept) && isRead(source) && !changed.includes(source);
-  }
-
   /** A rate limit may count an interrupted request, but its counter must still expire. */
   #lostTtl(): Objection | undefined {
     const judge = this.#judge;
@@ -102,13 +99,16 @@ class Assessment {
       return facts.length > 0 && !facts.some(neverExpires);
     };
     const lasting = sourcesOf(judge.comparer.compared(this.#retry.state).filter(neverExpires));
-    const sources = lasting.filter((source) => judge.comparer.rules.journals.includes(source) && alwaysExpires(source));
+    const sources = lasting.filter(
+      (source) => recordsOf(judge.comparer.rules).some(({ path }) => isWithin(path, source)) && alwaysExpires(source),
+    );
     if (sources.length === 0) return undefined;
     return { problem: PROBLEMS.lostTtl, outcome: this.#retry, expected: judge.baselinesOf(this.#once), sources };
   }
 
-  #isAfter({ state }: Outcome, done: readonly Result[], isLeftOut: (source: string) => boolean): boolean {
-    return this.#judge.leaves(done, state, { hasAttempts: true, isLeftOut });
+  #isAfter({ state }: Outcome, done: readonly Result[], isLeftOut: (source: string) => boolean = () => false): boolean {
+    const leaves = (notes: readonly AttemptRecord[]): boolean => this.#judge.leaves(done, state, { hasAttempts: true, isLeftOut, notes });
+    return leaves([]) || leaves(progressNotes(this.#first, state, done, this.#judge));
   }
 
   #toFirst(problem: Problem): Objection {
@@ -120,9 +120,15 @@ class Assessment {
   }
 }
 
-export function assessInterruption(_trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Objection | undefined {
+export function assessInterruption(trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Objection | undefined {
   if (retry === undefined) throw new Error('the trial has no retry');
-  const { rules } = judge.comparer;
-  const ignored = [...rules.ignored, ...ATTEMPT_FIELDS.map((field) => `*.${field}`)];
-  return new Assessment(new Judge(new Comparer({ ...rules, ignored }), judge.baselines), first, retry).objection();
+  const objection = new Assessment(judge, first, retry, trial).objection();
+  if (objection?.problem.level !== 'error' || trial.kind !== 'lose') return objection;
+
+  // Serial runs never show this failure, so they cannot show where the service records it.
+  const base = judge.outcomesOf([])[0]?.state ?? [];
+  const sources = judge.unwrittenIn(retry.state).filter((source) => factsIn(base, source).length === 0);
+  const without = (outcome: Outcome): Outcome => ({ ...outcome, state: outcome.state.filter(([source]) => !sources.includes(source)) });
+  const rest = sources.length === 0 ? objection : new Assessment(judge, without(first), without(retry), trial).objection();
+  return rest?.problem.level === 'error' ? objection : { ...objection, problem: PROBLEMS.recordedFailure, sources };
 }

@@ -2,7 +2,7 @@
 import { killProcess } from '../../../../faults/crash/kill-process.js';
 import type { FaultDraw } from '../../../core/run.js';
 import { jobStateOf } from '../../facts.js';
-import { isConflict } from '../../judge/statuses.js';
+import { isAccepted, isConflict } from '../../judge/statuses.js';
 import type { AppStep } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
 import { isRead } from '../../sources.js';
@@ -30,14 +30,23 @@ function killBefore({ address }: AppStep, profile: Profile, target: Pick<Interru
   return { ...interruptionOf(profile, { kind: 'kill', ...target }), faults: [fault] };
 }
 
+/** Of the steps between two effects, a kill before the last one stands for all. After the response, polling may have effects that are no steps. */
+function crashPointsOf(profile: Profile): readonly AppStep[] {
+  const steps = profile.steps.filter(({ kind }) => kind !== 'timer');
+  const responseAt = steps.findIndex(({ kind }) => kind === 'response');
+  const points = steps.filter(({ isRevocable }, at) => isRevocable !== true || at > responseAt);
+  // Before the first effect, the request is not sent.
+  return points.length > 1 ? points.slice(1) : points;
+}
+
 /**
- * A kill of the app before each message, change of the disk and response, and of a worker before each message. A client that disconnects, and
+ * A kill of the app between any two of its effects, and of a worker before each message. A client that disconnects, and
  * a lost response to each call that writes.
  */
 function interruptionsOf(profile: Profile): readonly Interruption[] {
   const calls = profile.touches.filter(({ protocol, isWrite }) => protocol === 'call' && isWrite);
   return [
-    ...profile.steps.filter(({ kind }) => kind !== 'timer').map((step) => killBefore(step, profile, {})),
+    ...crashPointsOf(profile).map((step) => killBefore(step, profile, {})),
     ...profile.workerSteps.map((step) => killBefore(step, profile, { worker: step.address.host })),
     interruptionOf(profile, { kind: 'lose' }),
     ...calls.map((call) => interruptionOf(profile, { kind: 'lose', lostAt: nameOfMessage(call) })),
@@ -65,6 +74,17 @@ async function afterRecovery(attempt: Attempt<Interrupted>, search: Pursuit): Pr
   return attempt;
 }
 
+/** The GETs that read the state before the retry may have filled a cache. So a wrong retry is played again without them. */
+async function withoutReading(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
+  const { observation, objection } = attempt;
+  if (observation?.state.some(([source]) => isRead(source)) !== true) return attempt;
+  const isAboutRetry = objection?.problem === INTERRUPTION_PROBLEMS.retry;
+  const mayBeRepaired = objection?.problem === INTERRUPTION_PROBLEMS.halfDone && !observation.results.some(isAccepted);
+  if (!isAboutRetry && !mayBeRepaired) return attempt;
+  const unobserved = await search.attempt(variantOf(attempt, { isUnobserved: true }));
+  return isAboutRetry || levelOf(unobserved) === 'warning' ? unobserved : attempt;
+}
+
 /** An interrupted request may have left a claim that expires. Its retry is then rejected as "in progress", and a later one succeeds. */
 async function afterLease(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
   if (levelOf(attempt) !== 'error' || attempt.observation?.retry?.results.some(isConflict) !== true) return attempt;
@@ -84,6 +104,7 @@ export const interruptedKind: TrialKind<Interrupted> = {
   names: ['kill', 'lose'],
   schema: INTERRUPTED,
   isRace: false,
+  needsOwnStart: ({ kind, recoveryMs, isPatient }) => kind === 'kill' || recoveryMs !== undefined || isPatient === true,
   rounds: [{ rank: 30, plan: ({ profiles }) => profiles.filter(isWriter).flatMap(interruptionsOf) }],
   countsAs: ({ kind }) => [kind === 'kill' ? 'crashPoints' : 'lostResponses'],
   play: playInterrupted,
@@ -92,7 +113,8 @@ export const interruptedKind: TrialKind<Interrupted> = {
 
   async followUp(attempt, search) {
     const recovered = await afterRecovery(attempt, search);
-    return [await afterLease(recovered, search)];
+    const unobserved = await withoutReading(recovered, search);
+    return [await afterLease(unobserved, search)];
   },
 
   diagnose: diagnoseInterruption,

@@ -11,6 +11,8 @@ export const INTERRUPTED = z.strictObject({
   ...TRIAL_FIELDS,
   ...RECOVERY_FIELDS,
   lostAt: MESSAGE_NAME.optional(),
+  /** No GET precedes the retry. It could fill a cache, which serial runs do not. */
+  isUnobserved: z.literal(true).optional(),
   /** The client waits and retries again while its retry gets a conflict status. */
   isPatient: z.literal(true).optional(),
 });
@@ -53,6 +55,6 @@ export async function playInterrupted(trial: Interrupted, stage: TrialStage): Pr
   const [sent] = trial.sent;
   if (sent === undefined) throw new Error('the trial has no request');
   await stage.open(trial);
-  const first = await stage.outcomeOf([await interrupt(trial, sent, stage)]);
+  const first = await stage.outcomeOf([await interrupt(trial, sent, stage)], trial.isUnobserved === true ? [] : undefined);
   return { ...first, retry: await stage.outcomeOf([await retry(trial, sent, stage)]) };
 }

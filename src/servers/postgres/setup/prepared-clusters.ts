@@ -15,8 +15,8 @@ const SNAPSHOTS_MAX = 3;
 export class PreparedCluster {
   readonly cluster: Cluster;
   readonly #build: Build;
-  /** By the key of the setup. The one that was used last comes last. */
-  readonly #snapshots = new Map<string, () => void>();
+  /** By the key of the setup, or by the data that replaces it. The one that was used last comes last. */
+  readonly #snapshots = new Map<string | FileTree, () => void>();
 
   private constructor(build: Build, cluster: Cluster) {
     this.#build = build;
@@ -27,25 +27,24 @@ export class PreparedCluster {
     return new PreparedCluster(build, await Cluster.start(build));
   }
 
-  /** Brings the cluster to the state after the setup. Throws UsageError if that fails. */
-  async reset(setup: Setup): Promise<void> {
-    const { key } = setup;
-    const putBack = this.#snapshots.get(key) ?? (await this.#prepare(setup));
+  /** Brings the cluster to the state after the setup, or to that of `data`. Throws UsageError if that fails. */
+  async reset(setup: Setup, data?: FileTree): Promise<void> {
+    const key = data ?? setup.key;
+    const putBack = this.#snapshots.get(key) ?? this.#open(data ?? (await this.#dataAfter(setup)));
     this.#snapshots.delete(key);
     this.#snapshots.set(key, putBack);
     for (const old of [...this.#snapshots.keys()].slice(0, -SNAPSHOTS_MAX)) this.#snapshots.delete(old);
     putBack();
   }
 
-  async #prepare(setup: Setup): Promise<() => void> {
+  #dataAfter(setup: Setup): Promise<FileTree> {
     const [build, cluster] = [this.#build, this.cluster];
     const empty = (): Promise<FileTree> => cachedData(cacheOf(build), [build.version], () => initdb(build));
-    const data = await cachedData(
-      cacheOf(build),
-      [build.version, setup.key],
-      async () => setup.apply(await empty(), cluster, build),
-      setup.isCurrent,
-    );
+    return cachedData(cacheOf(build), [build.version, setup.key], async () => setup.apply(await empty(), cluster, build), setup.isCurrent);
+  }
+
+  #open(data: FileTree): () => void {
+    const { cluster } = this;
     // A thread that has just made the data starts from it like any other, so that all have the same state.
     cluster.world = new InstantWorld();
     cluster.open(data);

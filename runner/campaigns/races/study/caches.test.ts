@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { messagesOf } from '../../../src/races/fixtures/messages.js';
-import { cachesIn, namesJournal } from './key-roles.js';
+import { messagesOf } from '../../../../src/races/fixtures/messages.js';
+import { cachesIn } from './caches.js';
 
 test.each([
   [['GET user:1', 'select from users', 'SET user:1'], ['redis user:#']],

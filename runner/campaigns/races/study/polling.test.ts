@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Message } from '../../../src/races/observation.js';
+import type { Message } from '../../../../src/races/observation.js';
 import { backgroundOf, restlessIn } from './polling.js';
 
 const DURATION_MS = 64_000;

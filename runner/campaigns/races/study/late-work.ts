@@ -1,12 +1,13 @@
 /** Work that is left to a timer or a slow worker, such as a write-behind buffer. Trials must wait for it, or they see it only by accident. */
-import type { Caveat } from '../../../src/core/run.js';
-import { jobStateOf } from '../../../src/races/facts.js';
-import type { Habits } from '../../../src/races/habits.js';
-import type { Comparer } from '../../../src/races/judge/comparer.js';
-import { isSuccess } from '../../../src/races/judge/statuses.js';
-import type { Observation, RequestFacts } from '../../../src/races/observation.js';
-import { repetitionsOf, type Serial, serialOf } from '../../../src/races/trial.js';
-import { isReadMethod } from '../../../src/wire/http.js';
+import type { Caveat } from '../../../../src/core/run.js';
+import { jobStateOf } from '../../../../src/races/facts.js';
+import type { Habits } from '../../../../src/races/habits.js';
+import type { Comparer } from '../../../../src/races/judge/comparer.js';
+import { isSuccess } from '../../../../src/races/judge/statuses.js';
+import type { Observation, RequestFacts } from '../../../../src/races/observation.js';
+import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
+import { isReadMethod } from '../../../../src/wire/http.js';
+import { EVERY_REQUEST } from '../running/lane.js';
 import { type Idle, isDoneAtResponse, type Studying } from './studying.js';
 
 /** Covers a delay of 10 s, like the wait for the slowest polling. */
@@ -36,7 +37,7 @@ function changesOf(observation: Pick<Observation, 'state' | 'later'> | undefined
   return later.map((after, at) => comparer.workBetween(later[at - 1] ?? state, after));
 }
 
-function isWarm({
+function isAtRest({
   survey: {
     states: [state = [], ...later],
   },
@@ -49,7 +50,8 @@ function isWarm({
 /** Surveys the service once the delayed work of its start and setup has ended, unless a request has to come before that. */
 export async function warmedUp(studying: Studying): Promise<Idle> {
   const [usual, cold] = [studying.habits, await studying.idle()];
-  if (isWarm(cold)) return cold;
+  if (isAtRest(cold)) return cold;
+  studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
   const successes = (): Promise<boolean[]> =>
     Promise.all(
       cold.survey.requests.map(async ({ name }) => (await studying.run(serialOf([name]))).observation?.results.every(isSuccess) === true),
@@ -58,7 +60,7 @@ export async function warmedUp(studying: Studying): Promise<Idle> {
   for (const warmUpMs of WARM_UPS_MS) {
     studying.habits = { ...usual, warmUpMs };
     const idle = await studying.idle();
-    if (isWarm(idle) && (await successes()).every((succeeds, at) => succeeds || before[at] === false)) return idle;
+    if (isAtRest(idle) && (await successes()).every((succeeds, at) => succeeds || before[at] === false)) return idle;
   }
   studying.habits = usual;
   return cold;
@@ -68,7 +70,7 @@ async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[],
   const unprompted = changesOf((await studying.run(watching([]))).observation, comparer).flat();
   const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
     for (let nth = 0; nth < PHASE_SAMPLES; nth++) {
-      const { observation, steps } = await studying.run(watching([name]), nth);
+      const { observation, steps } = await studying.run(watching([name]), { nth });
       const found = changesOf(observation, comparer).flatMap((changed, at) => {
         const sources = changed.filter((source) => !unprompted.includes(source));
         return sources.length === 0 ? [] : [{ name, sources, settleMs: at === 0 ? LONG_SETTLE_MS : WATCH_MS }];
@@ -119,6 +121,8 @@ export async function awaitLateWork(
   isFixed: boolean,
 ): Promise<readonly Caveat[]> {
   const all = await lateWorkOf(studying, requests, comparer);
+  // It would fall into a later trial.
+  for (const { name } of all) studying.lane.makeCold(name, 'they leave work to a timer');
   const missed = (): readonly LateWork[] => all.filter(({ settleMs }) => settleMs > studying.habits.settleMs);
   if (!isFixed && missed().some(({ settleMs }) => settleMs === LONG_SETTLE_MS)) await tryLongWait(studying, requests, comparer);
   return missed().map(({ name, sources, settleMs }) => ({

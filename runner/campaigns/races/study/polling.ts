@@ -1,16 +1,14 @@
 /** What a service repeats without requests, and so how long a trial waits for the work that follows a response. */
-import type { Fact } from '../../../src/races/facts.js';
-import type { Habits } from '../../../src/races/habits.js';
-import { matcherOf } from '../../../src/races/judge/comparer.js';
-import type { Rules } from '../../../src/races/judge/rules.js';
-import { differingPaths } from '../../../src/races/judge/volatile.js';
-import type { AppStep, Message, Survey } from '../../../src/races/observation.js';
-import { fileSource, LOG_FILES } from '../../../src/races/sources.js';
+import { factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
+import type { Habits } from '../../../../src/races/habits.js';
+import type { Rules } from '../../../../src/races/judge/rules.js';
+import { differingPaths, withVolatile } from '../../../../src/races/judge/volatile.js';
+import type { AppStep, Message, Survey } from '../../../../src/races/observation.js';
+import { fileSource } from '../../../../src/races/sources.js';
 
-const SETTLE_MS = 1_500;
+export const SETTLE_MS = 1_500;
 /** Polling that is rarer than this is not waited for. */
 const PERIOD_MS_MAX = 11_000;
-const isLog = matcherOf(LOG_FILES);
 
 type Occurrence = Pick<Message, 'signature' | 'atMs'>;
 
@@ -31,15 +29,18 @@ function periodsOf(all: readonly Occurrence[], durationMs: number): ReadonlyMap<
 
 /** @param steps those of the app during the survey */
 export function backgroundOf(
-  { messages, ofOtherHosts, durationMs, options }: Pick<Survey, 'messages' | 'ofOtherHosts' | 'durationMs' | 'options'>,
+  { messages, ofOtherHosts, durationMs, options, states }: Pick<Survey, 'states' | 'messages' | 'ofOtherHosts' | 'durationMs' | 'options'>,
   steps: readonly Pick<AppStep, 'kind' | 'object' | 'atMs'>[],
 ): Pick<Habits, 'background' | 'settleMs'> {
   const polled = periodsOf(
     [...messages, ...ofOtherHosts].filter(({ transaction }) => transaction !== 'end'),
     durationMs,
   );
+  const logs = sourcesOf(states.flat().filter(isAppendOnly));
   const written = periodsOf(
-    steps.flatMap(({ kind, object, atMs }) => (kind === 'disk' && !isLog(fileSource(`/${object}`)) ? [{ signature: object, atMs }] : [])),
+    steps.flatMap(({ kind, object, atMs }) =>
+      kind === 'disk' && !logs.includes(fileSource(`/${object}`)) ? [{ signature: object, atMs }] : [],
+    ),
     durationMs,
   );
   const periods = [...polled.values(), ...written.values()].filter((ms) => ms <= PERIOD_MS_MAX);
@@ -50,17 +51,14 @@ export function backgroundOf(
 }
 
 /** What changes again and again without any request cannot be compared. */
-export function restlessIn({ states: [first = [], second = [], third = []] }: Pick<Survey, 'states'>): Pick<Rules, 'volatile' | 'ignored'> {
-  const of = (facts: readonly Fact[], source: string): readonly Fact[] => facts.filter(([one]) => one === source);
+export function restlessIn({ states: [first = [], second = [], third = []] }: Pick<Survey, 'states'>): Rules {
   const later = new Set(differingPaths(second, third));
   const isRestless = (source: string): boolean => {
-    const [a, b, c] = [of(first, source), of(second, source), of(third, source)];
+    const [a = [], b = [], c = []] = [first, second, third].map((state) => factsIn(state, source));
     // Whether it exists yet depends on how long a trial takes. A table would hide too much else.
     const beginsLate = a.length === 0 && c.some(([, , traits]) => traits?.name !== undefined) && differingPaths(b, c).length > 0;
     return beginsLate || (a.length < b.length && b.length < c.length);
   };
-  return {
-    volatile: differingPaths(first, second).filter((path) => later.has(path)),
-    ignored: [...new Set(third.map(([source]) => source))].filter(isRestless),
-  };
+  const volatile = differingPaths(first, second).filter((path) => later.has(path));
+  return withVolatile({ volatile: [], names: [], ignored: sourcesOf(third).filter(isRestless) }, volatile, [first, third]);
 }

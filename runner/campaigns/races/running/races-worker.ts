@@ -1,0 +1,21 @@
+/** Thread of `races`: makes one run for each order. */
+import { keepStandIns } from '../../../../src/sim/guard.js';
+import type { BatchProgressBuffers } from '../../../runs/batch-progress.js';
+import { startOrder } from '../../../runs/pool-thread.js';
+import { loadCatalogue, progressReporter, type Refusal } from '../../../runs/simulate-case.js';
+import { carryOut, type Order, type Recorded } from './order.js';
+
+export interface RacesOrder extends Order {
+  readonly batchProgress: BatchProgressBuffers;
+  /** A module that exports `catalogue`. */
+  readonly catalogueUrl: string;
+}
+
+export default async function runOrder(order: RacesOrder): Promise<Recorded | Refusal> {
+  const batchProgress = startOrder(order.batchProgress);
+  const catalogue = await loadCatalogue(order.catalogueUrl);
+  if (typeof catalogue === 'string') return catalogue;
+  keepStandIns();
+  batchProgress.begin(0);
+  return carryOut(order, catalogue, { onProgress: progressReporter(batchProgress.progress) });
+}

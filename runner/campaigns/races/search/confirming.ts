@@ -1,0 +1,127 @@
+/** Turns suspicions into findings. Each must survive more serial runs, and then happen in a newly started service, so that its case replays. */
+import { canonical } from '../../../../src/core/trace.js';
+import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
+import { Comparer } from '../../../../src/races/judge/comparer.js';
+import type { Baseline } from '../../../../src/races/judge/judge.js';
+import { groupedBy, isWithin, unique } from '../../../../src/races/judge/paths.js';
+import { withLearned } from '../../../../src/races/judge/volatile.js';
+import { consultedBy } from '../../../../src/races/observation.js';
+import { planFor } from '../../../../src/races/plan.js';
+import { isRead } from '../../../../src/races/sources.js';
+import { type Attempt, type Experiment, levelOf } from '../../../../src/races/trials/experiment.js';
+import { serialsOf } from '../../../../src/races/trials/lookup.js';
+import { type Findings, type Found, sidesOf, wrongSourcesOf } from '../findings.js';
+import type { Lane } from '../running/lane.js';
+import type { Study } from '../study/study.js';
+import { assessedBy, type Knowledge, Trying, unassessed } from './trying.js';
+
+/** Serial runs that an objection must survive, over all orders: if another seed repeats it, and if none does. */
+const SAMPLES = { repeated: 12, rare: 48 };
+
+/** The entries of `bestEffort` with which an error would pass: those of one source, and rather of one that nothing reads. */
+function declarationFor(attempt: Attempt, baselines: readonly Baseline[], comparer: Comparer): readonly string[] | undefined {
+  const { objection, experiment } = attempt;
+  if (objection?.problem.level !== 'error') return undefined;
+  const changes = sidesOf(attempt, comparer).map(({ own, serial }) =>
+    changesBetween(serial, own, comparer).filter(({ source }) => !isRead(source)),
+  );
+  const consulted = consultedBy(experiment.profiles.flatMap(({ result }) => result.messages));
+  const weightOf = (change: Change): number => 2 * Number(consulted.has(change.source)) + Number(change.path !== change.source);
+  const bySource = groupedBy(
+    changes.flat().sort((a, b) => weightOf(a) - weightOf(b)),
+    ({ source }) => source,
+  );
+
+  const { rules } = comparer;
+  const accepts = (paths: readonly string[]): boolean => {
+    const declared = new Comparer({ ...rules, bestEffort: [...(rules.bestEffort ?? []), ...paths] });
+    return levelOf(assessedBy(attempt, baselines, declared)) !== 'error';
+  };
+  const outermost = (some: readonly Change[]): readonly string[] =>
+    unique(some.map(({ path }) => path)).filter((path, _at, all) => !all.some((above) => above !== path && isWithin(path, above)));
+  return [...bySource.values()].map(outermost).find(accepts);
+}
+
+export class Confirming {
+  knowledge: Knowledge;
+  readonly #lane: Lane;
+  readonly #findings: Findings;
+  readonly #onFinding: (found: Found) => Promise<void>;
+
+  constructor(lane: Lane, { habits, rules, instances }: Study, findings: Findings, onFinding: (found: Found) => Promise<void>) {
+    this.knowledge = { habits, instances, comparer: new Comparer(rules), samples: new Map() };
+    this.#lane = lane;
+    this.#findings = findings;
+    this.#onFinding = onFinding;
+  }
+
+  get #trying(): Trying {
+    return new Trying(this.#lane, this.knowledge);
+  }
+
+  /** An error is confirmed now, and a warning is kept for the end. */
+  async consider(suspicion: Attempt): Promise<void> {
+    const current = await this.#trying.assess(suspicion);
+    if (levelOf(current) !== undefined && this.#findings.isNewError(current, this.knowledge.comparer)) await this.confirm(current);
+  }
+
+  async confirm(suspicion: Attempt): Promise<void> {
+    if (!this.#isDue(await this.#trying.assess(suspicion))) return;
+    const before = this.knowledge;
+    const sampled = await this.#lane.checked(() => {
+      this.knowledge = before;
+      return this.#afterSamples(suspicion);
+    });
+    if (this.#isDue(sampled)) await this.#record(sampled);
+  }
+
+  #isDue(attempt: Attempt): boolean {
+    return levelOf(attempt) !== undefined && this.#findings.isDue(attempt, this.knowledge.comparer);
+  }
+
+  /** Repeats the serial orders, to learn what rarely varies. */
+  async #afterSamples(suspicion: Attempt): Promise<Attempt> {
+    const other = { ...suspicion.experiment, nth: 1 };
+    const [repetition] = await Promise.all([this.#trying.play(other), this.#sample(suspicion, SAMPLES.repeated)]);
+    const sampled = await this.#trying.assess(suspicion);
+    if (levelOf(sampled) === undefined || levelOf(await this.#trying.assess(unassessed(other, repetition))) !== undefined) return sampled;
+    // A value that is rarer than the samples would hardly come again.
+    await this.#sample(suspicion, SAMPLES.rare);
+    return this.#trying.assess(suspicion);
+  }
+
+  async #sample({ experiment, isCold }: Attempt, count: number): Promise<void> {
+    const { usual } = serialsOf(experiment.trial, this.knowledge.habits);
+    const samples = new Map(this.knowledge.samples);
+    for (const key of usual.map(canonical)) samples.set(key, Math.max(Math.ceil(count / usual.length), samples.get(key) ?? 0));
+    this.knowledge = { ...this.knowledge, samples };
+
+    const groups = (await this.#trying.baselines(usual, isCold ? usual : [])).map(({ outcomes }) => outcomes);
+    this.knowledge = { ...this.knowledge, comparer: new Comparer(withLearned(this.knowledge.comparer.rules, groups)) };
+  }
+
+  async #record(suspicion: Attempt): Promise<void> {
+    const { experiment, objection } = suspicion;
+    const { comparer, habits } = this.knowledge;
+    const { usual, all } = serialsOf(experiment.trial, habits);
+    // The report shows these, and a replay must show the same.
+    const shown = [...usual, ...(objection?.withoutRejected ?? []).map(({ serial }) => serial)];
+    const baselines = await this.#trying.baselines(all, shown);
+    await this.#lane.rest();
+
+    const { runs } = this.#lane;
+    const run = runs.caseOf({ ...planFor(experiment.trial, habits), rules: comparer.rules }, 0, experiment.faults);
+    const recorded = await runs.run({ run, baselines, sources: wrongSourcesOf(suspicion, comparer) });
+    const isAssessed = suspicion.isCold || recorded.observation !== undefined;
+    const cold = suspicion.isCold ? suspicion : assessedBy({ ...suspicion, observation: recorded.observation }, baselines, comparer);
+    if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.#pursueCold(experiment);
+    if (!this.#isDue(cold)) return;
+    await this.#onFinding(this.#findings.add(cold, recorded, comparer, declarationFor(cold, baselines, comparer)));
+  }
+
+  /** The memory of the running app has played a part, so its result says nothing. */
+  async #pursueCold(experiment: Experiment): Promise<void> {
+    const { suspicions } = await this.#trying.pursue({ ...experiment, isCold: true });
+    for (const suspicion of suspicions) await this.consider(suspicion);
+  }
+}

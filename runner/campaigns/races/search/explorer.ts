@@ -1,0 +1,226 @@
+/**
+ * The course of a search: a first look at the likeliest races, the study, and then the rounds of all kinds of trial. Batches follow from the plan,
+ * and their results are taken in its order. So the report does not depend on the number of workers.
+ */
+import { unique } from '../../../../src/races/judge/paths.js';
+import { isRejected } from '../../../../src/races/judge/statuses.js';
+import type { Profile } from '../../../../src/races/profile.js';
+import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
+import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js';
+import { type Attempt, type Experiment, levelOf, type Planning } from '../../../../src/races/trials/experiment.js';
+import { TRIAL_KINDS } from '../../../../src/races/trials/index.js';
+import type { Round } from '../../../../src/races/trials/trial-kind.js';
+import { randomOf } from '../../../../src/sim/random.js';
+import { Findings, type Found, singleInstanceFirst } from '../findings.js';
+import { EVERY_REQUEST, Lane } from '../running/lane.js';
+import type { Runs } from '../running/runs.js';
+import { type Basics, basicsOf } from '../study/basics.js';
+import { hasEffects, study, type Study } from '../study/study.js';
+import type { Alone } from '../study/studying.js';
+import { Confirming } from './confirming.js';
+import { type Explored, Tally } from './tally.js';
+import { type Knowledge, type Pursued, Trying } from './trying.js';
+
+/** The requests that are raced before the others are studied, and the trials of each. */
+const PREVIEW = { requests: 3, trials: 6 };
+/** Experiments between two checks of the app's memory, and so before their findings are printed. */
+const BATCH_SIZE = 16;
+/** Beyond so many experiments, each such part of a round has a running service of its own, in parallel with the others. */
+const LANE_SIZE = 8 * BATCH_SIZE;
+/** For the estimate of a study. */
+const RUNS_PER_REQUEST = 12;
+
+export interface ExplorerOptions {
+  readonly seed: number;
+  /** Names of requests; all if empty. */
+  readonly only: readonly string[];
+  readonly triples: number;
+  readonly workers: number;
+  /** Whether every trial starts the service again. */
+  readonly isCold: boolean;
+  /** Called with each error as soon as it is certain, and with the warnings at the end. */
+  readonly onFinding: (found: Found) => Promise<void>;
+}
+
+export interface SearchProgress {
+  readonly phase: 'starting the app' | 'studying the requests' | 'racing';
+  /** Runs of the study, or planned trials. The total is an estimate. */
+  readonly done: number;
+  readonly total: number;
+}
+
+function chunksOf<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, nth) => items.slice(nth * size, (nth + 1) * size));
+}
+
+const pairOf = ({ profiles }: Experiment): string => JSON.stringify(unique(profiles.map(({ name }) => name)));
+
+function pursueAll(lane: Lane, knowledge: Knowledge, batch: readonly Experiment[]): Promise<readonly Pursued[]> {
+  const trying = new Trying(lane, knowledge);
+  return lane.checked(() => Promise.all(batch.map((experiment) => trying.pursue(experiment))));
+}
+
+export class Explorer {
+  readonly findings = new Findings();
+  readonly #lane: Lane;
+  readonly #options: ExplorerOptions;
+  readonly #tally = new Tally();
+  readonly #leads: Experiment[] = [];
+  #requests: number | undefined;
+  #study: Study | undefined;
+  #confirming: Confirming | undefined;
+  #done = 0;
+  #total = 0;
+
+  constructor(runs: Runs, options: ExplorerOptions) {
+    this.#lane = new Lane(runs);
+    this.#options = options;
+    if (options.isCold) this.#lane.makeCold(EVERY_REQUEST, 'of --cold');
+  }
+
+  get progress(): SearchProgress {
+    if (this.#study !== undefined) return { phase: 'racing', done: this.#done, total: this.#total };
+    if (this.#requests === undefined) return { phase: 'starting the app', done: 0, total: 0 };
+    const { cold, warm } = this.#lane.runs.counts;
+    return { phase: 'studying the requests', done: cold + warm, total: RUNS_PER_REQUEST * (this.#requests + 2) };
+  }
+
+  /** Throws UsageError for a wrong description, and Stopped. The report then has what was done. */
+  async explore(): Promise<void> {
+    const lane = this.#lane;
+    const basics = (): Promise<Basics> => basicsOf(lane, this.#options.only, (requests) => void (this.#requests = requests));
+    await this.#preview(await lane.checked(basics));
+
+    const whole = await lane.checked(async () => study(lane, await basics()));
+    const confirming = new Confirming(lane, whole, this.findings, this.#options.onFinding);
+    this.#study = whole;
+    this.#confirming = confirming;
+    if (whole.instances === 1) this.#tally.notTried.add("two instances, because of 'instances: 1'");
+    await this.#rounds(whole, confirming);
+
+    for (let warnings = this.findings.warnings(); warnings.length > 0; warnings = this.findings.warnings()) {
+      for (const warning of warnings) await confirming.confirm(warning);
+    }
+    await lane.rest();
+  }
+
+  /** By round, and in the first one in the order of the description. */
+  ordered(): readonly Found[] {
+    const names = this.#study?.profiles.map(({ name }) => name) ?? [];
+    const placeOf = ({ round, finding }: Found): number => (round === 0 ? names.indexOf(finding.requests[0] ?? '') : names.length);
+    return this.findings.all.toSorted((a, b) => placeOf(a) - placeOf(b));
+  }
+
+  report(): Explored {
+    return this.#tally.report(this.#lane, this.#study, this.#confirming?.knowledge.comparer.rules);
+  }
+
+  /** Ends at the first finding. The rounds repeat these trials. */
+  async #preview(basics: Basics): Promise<void> {
+    const lane = this.#lane;
+    const isGet = ({ request }: Alone): boolean => basics.habits.reads.includes(request.name);
+    const writers = basics.requests.filter((one) => !isGet(one)).map((one) => ({ ...one, route: one.request.route }));
+    if (writers.length <= PREVIEW.requests) return;
+    const fillingCaches = basics.requests.filter((one) => isGet(one) && hasEffects(one));
+
+    for (const likely of likeliestOfEachRoute(writers).filter(hasEffects).slice(0, PREVIEW.requests)) {
+      const known = await lane.checked(() => study(lane, basics, [likely, ...fillingCaches]));
+      const confirming = new Confirming(lane, known, this.findings, this.#options.onFinding);
+      const suspicion = await this.#firstError(known.profiles[0] as Profile, confirming.knowledge);
+      const needsRecords = suspicion?.observation?.results.some(isRejected) === true;
+      if (suspicion?.experiment.trial.instances === 1 && !needsRecords) await confirming.consider(suspicion);
+      if (this.findings.all.length > 0) return;
+    }
+  }
+
+  async #firstError(profile: Profile, knowledge: Knowledge): Promise<Attempt | undefined> {
+    for (const experiment of interleavings(profile, profile).slice(0, PREVIEW.trials)) {
+      const { suspicions } = await new Trying(this.#lane, knowledge).pursue(experiment);
+      const error = suspicions.find((one) => levelOf(one) === 'error');
+      if (error !== undefined) return error;
+    }
+    return undefined;
+  }
+
+  async #rounds(whole: Study, confirming: Confirming): Promise<void> {
+    const rounds = TRIAL_KINDS.flatMap((kind) => kind.rounds).sort((a, b) => a.rank - b.rank);
+    const plan = async (round: Round, observe: Planning['observe']): Promise<{ experiments: readonly Experiment[]; notes: Pursued }> => {
+      const notes: Pursued = { suspicions: [], counts: [], excuses: [], leads: [], notTried: [] };
+      const experiments = await round.plan({
+        ...whole,
+        leads: this.#leads,
+        triples: this.#options.triples,
+        random: randomOf(this.#options.seed),
+        observe,
+        count: (name, added) => void notes.counts.push(...Array<string>(added).fill(name)),
+        notTried: (what) => void notes.notTried.push(what),
+      });
+      return { experiments, notes };
+    };
+    const estimates = await Promise.all(
+      rounds.map(async (round) => (await plan(round, () => Promise.resolve(undefined))).experiments.length),
+    );
+    this.#total = estimates.reduce((sum, count) => sum + count, 0);
+
+    for (const [at, round] of rounds.entries()) {
+      const trying = new Trying(this.#lane, confirming.knowledge);
+      const { experiments, notes } = await this.#lane.checked(() =>
+        plan(round, async (trial) => (await trying.play({ trial })).observation),
+      );
+      this.#tally.add(notes);
+      this.#total += experiments.length - (estimates[at] ?? 0);
+      this.findings.round = at;
+      await this.#round(experiments, confirming);
+    }
+  }
+
+  async #round(experiments: readonly Experiment[], confirming: Confirming): Promise<void> {
+    const lastOfPair = new Map(experiments.map((experiment) => [pairOf(experiment), experiment]));
+    const waiting = new Map<string, readonly Attempt[]>();
+    let at = 0;
+    for await (const pursued of this.#results(experiments, confirming)) {
+      const experiment = experiments[at++] as Experiment;
+      this.#done++;
+      this.#tally.add(pursued);
+      this.#leads.push(...pursued.leads);
+
+      // A suspicion on two instances waits for the rest of its pair, which may show the same on one.
+      const pair = pairOf(experiment);
+      const suspicions = [...(waiting.get(pair) ?? []), ...pursued.suspicions];
+      const waits = lastOfPair.get(pair) !== experiment && suspicions.some((one) => one.experiment.trial.instances === 2);
+      waiting.set(pair, waits ? suspicions : []);
+      if (waits) continue;
+      for (const suspicion of singleInstanceFirst(suspicions, confirming.knowledge.comparer)) await confirming.consider(suspicion);
+    }
+  }
+
+  /** In the order of the experiments. */
+  async *#results(experiments: readonly Experiment[], confirming: Confirming): AsyncGenerator<Pursued> {
+    const [own = [], ...parts] = chunksOf(experiments, LANE_SIZE);
+    const { knowledge } = confirming;
+    const atStart = new Lane(this.#lane.runs).learnFrom(this.#lane);
+    const running: Promise<{ lane: Lane; results: readonly Pursued[] }>[] = [];
+    const inOwnLane = async (part: readonly Experiment[]): (typeof running)[number] => {
+      const lane = new Lane(atStart.runs).learnFrom(atStart);
+      const results: Pursued[] = [];
+      for (const batch of chunksOf(part, BATCH_SIZE)) results.push(...(await pursueAll(lane, knowledge, batch)));
+      await lane.rest();
+      return { lane, results };
+    };
+    const fillUpTo = (count: number): void => {
+      running.push(...parts.splice(0, count - running.length).map(inOwnLane));
+      // Each is awaited in its turn, unless an earlier one has thrown.
+      for (const one of running) one.catch(() => undefined);
+    };
+
+    fillUpTo(this.#options.workers - 1);
+    for (const batch of chunksOf(own, BATCH_SIZE)) yield* await pursueAll(this.#lane, confirming.knowledge, batch);
+    while (running.length + parts.length > 0) {
+      await this.#lane.rest();
+      fillUpTo(this.#options.workers);
+      const { lane, results } = await (running.shift() as (typeof running)[number]);
+      this.#lane.learnFrom(lane);
+      yield* results;
+    }
+  }
+}

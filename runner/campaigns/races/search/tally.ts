@@ -1,0 +1,69 @@
+/** What a search has tried, left out and excused so far. */
+import type { RacesReport } from '../../../../reports/races-report.js';
+import { groupedBy } from '../../../../src/races/judge/paths.js';
+import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
+import { kindOf } from '../../../../src/races/sources.js';
+import { EVERY_REQUEST, type Lane } from '../running/lane.js';
+import type { Study } from '../study/study.js';
+import type { Pursued } from './trying.js';
+
+export type Explored = Pick<RacesReport, 'tried' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
+
+function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmatched: readonly string[]): readonly string[] {
+  const { volatile, names, ignored, times } = rules;
+  const messages = profiles.flatMap(({ result }) => result.messages);
+  const records = recordsOf(rules).map(({ path }) => path.replace(/\.(?:value|expires)$/, ''));
+  const all = [
+    ...ignored.filter((path) => !unmatched.includes(path)),
+    ...skipped.map(({ what }) => what),
+    ...messages.filter(({ leavesNoState }) => leavesNoState === true).map(({ text }) => text),
+    ...habits.counters.map((counter) => `redis ${counter}`),
+    ...volatile.filter((path) => !names.includes(path) && kindOf(path) !== 'response'),
+    ...(times?.jittered ?? []).map((path) => `${path} (within a day)`),
+    ...records.filter((path) => !ignored.includes(path)).map((path) => `${path} (after a rejection or interruption)`),
+  ];
+  return [...new Set(all)];
+}
+
+function notesOnSpeed({ cold }: Lane): readonly string[] {
+  const all = cold.get(EVERY_REQUEST);
+  if (all !== undefined) return [`Every trial starts the app again, because ${all}`];
+  const byReason = groupedBy([...cold.keys()], (name) => cold.get(name) ?? '');
+  return [...byReason].map(([why, names]) => `Trials of ${names.join(', ')} start the app again, because ${why}`);
+}
+
+export class Tally {
+  readonly notTried = new Set<string>();
+  readonly #counts = { pairs: 0, interleavings: 0, onTwoInstances: 0, limits: 0, crashPoints: 0, lostResponses: 0, triples: 0 };
+  readonly #excuses = new Map<string, Explored['excuses'][number]>();
+
+  count(name: string, added: number): void {
+    const counts: Record<string, number> = this.#counts;
+    counts[name] = (counts[name] ?? 0) + added;
+  }
+
+  add({ counts, excuses, notTried }: Pursued): void {
+    for (const name of counts) this.count(name, 1);
+    for (const what of notTried) this.notTried.add(what);
+    for (const excuse of excuses) this.#excuses.set(excuse.what, { ...excuse, trials: (this.#excuses.get(excuse.what)?.trials ?? 0) + 1 });
+  }
+
+  /** @param study undefined if the search was stopped before the end of that */
+  report(lane: Lane, study: Study | undefined, rules: Rules | undefined): Explored {
+    const { counts, caveats, ignored } = lane.runs;
+    const { profiles = [], notes = [], notTried = [], skipped = [] } = study ?? {};
+    const repeated = profiles.filter(({ isRepeated, hasIdempotencyKey }) => isRepeated && !hasIdempotencyKey).map(({ name }) => name);
+    return {
+      tried: { requests: profiles.length, ...this.#counts, runs: counts.cold + counts.warm, warmRuns: counts.warm },
+      notTried: [...notTried, ...this.notTried],
+      notCompared: study === undefined ? [] : notComparedIn(study, rules ?? study.rules, ignored.unmatched),
+      excuses: [...this.#excuses.values(), ...skipped],
+      notes: [
+        ...(repeated.length === 0 ? [] : [`A retry after a lost response does these twice: ${repeated.join(', ')}`]),
+        ...notes,
+        ...notesOnSpeed(lane),
+      ],
+      caveats: [...caveats.all(), ...(study?.caveats ?? [])].map(({ id, text }) => ({ id, text })),
+    };
+  }
+}

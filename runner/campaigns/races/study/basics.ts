@@ -1,0 +1,118 @@
+/** The first part of a study: what the service does in the background, and what each request does once. It takes two runs for each request. */
+import type { Caveat } from '../../../../src/core/run.js';
+import { UsageError } from '../../../../src/core/usage-error.js';
+import { type Fact, factsIn, sourcesOf } from '../../../../src/races/facts.js';
+import type { Habits } from '../../../../src/races/habits.js';
+import { changesBetween, isAppended } from '../../../../src/races/judge/changes.js';
+import { Comparer } from '../../../../src/races/judge/comparer.js';
+import { unique } from '../../../../src/races/judge/paths.js';
+import { isSuccess } from '../../../../src/races/judge/statuses.js';
+import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
+import { fileSource, isCall } from '../../../../src/races/sources.js';
+import { KEEPS_STATE, type Lane } from '../running/lane.js';
+import { countersOf } from './counters.js';
+import { leftOut } from './failing.js';
+import { awaitLateWork, warmedUp } from './late-work.js';
+import { rolesOfFiles } from './log-files.js';
+import { backgroundOf } from './polling.js';
+import { type Alone, FIRST_HABITS, type Idle, isDoneAtResponse, Studying } from './studying.js';
+
+const READS_MAX = 30;
+
+export interface Basics {
+  readonly idle: Idle;
+  readonly habits: Habits;
+  /** Knows nothing yet about generated values. */
+  readonly plain: Comparer;
+  /** Those that succeed alone, and the GETs that may succeed later. */
+  readonly requests: readonly Alone[];
+  /** Whether `--only` has left some out. */
+  readonly isPartial: boolean;
+  readonly notTried: readonly string[];
+  readonly caveats: readonly Caveat[];
+}
+
+function wantedOf({ requests }: Survey, only: readonly string[]): readonly RequestFacts[] {
+  const names = requests.map(({ name }) => name);
+  const unknown = only.find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new UsageError(`--only: there is no request '${unknown}'; choose from ${names.join(', ')}`);
+  return requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
+}
+
+const mayBeRead = ({ request, result }: Alone): boolean => request.method === 'GET' && (isSuccess(result) || result.status === 404);
+const works = (one: Alone): boolean => isSuccess(one.result) || mayBeRead(one);
+
+/** Only a new process shows whether a request really fails. */
+async function firstAlone(studying: Studying, request: RequestFacts): Promise<Alone> {
+  const warm = await studying.alone(request);
+  if (works(warm)) return warm;
+  const cold = await studying.alone(request, { isCold: true });
+  if (works(cold)) studying.lane.makeCold(request.name, KEEPS_STATE);
+  return cold;
+}
+
+/** Whether a GET can show the state: it may fill a cache, count itself or add an entry, but it calls nobody and uses nothing up. */
+async function onlyReads(studying: Studying, one: Alone, base: readonly Fact[], plain: Comparer): Promise<boolean> {
+  if (!mayBeRead(one)) return false;
+  const first = changesBetween(base, one.state, plain);
+  if (first.length === 0) return true;
+  const { name } = one.request;
+  const again = plain.differing(one.state, (await studying.serial([name, name])).state);
+  const consulted = consultedBy(one.result.messages);
+  return first.every((change) => {
+    const { source } = change;
+    const isSingleItem = factsIn([...base, ...one.state], source).some(([, , traits]) => traits?.name !== undefined);
+    if (isSingleItem) return !isCall(source) && (isAppended(change) || again.includes(source));
+    return isAppended(change) && again.includes(source) && !consulted.has(source);
+  });
+}
+
+/** The sources that exist only during a request, such as locks and temporary files. A count that goes up and back to zero is a lock too. */
+function transientOf(requests: readonly Alone[], base: readonly Fact[]): readonly string[] {
+  const written = requests.map(({ result }) =>
+    result.messages.filter(({ verb, keys }) => keys.length > 0 && verb !== 'expire').flatMap(({ writes }) => [...writes]),
+  );
+  const writtenTwice = written.flatMap((sources) => sources.filter((source, at) => sources.indexOf(source) < at));
+  const isReleased = ([source, , traits]: Fact): boolean => traits?.isZero === true && writtenTwice.includes(source);
+  const lasting = sourcesOf([...base, ...requests.flatMap(({ state }) => state)].filter((fact) => !isReleased(fact)));
+
+  const files = requests.flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'disk')).map(({ object }) => fileSource(`/${object}`));
+  return unique([...written.flat(), ...files]).filter((source) => !lasting.includes(source));
+}
+
+/** Throws UsageError if the service does not start, or one of the user's own requests fails alone. @param only names of requests; all if empty */
+export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (requests: number) => void): Promise<Basics> {
+  const studying = new Studying(lane, FIRST_HABITS);
+  const idle = await warmedUp(studying);
+  const { survey } = idle;
+  const wanted = wantedOf(survey, only);
+  onSurvey(wanted.length);
+  studying.learn({ ...backgroundOf(survey, idle.steps), isBeforeSurvey: false, hasSetup: survey.options.hasSetup });
+  await studying.learnShared(wanted, survey);
+
+  const caveats = await awaitLateWork(studying, wanted, idle.comparer, survey.options.settleMs !== undefined);
+  const { state: base } = await studying.serial([]);
+  const all = await Promise.all(wanted.map((request) => firstAlone(studying, request)));
+  const notTried = [
+    ...survey.unusable,
+    ...leftOut(
+      all.filter((one) => !works(one)),
+      survey,
+    ),
+  ];
+  const requests = all.filter(works);
+
+  const areReads = await Promise.all(requests.map((one) => onlyReads(studying, one, base, idle.comparer)));
+  const reads = requests.filter((_one, at) => areReads[at]).map(({ request }) => request.name);
+  if (reads.length > READS_MAX)
+    notTried.push(`as state, the responses to ${reads.length - READS_MAX} GET requests after the first ${READS_MAX}`);
+  studying.learn({
+    allowsPrompt: studying.habits.allowsPrompt && requests.every(({ result, steps }) => isDoneAtResponse(result, steps)),
+    reads: reads.slice(0, READS_MAX),
+    counters: await countersOf(studying, requests, base, idle.comparer),
+    transient: transientOf(requests, base),
+  });
+
+  const plain = new Comparer({ ...idle.comparer.rules, ...(await rolesOfFiles(studying, requests, idle.comparer)) });
+  return { idle, habits: studying.habits, plain, requests, isPartial: only.length > 0, notTried, caveats };
+}

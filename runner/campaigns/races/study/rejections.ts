@@ -1,0 +1,54 @@
+/** Looks for runs in which a request does no work. What it still writes then records the attempt. */
+import { exactChanges } from '../../../../src/races/judge/changes.js';
+import type { Comparer } from '../../../../src/races/judge/comparer.js';
+import { isRejected } from '../../../../src/races/judge/statuses.js';
+import type { Result } from '../../../../src/races/observation.js';
+import { REPEATS_MAX, repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
+import type { WithoutWork } from './records.js';
+import type { Studying } from './studying.js';
+
+/** A rate limit often allows 100 requests. Those with many messages are repeated less often. */
+const REPEATS_FOR_EVIDENCE = 120;
+const MESSAGES_MAX = 1_000;
+const OF_INVALID_REQUESTS: readonly number[] = [400, 401, 403, 415, 422];
+
+const effectsOf = ({ messages }: Result): number =>
+  messages.filter(({ isWrite, changesNothing }) => isWrite && changesNothing !== true).length;
+
+/** Whether an interruption can fall between two of its effects. Otherwise it needs no excuse. */
+export const hasSeveralCommits = ({ messages }: Result): boolean => messages.filter(({ commits }) => commits).length > 1;
+
+async function lastOf(studying: Studying, trial: Serial, cause: WithoutWork['cause'], comparer: Comparer): Promise<readonly WithoutWork[]> {
+  const { observation } = await studying.run({ ...trial, readsBeforeLast: true });
+  const result = observation?.results.at(-1);
+  if (observation?.previous === undefined || result === undefined) return [];
+  return [{ cause, result, changes: exactChanges(observation.previous, observation.state, comparer) }];
+}
+
+async function atLimit(studying: Studying, { name, messages }: Result, comparer: Comparer): Promise<readonly WithoutWork[]> {
+  const repeats = messages.length * REPEATS_FOR_EVIDENCE <= MESSAGES_MAX ? REPEATS_FOR_EVIDENCE : REPEATS_MAX;
+  const trial = repetitionsOf(name, studying.habits, repeats);
+  const { results = [] } = (await studying.run(trial)).observation ?? {};
+  if (!results.some(isRejected)) return [];
+  const found = await lastOf(studying, { ...trial, sent: trial.sent.slice(0, results.length) }, 'limit', comparer);
+  return found.filter(({ result }) => isRejected(result) && result.status < 500);
+}
+
+async function spoiled(studying: Studying, { name }: Result, comparer: Comparer): Promise<readonly WithoutWork[]> {
+  const found = await lastOf(studying, { ...serialOf([]), sent: [{ name }, { name, isSpoiled: true }] }, 'spoiled', comparer);
+  return found.filter(({ result }) => OF_INVALID_REQUESTS.includes(result.status));
+}
+
+/** @param again the second of two in turn */
+export async function runsWithoutWork(
+  studying: Studying,
+  first: Result,
+  again: Result,
+  comparer: Comparer,
+): Promise<readonly WithoutWork[]> {
+  const declines = isRejected(again) || effectsOf(again) < effectsOf(first);
+  const repeated = declines && effectsOf(again) > 0 ? await lastOf(studying, serialOf([first.name, first.name]), 'repeated', comparer) : [];
+  if (isRejected(again) || effectsOf(again) === 0 || !hasSeveralCommits(first)) return repeated;
+  const limited = await atLimit(studying, first, comparer);
+  return [...repeated, ...(limited.length > 0 ? limited : await spoiled(studying, first, comparer))];
+}

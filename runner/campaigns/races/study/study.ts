@@ -1,0 +1,243 @@
+/** The second part of a study: repeats requests, to learn what the service generates, caches and records. */
+import type { Caveat } from '../../../../src/core/run.js';
+import { canonical } from '../../../../src/core/trace.js';
+import { UsageError } from '../../../../src/core/usage-error.js';
+import { joined } from '../../../../src/races/access.js';
+import { type Excuse, factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
+import type { Habits } from '../../../../src/races/habits.js';
+import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
+import { Comparer } from '../../../../src/races/judge/comparer.js';
+import { rearranged } from '../../../../src/races/judge/order.js';
+import { isWithin, unique } from '../../../../src/races/judge/paths.js';
+import type { AttemptRecord, Rules } from '../../../../src/races/judge/rules.js';
+import { isAccepted, isRejected, isSuccess } from '../../../../src/races/judge/statuses.js';
+import { withLearned } from '../../../../src/races/judge/volatile.js';
+import {
+  consultedBy,
+  type Observation,
+  type Outcome,
+  type RequestFacts,
+  type Result,
+  type Survey,
+} from '../../../../src/races/observation.js';
+import { type Profile, profileOf } from '../../../../src/races/profile.js';
+import { isKept, isRead, kindOf, readSource } from '../../../../src/races/sources.js';
+import { serialOf } from '../../../../src/races/trial.js';
+import { EVERY_REQUEST, type Lane } from '../running/lane.js';
+import type { Basics } from './basics.js';
+import { cachesIn, endsAtHit, isServedFromMemory } from './caches.js';
+import { leftOut, withoutEffect } from './failing.js';
+import { type Fresh, referenceOf, startFresh } from './fresh.js';
+import { lateWorkId } from './late-work.js';
+import { type Conduct, logEntriesOf, rateLimitsOf, recordsOfAllRoutes, recordsOfRead, recordsWithoutWork } from './records.js';
+import { runsWithoutWork } from './rejections.js';
+import { type Alone, type Idle, Studying } from './studying.js';
+
+/** Runs of each request twice in turn, from which generated values are learned at first. */
+const FIRST_SAMPLES = 3;
+
+export interface Study {
+  readonly habits: Habits;
+  readonly rules: Rules;
+  /** Of the requests that can be used. */
+  readonly profiles: readonly Profile[];
+  readonly instances: 1 | 2;
+  /** Sources that are skipped because they look like caches or logs. */
+  readonly skipped: readonly Excuse[];
+  readonly notTried: readonly string[];
+  readonly notes: readonly string[];
+  readonly caveats: readonly Caveat[];
+}
+
+interface Sampled extends Alone {
+  readonly twice: readonly [Observation, ...Observation[]];
+}
+
+type Studied = Sampled & Conduct & { readonly again: Result };
+
+async function samplesOf(studying: Studying, names: readonly string[]): Promise<Sampled['twice']> {
+  const samples = await Promise.all(Array.from({ length: FIRST_SAMPLES }, (_, nth) => studying.serial(names, { nth })));
+  return samples as [Observation, ...Observation[]];
+}
+
+export const hasEffects = ({ result, steps }: Alone): boolean =>
+  result.messages.some(({ commits }) => commits) || steps.some(({ kind }) => kind === 'disk');
+
+/** A GET may find nothing until another request has made it. */
+function isEverFound({ request, result }: Alone, all: readonly Alone[]): boolean {
+  const responses = all.flatMap(({ state }) => factsIn(state, readSource(request.name)));
+  return isSuccess(result) || responses.some(([, response]) => isSuccess(response as { status: number }));
+}
+
+/** What is random, what moves with the clock, and which lists have an order. */
+async function originsOf(
+  studying: Studying,
+  plain: Rules,
+  all: readonly Sampled[],
+  bases: readonly Outcome[],
+  fresh: Fresh,
+): Promise<Rules> {
+  const ticking = (await Promise.all(all.map((one) => studying.tickingAfter(one.request)))).flat();
+  const volatile = [...plain.volatile, ...ticking.flatMap((path) => [path, path.replace(/^read (.*?)\.body/, 'response $1')])];
+  const groups = [bases, ...fresh.samples, ...all.map(({ twice }) => twice)];
+  const learned = withLearned({ ...plain, volatile, times: { moving: [], inSeconds: [], jittered: [] } }, groups);
+
+  const comparer = new Comparer(learned);
+  const before = [bases[0]?.state ?? [], ...all.map(({ state }) => state)];
+  const ordered = all.flatMap(({ state, twice: [second] }) =>
+    [...before, second.state].flatMap((other) => rearranged(other, state, comparer)),
+  );
+  // Equal runs may shuffle one of them.
+  return ordered.length === 0 ? learned : withLearned({ ...learned, ordered: unique(ordered) }, groups);
+}
+
+function cachesOf(all: readonly Studied[], reads: readonly Studied[], comparer: Comparer): readonly string[] {
+  const changes = (some: readonly Change[], source: string): boolean => some.some((change) => change.source === source);
+  // A GET may create a missing data file.
+  const isDataFile = (source: string): boolean =>
+    kindOf(source) === 'file' && all.some((one) => !reads.includes(one) && changes(one.first, source));
+  const filledByReads = reads.flatMap(({ first, second }) =>
+    first.map(({ source }) => source).filter((source) => !changes(second, source)),
+  );
+  const filledAfterMiss = all.flatMap(({ twice: [{ results }], result, again }) =>
+    cachesIn(results).filter((source) => !endsAtHit(source, result, again, comparer)),
+  );
+  return unique([...filledByReads.filter((source) => isKept(source) && !isDataFile(source)), ...filledAfterMiss]);
+}
+
+async function recordsIn(
+  studying: Studying,
+  basics: Basics,
+  all: readonly Studied[],
+  comparer: Comparer,
+): Promise<readonly AttemptRecord[]> {
+  const { survey } = basics.idle;
+  const isGet = ({ request }: Alone): boolean => studying.habits.reads.includes(request.name);
+  // What is read, and what every request changes, must not depend on `--only`.
+  const sendOther = async (request: RequestFacts): Promise<readonly Pick<Conduct, 'request' | 'result'>[]> => {
+    const { results = [] } = (await studying.run(serialOf([request.name]))).observation ?? {};
+    return results.filter(isSuccess).map((result) => ({ request, result }));
+  };
+  const others = basics.isPartial ? survey.requests.filter(({ name }) => !all.some(({ request }) => request.name === name)) : [];
+  const everyOne = [...all, ...(await Promise.all(others.map(sendOther))).flat()];
+
+  const consulted = consultedBy([...everyOne.flatMap(({ result }) => result.messages), ...all.flatMap(({ again }) => again.messages)]);
+  const isConsulted = (source: string): boolean => consulted.has(source) || polledIn(survey).includes(source);
+  const isShown = (source: string): boolean =>
+    everyOne.some(
+      ({ result: { messages } }) =>
+        consultedBy(messages).has(source) && !messages.some(({ verb, writes }) => verb === 'update' && writes.has(source)),
+    );
+  const ofReads = all.filter(isGet).flatMap(recordsOfRead);
+
+  const ofWriter = async (one: Studied): Promise<readonly AttemptRecord[]> => {
+    const runs = await runsWithoutWork(studying, one.result, one.again, comparer);
+    const limiters = rateLimitsOf(
+      one,
+      runs.find(({ result, cause }) => isRejected(result) && cause !== 'spoiled'),
+      isShown,
+    );
+    const known = [...limiters, ...logEntriesOf(one, isConsulted), ...recordsOfAllRoutes(one, everyOne, isConsulted)];
+    const isNew = (change: Change): boolean => ![...ofReads, ...limiters].some(({ path }) => isWithin(change.path, path));
+    return [...runs.flatMap((run) => recordsWithoutWork(one, { ...run, changes: run.changes.filter(isNew) }, isConsulted)), ...known];
+  };
+  const records = [...ofReads, ...(await Promise.all(all.filter((one) => !isGet(one)).map(ofWriter))).flat()];
+  return [...new Map(records.toReversed().map((record) => [canonical({ ...record, why: '' }), record])).values()].toReversed();
+}
+
+function polledIn({ messages, ofOtherHosts }: Survey): readonly string[] {
+  return unique([...joined([...messages, ...ofOtherHosts]).reads]);
+}
+
+function profilesOf(
+  all: readonly Studied[],
+  reads: readonly Studied[],
+  { steps: idleSteps }: Idle,
+  records: readonly AttemptRecord[],
+): readonly Profile[] {
+  const idle = idleSteps.filter(({ kind }) => kind === 'timer' || kind === 'disk').map(({ object }) => object);
+  const periodic = new Set(idle.filter((object, at) => idle.indexOf(object) !== at));
+  const fromMemory = reads.filter(({ result, again }) => isServedFromMemory(result, again)).map(({ request }) => readSource(request.name));
+  const isWork = (change: Change): boolean => !isRead(change.source) && !records.some(({ path }) => isWithin(change.path, path));
+  const stepsOf = (result: Result | undefined): string =>
+    String(result?.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature));
+
+  return all.map(({ request, result, again, twice, steps, workerSteps, first, second }) => {
+    const changed = unique(first.map(({ source }) => source));
+    return profileOf({
+      ...request,
+      result,
+      steps: steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !periodic.has(object)),
+      workerSteps,
+      changed,
+      isRepeated: isAccepted(again) && second.some(isWork),
+      isCounted: isAccepted(again) && second.length > 0,
+      usesCacheInMemory: result.messages.length > 0 && [readSource(request.name), ...changed].some((one) => fromMemory.includes(one)),
+      differsWhenWarm: stepsOf(result) !== stepsOf(twice.at(-1)?.results[0]),
+    });
+  });
+}
+
+function caveatsOf(all: readonly Studied[], { caveats }: Basics): readonly Caveat[] {
+  const mustWrite = ({ request }: Alone): boolean => !request.isQuery && !caveats.some(({ id }) => id === lateWorkId(request.name));
+  const ineffective = all.filter((one) => mustWrite(one) && one.first.length === 0 && !one.result.messages.some(({ isWrite }) => isWrite));
+  return [...caveats, ...ineffective.map(withoutEffect)];
+}
+
+/**
+ * Throws UsageError if no request can be used.
+ * @param preview the requests for a first look. That learns no records of attempts, so it can judge only trials without a rejection.
+ */
+export async function study(lane: Lane, basics: Basics, preview?: readonly Alone[]): Promise<Study> {
+  const { idle, plain } = basics;
+  const requests = preview ?? basics.requests;
+  const studying = new Studying(lane, basics.habits);
+  const acting = requests.filter((one) => hasEffects(one) || !one.request.isQuery).map(({ request }) => request.name);
+  const fresh = await startFresh(studying, acting, basics);
+
+  // Kills aim at the steps of a new process.
+  const [bases, alone] = await Promise.all([
+    samplesOf(studying, []),
+    Promise.all(requests.map(({ request }) => studying.alone(request, { isCold: acting.includes(request.name) }))),
+  ]);
+  const found = alone.filter((one) => isEverFound(one, alone));
+  const missing = basics.isPartial || preview !== undefined ? [] : alone.filter((one) => !found.includes(one));
+  const notTried = [...basics.notTried, ...leftOut(missing, idle.survey)];
+  if (found.length === 0)
+    throw new UsageError(["the description has no request that can be used; add some to 'requests'", ...notTried].join('\n  '));
+  const sampled = await Promise.all(
+    found.map(async (one) => ({ ...one, twice: await samplesOf(studying, [one.request.name, one.request.name]) })),
+  );
+
+  const origins = await originsOf(studying, plain.rules, sampled, bases, fresh);
+  const comparer = new Comparer(origins);
+  const all = sampled.map((one): Studied => {
+    const [{ state, results }] = one.twice;
+    const first = changesBetween(bases[0].state, one.state, comparer);
+    return { ...one, first, second: changesBetween(one.state, state, comparer), again: results[1] as Result };
+  });
+  const reads = all.filter(({ request }) => studying.habits.reads.includes(request.name));
+  const caches = cachesOf(all, reads, comparer);
+  const ignored = [...new Set([...origins.ignored, ...caches])];
+  const recording = preview === undefined ? await recordsIn(studying, basics, all, new Comparer({ ...origins, ignored })) : [];
+  const records = [...(origins.records ?? []), ...recording];
+
+  const baseRules = withLearned(plain.rules, [bases, ...fresh.samples]);
+  lane.references.set(EVERY_REQUEST, referenceOf(studying.planOf(serialOf([])), bases, new Comparer(baseRules)));
+  const logs = sourcesOf(all.flatMap(({ state }) => state.filter(isAppendOnly))).filter(
+    (source) => origins.dataFiles?.includes(source) !== true,
+  );
+  return {
+    habits: studying.habits,
+    rules: { ...origins, ignored, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort },
+    profiles: profilesOf(all, reads, idle, records),
+    instances: idle.survey.options.instances,
+    skipped: [
+      ...caches.map((what) => ({ what, why: 'it is filled like a cache' })),
+      ...logs.map((what) => ({ what, why: 'the app only appends to it, as to a log' })),
+    ],
+    notTried,
+    notes: fresh.declined === undefined ? [] : [`Each start repeats the migrations and the setup, because ${fresh.declined}`],
+    caveats: caveatsOf(all, basics),
+  };
+}

@@ -1,0 +1,70 @@
+/** Which cells differ between two states. */
+import { type Fact, factsIn, sourcesOf } from '../facts.js';
+import type { Comparer } from './comparer.js';
+import { groupedBy, type Leaf, leavesIn, unique } from './paths.js';
+
+export interface Change {
+  readonly source: string;
+  /** The source itself if items were added or removed, and a list if its length has changed. */
+  readonly path: string;
+  /** The leaves at or below the path that only one of the states has. */
+  readonly before: readonly Leaf[];
+  readonly after: readonly Leaf[];
+}
+
+function without<T>(all: readonly T[], others: readonly T[], keyOf: (item: T) => string): readonly T[] {
+  const left = groupedBy(others, keyOf);
+  return all.filter((item) => left.get(keyOf(item))?.pop() === undefined);
+}
+
+/** @param shapeOf equal for values that count as the same */
+function changesIn(source: string, removed: readonly Fact[], added: readonly Fact[], shapeOf: (leaf: Leaf) => string): readonly Change[] {
+  if (removed.length !== added.length) return [{ source, path: source, before: leavesIn(removed), after: leavesIn(added) }];
+  const keyOf = (leaf: Leaf): string => `${leaf.path} ${shapeOf(leaf)}`;
+  const before = without(leavesIn(removed), leavesIn(added), keyOf);
+  const after = without(leavesIn(added), leavesIn(removed), keyOf);
+
+  const countAt = (leaves: readonly Leaf[], path: string): number => leaves.filter((leaf) => leaf.path === path).length;
+  const cellOf = ({ path }: Leaf): string => (countAt(before, path) === countAt(after, path) ? path : path.replace(/\[\].*/, ''));
+  const old = groupedBy(before, cellOf);
+  const current = groupedBy(after, cellOf);
+  return unique([...old.keys(), ...current.keys()]).map((path) => ({
+    source,
+    path,
+    before: old.get(path) ?? [],
+    after: current.get(path) ?? [],
+  }));
+}
+
+function changesOf(removed: readonly Fact[], added: readonly Fact[], shapeOf: (leaf: Leaf) => string): readonly Change[] {
+  return sourcesOf([...removed, ...added]).flatMap((source) =>
+    changesIn(source, factsIn(removed, source), factsIn(added, source), shapeOf),
+  );
+}
+
+/** Between the states of different runs. */
+export function changesBetween(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly Change[] {
+  const removed = comparer.minus(before, after);
+  const added = comparer.minus(after, before);
+  const sameDay = (fact: Fact): readonly Fact[] => removed.filter((old) => comparer.formsOf(old).shape === comparer.formsOf(fact).shape);
+  const moved = added.flatMap((fact) => sameDay(fact).flatMap((old) => comparer.otherTimes(fact, old))).map(({ path }) => path);
+  return changesOf(removed, added, (leaf) => (moved.includes(leaf.path) ? JSON.stringify(leaf.value) : comparer.shapeOf(leaf)));
+}
+
+/** Between two states of one run, in which even a new time or token is a change. */
+export function exactChanges(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly Change[] {
+  const only = (own: readonly Fact[], others: readonly Fact[]): readonly Fact[] =>
+    without(comparer.compared(own), comparer.compared(others), ([source, value]) => source + JSON.stringify(value));
+  return changesOf(only(before, after), only(after, before), ({ value }) => JSON.stringify(value));
+}
+
+export const isAppended = ({ before }: Change): boolean => before.length === 0;
+
+/** By how much its numbers have grown, if all have by the same. A missing one counts as 0. */
+export function growthOf({ before, after }: Change): number | undefined {
+  const numbersIn = (leaves: readonly Leaf[]): readonly number[] =>
+    leaves.map(({ value }) => (typeof value === 'boolean' ? Number.NaN : Number(value))).sort((a, b) => a - b);
+  const old = numbersIn(before);
+  const [first, ...others] = numbersIn(after).map((number, at) => number - (old[at] ?? 0));
+  return Number.isFinite(first) && others.every((growth) => growth === first) ? first : undefined;
+}

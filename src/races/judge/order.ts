@@ -1,0 +1,39 @@
+/** The order of a stored list is data, unless requests only add at its ends or remove from it. Then it shows only who came first. */
+import type { Fact } from '../facts.js';
+import { isKept } from '../sources.js';
+import type { Comparer } from './comparer.js';
+import { render } from './masked.js';
+import { groupedBy } from './paths.js';
+
+type Lists = ReadonlyMap<string, readonly (readonly string[])[]>;
+
+/** The stored lists by path, with each item as its shape. */
+function listsIn(state: readonly Fact[], comparer: Comparer): Lists {
+  const kept = comparer.compared(state).filter(([source, , traits]) => isKept(source) && traits?.isUnordered !== true);
+  const lists = kept.flatMap((fact) => comparer.formsOf(fact).lists);
+  const byPath = [...groupedBy(lists, ({ path }) => path)];
+  return new Map(byPath.map(([path, some]) => [path, some.map(({ items }) => items.map((item) => render(item)))]));
+}
+
+/** Whether items have changed places, or a new one stands between old ones. */
+function isRearranged(before: readonly string[], after: readonly string[]): boolean {
+  const common = (list: readonly string[], other: readonly string[]): string =>
+    [...new Set(list)].filter((item) => other.includes(item)).join();
+  if (after.join().includes(before.join())) return false;
+  const keepsAll = after.length >= before.length && before.every((item) => after.includes(item));
+  return keepsAll || common(before, after) !== common(after, before);
+}
+
+/** The paths of the lists that are rearranged between two states. */
+export function rearranged(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly string[] {
+  const earlier = listsIn(before, comparer);
+  const without = (lists: readonly (readonly string[])[], others: typeof lists): typeof lists => {
+    const known = new Set(others.map(String));
+    return lists.filter((list) => !known.has(String(list)));
+  };
+  return [...listsIn(after, comparer)].flatMap(([path, lists]) => {
+    const old = earlier.get(path) ?? [];
+    const changed = without(lists, old);
+    return without(old, lists).some((one) => changed.some((other) => isRearranged(one, other))) ? [path] : [];
+  });
+}

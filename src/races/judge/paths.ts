@@ -1,0 +1,61 @@
+/** The leaves of facts, and the paths that name them. */
+import { isObject } from '../../core/values.js';
+import type { JsonValue } from '../../simulation/sim.js';
+import type { Fact } from '../facts.js';
+import { GENERATED_KEY, ID } from './generated-names.js';
+
+export interface Leaf {
+  readonly path: string;
+  readonly value: JsonValue;
+  /** The row, or the innermost item of a list, to which it belongs. */
+  readonly item: JsonValue;
+}
+
+export const isList = (value: JsonValue): value is readonly JsonValue[] => Array.isArray(value);
+
+/** Whether a key of an object is data and no field name. */
+export const isGeneratedKey = (key: string): boolean => GENERATED_KEY.test(key) || key.search(ID) !== -1;
+
+export const pathOfField = (path: string, key: string): string => `${path}.${isGeneratedKey(key) ? '#' : key}`;
+
+/** A value and everything in it. */
+function nodesOf(value: JsonValue, path: string, item: JsonValue, nodes: Leaf[]): void {
+  nodes.push({ path, value, item });
+  if (isList(value)) for (const inner of value) nodesOf(inner, `${path}[]`, inner, nodes);
+  else if (isObject(value)) for (const [key, field] of Object.entries(value)) nodesOf(field, pathOfField(path, key), item, nodes);
+}
+
+/** Including lists and objects. */
+export function nodesIn(facts: readonly Fact[]): readonly Leaf[] {
+  const nodes: Leaf[] = [];
+  for (const [source, value] of facts) nodesOf(value, source, value, nodes);
+  return nodes;
+}
+
+export const leavesIn = (facts: readonly Fact[]): readonly Leaf[] => nodesIn(facts).filter(({ value }) => !isObject(value));
+
+export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    const group = groups.get(key) ?? [];
+    group.push(item);
+    groups.set(key, group);
+  }
+  return groups;
+}
+
+export const leavesByPath = (facts: readonly Fact[]): ReadonlyMap<string, readonly Leaf[]> =>
+  groupedBy(leavesIn(facts), ({ path }) => path);
+
+/** Whether a pattern of `ignore` names a path, or something above it. */
+export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
+  const sources = patterns.map((pattern) => pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '.*'));
+  const all = new RegExp(`^(?:${sources.join('|')})(?:$|[.[])`);
+  return (path) => patterns.length > 0 && all.test(path);
+}
+
+export const isWithin = (path: string, above: string): boolean =>
+  path === above || path.startsWith(`${above}.`) || path.startsWith(`${above}[`);
+
+export const unique = (items: readonly string[]): readonly string[] => [...new Set(items)].sort();

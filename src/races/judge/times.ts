@@ -1,0 +1,87 @@
+/**
+ * Compares times. Runs take place at different moments, so a time that comes from the clock keeps only its distance from the run, with the
+ * duration of the run as its tolerance. A time that the clock does not move is exact.
+ */
+import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
+import type { JsonValue } from '../../simulation/sim.js';
+import type { Period, Span } from '../facts.js';
+import { DAY_MS, daysAhead } from '../sources.js';
+import type { TimeRules } from './rules.js';
+
+const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT/g;
+const EPOCH_MS = WALL_EPOCH_MICROS / 1_000;
+const EPOCH_DISTANCE_MS_MAX = 3 * 365 * DAY_MS;
+const SECOND_MS = 1_000;
+const MINUTE_MS = 60_000;
+const SLOT_MS = 300_000;
+const HOUR_MS = 3_600_000;
+
+export interface Time {
+  readonly path: string;
+  readonly ms: number;
+  readonly span: Span;
+}
+
+function parsed(time: string): number {
+  const hasZone = /(?:Z|GMT|:\d\d[\d.]*[+-]\d\d:?\d*)$/.test(time);
+  return Date.parse(time.replace(/^(.{10})T/, '$1 ') + (hasZone ? '' : 'Z'));
+}
+
+/** In milliseconds, if the value is a number or a string that counts these units since 1970. */
+function counted(value: JsonValue, unitMs: number): number | undefined {
+  if (typeof value === 'object' || !/^\d{10,13}(?:\.\d+)?$/.test(String(value))) return undefined;
+  const ms = Number(value) * unitMs;
+  return Math.abs(ms - EPOCH_MS) < EPOCH_DISTANCE_MS_MAX ? ms : undefined;
+}
+
+/** Amounts of money can be as large, so only an experiment shows that such a number is a time. */
+export const secondsAsMs = (value: JsonValue): number | undefined => counted(value, SECOND_MS);
+
+/**
+ * The day before the run, on which the schema was made, counts as the day of the run. A round time of a later day is an appointment and stays,
+ * except in the hour after midnight UTC: all runs take place in that hour, so a deadline that is rounded to minutes ends there.
+ */
+function dayAt(ms: number): string {
+  const days = daysAhead(ms - EPOCH_MS);
+  if (days > 0 && ms % SLOT_MS === 0 && ms % DAY_MS > HOUR_MS) return `${new Date(ms).toISOString().slice(0, 16)}Z`;
+  return Number.isNaN(days) || days === 0 || days === -1 ? '<time>' : `<time ${days > 0 ? '+' : ''}${days} d>`;
+}
+
+/** A leaf as JSON, with the day in place of each time. */
+export function withDays(value: JsonValue, onTime?: (ms: number) => void): string {
+  const dayOf = (ms: number): string => {
+    if (!Number.isNaN(ms)) onTime?.(ms);
+    return dayAt(ms);
+  };
+  const ms = counted(value, 1);
+  return ms === undefined ? JSON.stringify(value).replace(TIME, (time) => dayOf(parsed(time))) : dayOf(ms);
+}
+
+/** Whether it says when something happened: in the schema, in the setup or in the trial. Such times depend on the order of the requests. */
+function isTimestamp({ ms, span }: Time): boolean {
+  const isOfSchema = Math.abs(ms - (EPOCH_MS - DAY_MS)) < MINUTE_MS;
+  return isOfSchema || (ms >= EPOCH_MS && ms <= span.toMs);
+}
+
+const isRounded = (a: Time, b: Time): boolean => a.ms % MINUTE_MS === 0 && b.ms % MINUTE_MS === 0;
+
+/** Whether both can be the clock, at some moment of their runs, plus the same offset. */
+export function haveOneOffset(a: Time, b: Time): boolean {
+  if (a.ms === b.ms || (isTimestamp(a) && isTimestamp(b))) return true;
+  const roundingMs = isRounded(a, b) ? MINUTE_MS : SECOND_MS;
+  const fitsIn = (own: Period, theirs: Period): boolean => {
+    const distanceMs = a.ms - b.ms;
+    return distanceMs <= own.toMs - theirs.fromMs + roundingMs && distanceMs >= own.fromMs - theirs.toMs - roundingMs;
+  };
+  return fitsIn(a.span, b.span) || fitsIn(a.span.setup, b.span.setup);
+}
+
+export function isSameTime(a: Time, b: Time, { moving, jittered }: TimeRules): boolean {
+  if (a.ms === b.ms || jittered.includes(a.path)) return true;
+  // Serial runs are too short to move a time that is rounded to minutes.
+  const isOfClock = moving.includes(a.path) || isRounded(a, b) || (isTimestamp(a) && isTimestamp(b));
+  return isOfClock && haveOneOffset(a, b);
+}
+
+/** All runs begin in the first seconds of one day, so the time of day shows the offset too. */
+export const shownTime = ({ ms }: Time): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

@@ -1,0 +1,46 @@
+/** What a service may note about work that was interrupted: one more attempt, the time of the next one, and the error. */
+import { joined } from '../../access.js';
+import type { Fact } from '../../facts.js';
+import { type Change, changesBetween, growthOf } from '../../judge/changes.js';
+import type { Judge } from '../../judge/judge.js';
+import type { AttemptRecord } from '../../judge/rules.js';
+import { isAccepted } from '../../judge/statuses.js';
+import type { Outcome, Result } from '../../observation.js';
+import { isKept } from '../../sources.js';
+
+/** The sources that a request writes both before and after other work, as a claim and its completion. */
+function bracketsIn({ messages }: Result): readonly string[] {
+  const writes = messages.filter(({ isWrite }) => isWrite);
+  return [...joined(writes).writes].filter((source) => {
+    const first = writes.findIndex((message) => message.writes.has(source));
+    const last = writes.findLastIndex((message) => message.writes.has(source));
+    return writes.slice(first, last).some((message) => !message.writes.has(source));
+  });
+}
+
+/** An undisturbed run counts one attempt, or no failure. */
+const countsOneMore = (change: Change): boolean => growthOf(change) === 1 && change.before.every(({ value }) => Number(value) <= 1);
+
+/** The cells in which a state differs from a serial one only by such notes. */
+export function progressNotes(first: Outcome, state: readonly Fact[], done: readonly Result[], judge: Judge): readonly AttemptRecord[] {
+  const { comparer } = judge;
+  const [serial] = judge.outcomesOf(done);
+  if (serial === undefined || done.length === 0) return [];
+  // After its response, the work of a request is a job.
+  const polled = first.results.some(isAccepted) ? (comparer.rules.polled ?? []) : [];
+  const tracking = [...polled, ...serial.results.flatMap(bracketsIn)];
+
+  const cells = changesBetween(serial.state, state, comparer).filter(({ source, path }) => isKept(source) && path !== source);
+  const counts = cells.filter((change) => tracking.includes(change.source) && countsOneMore(change));
+  const notes = cells.filter(({ path, after }) => after.every(({ value }) => typeof value === 'string') && judge.isEmptyInSerial(path));
+  const jobs = comparer.minus(state, serial.state).filter(([source]) => tracking.includes(source));
+  const times = jobs.flatMap((job) => comparer.formsOf(job).times).filter(({ path }) => !cells.some((cell) => cell.path === path));
+
+  const excused = (some: readonly { readonly path: string }[], why: string): readonly AttemptRecord[] =>
+    some.map(({ path }) => ({ path, why, coversReads: true }));
+  return [
+    ...excused(counts, 'it counts one more attempt of the interrupted work'),
+    ...excused(notes, 'only interrupted work fills it in'),
+    ...excused(counts.length + notes.length > 0 ? times : [], 'it is the time of an attempt'),
+  ];
+}
