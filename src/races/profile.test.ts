@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { conflict } from './access.js';
 import { profileSending } from './fixtures/messages.js';
+import { likeliestOfEachRoute } from './trials/concurrent/likelihood.js';
 import { holdPoints } from './trials/concurrent/pairs.js';
 
 test('requests conflict if one writes what the other uses, even through a trigger or a function', () => {
@@ -35,3 +36,14 @@ test('a request is held only where the other can get between two of its steps, a
 
 test('a request that lists keys meets one that adds a key', () =>
   expect(conflict(profileSending(['KEYS seat:*']), profileSending(['SET seat:a']))).toBe(true));
+
+test('a write after a read without a lock is the likeliest race, and an insert without a unique index most of all', () => {
+  const requests = {
+    locked: ['select from stock for update', 'update stock set n = 1'],
+    guarded: ['select from users', 'insert into users values (1)'],
+    update: ['select from stock', 'update stock set n = 1'],
+    insert: ['select from stock', 'insert into stock values (1)'],
+  };
+  const profiles = Object.entries(requests).map(([route, texts]) => ({ ...profileSending(texts), route }));
+  expect(likeliestOfEachRoute(profiles).map(({ route }) => route)).toEqual(['insert', 'update', 'guarded', 'locked']);
+});

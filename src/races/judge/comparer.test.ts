@@ -116,8 +116,8 @@ test('an id is recognised after a prefix with an underscore, and not inside a lo
   expect([differs((id) => `order_${id}`), differs((id) => `ab${id}`)]).toEqual([false, true]);
 });
 
-test('a log file is skipped, but not a field named log in a data file', () => {
-  const comparer = new Comparer({ ...NONE, ignored: LOG_FILES });
+test('in a case of 0.3.0, a log file is skipped, but not a field named log in a data file', () => {
+  const comparer = new Comparer({ ...NONE, ignored: ['file *.log', 'file */logs/*'] });
   const differs = (source: string) => !comparer.isEqual([[source, { content: { log: 1 } }]], [[source, { content: { log: 2 } }]]);
   expect(['file /app/server.log', 'file /app/logs/today', 'file /app/db.json'].filter(differs)).toEqual(['file /app/db.json']);
 });

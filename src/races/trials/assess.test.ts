@@ -91,12 +91,11 @@ test('what differs between equal serial runs is volatile, and a name if it is al
 });
 
 test.each([
-  [undefined, { n: 1, 'read n': 0 }],
-  ['retry', { n: 1, 'read n': 7 }],
+  [undefined, { n: 1, 'read n': 1 }],
+  ['retry', { n: 1, 'read n': 0 }],
   ['retry', { n: 0, 'read n': 0 }],
-])('a read may be cached from before the retry: %s, case %#', (problem, retried) => {
-  const none = { n: 0, 'read n': 0 };
-  const baselines = baselinesOf(outcome(none), outcome({ n: 1, 'read n': 1 }, [200]));
-  const seen = { ...outcome(none, [0]), retry: outcome(retried, [200]) };
-  expect(problemOf({ ...serialOf(['take']), kind: 'kill' }, seen, baselines)).toBe(problem);
+])('without a GET before the retry, the one after it must be current: %s, case %#', (problem, retried) => {
+  const baselines = baselinesOf(outcome({ n: 0, 'read n': 0 }), outcome({ n: 1, 'read n': 1 }, [200]));
+  const seen = { ...outcome({ n: 0 }, [0]), retry: outcome(retried, [200]) };
+  expect(problemOf({ ...serialOf(['take']), kind: 'kill', isUnobserved: true }, seen, baselines)).toBe(problem);
 });

@@ -29,7 +29,10 @@ function habitsOf({
 }) {
   const options = { ignore: [], instances: 2, settleMs: undefined, hasSetup: false } as const;
   const steps = file === undefined ? [] : every(5_000).map((atMs) => ({ kind: 'disk', object: file, atMs }) as const);
-  return backgroundOf({ messages, ofOtherHosts, durationMs: DURATION_MS, options }, steps);
+  return backgroundOf(
+    { messages, ofOtherHosts, durationMs: DURATION_MS, options, states: [[['file /app/server.log', '', { isAppendOnly: true }]]] },
+    steps,
+  );
 }
 
 test('trials wait for polling that sends its message several times in a round', () => {

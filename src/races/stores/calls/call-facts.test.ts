@@ -1,23 +1,31 @@
 import { expect, test } from 'vitest';
 import { callFacts } from './call-facts.js';
 
-test('fetching an access token does not count as a call, and other calls with that word do', () => {
-  const counts = (path: string) => callFacts([{ peer: 'bank', method: 'POST', path, headers: new Map(), body: '' }]).length === 1;
-  expect(['/oauth2/token', '/v2/token?scope=a', '/oauth/access_token', '/oauth/'].filter(counts)).toEqual([]);
-  expect(['/token/transfer', '/tokens', '/oauth/clients', '/pay', '/mail?next=/oauth'].every(counts)).toBe(true);
+test.each([
+  [{ body: 'grant_type=client_credentials' }, {}, false],
+  [{ reply: '{"pass":"p1"}' }, { authorization: 'Bearer p1' }, false],
+  [{ reply: '{"pass":"p1"}' }, { 'idempotency-token': 'p1' }, true],
+  [{ reply: '{"id":"p1"}' }, {}, true],
+])('a call with %j, before one with %j, counts: %s', (fields, headers, counts) => {
+  const call = { peer: 'bank', method: 'POST', path: '/token', headers: new Map(), body: '' };
+  const { facts, excuses } = callFacts([
+    { ...call, ...fields },
+    { ...call, method: 'GET', headers: new Map(Object.entries(headers)) },
+  ]);
+  expect([facts.length, excuses.length]).toEqual(counts ? [1, 0] : [0, 1]);
 });
 
 test('calls with one idempotency key count once, unless it is empty', () => {
   const twice = (key: string) => {
     const call = { peer: 'bank', method: 'POST', path: '/pay', headers: new Map([['idempotency-key', key]]), body: '' };
-    return callFacts([call, call]).length;
+    return callFacts([call, call]).facts.length;
   };
   expect([twice('k1'), twice('')]).toEqual([1, 2]);
 });
 
 test('a GraphQL query does not count as a call, and a mutation does', () => {
   const counts = (query: string) =>
-    callFacts([{ peer: 'api', method: 'POST', path: '/', headers: new Map(), body: JSON.stringify({ query }) }]).length;
+    callFacts([{ peer: 'api', method: 'POST', path: '/', headers: new Map(), body: JSON.stringify({ query }) }]).facts.length;
   expect(['{ rate }', 'query Rate($a: ID) { rate }', 'mutation { pay }', 'query { a } mutation { b }', 'query me'].map(counts)).toEqual([
     0, 0, 1, 1, 1,
   ]);
@@ -30,5 +38,5 @@ test.each([
   [{ 'x-request-id': 'k' }, {}, 2],
 ])('two calls with the headers %j and the body %j count as %i', (headers, body, count) => {
   const call = { peer: 'bank', method: 'POST', path: '/pay', headers: new Map(Object.entries(headers)), body: JSON.stringify(body) };
-  expect(callFacts([call, call])).toHaveLength(count);
+  expect(callFacts([call, call]).facts).toHaveLength(count);
 });

@@ -21,7 +21,8 @@ test.each(['=?UTF-8?Q?Gr=C3=BC=C3=9Fe_=23?=\r\n =?UTF-8?Q?704370001?=', '=?utf-8
 );
 
 test('mails with one Message-ID count once', () => {
-  const count = (...headers: string[]) => callFacts(callsIn({ peer: 'mail', sent: [session(...headers.map(mail))] })).length;
+  const count = (...headers: string[]) =>
+    callFacts(callsIn({ peer: 'mail', sent: [session(...headers.map(mail))], received: [], earlier: 0 })).facts.length;
   expect(count('Message-ID: <1@a>', 'Message-ID: <1@a>')).toBe(1);
   expect(count('Message-ID: <1@a>', 'Message-ID: <2@a>')).toBe(2);
   expect(count('Subject: hello', 'Subject: hello')).toBe(2);

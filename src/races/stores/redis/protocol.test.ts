@@ -15,3 +15,11 @@ test.each([
 ])('the Redis command %s uses its keys', (line, keys, isWrite) => {
   expect(redisProtocol('redis').sent(resp(line))).toMatchObject([{ keys, isWrite }]);
 });
+
+test('a pipeline can be divided before each command outside MULTI', () => {
+  const commands = ['del a', 'multi', 'incr a', 'exec', 'incr b'].map(resp);
+  const offsets = redisProtocol('redis')
+    .sent(Buffer.concat(commands))
+    .map(({ pipelined }) => pipelined?.offset);
+  expect(offsets).toEqual([undefined, commands[0].length, undefined, undefined, Buffer.concat(commands.slice(0, 4)).length]);
+});

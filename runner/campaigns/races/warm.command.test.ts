@@ -1,0 +1,62 @@
+/** Trials in a running app find what trials in new ones find, whatever the app keeps in memory. */
+import { afterAll, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const project = new UserProject({
+  'app.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    const spare = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    let isTaken = false, isKnown = false, total = 0;
+    const routes = {
+      async plain() { await redis.set('n', Number(await redis.get('n')) + 1); },
+      async remembersRejection() {
+        if (isTaken || (isTaken = (await redis.llen('seats')) > 0)) return 409;
+        await redis.rpush('seats', 'ann');
+      },
+      async skipsKnownWrite() { if (!isKnown) isKnown = (await redis.sadd('tags', 'a')) === 0; },
+      async storesTotal() { await spare[++total % 2].set('total', total); },
+    };
+    http.createServer(async ({ url }, response) => response.writeHead((await routes[url.slice(1)]()) ?? 200).end()).listen(80);`,
+  'app.races.js': `import { redis } from 'kelpie-dst';
+    const requests = Object.fromEntries(['plain', 'remembersRejection', 'skipsKnownWrite', 'storesTotal'].map((name) => [name, ['POST', '/' + name]]));
+    export default { app: './app.js', instances: 1, hosts: { redis: redis() }, requests };`,
+  'migrates.js': `import http from 'node:http'; import pg from 'pg';
+    const pool = new pg.Pool({ connectionString: 'postgres://shop@db/shop' });
+    if ((await pool.query("select to_regclass('totals') as found")).rows[0].found === null) await pool.query('create table totals as select 0 n');
+    http.createServer(async (request, response) => {
+      await pool.query('update totals set n = $1', [(await pool.query('select n from totals')).rows[0].n + 1]);
+      response.end();
+    }).listen(80);`,
+  'migrates.races.js': `import { postgres } from 'kelpie-dst';
+    export default { app: './migrates.js', hosts: { db: postgres() }, requests: { add: ['POST', '/'] } };`,
+});
+afterAll(() => project.remove());
+
+const races = (flags: string) => ({ ...JSON.parse(project.shell(`npx kelpie-dst races ${flags} --triples 0 --json`).output), wallMs: 0 });
+const idsOf = ({ findings }) => findings.map(({ id }) => id);
+
+test('state in memory neither hides a race nor causes a false alarm, with any number of workers', () => {
+  const warm = races('app.races.js --workers 1');
+  expect(warm.findings.map(({ requests }) => requests[0])).toEqual(['plain', 'remembersRejection', 'storesTotal']);
+  expect(
+    warm.notes
+      .at(-1)
+      .match(/^Trials of (.*) start the app again/)[1]
+      .split(', ')
+      .sort(),
+  ).toEqual(['remembersRejection', 'skipsKnownWrite', 'storesTotal']);
+  expect(races('app.races.js --workers 2')).toEqual(warm);
+
+  const cold = races('app.races.js --workers 1 --cold');
+  expect(idsOf(cold)).toEqual(idsOf(warm));
+  expect(cold.tried.warmRuns).toBe(0);
+});
+
+test('an app migrates once, most trials share its process, and its finding replays', () => {
+  const { findings, tried } = races('migrates.races.js --workers 1');
+  expect(findings).toMatchObject([{ id: 'lost-update/add' }]);
+  expect(tried.warmRuns).toBeGreaterThan(2 * (tried.runs - tried.warmRuns));
+  expect(project.read(findings[0].saved)).toContain('to_regclass');
+  expect(project.read(findings[0].saved)).not.toContain('create table');
+  expect(project.shell(findings[0].reproduce).output).toContain('reproduced');
+});
