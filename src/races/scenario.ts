@@ -61,6 +61,8 @@ export interface Observed extends Played {
 
 export interface WarmPlayed extends Played {
   readonly hasMissed: boolean;
+  /** Whether a transaction has stayed open, so that the data cannot be restored. */
+  readonly isStuck: boolean;
   /** Why no trial can follow. */
   readonly obstacle: string | undefined;
   /** Simulated time since the setup. */
@@ -114,7 +116,13 @@ async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
   const { stage } = playing;
   const begunMs = performance.now();
   for (;;) {
-    const played = { ...playing.played, hasMissed: stage.hasMissed, obstacle: stage.service.obstacle, ageMs: performance.now() - begunMs };
+    const played = {
+      ...playing.played,
+      hasMissed: stage.hasMissed,
+      isStuck: stage.tap.hasOpenTransaction,
+      obstacle: stage.service.obstacle,
+      ageMs: performance.now() - begunMs,
+    };
     const plan = loading(() => next(played));
     if (plan === undefined) return;
     await playing.play(plan);

@@ -18,8 +18,8 @@ import type { Recorded } from './running/order.js';
 export interface Found {
   readonly finding: Omit<RaceFinding, 'count' | 'alsoWith'> & { count: number; readonly alsoWith: string[] };
   readonly recorded: Recorded;
-  /** Its id in 0.3.0, if that was another. */
-  readonly formerId: string | undefined;
+  /** Its id in 0.3.0. */
+  readonly formerId: string;
   readonly round: number;
   /** Of the experiment that it shows. */
   readonly key: string;
@@ -42,7 +42,7 @@ const OF_REJECTIONS: readonly string[] = ['unhandled conflict', 'write after a r
 export function sidesOf({ experiment, objection }: Attempt, comparer: Comparer): readonly Sides[] {
   if (objection === undefined) return [];
   const judge = new Judge(comparer, objection.expected);
-  const hasAttempts = !trialKindOf(experiment.trial).isRace;
+  const hasAttempts = !trialKindOf(experiment.trial).isRace && objection.problem.isDeclarable !== true;
   const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
   return serials.map(({ state }) => judge.excused({ own: objection.outcome.state, serial: state }, { hasAttempts }));
 }
@@ -76,7 +76,7 @@ function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
 }
 
 function explains(known: Cause, cause: Cause): boolean {
-  const isAlike = known.kind === cause.kind;
+  const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
   if (!known.routes.some((route) => cause.routes.includes(route))) return false;
   if ([known, cause].some(({ kind }) => SEPARATE.includes(kind))) return isAlike;
   // Writes without a transaction also show as races.
@@ -117,6 +117,11 @@ export function singleInstanceFirst(suspicions: readonly Attempt[], comparer: Co
 
 const keyOf = ({ trial, faults = [] }: Experiment): string => canonical([trial, faults]);
 
+function numbered(id: string, taken: readonly string[]): string {
+  const nth = taken.filter((one) => one.replace(/#\d+$/, '') === id).length + 1;
+  return nth === 1 ? id : `${id}#${nth}`;
+}
+
 export class Findings {
   readonly all: Found[] = [];
   /** The number of the round that is being played. */
@@ -128,8 +133,13 @@ export class Findings {
   /** False for a warning, which is kept for `warnings`, and for an error with a known cause, which is counted there. */
   isNewError(suspicion: Attempt, comparer: Comparer): boolean {
     if (causeOf(suspicion, comparer).level === 'error') return this.isDue(suspicion, comparer);
-    this.#waiting.push(suspicion);
+    // It is assessed again, so its serial runs need not stay in memory.
+    this.#waiting.push({ ...suspicion, objection: suspicion.objection && { ...suspicion.objection, expected: [] } });
     return false;
+  }
+
+  get waiting(): readonly Attempt[] {
+    return this.#waiting;
   }
 
   /** Those that name one request come first, and explain the others. */
@@ -158,10 +168,11 @@ export class Findings {
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${culprit.name}`;
-    const name = idOf(kind);
-    const nth = this.all.filter(({ finding }) => finding.id.replace(/#\d+$/, '') === name).length + 1;
     const finding = {
-      id: nth === 1 ? name : `${name}#${nth}`,
+      id: numbered(
+        idOf(kind),
+        this.all.map((earlier) => earlier.finding.id),
+      ),
       level,
       kind,
       requests: [culprit, ...experiment.profiles.toSpliced(experiment.profiles.indexOf(culprit), 1)].map((one) => one.name),
@@ -173,7 +184,16 @@ export class Findings {
       count: 1,
       alsoWith: [],
     };
-    const found = { finding, recorded, formerId: cause.formerKind && idOf(cause.formerKind), round: this.round, key: keyOf(experiment) };
+    const found = {
+      finding,
+      recorded,
+      formerId: numbered(
+        idOf(cause.formerKind ?? kind),
+        this.all.map(({ formerId }) => formerId),
+      ),
+      round: this.round,
+      key: keyOf(experiment),
+    };
     this.all.push(found);
     this.#causes.set(found, cause);
     return found;

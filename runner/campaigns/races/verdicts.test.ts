@@ -36,7 +36,7 @@ test.each([
   ['announcement', 'tables', 'partial write', 'audit'],
   ['delivery', 'tables', 'partial write', 'event_logs'],
   ['count beside a stock', 'columns', 'partial write', 'attempts'],
-  ['tracked call', 'columns', 'repeated call', 'retry_count'],
+  ['tracked call', 'columns', 'partial write', 'retry_count'],
   ['limiter', 'redis', 'partial write', 'attempts'],
   ['counter', 'redis', 'partial write', 'next_id'],
   ['credential', 'redis', 'repeated call', 'token'],

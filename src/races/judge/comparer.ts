@@ -35,7 +35,8 @@ export class Comparer {
     const general = generalized(fact, this.rules.generated);
     const masked = this.#masker.mask(general);
     const isLog = isAppendOnly(fact) && this.rules.dataFiles?.includes(fact[0]) === false;
-    const isCompared = !isLog && !this.#isIgnored(fact[0]) && !this.#isIgnored(general[0]);
+    const isCache = this.rules.caches?.some((source) => source === fact[0] || source === general[0]) === true;
+    const isCompared = !isLog && !isCache && !this.#isIgnored(fact[0]) && !this.#isIgnored(general[0]);
     const forms = { ...masked, general, shape: `${general[0]} ${render(masked.masked)}`, isCompared };
     this.#known.set(fact, forms).set(general, forms);
     return forms;
@@ -45,7 +46,7 @@ export class Comparer {
     return this.#masker.shapeOf(leaf);
   }
 
-  /** With generated names as ids, and without logs and ignored sources. */
+  /** With generated names as ids, and without logs, caches and ignored sources. */
   compared(facts: readonly Fact[]): readonly Fact[] {
     return this.#formsIn(facts).map(({ general }) => general);
   }

@@ -40,7 +40,9 @@ export class Excusing {
 
   constructor(records: readonly AttemptRecord[], comparer: Comparer) {
     this.#comparer = comparer;
-    this.#records = records.map((record) => ({ record, names: matcherOf([record.path]) }));
+    // Only a user's pattern covers other names: `product.7.stock` may be a key of its own.
+    const matcherFor = (own: string): ((path: string) => boolean) => (own.includes('*') ? matcherOf([own]) : (path) => path === own);
+    this.#records = records.map((record) => ({ record, names: matcherFor(record.path) }));
   }
 
   /** Only sources that differ lose cells. */

@@ -8,8 +8,8 @@ import { SPREAD_ID } from '../id-ranges.js';
 import type { GeneratedNames } from './rules.js';
 
 export const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${SPREAD_ID.source}`, 'gi');
-/** A key of an object that is data and no field name. */
-export const GENERATED_KEY = /^(?=.*\d)[\w-]{12,}$/;
+/** A key of an object that is data. Words with one short number, such as `address_line1` or `sha256Digest`, are a field name. */
+export const GENERATED_KEY = /^(?=.*\d)(?![a-z_]+(?:[A-Z][a-z]+)*\d{1,3}[a-z_]*(?:[A-Z][a-z]+)*$)[\w-]{12,}$/;
 const WORD = /[\w-]+/g;
 /** A longer word is an id for `patternOf`. */
 const SHORT_NAME = /^(?=.*\D).{1,19}$/;

@@ -32,6 +32,8 @@ const RECORD = z.strictObject({
   except: NAMES.optional(),
   /** The item with this cell exists only after the first attempt. */
   createsItem: z.literal(true).optional(),
+  /** No run has shown it without work, so a trial that needs this excuse gives a warning. */
+  isDoubtful: z.literal(true).optional(),
   /** The evidence holds only for these requests. */
   requests: NAMES.optional(),
   /** It is unknown which fields of responses show it, so a GET that reads its source may differ with it. */
@@ -56,6 +58,7 @@ export const RULES = z.strictObject({
   polled: NAMES.optional(),
   /** With it, a file that is only appended to and never read is a log, unless it is listed here. */
   dataFiles: NAMES.optional(),
+  caches: NAMES.optional(),
   /** Patterns of paths that are never compared. */
   ignored: NAMES,
   /** Patterns of paths in which a write may be missing or extra. */

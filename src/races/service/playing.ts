@@ -9,6 +9,7 @@ import type { TrialStage } from './stage.js';
 import type { Tap } from './tap.js';
 
 const OUTPUT_LINES_MAX = 20;
+const LINES_READ_MAX = 400;
 
 export interface Played {
   /** Undefined if the run has failed before the end of the trial. */
@@ -24,7 +25,7 @@ export const NOT_PLAYED: Played = { observation: undefined, steps: [], workerSte
 
 /** Without colors, and with only the top of each stack. */
 function outputOf(apps: readonly HostHandle<number>[]): readonly string[] {
-  const lines = apps.flatMap(({ logs }) => logs).map((line) => stripVTControlCharacters(line));
+  const lines = apps.flatMap(({ logs }) => logs.slice(-LINES_READ_MAX)).map((line) => stripVTControlCharacters(line));
   const isDeepFrame = (at: number): boolean => [at, at - 1, at - 2].every((one) => /^\s+at /.test(lines[one] ?? ''));
   return lines.filter((_line, at) => !isDeepFrame(at)).slice(-OUTPUT_LINES_MAX);
 }

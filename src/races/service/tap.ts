@@ -84,6 +84,7 @@ export class Tap {
   onOtherHost: ((message: Message) => void) | undefined;
   /** The connections that were used since `begin`, and wait for their server. */
   readonly #waiting = new Set<Tapped>();
+  readonly #inTransaction = new Set<Tapped>();
   readonly #conversations: Conversation[] = [];
   #messages: Message[] = [];
   #begunMs = 0;
@@ -97,6 +98,10 @@ export class Tap {
 
   get port(): number | undefined {
     return [...this.ports][0];
+  }
+
+  get hasOpenTransaction(): boolean {
+    return this.#inTransaction.size > 0;
   }
 
   get isWaitingForServer(): boolean {
@@ -216,7 +221,10 @@ export class Tap {
 
   #follow(tapped: Tapped, operation: Operation): Followed {
     this.hasUsedStore ||= operation.isStep && tapped.conversation === undefined;
-    return follow(tapped, operation);
+    const followed = follow(tapped, operation);
+    if (tapped.transaction === 'none') this.#inTransaction.delete(tapped);
+    else this.#inTransaction.add(tapped);
+    return followed;
   }
 
   #isForeground(tapped: Tapped, { signature, isStep, transaction }: Operation): boolean {

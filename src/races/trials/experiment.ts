@@ -32,6 +32,8 @@ export interface Problem {
   readonly showsBodies?: true;
   /** Whether another warning about the same requests would say more. */
   readonly isVague?: true;
+  /** Whether `bestEffort` is the answer to this warning, if the team accepts it. */
+  readonly isDeclarable?: true;
 }
 
 export interface Objection {

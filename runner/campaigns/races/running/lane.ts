@@ -9,6 +9,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { FaultDraw, Run } from '../../../../src/core/run.js';
 import { canonical } from '../../../../src/core/trace.js';
 import type { Habits } from '../../../../src/races/habits.js';
+import { isRejected } from '../../../../src/races/judge/statuses.js';
 import type { Outcome } from '../../../../src/races/observation.js';
 import type { Plan } from '../../../../src/races/plan.js';
 import { setupKeyOf } from '../../../../src/races/scenario.js';
@@ -20,9 +21,12 @@ import type { WarmRun } from './warm-channel.js';
 
 /** Stands for every request among those that need a new start. */
 export const EVERY_REQUEST = '*';
-export const KEEPS_STATE = 'the service behaves differently once it has run for a while, as with state in memory';
-/** Tokens and leases of the setup seldom expire sooner. */
-const AGE_MS_MAX = 840_000;
+const KEEPS_STATE = 'the service behaves differently once it has run for a while, as with state in memory';
+/** How long a warm run lasts in simulated time. Tokens of the setup often expire after 15 minutes, and some after 5. */
+const AGE_MS_MAX = { usual: 840_000, short: 200_000 };
+/** Serial results that are kept. Those that were used last stay. */
+const KNOWN_MAX = 600;
+const TOO_MANY_REQUESTS = 429;
 
 export interface Wanted {
   readonly plan: Plan;
@@ -58,6 +62,13 @@ interface Session {
 
 const requestsIn = ({ before, sent }: Trial): readonly string[] => [...before, ...sent.map(({ name }) => name)];
 
+/** Whether a limit or a set in memory may have turned the requests away. It may have reset before the next check. */
+function isTurnedAway(trial: Trial, { observation }: Played): boolean {
+  const { results = [] } = observation ?? {};
+  if (trial.before.length > 0 || isReusable(trial)) return false;
+  return results.some(({ status }) => status === TOO_MANY_REQUESTS) || results.every(isRejected);
+}
+
 export class Lane {
   readonly runs: Runs;
   /** The requests whose trials are cold, each with the reason. */
@@ -68,6 +79,10 @@ export class Lane {
   #waiting: Waiting[] = [];
   #session: Session | undefined;
   #working: Promise<void> | undefined;
+  #ageMsMax = AGE_MS_MAX.usual;
+  #oldestMs = 0;
+  /** Whether warm results were dropped during the current work. */
+  #hasDropped = false;
 
   constructor(runs: Runs) {
     this.runs = runs;
@@ -86,24 +101,35 @@ export class Lane {
 
   isWarm({ plan: { trial, habits }, isCold = false }: Wanted): boolean {
     if (isCold || habits.warmUpMs !== undefined || playerOf(trial).needsOwnStart?.(trial) === true) return false;
+    // The second instance would go on polling during later trials.
+    if (trial.instances === 2 && habits.background.length > 0) return false;
     return ![EVERY_REQUEST, ...requestsIn(trial)].some((name) => this.cold.has(name));
   }
 
   makeCold(name: string, why: string): void {
     if (this.cold.has(name)) return;
     this.cold.set(name, why);
-    for (const [key, { run }] of this.#known) if (run === undefined) this.#known.delete(key);
+    this.#dropWarmResults();
+  }
+
+  /** A request has behaved differently in a warm run. If that was old, a token may just have expired, so shorter runs are tried first. */
+  distrust(name: string): void {
+    if (this.#oldestMs <= AGE_MS_MAX.short) return this.makeCold(name, KEEPS_STATE);
+    this.#ageMsMax = AGE_MS_MAX.short;
+    this.#dropWarmResults();
   }
 
   /** Repeats the work until it rests on no request that the app remembers. Nothing else may use the lane meanwhile. */
   async checked<T>(work: () => Promise<T>): Promise<T> {
     for (;;) {
-      const before = this.cold.size;
+      this.#hasDropped = false;
       const result = await work();
       await this.#working;
       await this.#check();
-      if (this.cold.size === before) return result;
+      if (!this.#hasDropped) return result;
       await this.#endSession();
+      this.#dropWarmResults();
+      this.#oldestMs = 0;
     }
   }
 
@@ -117,8 +143,21 @@ export class Lane {
   learnFrom(other: Lane): this {
     for (const [name, why] of other.cold) this.makeCold(name, why);
     for (const [name, reference] of other.references) this.references.set(name, reference);
-    for (const [key, answer] of other.#known) if (!this.#known.has(key)) this.#known.set(key, answer);
+    for (const [key, answer] of other.#known) if (!this.#known.has(key)) this.#keep(key, answer);
+    this.#ageMsMax = Math.min(this.#ageMsMax, other.#ageMsMax);
     return this;
+  }
+
+  #dropWarmResults(): void {
+    this.#hasDropped = true;
+    for (const [key, { run }] of this.#known) if (run === undefined) this.#known.delete(key);
+  }
+
+  #keep(key: string, answer: Answer): void {
+    this.#known.delete(key);
+    this.#known.set(key, answer);
+    const [oldest = key] = this.#known.keys();
+    if (this.#known.size > KNOWN_MAX) this.#known.delete(oldest);
   }
 
   #keyOf(wanted: Wanted): string {
@@ -151,7 +190,7 @@ export class Lane {
 
   #answer(waiting: Waiting, answer: Answer): void {
     this.#waiting = this.#waiting.filter((one) => one !== waiting);
-    if (isReusable(waiting.plan.trial)) this.#known.set(this.#keyOf(waiting), answer);
+    if (isReusable(waiting.plan.trial)) this.#keep(this.#keyOf(waiting), answer);
     waiting.resolve(answer);
   }
 
@@ -167,10 +206,12 @@ export class Lane {
       for (const name of names.length === 0 ? [EVERY_REQUEST] : names) this.makeCold(name, played.obstacle);
     const canGoOn = played !== undefined && played.obstacle === undefined;
     // A message that was not sent may be one that only a new process sends, as to fill a cache.
-    if (canGoOn && !played.hasMissed) this.#answer(waiting, played);
+    if (canGoOn && !played.hasMissed && !isTurnedAway(plan.trial, played)) this.#answer(waiting, played);
     else this.#waiting = this.#waiting.map((one) => (one === waiting ? { ...one, isCold: true } : one));
 
-    if (canGoOn && played.ageMs < AGE_MS_MAX) return;
+    if (!canGoOn || played.isStuck) return this.#endSession();
+    if (this.#ageMsMax === AGE_MS_MAX.usual) this.#oldestMs = Math.max(this.#oldestMs, played.ageMs);
+    if (played.ageMs < this.#ageMsMax) return;
     await this.#check();
     await this.#endSession();
   }
@@ -202,7 +243,7 @@ export class Lane {
       const reference = this.references.get(name);
       if (reference === undefined || (name === EVERY_REQUEST && names.some((one) => this.cold.has(one)))) continue;
       const { observation } = (await this.runs.warm(session.run, reference.plan)) ?? {};
-      if (observation === undefined || !reference.isMetBy(observation)) this.makeCold(name, KEEPS_STATE);
+      if (observation === undefined || !reference.isMetBy(observation)) this.distrust(name);
     }
   }
 

@@ -30,7 +30,7 @@ export class Runs {
   readonly ignored = new IgnorePatterns();
   readonly caveats = new CaveatCounts();
   readonly #options: RunsOptions;
-  /** Only serial runs are needed again. */
+  /** Those that are under way. Several trials may want the same one. */
   readonly #serial = new Map<string, Promise<Observed>>();
 
   constructor(options: RunsOptions) {
@@ -45,7 +45,7 @@ export class Runs {
     const key = canonical([plan, nth]);
     const observed = this.#serial.get(key) ?? this.run({ run: this.caseOf(plan, nth, faults) });
     if (isReusable(plan.trial)) this.#serial.set(key, observed);
-    return observed;
+    return observed.finally(() => this.#serial.delete(key));
   }
 
   /** The first result of the warm run says whether its service has started. */

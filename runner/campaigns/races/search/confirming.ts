@@ -21,7 +21,7 @@ const SAMPLES = { repeated: 12, rare: 48 };
 /** The entries of `bestEffort` with which an error would pass: those of one source, and rather of one that nothing reads. */
 function declarationFor(attempt: Attempt, baselines: readonly Baseline[], comparer: Comparer): readonly string[] | undefined {
   const { objection, experiment } = attempt;
-  if (objection?.problem.level !== 'error') return undefined;
+  if (objection?.problem.level !== 'error' && objection?.problem.isDeclarable !== true) return undefined;
   const changes = sidesOf(attempt, comparer).map(({ own, serial }) =>
     changesBetween(serial, own, comparer).filter(({ source }) => !isRead(source)),
   );
@@ -35,7 +35,8 @@ function declarationFor(attempt: Attempt, baselines: readonly Baseline[], compar
   const { rules } = comparer;
   const accepts = (paths: readonly string[]): boolean => {
     const declared = new Comparer({ ...rules, bestEffort: [...(rules.bestEffort ?? []), ...paths] });
-    return levelOf(assessedBy(attempt, baselines, declared)) !== 'error';
+    const rest = assessedBy(attempt, baselines, declared).objection?.problem;
+    return rest?.level !== 'error' && rest !== objection.problem;
   };
   const outermost = (some: readonly Change[]): readonly string[] =>
     unique(some.map(({ path }) => path)).filter((path, _at, all) => !all.some((above) => above !== path && isWithin(path, above)));
@@ -112,7 +113,7 @@ export class Confirming {
     const { runs } = this.#lane;
     const run = runs.caseOf({ ...planFor(experiment.trial, habits), rules: comparer.rules }, 0, experiment.faults);
     const recorded = await runs.run({ run, baselines, sources: wrongSourcesOf(suspicion, comparer) });
-    const isAssessed = suspicion.isCold || recorded.observation !== undefined;
+    const isAssessed = suspicion.isCold || (recorded.observation !== undefined && recorded.run.verdict !== 'pass');
     const cold = suspicion.isCold ? suspicion : assessedBy({ ...suspicion, observation: recorded.observation }, baselines, comparer);
     if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.#pursueCold(experiment);
     if (!this.#isDue(cold)) return;

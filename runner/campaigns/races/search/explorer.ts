@@ -66,6 +66,9 @@ export class Explorer {
   readonly #options: ExplorerOptions;
   readonly #tally = new Tally();
   readonly #leads: Experiment[] = [];
+  readonly #ofPreview = new Tally();
+  readonly #unconfirmed = new Set<Attempt>();
+  #previewed: Study | undefined;
   #requests: number | undefined;
   #study: Study | undefined;
   #confirming: Confirming | undefined;
@@ -112,7 +115,13 @@ export class Explorer {
   }
 
   report(): Explored {
-    return this.#tally.report(this.#lane, this.#study, this.#confirming?.knowledge.comparer.rules);
+    const tally = this.#study === undefined ? this.#ofPreview : this.#tally;
+    const explored = tally.report(this.#lane, this.#study ?? this.#previewed, this.#confirming?.knowledge.comparer.rules);
+    const suspects = unique(
+      [...this.#unconfirmed, ...this.findings.waiting].flatMap(({ experiment }) => experiment.profiles.map(({ name }) => name)),
+    );
+    const unconfirmed = suspects.length === 0 ? [] : [`the confirmation of suspicions about ${suspects.join(', ')}`];
+    return { ...explored, notTried: [...explored.notTried, ...unconfirmed] };
   }
 
   /** Ends at the first finding. The rounds repeat these trials. */
@@ -126,6 +135,8 @@ export class Explorer {
     for (const likely of likeliestOfEachRoute(writers).filter(hasEffects).slice(0, PREVIEW.requests)) {
       const known = await lane.checked(() => study(lane, basics, [likely, ...fillingCaches]));
       const confirming = new Confirming(lane, known, this.findings, this.#options.onFinding);
+      this.#previewed = known;
+      this.#ofPreview.count('pairs', 1);
       const suspicion = await this.#firstError(known.profiles[0] as Profile, confirming.knowledge);
       const needsRecords = suspicion?.observation?.results.some(isRejected) === true;
       if (suspicion?.experiment.trial.instances === 1 && !needsRecords) await confirming.consider(suspicion);
@@ -135,8 +146,9 @@ export class Explorer {
 
   async #firstError(profile: Profile, knowledge: Knowledge): Promise<Attempt | undefined> {
     for (const experiment of interleavings(profile, profile).slice(0, PREVIEW.trials)) {
-      const { suspicions } = await new Trying(this.#lane, knowledge).pursue(experiment);
-      const error = suspicions.find((one) => levelOf(one) === 'error');
+      const pursued = await new Trying(this.#lane, knowledge).pursue(experiment);
+      this.#ofPreview.add(pursued);
+      const error = pursued.suspicions.find((one) => levelOf(one) === 'error');
       if (error !== undefined) return error;
     }
     return undefined;
@@ -189,8 +201,12 @@ export class Explorer {
       const suspicions = [...(waiting.get(pair) ?? []), ...pursued.suspicions];
       const waits = lastOfPair.get(pair) !== experiment && suspicions.some((one) => one.experiment.trial.instances === 2);
       waiting.set(pair, waits ? suspicions : []);
+      for (const suspicion of suspicions) this.#unconfirmed.add(suspicion);
       if (waits) continue;
-      for (const suspicion of singleInstanceFirst(suspicions, confirming.knowledge.comparer)) await confirming.consider(suspicion);
+      for (const suspicion of singleInstanceFirst(suspicions, confirming.knowledge.comparer)) {
+        await confirming.consider(suspicion);
+        this.#unconfirmed.delete(suspicion);
+      }
     }
   }
 

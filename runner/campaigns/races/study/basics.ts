@@ -9,7 +9,7 @@ import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
 import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
 import { fileSource, isCall } from '../../../../src/races/sources.js';
-import { KEEPS_STATE, type Lane } from '../running/lane.js';
+import type { Lane } from '../running/lane.js';
 import { countersOf } from './counters.js';
 import { leftOut } from './failing.js';
 import { awaitLateWork, warmedUp } from './late-work.js';
@@ -47,7 +47,7 @@ async function firstAlone(studying: Studying, request: RequestFacts): Promise<Al
   const warm = await studying.alone(request);
   if (works(warm)) return warm;
   const cold = await studying.alone(request, { isCold: true });
-  if (works(cold)) studying.lane.makeCold(request.name, KEEPS_STATE);
+  if (works(cold)) studying.lane.distrust(request.name);
   return cold;
 }
 

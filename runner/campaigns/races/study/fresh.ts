@@ -7,8 +7,9 @@ import { statusOf } from '../../../../src/races/judge/statuses.js';
 import { responseFacts, withLearned } from '../../../../src/races/judge/volatile.js';
 import type { Outcome } from '../../../../src/races/observation.js';
 import type { Plan } from '../../../../src/races/plan.js';
+import { isRead } from '../../../../src/races/sources.js';
 import { type Serial, serialOf } from '../../../../src/races/trial.js';
-import { KEEPS_STATE, type Reference } from '../running/lane.js';
+import { EVERY_REQUEST, type Lane, type Reference } from '../running/lane.js';
 import type { Basics } from './basics.js';
 import { type How, Studying } from './studying.js';
 
@@ -16,7 +17,11 @@ import { type How, Studying } from './studying.js';
 const SEEDS_MAX = 3;
 
 const writtenBy = ({ results }: Outcome): string => unique([...joined(results.flatMap(({ messages }) => messages)).writes]).join();
-const courseOf = (outcome: Outcome | undefined): string => JSON.stringify(outcome && [outcome.results.map(statusOf), writtenBy(outcome)]);
+const statusesOfReads = ({ state }: Outcome): readonly number[] =>
+  state.flatMap(([source, value]) => (isRead(source) ? [(value as { status: number }).status] : []));
+const courseOf = (outcome: Outcome | undefined): string =>
+  JSON.stringify(outcome && [outcome.results.map(statusOf), statusesOfReads(outcome), writtenBy(outcome)]);
+const subjectOf = ({ sent }: Serial): string => sent[0]?.name ?? EVERY_REQUEST;
 
 /** A new process may read more, since its caches are empty. */
 export function referenceOf(plan: Plan, usual: readonly Outcome[], comparer: Comparer): Reference {
@@ -26,27 +31,32 @@ export function referenceOf(plan: Plan, usual: readonly Outcome[], comparer: Com
   return { plan, isMetBy };
 }
 
-/** The first request that does something else in this way than after the whole setup. */
-async function firstUnlike(studying: Studying, trials: readonly Serial[], how: How): Promise<string | undefined> {
+/** The first trial that takes another course in this way than after the whole setup. */
+async function firstUnlike(studying: Studying, trials: readonly Serial[], how: How): Promise<Serial | undefined> {
   const usual = await Promise.all(trials.map((trial) => studying.run(trial)));
   const other = await Promise.all(trials.map((trial) => studying.run(trial, how)));
-  const unlike = trials.find((_trial, at) => courseOf(usual[at]?.observation) !== courseOf(other[at]?.observation));
-  return unlike?.sent[0]?.name;
+  return trials.find((_trial, at) => courseOf(usual[at]?.observation) !== courseOf(other[at]?.observation));
 }
 
-/** Returns outcomes that differ only by what the service generates. */
-async function checkWarm(studying: Studying, name: string, warm: Outcome | undefined, plain: Comparer): Promise<readonly Outcome[]> {
-  const { lane } = studying;
-  const plan = studying.planOf(serialOf([name]));
+interface Checked {
+  readonly trial: Serial;
+  /** Undefined if no new process has the outcome of the warm run. */
+  readonly reference: Reference | undefined;
+  /** Outcomes that differ only by what the service generates. */
+  readonly samples: readonly Outcome[];
+}
+
+/** @param whole makes the whole setup */
+async function againstWarm(studying: Studying, whole: Studying, trial: Serial, plain: Comparer): Promise<Checked> {
+  const names = trial.sent.map(({ name }) => name);
+  const warm = await whole.serial(names);
   const cold: Outcome[] = [];
-  for (let nth = 0; nth < SEEDS_MAX && warm !== undefined && lane.isWarm({ plan, nth }); nth++) {
-    cold.push(await studying.serial([name], { nth, isCold: true }));
-    const reference = referenceOf(plan, cold, new Comparer(withLearned(plain.rules, [cold])));
-    lane.references.set(name, reference);
-    if (reference.isMetBy(warm)) return [...cold, warm];
+  for (let nth = 0; nth < SEEDS_MAX; nth++) {
+    cold.push(await studying.serial(names, { nth, isCold: true }));
+    const reference = referenceOf(studying.planOf(trial), cold, new Comparer(withLearned(plain.rules, [cold])));
+    if (reference.isMetBy(warm)) return { trial, reference, samples: [...cold, warm] };
   }
-  if (lane.isWarm({ plan, nth: 0 })) lane.makeCold(name, KEEPS_STATE);
-  return cold;
+  return { trial, reference: undefined, samples: cold };
 }
 
 export interface Fresh {
@@ -56,26 +66,40 @@ export interface Fresh {
   readonly declined: string | undefined;
 }
 
+function adopt(lane: Lane, checked: readonly Checked[], declined: string | undefined): Fresh {
+  for (const { trial, reference } of checked) {
+    if (reference === undefined) lane.distrust(subjectOf(trial));
+    else lane.references.set(subjectOf(trial), reference);
+  }
+  return { samples: checked.map(({ samples }) => samples), declined };
+}
+
 /** Lets runs start from the snapshot if each request then does what it does after the whole setup, once and twice. */
 export async function startFresh(studying: Studying, names: readonly string[], { idle: { survey }, plain }: Basics): Promise<Fresh> {
-  const once = names.map((name) => serialOf([name]));
+  const { lane } = studying;
+  const whole = new Studying(lane, studying.habits);
+  // The GETs come last, when they would show what the others have left in a cache.
+  const once = [...names.map((name) => serialOf([name])), ...(whole.habits.reads.length > 0 ? [serialOf([])] : [])];
   const twice = survey.options.hasSetup ? names.map((name) => serialOf([name, name])) : [];
   // While the run that has made the setup is still there.
-  const [warm] = await Promise.all([once, twice].map((trials) => Promise.all(trials.map((trial) => studying.run(trial)))));
-  const checkAll = (): Promise<(readonly Outcome[])[]> =>
-    Promise.all(names.map((name, at) => checkWarm(studying, name, warm?.[at]?.observation, plain)));
+  await Promise.all([...once, ...twice].map((trial) => whole.run(trial)));
+  const warm = once.filter((trial) => lane.isWarm({ plan: whole.planOf(trial), nth: 0 }));
+  const check = (own: Studying, trials = warm): Promise<Checked[]> =>
+    Promise.all(trials.map((trial) => againstWarm(own, whole, trial, plain)));
+  const decline = async (unlike: Serial): Promise<Fresh> =>
+    adopt(lane, await check(whole), `${unlike.sent[0]?.name ?? 'a GET'} behaves differently after a restart`);
 
   const { isUseful, obstacle } = survey.snapshot;
-  if (!isUseful || obstacle !== undefined) return { samples: await checkAll(), declined: isUseful ? obstacle : undefined };
-  const whole = new Studying(studying.lane, studying.habits);
+  if (!isUseful || obstacle !== undefined) return adopt(lane, await check(whole), isUseful ? obstacle : undefined);
   const habits = { usesSnapshot: true, startsOnData: true } as const;
-  let unlike = await firstUnlike(whole, once, { habits, isCold: true });
-  if (unlike === undefined) {
-    studying.learn(habits);
-    const samples = await checkAll();
-    unlike = await firstUnlike(whole, twice, { habits });
-    if (unlike === undefined) return { samples, declined: undefined };
-    studying.habits = whole.habits;
-  }
-  return { samples: await checkAll(), declined: `${unlike} behaves differently after a restart` };
+  const unlikeOnce = await firstUnlike(whole, once, { habits, isCold: true });
+  if (unlikeOnce !== undefined) return decline(unlikeOnce);
+
+  const checked = await check(new Studying(lane, { ...whole.habits, ...habits }));
+  const unmet = checked.filter(({ reference }) => reference === undefined).map(({ trial }) => trial);
+  const needsSetup = (await check(whole, unmet)).find(({ reference }) => reference !== undefined)?.trial;
+  const unlike = needsSetup ?? (await firstUnlike(whole, twice, { habits }));
+  if (unlike !== undefined) return decline(unlike);
+  studying.learn(habits);
+  return adopt(lane, checked, undefined);
 }

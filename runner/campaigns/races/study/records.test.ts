@@ -30,7 +30,7 @@ test.each([
   ['has the path of the request', [TAKE, ENTRY], { url: '/buy', amount: 5 }, ['entries']],
   ['has the amount of the work', [ENTRY, TAKE], { action: 'purchase', amount: 5 }, []],
   ['has only data of the request', [ENTRY, TAKE], { sku: 'mug' }, []],
-  ['follows the work', [TAKE, ENTRY], { action: 'purchase' }, []],
+  ['follows work without a transaction', [TAKE, ENTRY], { action: 'purchase' }, []],
 ])('an entry that %s', (_name, texts, row, paths) => {
   expect(pathsOf(logEntriesOf(conductOf(texts, entries(row)), nothing))).toEqual(paths);
   expect(logEntriesOf(conductOf(texts, entries(row)), () => true)).toEqual([]);

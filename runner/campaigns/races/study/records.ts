@@ -162,8 +162,8 @@ export function rateLimitsOf(conduct: Conduct, rejection: WithoutWork | undefine
   return hasWork ? limiters.map((path) => ({ path, why: `it expires, and counts ${conduct.request.name} before its work` })) : [];
 }
 
-/** Whether a new entry says what is about to be done, and is no part of it: it has a label from the code, and no amount that the work moves. */
-function announces(conduct: Conduct, { source, after }: Change): boolean {
+/** Whether a new entry names the work, and is no part of it: it has a label from the code, and accounts for no amount and no item of a stock. */
+function namesWork(conduct: Conduct, { source, after }: Change): boolean {
   const work = kept(conduct.second).filter((change) => change.source !== source);
   const amounts = work.map((change) => Math.abs(growthOf(change) ?? 0)).filter((amount) => amount > 1);
   const columns = after.filter(({ path }) => path.lastIndexOf('.') === source.length);
@@ -173,7 +173,11 @@ function announces(conduct: Conduct, { source, after }: Change): boolean {
   const firstValues = conduct.first.flatMap((change) => change.after.map(({ value }) => value));
   const isLabel = ({ value }: Leaf): boolean =>
     typeof value === 'string' && /^\D/.test(value) && firstValues.includes(value) && !data.includes(`"${value}"`);
-  return isWrittenFirst(conduct, source) && !hasAmount && after.some(isLabel);
+  const takesItem = work.some((change) => growthOf(change) === -1);
+  const isApart =
+    isWrittenFirst(conduct, source) || conduct.result.messages.some(({ transaction, commits }) => transaction === 'end' && commits);
+  const isOwnCommit = conduct.result.messages.some(({ writes, commits }) => commits && writes.has(source));
+  return isApart && isOwnCommit && !hasAmount && !takesItem && after.some(isLabel);
 }
 
 function hasRequestLine({ request: { method, route } }: Conduct, { after }: Change): boolean {
@@ -188,8 +192,10 @@ export function logEntriesOf(conduct: Conduct, isConsulted: IsConsulted): readon
   const entries = kept(conduct.second).filter((change) => isAppended(change) && !isConsulted(change.source) && isBesideWork(change));
   return entries.flatMap((change) => {
     if (hasRequestLine(conduct, change)) return [recordOf(conduct, change, `it logs the path of ${name}, and nothing reads it`)];
-    if (isReferenced(conduct, change.source) || !announces(conduct, change)) return [];
-    return [{ ...recordOf(conduct, change, `${name} notes there what it is about to do, and nothing reads it`), requests: [name] }];
+    if (isReferenced(conduct, change.source) || !namesWork(conduct, change)) return [];
+    return [
+      { ...recordOf(conduct, change, `${name} only names its work there, and nothing reads it`), requests: [name], isDoubtful: true },
+    ];
   });
 }
 

@@ -218,18 +218,16 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   });
   const reads = all.filter(({ request }) => studying.habits.reads.includes(request.name));
   const caches = cachesOf(all, reads, comparer);
-  const ignored = [...new Set([...origins.ignored, ...caches])];
-  const recording = preview === undefined ? await recordsIn(studying, basics, all, new Comparer({ ...origins, ignored })) : [];
+  const recording = preview === undefined ? await recordsIn(studying, basics, all, new Comparer({ ...origins, caches })) : [];
   const records = [...(origins.records ?? []), ...recording];
 
-  const baseRules = withLearned(plain.rules, [bases, ...fresh.samples]);
-  lane.references.set(EVERY_REQUEST, referenceOf(studying.planOf(serialOf([])), bases, new Comparer(baseRules)));
+  if (studying.habits.reads.length === 0) lane.references.set(EVERY_REQUEST, referenceOf(studying.planOf(serialOf([])), bases, comparer));
   const logs = sourcesOf(all.flatMap(({ state }) => state.filter(isAppendOnly))).filter(
     (source) => origins.dataFiles?.includes(source) !== true,
   );
   return {
     habits: studying.habits,
-    rules: { ...origins, ignored, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort },
+    rules: { ...origins, caches, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort },
     profiles: profilesOf(all, reads, idle, records),
     instances: idle.survey.options.instances,
     skipped: [

@@ -7,7 +7,7 @@ import { leavesIn } from '../../judge/paths.js';
 import { callSource, partsOf, structured } from '../../sources.js';
 import type { Call } from './calls.js';
 
-const CREDENTIAL_HEADER = /auth|token|api-?key|session/i;
+const CREDENTIAL_HEADER = /auth|token|api-?key/i;
 /** Providers take a key as a header, under a name of their own, or as a field of the body. */
 const IDEMPOTENCY_FIELD = /idempoten(?:cy|ce)[_-]?(?:key|token)$|^paypal-request-id$/i;
 
@@ -40,7 +40,7 @@ function factOf(call: Call): Fact {
 /** Whether it is a token request of OAuth (RFC 6749), or another call presents a value of its response as a credential. */
 function fetchesCredential(call: Call, credentials: readonly string[]): boolean {
   const reply = structured(call.reply ?? '') as JsonValue;
-  if (/\bgrant_type\b/.test(call.body + call.path) || (isObject(reply) && 'access_token' in reply)) return true;
+  if (/\bgrant_type\b/.test(call.body + call.path) || (isObject(reply) && 'access_token' in reply && 'expires_in' in reply)) return true;
   const isNew = (value: string): boolean => !credentialsOf(call).includes(value);
   return leavesIn([['', reply]]).some(({ value }) => typeof value === 'string' && credentials.includes(value) && isNew(value));
 }

@@ -1,6 +1,7 @@
 /** An interrupted request must be done or not done, and after its retry done once or twice. */
 import { canExpire, factsIn, neverExpires, sourcesOf } from '../../facts.js';
-import type { Judge } from '../../judge/judge.js';
+import { Comparer } from '../../judge/comparer.js';
+import { Judge } from '../../judge/judge.js';
 import { isWithin } from '../../judge/paths.js';
 import { type AttemptRecord, recordsOf } from '../../judge/rules.js';
 import { isAccepted, isConflict, statusOf } from '../../judge/statuses.js';
@@ -16,11 +17,17 @@ export const INTERRUPTION_PROBLEMS = {
   halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
   lostAfterResponse: { level: 'error', says: 'was acknowledged, and its work was lost', label: 'interrupted' },
   repairedByRetry: { level: 'warning', says: 'stays half done until it is retried', label: 'interrupted' },
+  unreadEntry: {
+    level: 'warning',
+    says: 'left one entry too many or too few, in data that no request reads',
+    label: 'interrupted',
+    isDeclarable: true,
+  },
   recordedFailure: { level: 'warning', says: 'left data that no serial order writes', label: 'interrupted' },
   retry: { level: 'error', says: 'was retried, and is then done neither once nor twice', label: 'retried' },
   retryBlocked: { level: 'error', says: 'then blocked its own retry', label: 'retried' },
   retryFails: { level: 'warning', says: 'is done, but its retry got an error status that no serial order gets', label: 'retried' },
-  lostTtl: { level: 'warning', says: 'left a Redis key without its TTL, even after a retry', label: 'retried' },
+  lostTtl: { level: 'warning', says: 'left a key without its TTL, even after a retry', label: 'retried' },
 } as const satisfies Record<string, Problem>;
 
 const PROBLEMS = INTERRUPTION_PROBLEMS;
@@ -120,10 +127,20 @@ class Assessment {
   }
 }
 
+/** An entry that only looks like a record may be data of the business, which only the team can know. */
+function withoutDoubtfulRecords(judge: Judge, assess: (strict: Judge) => Objection | undefined): Objection | undefined {
+  const { rules } = judge.comparer;
+  const records = rules.records?.filter(({ isDoubtful }) => isDoubtful !== true);
+  if (judge.excuses.length === 0 || records?.length === rules.records?.length) return undefined;
+  const objection = assess(new Judge(new Comparer({ ...rules, records }), judge.baselines));
+  return objection && { ...objection, problem: PROBLEMS.unreadEntry };
+}
+
 export function assessInterruption(trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Objection | undefined {
   if (retry === undefined) throw new Error('the trial has no retry');
   const objection = new Assessment(judge, first, retry, trial).objection();
-  if (objection?.problem.level !== 'error' || trial.kind !== 'lose') return objection;
+  if (objection === undefined) return withoutDoubtfulRecords(judge, (strict) => new Assessment(strict, first, retry, trial).objection());
+  if (objection.problem.level !== 'error' || trial.kind !== 'lose') return objection;
 
   // Serial runs never show this failure, so they cannot show where the service records it.
   const base = judge.outcomesOf([])[0]?.state ?? [];

@@ -20,6 +20,8 @@ const REMEDIES = {
     'Store the work, or a job for it, before the response is sent. Remove a job only after its work, or in the same transaction.',
   'half done until retried': 'This is harmless if every client retries. Otherwise use one transaction, or a job that completes the work.',
   'write after a failure': "This is harmless if the data only records the failure, as a table of errors does. Then add it to 'ignore'.",
+  'entry outside the transaction':
+    'This is harmless if the entry is only a log. If people or other systems rely on it, write it in one transaction with the work.',
   'failing retry': 'Recognize work that is done already, and respond as to any repeated request. This client takes it for failed.',
   'key that never expires':
     'Write the key and set its TTL in one MULTI or one Lua script. A rate limit that never resets locks its client out.',
@@ -36,6 +38,7 @@ const KINDS = new Map<Problem, Kind>([
   [INTERRUPTION_PROBLEMS.retryFails, 'failing retry'],
   [INTERRUPTION_PROBLEMS.repairedByRetry, 'half done until retried'],
   [INTERRUPTION_PROBLEMS.recordedFailure, 'write after a failure'],
+  [INTERRUPTION_PROBLEMS.unreadEntry, 'entry outside the transaction'],
   [INTERRUPTION_PROBLEMS.lostTtl, 'key that never expires'],
 ]);
 

@@ -78,7 +78,7 @@ async function afterRecovery(attempt: Attempt<Interrupted>, search: Pursuit): Pr
 async function withoutReading(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
   const { observation, objection } = attempt;
   if (observation?.state.some(([source]) => isRead(source)) !== true) return attempt;
-  const isAboutRetry = objection?.problem === INTERRUPTION_PROBLEMS.retry;
+  const isAboutRetry = objection?.problem === INTERRUPTION_PROBLEMS.retry || objection?.problem === INTERRUPTION_PROBLEMS.recordedFailure;
   const mayBeRepaired = objection?.problem === INTERRUPTION_PROBLEMS.halfDone && !observation.results.some(isAccepted);
   if (!isAboutRetry && !mayBeRepaired) return attempt;
   const unobserved = await search.attempt(variantOf(attempt, { isUnobserved: true }));

@@ -6,7 +6,7 @@ import type { Judge } from '../../judge/judge.js';
 import type { AttemptRecord } from '../../judge/rules.js';
 import { isAccepted } from '../../judge/statuses.js';
 import type { Outcome, Result } from '../../observation.js';
-import { isKept } from '../../sources.js';
+import { isKept, isRead } from '../../sources.js';
 
 /** The sources that a request writes both before and after other work, as a claim and its completion. */
 function bracketsIn({ messages }: Result): readonly string[] {
@@ -31,7 +31,9 @@ export function progressNotes(first: Outcome, state: readonly Fact[], done: read
   const tracking = [...polled, ...serial.results.flatMap(bracketsIn)];
 
   const cells = changesBetween(serial.state, state, comparer).filter(({ source, path }) => isKept(source) && path !== source);
-  const counts = cells.filter((change) => tracking.includes(change.source) && countsOneMore(change));
+  // Without other work, the count is the work.
+  const work = comparer.differing(judge.outcomesOf([])[0]?.state ?? [], serial.state).filter((source) => !isRead(source));
+  const counts = cells.filter((change) => tracking.includes(change.source) && work.length > 1 && countsOneMore(change));
   const notes = cells.filter(({ path, after }) => after.every(({ value }) => typeof value === 'string') && judge.isEmptyInSerial(path));
   const jobs = comparer.minus(state, serial.state).filter(([source]) => tracking.includes(source));
   const times = jobs.flatMap((job) => comparer.formsOf(job).times).filter(({ path }) => !cells.some((cell) => cell.path === path));
