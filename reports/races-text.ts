@@ -1,6 +1,6 @@
 /** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
 import { Chalk } from 'chalk';
-import { isRoutineSql, writtenTables } from '../src/wire/sql.js';
+import { isRoutineSql, queriedTables, writtenTables } from '../src/wire/sql.js';
 import { junitSuite } from './junit.js';
 import type { RaceFinding, RaceStep, RacesReport } from './races-report.js';
 import { counted, folded, printable, printableLines } from './text.js';
@@ -31,8 +31,13 @@ function shownSteps({ steps: all, outcomes }: RaceFinding): readonly RaceStep[] 
   const steps = all.filter(({ text }) => !isRoutineSql(text));
   const differing = outcomes.flatMap(({ facts }) => facts.flatMap((fact) => NAME_OF_FACT.exec(fact)?.[1] ?? []));
   const names = [...differing, ...steps.flatMap(({ text }) => writtenTables(text))];
-  const rank = ({ request, text }: RaceStep): number =>
-    request === '' ? 0 : (names.some((name) => text.includes(name)) ? 0 : 2) + (ONLY_READS.test(text) ? 1 : 0);
+  const rank = ({ request, text }: RaceStep): number => {
+    if (request === '') return 0;
+    // An ORM joins many tables, and names its columns after them.
+    const [table] = [...writtenTables(text), ...queriedTables(text)];
+    const isRelated = names.some((name) => (table === undefined ? text.includes(name) : name.split('/').at(-1) === table));
+    return (isRelated ? 0 : 2) + (ONLY_READS.test(text) ? 1 : 0);
+  };
   const kept = new Set(
     steps
       .map((step) => ({ step, rank: rank(step) }))
