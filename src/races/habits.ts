@@ -14,6 +14,10 @@ export const HABITS = z.strictObject({
   warmUpMs: z.number().min(0).optional(),
   /** Whether all work of a request precedes its response. Only then do two requests without a pause run one after the other. */
   allowsPrompt: z.boolean(),
+  /** Each message of a request is delayed by this, which shows the values that measure its duration. */
+  delayMs: z.number().min(0).optional(),
+  /** The service starts so much later, which shows the values that count minutes. */
+  lateMs: z.number().min(0).optional(),
   hasSetup: z.boolean().optional(),
   /** Whether runs start from a snapshot of the setup, where one can be taken. */
   usesSnapshot: z.boolean(),

@@ -5,6 +5,8 @@ import { type Rules, RULES } from './judge/rules.js';
 import type { Trial } from './trial.js';
 import { PLAYERS } from './trials/lookup.js';
 
+const DELAY_MS = 11;
+
 export interface Plan {
   readonly trial: Trial;
   readonly habits: Habits;
@@ -22,4 +24,9 @@ export const PLAN: z.ZodType<Plan> = z.strictObject({
 export function planFor(trial: Trial, habits: Habits): Plan {
   const reachesLimit = trial.before.length > 0 || 'endsAtChange' in trial;
   return { trial, habits: reachesLimit && habits.hasSetup === true ? { ...habits, usesSnapshot: false } : habits };
+}
+
+/** Every second sample of a serial trial is slow, as a request is that waits for another. */
+export function sampleOf(plan: Plan, nth: number): Plan {
+  return plan.trial.kind === 'serial' && nth % 2 === 1 ? { ...plan, habits: { ...plan.habits, delayMs: DELAY_MS } } : plan;
 }

@@ -28,7 +28,7 @@ import { type Baseline, Judge } from './judge/judge.js';
 import type { Rules } from './judge/rules.js';
 import { withLearned } from './judge/volatile.js';
 import type { Observation } from './observation.js';
-import { type Plan, PLAN } from './plan.js';
+import { type Plan, PLAN, sampleOf } from './plan.js';
 import { NOT_PLAYED, type Played, Playing } from './service/playing.js';
 import { Service, type Snapshot } from './service/service.js';
 import { type RacesEvent, TrialStage } from './service/stage.js';
@@ -240,7 +240,9 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       for (const [serial, samples] of samplesOfCase(trial, habits)) {
         const runs: Observed[] = [];
         for (let nth = 0; nth < samples; nth++)
-          runs.push(await scenario.observe(caseOf({ trial: serial, habits }, Number(run.seed) + nth), { ...watching, faults: [] }));
+          runs.push(
+            await scenario.observe(caseOf(sampleOf({ trial: serial, habits }, nth), Number(run.seed) + nth), { ...watching, faults: [] }),
+          );
         baselines.push({ serial, outcomes: runs.flatMap(({ observation }) => observation ?? []) });
       }
       scenario.assume(run, baselines);

@@ -5,6 +5,8 @@ import type { Runs } from './running/runs.js';
 import type { Explorer, SearchProgress } from './search/explorer.js';
 
 const EVERY_MS = { terminal: 250, log: 10_000 };
+/** An estimate from fewer would mostly show the first confirmation. */
+const DONE_MIN = 10;
 const CLEAR_LINE = '\r\u001B[K';
 
 const roughly = (ms: number): string => (ms < 100_000 ? `${Math.ceil(ms / 1_000)} s` : `${Math.round(ms / 60_000)} min`);
@@ -12,7 +14,8 @@ const roughly = (ms: number): string => (ms < 100_000 ? `${Math.ceil(ms / 1_000)
 export function progressText({ phase, done, total }: SearchProgress, runs: number, inPhaseMs: number, inAllMs: number): string {
   const trials = phase === 'racing' ? [`${done} of ${counted(total, 'trial')}`] : [];
   const ofWhat = phase === 'racing' ? '' : ' of the study';
-  const left = done > 0 && done < total && inPhaseMs > 0 ? [`about ${roughly((inPhaseMs * (total - done)) / done)}${ofWhat} left`] : [];
+  const left =
+    done >= DONE_MIN && done < total && inPhaseMs > 0 ? [`about ${roughly((inPhaseMs * (total - done)) / done)}${ofWhat} left`] : [];
   return `${phase}: ${[...trials, `${counted(runs, 'run')} in ${roughly(inAllMs)}`, ...left].join(', ')}`;
 }
 

@@ -50,6 +50,7 @@ test.each([
 test.each([
   ['settings', 'columns', 'lost update'],
   ['deadline', 'columns', 'lost update'],
+  ['duration', 'columns', 'lost update'],
   ['rotation', 'columns', 'lost update'],
   ['pipeline', 'redis', 'pipeline that is not atomic'],
 ])('the bug in the %s is found, and its fix passes', (service, store, kind) => expectVerdicts(service, store, kind, { NAME: 'parts' }));

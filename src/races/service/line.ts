@@ -38,13 +38,13 @@ export class Line {
     return this.#held.length > 0;
   }
 
-  /** Holds the next message back, and all that follows it. */
-  hold(): void {
+  /** Holds the next message back, and all that follows it. @param isReleased by default, whether the trial has released all */
+  hold(isReleased = (): boolean => this.#control.isReleased()): void {
     if (this.#held.at(-1)?.length === 0) return;
     const writes: (() => void)[] = [];
     this.#held.push(writes);
     this.#afterRelease(
-      () => this.#held[0] === writes,
+      () => isReleased() && this.#held[0] === writes,
       () => {
         this.#held.shift();
         for (const write of writes) write();
@@ -65,7 +65,7 @@ export class Line {
     // The socket resumes whenever it wants more data.
     connection.resume = () => undefined;
     this.#afterRelease(
-      () => true,
+      () => this.#control.isReleased(),
       () => {
         connection.resume = resume;
         resume();
@@ -79,7 +79,7 @@ export class Line {
 
   #afterRelease(isDue: () => boolean, resume: () => void): void {
     this.#process.ambient.after(LOOK_MS * 1_000, () => {
-      if (!this.#control.isReleased() || !isDue()) return this.#afterRelease(isDue, resume);
+      if (!isDue()) return this.#afterRelease(isDue, resume);
       this.#control.onResumed();
       resume();
     });

@@ -51,7 +51,8 @@ export class TrialStage {
   /** Brings the service to the state after its setup. */
   async begin(instances: number): Promise<void> {
     const { hosts, snapshot } = this.service;
-    if (hosts.apps.length === 0) await sleep(Math.ceil(snapshot?.atMs ?? 0) + this.#random.int(4 * SHIFT_MS_MAX));
+    if (hosts.apps.length === 0)
+      await sleep(Math.ceil(snapshot?.atMs ?? 0) + (this.tap.habits.lateMs ?? 0) + this.#random.int(4 * SHIFT_MS_MAX));
     await this.service.begin(instances);
   }
 

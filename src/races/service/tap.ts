@@ -263,8 +263,11 @@ export class Tap {
     const { line } = tapped;
     if (line.isHolding) {
       this.isQueued = true;
-      line.hold();
+      line.hold(() => true);
     } else this.#waiting.add(tapped);
+
+    const dueMs = this.nowMs() + (this.habits.delayMs ?? 0);
+    if (this.habits.delayMs !== undefined && this.openRequests > 0) line.hold(() => this.nowMs() >= dueMs);
 
     if (this.#aim === undefined || !isNamed(step, this.#aim.at)) return;
     this.isHit = true;

@@ -75,6 +75,8 @@ export class Lane {
   readonly cold = new Map<string, string>();
   /** By request. That of `EVERY_REQUEST` is the state without any. */
   readonly references = new Map<string, Reference>();
+  /** The requests that have missed a reference of few runs, perhaps by a value that seldom varies. The study then makes more. */
+  readonly doubted = new Set<string>();
   readonly #known = new Map<string, Answer>();
   #waiting: Waiting[] = [];
   #session: Session | undefined;
@@ -146,6 +148,12 @@ export class Lane {
     for (const [key, answer] of other.#known) if (!this.#known.has(key)) this.#keep(key, answer);
     this.#ageMsMax = Math.min(this.#ageMsMax, other.#ageMsMax);
     return this;
+  }
+
+  #doubt(name: string): void {
+    if (this.doubted.has(name)) return this.distrust(name);
+    this.doubted.add(name);
+    this.#dropWarmResults();
   }
 
   #dropWarmResults(): void {
@@ -241,9 +249,9 @@ export class Lane {
     if (isSpoiled) return;
     for (const name of [...names, EVERY_REQUEST]) {
       const reference = this.references.get(name);
-      if (reference === undefined || (name === EVERY_REQUEST && names.some((one) => this.cold.has(one)))) continue;
+      if (reference === undefined || (name === EVERY_REQUEST && this.#hasDropped)) continue;
       const { observation } = (await this.runs.warm(session.run, reference.plan)) ?? {};
-      if (observation === undefined || !reference.isMetBy(observation)) this.distrust(name);
+      if (observation === undefined || !reference.isMetBy(observation)) this.#doubt(name);
     }
   }
 

@@ -5,7 +5,7 @@ import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { type Baseline, Judge } from '../../../../src/races/judge/judge.js';
 import type { Outcome } from '../../../../src/races/observation.js';
-import { planFor } from '../../../../src/races/plan.js';
+import { planFor, sampleOf } from '../../../../src/races/plan.js';
 import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
 import { type Attempt, type Experiment, levelOf, type Pursuit } from '../../../../src/races/trials/experiment.js';
 import { serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
@@ -61,7 +61,7 @@ export class Trying {
   }
 
   play({ trial, nth = 0, faults, isCold }: Omit<Experiment, 'profiles'>): Promise<Answer> {
-    return this.#lane.play({ plan: planFor(trial, this.#knowledge.habits), nth, faults, isCold });
+    return this.#lane.play({ plan: sampleOf(planFor(trial, this.#knowledge.habits), nth), nth, faults, isCold });
   }
 
   async pursue(planned: Experiment): Promise<Pursued> {

@@ -9,6 +9,7 @@ import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
 import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
 import { fileSource, isCall } from '../../../../src/races/sources.js';
+import { serialOf } from '../../../../src/races/trial.js';
 import type { Lane } from '../running/lane.js';
 import { countersOf } from './counters.js';
 import { leftOut } from './failing.js';
@@ -18,6 +19,7 @@ import { backgroundOf } from './polling.js';
 import { type Alone, FIRST_HABITS, type Idle, isDoneAtResponse, Studying } from './studying.js';
 
 const READS_MAX = 30;
+const EARLY_REQUESTS_MAX = 6;
 
 export interface Basics {
   readonly idle: Idle;
@@ -112,6 +114,10 @@ export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (r
     counters: await countersOf(studying, requests, base, idle.comparer),
     transient: transientOf(requests, base),
   });
+
+  // The second part wants these from a run with the whole setup. A few cost less now than another such start later.
+  const early = survey.options.hasSetup && requests.length <= EARLY_REQUESTS_MAX ? requests.filter(({ request }) => !request.isQuery) : [];
+  await Promise.all(early.flatMap(({ request: { name } }) => [studying.run(serialOf([name])), studying.run(serialOf([name, name]))]));
 
   const plain = new Comparer({ ...idle.comparer.rules, ...(await rolesOfFiles(studying, requests, idle.comparer)) });
   return { idle, habits: studying.habits, plain, requests, isPartial: only.length > 0, notTried, caveats };

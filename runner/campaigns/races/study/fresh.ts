@@ -15,6 +15,8 @@ import { type How, Studying } from './studying.js';
 
 /** New processes from which the random values of a request are learned. A warm run could not tell them from a count in memory. */
 const SEEDS_MAX = 3;
+/** The last of them starts in another minute, as warm trials do. A rate limit may have that in its key. */
+const LATE_MS = 61_000;
 
 const writtenBy = ({ results }: Outcome): string => unique([...joined(results.flatMap(({ messages }) => messages)).writes]).join();
 const statusesOfReads = ({ state }: Outcome): readonly number[] =>
@@ -52,9 +54,10 @@ async function againstWarm(studying: Studying, whole: Studying, trial: Serial, p
   const warm = await whole.serial(names);
   const cold: Outcome[] = [];
   for (let nth = 0; nth < SEEDS_MAX; nth++) {
-    cold.push(await studying.serial(names, { nth, isCold: true }));
+    cold.push(await studying.serial(names, { nth, isCold: true, habits: nth === SEEDS_MAX - 1 ? { lateMs: LATE_MS } : {} }));
     const reference = referenceOf(studying.planOf(trial), cold, new Comparer(withLearned(plain.rules, [cold])));
-    if (reference.isMetBy(warm)) return { trial, reference, samples: [...cold, warm] };
+    const needsMore = studying.lane.doubted.has(subjectOf(trial)) && nth < SEEDS_MAX - 1;
+    if (!needsMore && reference.isMetBy(warm)) return { trial, reference, samples: [...cold, warm] };
   }
   return { trial, reference: undefined, samples: cold };
 }

@@ -5,7 +5,7 @@ import type { Habits } from '../../../../src/races/habits.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { differingPaths } from '../../../../src/races/judge/volatile.js';
 import type { AppStep, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
-import { type Plan, planFor } from '../../../../src/races/plan.js';
+import { type Plan, planFor, sampleOf } from '../../../../src/races/plan.js';
 import { kindOf } from '../../../../src/races/sources.js';
 import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
 import { SURVEY } from '../../../../src/races/trials/survey.js';
@@ -92,7 +92,7 @@ export class Studying {
   }
 
   run(trial: Trial | Serial, { nth = 0, isCold, habits }: How = {}): Promise<Answer> {
-    return this.lane.play({ plan: this.planOf(trial, habits), nth, isCold });
+    return this.lane.play({ plan: sampleOf(this.planOf(trial, habits), nth), nth, isCold });
   }
 
   /** Watches the service without requests. */
@@ -116,7 +116,7 @@ export class Studying {
     const sentBy = async ({ name }: RequestFacts): Promise<readonly string[]> => {
       let always = background;
       for (let nth = 0; nth < POLLING_SAMPLES && always.length > 0; nth++) {
-        const { messages = [], durationMs = 0 } = (await this.serial([name], { nth })).results[0] ?? {};
+        const { messages = [], durationMs = 0 } = (await this.serial([name], { nth: 2 * nth })).results[0] ?? {};
         const isSent = (signature: string): boolean => messages.some((one) => one.isStep && one.signature === signature);
         always = always.filter((signature) => isSent(signature) && durationMs < PERIOD_SHARE_MAX * periodOf(signature));
       }

@@ -9,7 +9,7 @@ import { isNamed, type Trial } from '../../trial.js';
 import type { Diagnosis, Objection } from '../experiment.js';
 import { FOR_NO_RESPONSE, FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
 import { RACE_PROBLEMS } from './assess.js';
-import type { Race } from './pairs.js';
+import { isPlainRead, type Race } from './pairs.js';
 import { isOverlapping } from './play.js';
 
 const REMEDIES = {
@@ -63,8 +63,6 @@ interface Evidence {
   readonly grown: readonly string[];
   readonly hasMoreSuccesses: boolean;
 }
-
-const isPlainRead = ({ verb }: Message): boolean => verb === 'read';
 
 function evidenceOf({ outcome, expected }: Objection, sources: readonly string[]): Evidence {
   const serials = expected.flatMap(({ outcomes }) => outcomes);

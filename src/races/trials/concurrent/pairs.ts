@@ -11,6 +11,7 @@ import type { Concurrent } from './play.js';
 const HOLD_MS = 300;
 /** Starts at different moments, for a request that waits for timers or its disk. */
 const OFFSETS_MAX = 6;
+export const READ_HOLDS_MAX = 5;
 const PIPELINE_HOLDS_MAX = 4;
 
 export type Race = Experiment<Concurrent>;
@@ -55,7 +56,16 @@ export function holdPoints(held: Profile, other: Profile): readonly Message[] {
   return points.toSorted((a, b) => rankOfHold(a) - rankOfHold(b));
 }
 
-const holds = (held: Profile, other: Profile): readonly Timing[][] => holdPoints(held, other).map((message) => [heldAt(message)]);
+export const isPlainRead = ({ verb }: Message): boolean => verb === 'read';
+
+/** An ORM may read the same rows a dozen times. */
+export const skipsReads = (held: Profile, other: Profile): boolean => holdPoints(held, other).filter(isPlainRead).length > READ_HOLDS_MAX;
+
+function holds(held: Profile, other: Profile): readonly Timing[][] {
+  const points = holdPoints(held, other);
+  const reads = spread(points.filter(isPlainRead), READ_HOLDS_MAX);
+  return points.filter((message) => !isPlainRead(message) || reads.includes(message)).map((message) => [heldAt(message)]);
+}
 
 /** After its last message, a request can still put an old value into a cache in memory. */
 function heldReplies(held: Profile, other: Profile): readonly Timing[][] {

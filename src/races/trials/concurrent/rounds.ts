@@ -8,7 +8,7 @@ import { REPEATS_MAX, repetitionsOf } from '../../trial.js';
 import type { Planning } from '../experiment.js';
 import type { Round } from '../trial-kind.js';
 import { likeliestOfEachRoute } from './likelihood.js';
-import { heldAt, holdPoints, interleavings, type Race, raceOf, type Timing } from './pairs.js';
+import { heldAt, holdPoints, interleavings, type Race, raceOf, READ_HOLDS_MAX, skipsReads, type Timing } from './pairs.js';
 import type { Concurrent } from './play.js';
 
 /** Random triples may repeat, and there may be fewer than wanted. */
@@ -53,6 +53,10 @@ function withOthers(search: Planning): readonly Race[] {
   const meeting = pairs.filter(([a, b]) => conflict(a, b));
   const apart = pairs.length - meeting.length;
   if (apart > 0) search.notTried(`${apart} of ${pairs.length} pairs of different requests, in which neither writes what the other uses`);
+  const long = profiles
+    .filter((held) => profiles.some((other) => conflict(held, other) && skipsReads(held, other)))
+    .map(({ name }) => name);
+  if (long.length > 0) search.notTried(`holds before more than ${READ_HOLDS_MAX} of the reads of ${long.join(', ')}, in each pair`);
   search.count('pairs', meeting.length);
   return meeting.flatMap(([a, b]) => interleavings(a, b));
 }
