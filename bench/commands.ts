@@ -6,7 +6,7 @@ import { UsageError } from '../src/core/usage-error.js';
 import { type BenchRow, isOnce, median, nodeCpuMs, sideBySide } from './bench.js';
 import { inUserProject } from './wallet/user-project.js';
 
-const CLI = join('dist', 'runner', 'cli.js');
+export const CLI = join('dist', 'runner', 'cli.js');
 const STARTS = isOnce ? 1 : 9;
 const COMMANDS = [
   { name: '--help', command: '--help', msMax: 150 },
@@ -32,7 +32,7 @@ export async function start(): Promise<readonly BenchRow[]> {
 }
 
 /** The built checkout that `KELPIE_BEFORE` names. */
-function otherCheckout(): string {
+export function otherCheckout(): string {
   const before = process.env['KELPIE_BEFORE'];
   if (before === undefined || !existsSync(join(before, CLI))) {
     throw new UsageError(`KELPIE_BEFORE is ${before ?? 'not set'}; set it to the directory of another checkout, after npm ci there`);

@@ -28,6 +28,7 @@ const BENCH_ENTRIES = [
   'bench/main.ts',
   'bench/node-process.ts',
   'bench/postgres-process.ts',
+  'bench/races/main.ts',
   'bench/search/main.ts',
   'bench/wallet/real-stack.ts',
   'bench/porcupine/compare.ts',
