@@ -6,11 +6,10 @@ const plan: Plan = { scenarios: ['bank'], profile: 'swarm', bug: null, from: 0, 
 const code = { release: '1.2.3', digest: '00112233aabbccdd' };
 const header = headerOf({ plan, batch: 8, code, begunBy: 'east.7', nowSeconds: 1_000 });
 
-test('a header can be read back, and other texts are rejected', () => {
-  expect(headerIn(JSON.stringify(header))).toEqual(header);
+test('a header can be read back, and other data is rejected', () => {
+  expect(headerIn(JSON.parse(JSON.stringify(header)))).toEqual(header);
   expect(header.expiresAt).toBe(1_000 + KEPT_DAYS * 86_400);
-  for (const text of ['', 'hello', '{}', JSON.stringify({ ...header, version: 2 }), JSON.stringify({ ...header, more: 1 })])
-    expect(headerIn(text)).toBeUndefined();
+  for (const data of [undefined, 'hello', {}, { ...header, version: 2 }, { ...header, more: 1 }]) expect(headerIn(data)).toBeUndefined();
 });
 
 test('the first difference is found, with both values', () => {

@@ -7,6 +7,8 @@ import type { Code } from './code.js';
 export const KEPT_DAYS = 7;
 const DAY_SECONDS = 24 * 60 * 60;
 
+export const expiryAfter = (nowSeconds: number): number => nowSeconds + KEPT_DAYS * DAY_SECONDS;
+
 const HEADER = z.strictObject({
   format: z.literal('kelpie-dst-shared-storm'),
   version: z.literal(1),
@@ -31,28 +33,22 @@ export function headerOf(begun: {
   readonly nowSeconds: number;
 }): Header {
   const { plan, batch, code, begunBy, nowSeconds } = begun;
-  const expiresAt = nowSeconds + KEPT_DAYS * DAY_SECONDS;
+  const expiresAt = expiryAfter(nowSeconds);
   return { format: 'kelpie-dst-shared-storm', version: 1, release: code.release, code: code.digest, plan, batch, begunBy, expiresAt };
 }
 
-/** Undefined when the text is not a header of this version. */
-export function headerIn(text: string): Header | undefined {
-  let data: unknown;
-  try {
-    data = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-  const parsed = HEADER.safeParse(data);
-  return parsed.success ? parsed.data : undefined;
+/** Undefined when the data is not a header of this version. */
+export const headerIn = (data: unknown): Header | undefined => HEADER.safeParse(data).data;
+
+export interface Difference {
+  readonly name: string;
+  readonly there: string;
+  readonly here: string;
+  readonly remedy: string;
 }
 
 /** The first difference between a shared storm and this command: its name, the value there, the value here, and what to do. */
-export function differenceOf(
-  header: Header,
-  plan: Plan,
-  { release, digest }: Code,
-): { readonly name: string; readonly there: string; readonly here: string; readonly remedy: string } | undefined {
+export function differenceOf(header: Header, plan: Plan, { release, digest }: Code): Difference | undefined {
   const setting = settingThatDiffers(header.plan, plan);
   if (setting !== undefined) return { ...setting, remedy: 'use the same flags' };
   if (header.release !== release) {

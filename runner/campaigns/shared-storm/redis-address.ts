@@ -38,3 +38,11 @@ function masked(url: URL): string {
   // They may contain a password too.
   return Object.assign(shown, { search: '', hash: '' }).href;
 }
+
+/** The name is part of each key in Redis. In a cluster, the part in braces decides on which node the keys are. */
+const NAME = /^(?=.{1,100}$)(?:[\w.-]+|[\w.-]*\{[\w.-]+\}[\w.-]*)$/;
+
+/** Throws UsageError. */
+export function checkQueueName(name: string): void {
+  if (!NAME.test(name)) throw new UsageError(`--queue-name '${name}' is not a valid name; use up to 100 letters, digits, '-', '_' and '.'`);
+}

@@ -75,7 +75,7 @@ export function whyUnfit(info: string, name: string): string | undefined {
     return `may delete results when its memory is full (maxmemory-policy ${policy}); set it to noeviction, or use another server`;
   // A storm changes several of its keys at once, which a cluster permits only on one node.
   if (/^redis_mode:cluster/m.test(info) && !HASH_TAG.test(name))
-    return `is part of a cluster, which would spread the keys of the storm over its nodes; keep them together with a name in braces: --queue-name '{${name}}'`;
+    return `is part of a cluster, which would spread the keys of the queue over its nodes; keep them together with a name in braces: --queue-name '{${name}}'`;
   return undefined;
 }
 
