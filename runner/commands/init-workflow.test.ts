@@ -1,17 +1,37 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { projectWith } from '../../src/node/loader/fixtures/projects.js';
-import { repositoryOf, workflowOf } from './init-workflow.js';
+import { racesJob, repositoryOf, STORM_JOB, workflowOf } from './init-workflow.js';
 
 test('packages whose paths give the same name each get a workflow, and keep it', () => {
   const root = projectWith({ '.git/HEAD': '' });
   const written = ['apps/web-api', 'apps/web/api', 'apps/web-api', 'apps/web/api'].map((directory) => {
-    const { path, text } = workflowOf(join(root, directory), repositoryOf(join(root, directory)));
+    const { path, text } = workflowOf(join(root, directory), repositoryOf(join(root, directory)), STORM_JOB);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
     return basename(path);
   });
   const names = ['simulation-apps-web-api.yml', 'simulation-apps-web-api-2.yml'];
   expect(written).toEqual([...names, ...names]);
+});
+
+test.each([
+  [STORM_JOB, 'npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found'],
+  [racesJob('shop #2.races.js'), "npx kelpie-dst races './shop #2.races.js' --budget 20m --out found"],
+])('the workflow of $name restores the caches after the installation, and saves them after its command', (job, run) => {
+  const root = projectWith({ '.git/HEAD': '', 'pnpm-lock.yaml': '' });
+  const project = join(root, 'api');
+  const [install, restore, command, save] = parse(workflowOf(project, repositoryOf(project), job).text).jobs[job.name].steps.slice(2);
+  expect(install.run).toContain('pnpm install');
+  expect(command).toEqual({ run, 'working-directory': 'api' });
+  expect(restore.with.path.trim().split('\n')).toEqual([
+    'api/node_modules/.cache/kelpie-dst*',
+    'node_modules/.cache/kelpie-dst*',
+    'node_modules/.pnpm/@electric-sql+pglite@*/node_modules/.cache/kelpie-dst*',
+    '~/.cache/kelpie-dst',
+  ]);
+  expect(restore.with.key).toBe(`${restore.with['restore-keys']}\${{ github.sha }}`);
+  expect(save.with).toEqual({ path: restore.with.path, key: restore.with.key });
 });

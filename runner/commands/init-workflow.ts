@@ -1,6 +1,7 @@
 /** The GitHub workflow that `init` writes, for a project that may be one package of a larger repository. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
+import { toolCommand } from '../../reports/shell-command.js';
 
 interface PackageManager {
   readonly lock: string;
@@ -8,8 +9,11 @@ interface PackageManager {
   readonly install: string;
   /** Adds development dependencies. */
   readonly add: readonly string[];
+  /** Where it really keeps PGlite, if `node_modules` has only a link. */
+  readonly pgliteIn?: string;
 }
 
+const UNSAFE_IN_NAME = /[^\p{L}\p{N}_.-]+/gu;
 const NODE_MAJOR = Number.parseInt(process.versions.node, 10);
 /** Node 25 and later come without it. `--force` replaces the `yarn` that the runner has installed. */
 const COREPACK = NODE_MAJOR < 25 ? 'corepack enable' : 'npm install --global --force corepack && corepack enable';
@@ -17,7 +21,12 @@ const COREPACK = NODE_MAJOR < 25 ? 'corepack enable' : 'npm install --global --f
 const NPM: PackageManager = { lock: 'package-lock.json', install: 'npm ci', add: ['npm', 'install', '--save-dev'] };
 const MANAGERS: readonly PackageManager[] = [
   NPM,
-  { lock: 'pnpm-lock.yaml', install: `${COREPACK} && pnpm install --frozen-lockfile`, add: ['pnpm', 'add', '--save-dev'] },
+  {
+    lock: 'pnpm-lock.yaml',
+    install: `${COREPACK} && pnpm install --frozen-lockfile`,
+    add: ['pnpm', 'add', '--save-dev'],
+    pgliteIn: 'node_modules/.pnpm/@electric-sql+pglite@*/node_modules',
+  },
   { lock: 'yarn.lock', install: `${COREPACK} && yarn install --immutable`, add: ['yarn', 'add', '--dev'] },
 ];
 
@@ -45,12 +54,14 @@ export function repositoryOf(project: string): Repository {
 
 /** A JSON string is also a YAML string. */
 const yaml = (text: string): string => (/^[a-z][\w./-]*$/i.test(text) ? text : JSON.stringify(text));
+/** For a string that begins with a letter. */
+const yamlLine = (text: string): string => (/: | #|\n/.test(text) ? JSON.stringify(text) : text);
 
 const pathOf = (name: string, root: string): string => join(root, '.github', 'workflows', `${name}.yml`);
 
 /** `apps/web-api` and `apps/web/api` would have the same name, so the later one gets a number. */
-function nameOf(directory: string, root: string): string {
-  const flat = (path: string): string => `simulation-${path.replace(/[^\p{L}\p{N}_.-]+/gu, '-')}`;
+function nameOf(kind: string, directory: string, root: string): string {
+  const flat = (path: string): string => `${kind}-${path.replace(UNSAFE_IN_NAME, '-')}`;
   const isOfOther = (path: string): boolean =>
     existsSync(path) &&
     [...readFileSync(path, 'utf8').matchAll(/working-directory: "?([^"\r\n]+)/g)].some(
@@ -61,12 +72,50 @@ function nameOf(directory: string, root: string): string {
   return name;
 }
 
+/** What a workflow runs. Its command writes to `found`. */
+export interface Job {
+  readonly workflow: string;
+  readonly name: string;
+  readonly comment: string;
+  readonly command: string;
+}
+
+export const STORM_JOB: Job = {
+  workflow: 'simulation',
+  name: 'storm',
+  comment: 'Runs all simulations with new seeds for every commit. A failure names the seed that repeats it.',
+  command: 'npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found',
+};
+
+/** Each description gets a workflow of its own. @param description its file name */
+export const racesJob = (description: string): Job => ({
+  workflow: `races-${description.replace(/\.races\.\w+$/, '').replace(UNSAFE_IN_NAME, '-')}`,
+  name: 'races',
+  comment: 'Searches the service for races and partial writes at every commit. Each finding has a case that replays it.',
+  command: toolCommand('races', `./${description}`, '--budget', '20m', '--out', 'found'),
+});
+
+/** Compiled modules, prepared databases and graphs of specs. The arguments are relative to the repository. */
+function cachePaths(project: string, installIn: string, manager: PackageManager): string {
+  const packages = [project, installIn].map((directory) => posix.join(directory, 'node_modules'));
+  // The databases lie beside the real path of PGlite.
+  if (manager.pgliteIn !== undefined) packages.push(posix.join(installIn, manager.pgliteIn));
+  const paths = [...new Set(packages)].map((directory) => `${directory}/.cache/kelpie-dst*`);
+  return ['|', ...paths, '~/.cache/kelpie-dst'].join('\n            ');
+}
+
 /** Each package of a repository gets a workflow of its own. */
-export function workflowOf(project: string, { root, manager, installIn }: Repository): { readonly path: string; readonly text: string } {
+export function workflowOf(
+  project: string,
+  { root, manager, installIn }: Repository,
+  job: Job,
+): { readonly path: string; readonly text: string } {
   const fromRoot = (directory: string): string => relative(root, directory).replaceAll(sep, '/');
   const workingIn = (directory: string): string => (directory === root ? '' : `\n        working-directory: ${yaml(fromRoot(directory))}`);
-  const name = project === root ? 'simulation' : nameOf(fromRoot(project), root);
-  const text = `# Runs all simulations with new seeds for every commit. A failure names the seed that repeats it.
+  const name = project === root ? job.workflow : nameOf(job.workflow, fromRoot(project), root);
+  const paths = cachePaths(fromRoot(project), fromRoot(installIn), manager);
+  const key = `kelpie-dst-${name}-\${{ hashFiles('${posix.join(fromRoot(installIn), manager.lock).replaceAll("'", "''")}') }}-`;
+  const text = `# ${job.comment}
 name: ${name}
 on: [push, pull_request]
 
@@ -74,7 +123,7 @@ permissions:
   contents: read
 
 jobs:
-  storm:
+  ${job.name}:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -84,11 +133,22 @@ jobs:
           # Programs that use fetch have other traces on another major version.
           node-version: ${NODE_MAJOR}
       - run: ${manager.install}${workingIn(installIn)}
-      - run: npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found${workingIn(project)}
+      # Prepared databases and compiled modules. This must follow the installation, which may delete node_modules.
+      - uses: actions/cache/restore@v5
+        with:
+          path: ${paths}
+          key: ${yamlLine(`${key}\${{ github.sha }}`)}
+          restore-keys: ${yamlLine(key)}
+      - run: ${yamlLine(job.command)}${workingIn(project)}
+      - uses: actions/cache/save@v5
+        if: \${{ !cancelled() }}
+        with:
+          path: ${paths}
+          key: ${yamlLine(`${key}\${{ github.sha }}`)}
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
-          name: storm
+          name: ${job.name}
           path: ${yaml(posix.join(fromRoot(project), 'found'))}
 `;
   return { path: pathOf(name, root), text };

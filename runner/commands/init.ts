@@ -12,7 +12,7 @@ import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
 import { once } from './flags.js';
 import { firstRaces } from './init-races.js';
-import { repositoryOf, workflowOf } from './init-workflow.js';
+import { racesJob, repositoryOf, STORM_JOB, workflowOf } from './init-workflow.js';
 
 const SIMULATION = `import { type HostContext, simulation } from 'kelpie-dst';
 
@@ -56,7 +56,7 @@ const INIT_FLAGS = {
   races: {
     type: 'string',
     requiresArg: true,
-    describe: "Write only a description for 'races', of the service with this entry module",
+    describe: "Write only a description and a CI workflow for 'races', of the service with this entry module",
     coerce: once('races'),
   },
 } as const;
@@ -84,7 +84,14 @@ function initRaces(directory: string, entry: string): string {
     toolCommand('races', `./${path}`),
   ];
   const advice = path.endsWith('.ts') ? buildAdvice(directory, JSON.stringify(path)) : '';
-  return `  ${write(join(directory, path), text)}  ${path}\n${advice}\nComplete its requests, and try it:\n${commands.map((one) => `  ${one}\n`).join('')}`;
+  const project = resolve(directory);
+  const workflow = workflowOf(project, repositoryOf(project), racesJob(path));
+  const files = [
+    { path, text },
+    { ...workflow, path: relative(project, workflow.path) },
+  ];
+  const lines = files.map((file) => `  ${write(join(directory, file.path), file.text)}  ${file.path}\n`);
+  return `${lines.join('')}${advice}\nComplete its requests, and try it:\n${commands.map((one) => `  ${one}\n`).join('')}`;
 }
 
 function init(folder: string): string {
@@ -92,7 +99,7 @@ function init(folder: string): string {
   const installed = { ...dependencies, ...devDependencies };
   const project = resolve(folder);
   const repository = repositoryOf(project);
-  const workflow = workflowOf(project, repository);
+  const workflow = workflowOf(project, repository, STORM_JOB);
   const files = [
     ['sim/counter.sim.ts', SIMULATION, 'a server with a counter, and two clients'],
     ['sim/counter.test.ts', TEST, 'the same simulation as a test of Vitest'],

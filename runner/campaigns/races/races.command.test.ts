@@ -476,6 +476,7 @@ test('a setup runs once, unless the app keeps its result in memory', () => {
 test('init --races writes a description from the routes and packages of a project', () => {
   project.write({ 'package.json': '{ "type": "module", "dependencies": { "ioredis": "*" } }' });
   expect(project.shell('npx kelpie-dst init --races service/desk.js').output).toContain('npx kelpie-dst races ./desk.races.js');
+  expect(project.read('.github/workflows/races-desk.yml')).toContain('run: npx kelpie-dst races ./desk.races.js');
   expect(project.read('desk.races.js')).toContain("'POST /likes': ['POST', '/likes', {}],");
   project.write({ 'desk.races.js': project.read('desk.races.js').replace(/.*\/pay.*/, '') });
   expect(races("desk.races.js --only 'POST /likes'")).toMatchObject({ code: 0, tried: { pairs: 1 } });
