@@ -16,9 +16,15 @@ export interface CheckRacesOptions {
   readonly seed?: number;
   readonly triples?: number;
   readonly workers?: number;
+  /** Stops at the first error that is not accepted. */
+  readonly failFast?: boolean;
+  /** Starts the app again for every trial. */
+  readonly cold?: boolean;
 }
 
-const OPTIONS: OptionNames<CheckRacesOptions> = { only: true, seed: true, triples: true, workers: true };
+const OPTIONS: OptionNames<CheckRacesOptions> = { only: true, seed: true, triples: true, workers: true, failFast: true, cold: true };
+
+const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
 
 /** Its message says everything, so a stack of the tool would only hide it. */
 class RacesFound extends Error {
@@ -32,7 +38,7 @@ export async function runRaces(races: string | object, options: CheckRacesOption
   if (file === undefined || file === test)
     throw new UsageError("checkRaces needs the description in a file of its own; pass its path, as in checkRaces('./shop.races.js')");
   const flags = Object.entries(knownOptions(options, OPTIONS)).flatMap(([name, value]) =>
-    [value ?? []].flat().map((one) => `--${name}=${String(one)}`),
+    [value ?? []].flat().map((one) => `${flagOf(name)}=${String(one)}`),
   );
   const command = [join(packageRoot(), 'dist', 'runner', 'cli.js'), 'races', `./${relative(process.cwd(), file)}`, '--json', ...flags];
   const child = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'pipe'], env: process.env });

@@ -52,6 +52,8 @@ const OF_CHECK: Cases = {
   only: [['one'], /"pairs":1\b/],
   seed: [5, /"seed":5/],
   triples: [2, /"triples":2/],
+  cold: [true, /because of --cold/],
+  failFast: [true, /because of --fail-fast/, { requests: { late: ['POST', '/late'] }, settleMs: 40_000 }],
   // No report may depend on a valid number.
   workers: [0, /--workers/],
 };
@@ -59,8 +61,8 @@ const OF_CHECK: Cases = {
 let usual: string | undefined;
 
 describe.each([
-  ['defineRaces', OF_DESCRIPTION, (options: object) => outcomeOf(options)],
-  ['checkRaces', OF_CHECK, (options: object) => outcomeOf({}, options)],
+  ['defineRaces', OF_DESCRIPTION, (options: object, given = {}) => outcomeOf({ ...given, ...options })],
+  ['checkRaces', OF_CHECK, (options: object, given = {}) => outcomeOf(given, options)],
 ])('%s', (_name, cases, observe) => {
   test('has a case for each of its own options', () => {
     const names = /Its options are ([\w, ]*\w)/.exec(observe({ unknown: 1 }))?.[1].split(', ');
@@ -68,7 +70,7 @@ describe.each([
   });
 
   test.each(Object.entries(cases))('%s has its effect', (option, [value, shows, given]) => {
-    expect(given === undefined ? (usual ??= observe({})) : observe(given)).not.toMatch(shows);
-    expect(observe({ ...given, [option]: value })).toMatch(shows);
+    expect(given === undefined ? (usual ??= observe({})) : observe({}, given)).not.toMatch(shows);
+    expect(observe({ [option]: value }, given)).toMatch(shows);
   });
 });
