@@ -46,7 +46,7 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
   },
   report: {
     command: 'report <folders..>',
-    describe: 'Write the reports of a stored storm again, or merge its shards into one report',
+    describe: 'Write the reports of a stored storm again, or merge the shards of a storm or of races',
     load: async () => (await import('./report.js')).reportCommand,
   },
   explore: {

@@ -109,3 +109,10 @@ export const formerName = (name: string): string[] =>
 export function wantsColour(flag: boolean, stream: { readonly isTTY?: boolean }, environment: NodeJS.ProcessEnv): boolean {
   return flag && stream.isTTY === true && (environment['NO_COLOR'] ?? '') === '';
 }
+
+/** The value of `--shard`. Throws UsageError. */
+export function shardOf(text: string): { readonly index: number; readonly of: number } {
+  const [, index = 0, of = 0] = (/^(\d{1,6})\/(\d{1,6})$/.exec(text) ?? []).map(Number);
+  if (index < 1 || index > of) throw new UsageError(`--shard '${text}' is none; write i/n with i from 1 to n, such as 2/4`);
+  return { index, of };
+}

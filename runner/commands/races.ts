@@ -1,25 +1,34 @@
 /** `races`: finds races and partial writes in a service, by comparing concurrent and interrupted requests with serial ones. */
 import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
+import type { RacesReport } from '../../reports/races-report.js';
 import { findingText, summaryText } from '../../reports/races-text.js';
+import { withOptionalPackages } from '../../src/core/optional-package.js';
 import { EXIT } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { messageOf } from '../../src/core/values.js';
 import { isRacesScenario } from '../../src/races/scenario.js';
 import { showProgress } from '../campaigns/races/progress.js';
-import { Reporting } from '../campaigns/races/reporting.js';
+import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
+import { Reporting, writeReport } from '../campaigns/races/reporting.js';
 import { Runs, Stopped } from '../campaigns/races/running/runs.js';
 import { Threads } from '../campaigns/races/running/threads.js';
-import { Explorer } from '../campaigns/races/search/explorer.js';
+import { Explorer, type ExplorerOptions } from '../campaigns/races/search/explorer.js';
+import { type Identity, identityOf } from '../campaigns/races/sharing/identity.js';
+import type { QueuedSearch } from '../campaigns/races/sharing/queued-search.js';
+import { removeShard } from '../campaigns/races/sharing/shard-file.js';
+import { Shard, type ShardNumber } from '../campaigns/races/sharing/shard.js';
+import { checkQueueName, redisAddress } from '../campaigns/shared-storm/redis-address.js';
 import { isModulePath } from '../cases/bundle.js';
-import { openProject } from '../cases/project.js';
+import { openProject, type Project } from '../cases/project.js';
 import { printJson, printText } from '../output/print.js';
 import type { Command } from './command.js';
 import { parseDuration } from './duration.js';
-import { COLOUR_FLAG, JSON_FLAG, once, wantsColour, wholeNumber, WORKERS_FLAG, workersOf } from './flags.js';
+import { COLOUR_FLAG, JSON_FLAG, once, shardOf, wantsColour, wholeNumber, WORKERS_FLAG, workersOf } from './flags.js';
 import { interruptible } from './interrupt.js';
 
 const OUT_DEFAULT = '.kelpie-dst/races';
+const QUEUE_NAME_DEFAULT = 'races';
 const TRIPLES_DEFAULT = 20;
 const NUMBER_MAX = 2 ** 40;
 
@@ -30,6 +39,21 @@ const RACES_FLAGS = {
   budget: { type: 'string', describe: 'Wall time, such as 5m, after which no more runs begin', coerce: once('budget') },
   'fail-fast': { type: 'boolean', default: false, describe: 'Stop at the first error that is not accepted' },
   cold: { type: 'boolean', default: false, describe: 'Start the app again for every trial, instead of restoring its data' },
+  shard: {
+    type: 'string',
+    describe: "Only a part of the trials, such as 2/4 for the second of four machines; 'report' merges them",
+    coerce: once('shard'),
+  },
+  queue: {
+    type: 'string',
+    describe: 'Share the search with other machines that call the same command, through this Redis: redis://host:port[/database]',
+    coerce: once('queue'),
+  },
+  'queue-name': {
+    type: 'string',
+    describe: `Name of the shared search, the same on all its machines; '${QUEUE_NAME_DEFAULT}' by default`,
+    coerce: once('queue-name'),
+  },
   workers: WORKERS_FLAG,
   out: { type: 'string', describe: `Directory for the cases, report.json and junit.xml; ${OUT_DEFAULT} by default`, coerce: once('out') },
   json: JSON_FLAG,
@@ -49,46 +73,100 @@ export const racesCommand: Command<RacesArguments> = {
       })
       .options(RACES_FLAGS)
       .example('$0 races ./shop.races.js', 'conflicting requests, and crash points')
-      .example('$0 races ./shop.races.js --only withdraw', 'one request, after a fix'),
+      .example('$0 races ./shop.races.js --only withdraw', 'one request, after a fix')
+      .example('$0 races ./shop.races.js --shard 2/4 --out races-2', 'on the second of four machines'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => races(args, signal));
   },
 };
 
+type Settings = Omit<ExplorerOptions, 'onFinding' | 'share'>;
+
+interface Search {
+  readonly settings: Settings;
+  readonly project: Project;
+  readonly reporting: Reporting;
+  readonly isOver: () => boolean;
+  readonly shard: Shard | undefined;
+  readonly queued: QueuedSearch | undefined;
+}
+
+function settingsOf(args: RacesArguments): Settings {
+  return {
+    seed: args.seed === undefined ? 0 : wholeNumber('seed', args.seed, 0, NUMBER_MAX),
+    triples: args.triples === undefined ? TRIPLES_DEFAULT : wholeNumber('triples', args.triples, 0, NUMBER_MAX),
+    only: args.only ?? [],
+    workers: workersOf(args.workers),
+    isCold: args.cold,
+  };
+}
+
+function checkSharing({ shard, queue, 'queue-name': name }: RacesArguments): void {
+  if (queue !== undefined && shard !== undefined)
+    throw new UsageError('--queue and --shard both divide the trials; leave one of the two out');
+  if (queue === undefined && name !== undefined) throw new UsageError('--queue-name names a shared search; name its Redis with --queue');
+  if (name !== undefined) checkQueueName(name);
+}
+
+const defaultOut = (shard: ShardNumber | undefined): string => (shard === undefined ? OUT_DEFAULT : `${OUT_DEFAULT}/shard-${shard.index}`);
+
+async function joinQueue(queue: string, args: RacesArguments, identity: Identity, signal: AbortSignal): Promise<QueuedSearch> {
+  const place = { address: redisAddress(queue), name: args['queue-name'] ?? QUEUE_NAME_DEFAULT, signal };
+  // It takes long to load, so other searches do without it.
+  const loaded = await withOptionalPackages('--queue', () => import('../campaigns/races/sharing/queued-search.js'));
+  return loaded.QueuedSearch.join(place, identity, workersOf(args.workers));
+}
+
 async function races(args: RacesArguments, signal: AbortSignal): Promise<number> {
   const begunMs = performance.now();
-  const seed = args.seed === undefined ? 0 : wholeNumber('seed', args.seed, 0, NUMBER_MAX);
-  const triples = args.triples === undefined ? TRIPLES_DEFAULT : wholeNumber('triples', args.triples, 0, NUMBER_MAX);
+  const settings = settingsOf(args);
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
-  const workers = workersOf(args.workers);
+  const isOver = (): boolean => performance.now() - begunMs >= budgetMs;
+  const number = args.shard === undefined ? undefined : shardOf(args.shard);
+  checkSharing(args);
+
+  const out = args.out ?? defaultOut(number);
+  // If this command fails, `report` must not take an earlier result for its own.
+  await removeShard(out);
   const file = isModulePath(args.file) ? args.file : `./${args.file}`;
   const project = await openProject([file]);
   if (!project.scenarios.some(isRacesScenario))
     throw new UsageError(`'${file}' describes no races; export default defineRaces({ app, hosts, requests })`);
-  const reporting = await Reporting.open({
-    file,
-    seed,
-    project,
-    out: args.out ?? OUT_DEFAULT,
-    isPartial: args.only !== undefined,
-    begunMs,
-  });
-  const colour = wantsColour(args.color, process.stdout, process.env);
+  const reporting = await Reporting.open({ file, seed: settings.seed, project, out, isPartial: args.only !== undefined, begunMs });
 
+  const shard = number && new Shard(number, await identityOf(file, settings), reporting);
+  const queued = args.queue === undefined ? undefined : await joinQueue(args.queue, args, await identityOf(file, settings), signal);
+  try {
+    const report = await search(args, { settings, project, reporting, isOver, shard, queued }, signal);
+    if (args.json) printJson(jsonDocument(report));
+    else printText(summaryText(report));
+    await writeReport(out, report);
+    queued?.lost.throwIfAborted();
+    return signal.aborted ? EXIT.interrupted : EXIT_OF_VERDICT[report.verdict];
+  } finally {
+    await queued?.leave();
+  }
+}
+
+async function search(args: RacesArguments, parts: Search, signal: AbortSignal): Promise<RacesReport> {
+  const { settings, project, reporting, isOver, shard, queued } = parts;
+  const colour = wantsColour(args.color, process.stdout, process.env);
   const ending = new AbortController();
-  const threads = new Threads({ ...project.workers, workers, signal: AbortSignal.any([signal, ending.signal]) });
-  const isOver = (): boolean => performance.now() - begunMs >= budgetMs;
-  const runs = new Runs({ seed, isOver, execute: (order, onBegin) => threads.execute(order, onBegin) });
+  const threads = new Threads({ ...project.workers, workers: settings.workers, signal: AbortSignal.any([signal, ending.signal]) });
+  const runs = new Runs({ seed: settings.seed, isOver, execute: (order, onBegin) => threads.execute(order, onBegin) });
+
+  const reportNow = async (stoppedBecause: string | undefined): Promise<RacesReport> => {
+    const searched = reporting.searched(explorer, runs, stoppedBecause);
+    return reporting.report((await shard?.store(searched)) ?? searched, explorer.ordered());
+  };
+  // A job that is killed still leaves what it has found, and never an earlier pass.
+  const writeInterim = async (): Promise<void> => writeReport(reporting.out, await reportNow('the search had not ended'));
   const explorer: Explorer = new Explorer(runs, {
-    seed,
-    only: args.only ?? [],
-    triples,
-    workers,
-    isCold: args.cold,
+    ...settings,
+    share: shard ?? queued,
     async onFinding(found) {
       const finding = await reporting.save(found);
-      // A job that is killed still leaves what it has found.
-      await reporting.write(reporting.report(explorer, runs, 'the search had not ended'));
+      await writeInterim();
       if (finding.accepted !== undefined) return;
       progress.clear();
       if (!args.json) printText(findingText(finding, colour));
@@ -99,19 +177,17 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
 
   let stoppedBecause: string | undefined;
   try {
+    await writeInterim();
     await explorer.explore();
   } catch (error) {
-    if (!signal.aborted && !(error instanceof Stopped)) throw error;
-    stoppedBecause = signal.aborted ? 'the command was interrupted' : messageOf(error);
+    if (signal.aborted) stoppedBecause = 'the command was interrupted';
+    else if (error instanceof Stopped) stoppedBecause = messageOf(error);
+    else if (queued?.lost.aborted === true) stoppedBecause = 'the queue could not be used';
+    else throw error;
   } finally {
     progress.end();
     ending.abort();
     await threads.end();
   }
-
-  const report = reporting.report(explorer, runs, stoppedBecause);
-  if (args.json) printJson(jsonDocument(report));
-  else printText(summaryText(report));
-  await reporting.write(report);
-  return signal.aborted ? EXIT.interrupted : { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided }[report.verdict];
+  return reportNow(stoppedBecause);
 }

@@ -1,8 +1,13 @@
-/** `report`: what a storm had to say, again from what it stored; of shards, what the whole has to say. */
+/** `report`: what a storm had to say, again from what it stored; of shards of a storm or of `races`, what the whole has to say. */
 import type { InferredOptionTypes } from 'yargs';
+import { jsonDocument } from '../../reports/json-document.js';
+import { findingText, summaryText } from '../../reports/races-text.js';
 import { stormJson } from '../../reports/storm-json.js';
 import { whyUndecided } from '../../reports/storm-report.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
+import { hasShard } from '../campaigns/races/sharing/shard-file.js';
 import { openStorm } from '../campaigns/storm/storm-project.js';
 import { COLOUR_FLAG, JSON_FLAG, STORM_VERBOSE_FLAG, once, wantsColour } from './flags.js';
 import { guidedCommandOf } from '../campaigns/guided/guided-failures.js';
@@ -38,14 +43,32 @@ export const reportCommand: Command<ReportArguments> = {
   flags: REPORT_FLAGS,
   builder: (yargs) =>
     yargs
-      .positional('folders', { type: 'string', array: true, demandOption: true, describe: "Directories of 'storm --out'" })
+      .positional('folders', {
+        type: 'string',
+        array: true,
+        demandOption: true,
+        describe: "Directories of 'storm --out', or of 'races --shard'",
+      })
       .options(REPORT_FLAGS)
       .example('$0 report found', 'even if the storm was killed')
-      .example('$0 report storm-1 storm-2 storm-3 --out whole', 'three shards as one storm'),
+      .example('$0 report storm-1 storm-2 storm-3 --out whole', 'three shards as one storm')
+      .example('$0 report races-1 races-2 --out whole', "two shards of 'races' as one search"),
   handler: async (args) => {
-    process.exitCode = await report(args);
+    process.exitCode = await (args.folders.some(hasShard) ? reportRaces(args) : report(args));
   },
 };
+
+async function reportRaces({ folders, out, scenario, verbose, json, color }: ReportArguments): Promise<number> {
+  if (scenario !== undefined || verbose)
+    throw new UsageError("--scenario and --verbose are for storms, and these are shards of 'races'; leave them out");
+  const { mergedReport } = await import('../campaigns/races/sharing/merged-report.js');
+  const merged = await mergedReport(folders, out);
+  const colour = wantsColour(color, process.stdout, process.env);
+  const open = merged.findings.filter(({ accepted }) => accepted === undefined);
+  if (json) printJson(jsonDocument(merged));
+  else printText([...open.map((finding) => findingText(finding, colour)), summaryText(merged)].join(''));
+  return EXIT_OF_VERDICT[merged.verdict];
+}
 
 async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
   const { plan, missingShards, tally, stopped, wallMs, runs, machines, faultEffects } = await readStorms(folders);

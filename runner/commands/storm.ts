@@ -24,6 +24,7 @@ import {
   STORM_VERBOSE_FLAG,
   WORKERS_FLAG,
   once,
+  shardOf,
   oneOf,
   pageText,
   wantsColour,
@@ -427,12 +428,6 @@ async function planOf(args: StormArguments, { catalogue, scenarios, workers, fla
 function profileOf(scenarios: readonly Scenario[]): Profile {
   const [first, ...others] = new Set(scenarios.map(({ faults }) => (typeof faults === 'string' ? faults : 'swarm')));
   return first === undefined || others.length > 0 ? 'swarm' : first;
-}
-
-function shardOf(text: string): Plan['shard'] {
-  const [, index = 0, of = 0] = (/^(\d{1,6})\/(\d{1,6})$/.exec(text) ?? []).map(Number);
-  if (index < 1 || index > of) throw new UsageError(`--shard '${text}' is none; write i/n with i from 1 to n, such as 2/4`);
-  return { index, of };
 }
 
 async function headCommit(): Promise<Seed> {

@@ -45,6 +45,8 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/campaigns/races/requests.command.test.ts': { seconds: 6, sample: /an upload/ },
   'runner/campaigns/races/responses.command.test.ts': { seconds: 30, sample: /marks a limit/ },
   'runner/campaigns/races/schemas.command.test.ts': { seconds: 119, sample: /a trigger that sets a total/ },
+  'runner/campaigns/races/sharing/sharing.command.test.ts': { seconds: 85, sample: /have the findings and counts/ },
+  'runner/campaigns/races/stopping.command.test.ts': { seconds: 15, sample: /Ctrl-C/ },
   'runner/campaigns/shared-storm/shared-storm.command.test.ts': { seconds: 115, sample: /the first failure ends/ },
   'runner/campaigns/shrink/shrink.command.test.ts': { seconds: 41, sample: /rejects .*nothing/ },
   'runner/campaigns/storm/save-failures.command.test.ts': { seconds: 85, sample: /state that survives a run/ },

@@ -23,6 +23,7 @@ export interface Found {
   readonly round: number;
   /** Of the experiment that it shows. */
   readonly key: string;
+  readonly cause: Likeness;
 }
 
 interface Cause extends Diagnosis {
@@ -31,6 +32,16 @@ interface Cause extends Diagnosis {
   readonly isRace: boolean;
   /** The routes that may have the bug. */
   readonly routes: readonly string[];
+}
+
+/** What decides whether one cause explains another. */
+export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'level' | 'sources' | 'isRace' | 'routes'>;
+
+/** Learns what becomes of each suspicion. */
+export interface FindingsObserver {
+  onDeferred(warning: Attempt): void;
+  onExplained(suspicion: Attempt, cause: Likeness, by: Found): void;
+  onAdded(suspicion: Attempt, found: Found): void;
 }
 
 /** Kinds whose remedy fixes no other kind. */
@@ -75,7 +86,7 @@ function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
   };
 }
 
-function explains(known: Cause, cause: Cause): boolean {
+export function explains(known: Likeness, cause: Likeness): boolean {
   const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
   if (!known.routes.some((route) => cause.routes.includes(route))) return false;
   if ([known, cause].some(({ kind }) => SEPARATE.includes(kind))) return isAlike;
@@ -115,9 +126,15 @@ export function singleInstanceFirst(suspicions: readonly Attempt[], comparer: Co
   ];
 }
 
-const keyOf = ({ trial, faults = [] }: Experiment): string => canonical([trial, faults]);
+export const keyOf = ({ trial, faults = [] }: Experiment): string => canonical([trial, faults]);
 
-function numbered(id: string, taken: readonly string[]): string {
+/** Those that name one request come first, and explain the others. */
+export const rankOfWarning = ({ experiment: { trial }, objection }: Attempt): number =>
+  2 * Number(trial.sent.length > 2 || (trialKindOf(trial).isRace && trial.sent[0]?.holdAt === undefined)) +
+  Number(objection?.problem.isVague === true);
+
+/** The second finding with one name ends in `#2`. */
+export function numbered(id: string, taken: readonly string[]): string {
   const nth = taken.filter((one) => one.replace(/#\d+$/, '') === id).length + 1;
   return nth === 1 ? id : `${id}#${nth}`;
 }
@@ -126,7 +143,7 @@ export class Findings {
   readonly all: Found[] = [];
   /** The number of the round that is being played. */
   round = 0;
-  readonly #causes = new Map<Found, Cause>();
+  observer: FindingsObserver | undefined;
   /** Warnings wait for the end, since an error may explain them. */
   readonly #waiting: Attempt[] = [];
 
@@ -135,6 +152,7 @@ export class Findings {
     if (causeOf(suspicion, comparer).level === 'error') return this.isDue(suspicion, comparer);
     // It is assessed again, so its serial runs need not stay in memory.
     this.#waiting.push({ ...suspicion, objection: suspicion.objection && { ...suspicion.objection, expected: [] } });
+    this.observer?.onDeferred(suspicion);
     return false;
   }
 
@@ -142,19 +160,17 @@ export class Findings {
     return this.#waiting;
   }
 
-  /** Those that name one request come first, and explain the others. */
   warnings(): readonly Attempt[] {
-    const rank = ({ experiment: { trial }, objection }: Attempt): number =>
-      2 * Number(trial.sent.length > 2 || (trialKindOf(trial).isRace && trial.sent[0]?.holdAt === undefined)) +
-      Number(objection?.problem.isVague === true);
-    return this.#waiting.splice(0).sort((a, b) => rank(a) - rank(b));
+    return this.#waiting.splice(0).sort((a, b) => rankOfWarning(a) - rankOfWarning(b));
   }
 
   /** Whether it needs a finding of its own. Otherwise it is counted with the one that explains it. */
   isDue(suspicion: Attempt, comparer: Comparer): boolean {
     const cause = causeOf(suspicion, comparer);
-    const [{ finding, key } = {}] = [...this.#causes].find(([, known]) => explains(known, cause)) ?? [];
-    if (finding === undefined) return true;
+    const known = this.all.find((found) => explains(found.cause, cause));
+    if (known === undefined) return true;
+    this.observer?.onExplained(suspicion, cause, known);
+    const { finding, key } = known;
     if (key !== keyOf(suspicion.experiment)) finding.count++;
     const { sent } = suspicion.experiment.trial;
     // A third request may be a bystander.
@@ -187,6 +203,7 @@ export class Findings {
     const found = {
       finding,
       recorded,
+      cause,
       formerId: numbered(
         idOf(cause.formerKind ?? kind),
         this.all.map(({ formerId }) => formerId),
@@ -195,7 +212,7 @@ export class Findings {
       key: keyOf(experiment),
     };
     this.all.push(found);
-    this.#causes.set(found, cause);
+    this.observer?.onAdded(suspicion, found);
     return found;
   }
 }

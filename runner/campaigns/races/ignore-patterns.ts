@@ -28,6 +28,11 @@ export class IgnorePatterns {
     this.#unmatched = this.#unmatched.filter((pattern) => !paths.some(matcherOf([pattern])));
   }
 
+  /** Drops those that have matched on another machine. */
+  keepUnmatched(isUnmatched: (pattern: string) => boolean): void {
+    this.#unmatched = this.#unmatched.filter(isUnmatched);
+  }
+
   get unmatched(): readonly string[] {
     return this.#unmatched;
   }

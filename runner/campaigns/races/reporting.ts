@@ -14,19 +14,15 @@ import { unwritten, writeResult } from '../../files/write-whole.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import { acceptedPathOf, readAccepted } from './accepted.js';
 import type { Found } from './findings.js';
+import { type Accepted, reportOf, type Saved, type Searched, withAcceptance } from './report-of.js';
 import type { Runs } from './running/runs.js';
 import type { Explorer, SearchProgress } from './search/explorer.js';
 
 const ID_LENGTH_MAX = 120;
 
-export interface ReportingOptions {
-  /** With the description. */
-  readonly file: string;
-  readonly seed: number;
+export interface ReportingOptions extends Pick<Searched, 'file' | 'seed' | 'isPartial'> {
   readonly project: Project;
   readonly out: string;
-  /** Whether the search leaves requests out on purpose. */
-  readonly isPartial: boolean;
   readonly begunMs: number;
 }
 
@@ -48,89 +44,86 @@ async function saveCase({ finding, recorded }: Found, path: string, project: Pro
   );
 }
 
-/** Those under which it may be accepted. */
-const idsOf = ({ finding, formerId }: Found): readonly string[] => [finding.id, formerId ?? []].flat().flatMap((id) => [id, masked(id)]);
-
 function restOf({ phase, done, total }: SearchProgress): string {
   if (phase !== 'racing') return 'the study and its trials';
   return done < total ? `about ${counted(total - done, 'trial')}` : 'the confirmation of the last suspicions';
 }
 
-export class Reporting {
-  readonly #options: ReportingOptions;
-  readonly #accepted: ReadonlyMap<string, string>;
-  readonly #saved = new Map<Found, Partial<RaceFinding>>();
+/** @param taken the paths of other cases */
+export function casePathOf(id: string, { file, out }: Pick<ReportingOptions, 'file' | 'out'>, taken: readonly string[]): string {
+  const stem = file.replace(/^.*[\\/]|(?:\.races)?\.\w+$/g, '');
+  const name = masked(id).replace(/[^\w.-]+/g, '-');
+  const path = join(out, `${stem}-${name.slice(0, ID_LENGTH_MAX)}.json`);
+  const isTaken = taken.some((other) => other.toLowerCase() === path.toLowerCase());
+  return isTaken ? path.replace(/\.json$/, `-${taken.length}.json`) : path;
+}
 
-  private constructor(options: ReportingOptions, accepted: ReadonlyMap<string, string>) {
+/** Throws UsageError. */
+export async function makeDirectory(out: string): Promise<void> {
+  await mkdir(out, { recursive: true }).catch((error: unknown) => {
+    throw unwritten(out, 'directory', error);
+  });
+}
+
+export async function writeReport(out: string, report: RacesReport): Promise<void> {
+  await writeResult(join(out, 'report.json'), 'report', jsonDocument(report));
+  await writeResult(join(out, 'junit.xml'), 'report', racesJunit(maskedData(report)));
+}
+
+export class Reporting {
+  readonly accepted: Accepted;
+  readonly out: string;
+  readonly #options: ReportingOptions;
+  readonly #cases = new Map<Found, Pick<RaceFinding, 'saved' | 'reproduce'>>();
+
+  private constructor(options: ReportingOptions, accepted: Accepted) {
+    this.accepted = accepted;
+    this.out = options.out;
     this.#options = options;
-    this.#accepted = accepted;
   }
 
   /** Throws UsageError for a wrong file of accepted findings, or a directory that cannot be made. */
   static async open(options: ReportingOptions): Promise<Reporting> {
     const accepted = await readAccepted(acceptedPathOf(options.file));
-    await mkdir(options.out, { recursive: true }).catch((error: unknown) => {
-      throw unwritten(options.out, 'directory', error);
-    });
+    await makeDirectory(options.out);
     return new Reporting(options, accepted);
   }
 
   async save(found: Found): Promise<RaceFinding> {
-    const saved = await saveCase(found, this.#pathOf(found), this.#options.project);
-    const [accepted] = idsOf(found).flatMap((id) => this.#accepted.get(id) ?? []);
-    this.#saved.set(found, { ...saved, ...(accepted !== undefined && { accepted }) });
-    return this.#findingOf(found);
+    await this.#saveAs(found.finding.id, found);
+    return withAcceptance(this.savedOf(found), this.accepted);
+  }
+
+  /** For a finding that only the merged report of shards may show. */
+  saveSpare(found: Found): Promise<void> {
+    return this.#saveAs(`spare/${found.finding.id}`, found);
+  }
+
+  savedOf(found: Found): Saved {
+    return { finding: { ...found.finding, ...this.#cases.get(found) }, formerId: found.formerId };
   }
 
   /** @param stoppedBecause undefined if the search has ended */
-  report(explorer: Explorer, runs: Runs, stoppedBecause: string | undefined): RacesReport {
+  searched(explorer: Explorer, { ignored }: Runs, stoppedBecause: string | undefined): Searched {
     const { file, seed, isPartial, begunMs } = this.#options;
-    const { notes, notTried, ...explored } = explorer.report();
-    const findings = explorer.ordered().map((found) => this.#findingOf(found));
-    const hasErrors = findings.some(({ level, accepted }) => level === 'error' && accepted === undefined);
-
-    const unfinished = stoppedBecause && `${restOf(explorer.progress)}, because ${stoppedBecause}`;
-    const missing =
-      unfinished ?? (explored.tried.pairs === 0 ? 'anything at all, because no request writes; add one that does' : undefined);
-    const withoutErrors = missing === undefined ? 'pass' : 'unknown';
-    // A part of the search says nothing about the rest.
-    const unmatched = unfinished === undefined && !isPartial ? [...runs.ignored.notes(), ...this.#notFound()] : [];
     return {
       file,
       seed,
-      verdict: hasErrors ? 'violation' : withoutErrors,
-      findings,
-      ...explored,
-      notTried: missing === undefined ? notTried : [...notTried, missing],
-      notes: [...notes, ...unmatched],
-      unmatched,
-      acceptedFile: acceptedPathOf(file),
+      isPartial,
+      explored: explorer.report(),
+      unfinished: stoppedBecause === undefined ? [] : [`${restOf(explorer.progress)}, because ${stoppedBecause}`],
+      unmatched: ignored.notes().map((note, at) => ({ note, pattern: ignored.unmatched[at] ?? '' })),
       wallMs: Math.round(performance.now() - begunMs),
     };
   }
 
-  async write(report: RacesReport): Promise<void> {
-    const { out } = this.#options;
-    await writeResult(join(out, 'report.json'), 'report', jsonDocument(report));
-    await writeResult(join(out, 'junit.xml'), 'report', racesJunit(maskedData(report)));
+  report(searched: Searched, findings: readonly Found[]): RacesReport {
+    const saved = findings.map((found) => this.savedOf(found));
+    return reportOf(searched, saved, this.accepted);
   }
 
-  #findingOf(found: Found): RaceFinding {
-    return { ...found.finding, ...this.#saved.get(found) };
-  }
-
-  #pathOf({ finding }: Found): string {
-    const { file, out } = this.#options;
-    const stem = file.replace(/^.*[\\/]|(?:\.races)?\.\w+$/g, '');
-    const id = masked(finding.id).replace(/[^\w.-]+/g, '-');
-    const path = join(out, `${stem}-${id.slice(0, ID_LENGTH_MAX)}.json`);
-    const isTaken = [...this.#saved.values()].some(({ saved }) => saved?.toLowerCase() === path.toLowerCase());
-    return isTaken ? path.replace(/\.json$/, `-${this.#saved.size}.json`) : path;
-  }
-
-  #notFound(): readonly string[] {
-    const found = [...this.#saved.keys()].flatMap(idsOf);
-    const gone = [...this.#accepted.keys()].filter((id) => !found.includes(id));
-    return gone.map((id) => `${acceptedPathOf(this.#options.file)} accepts ${id}, which was not found`);
+  async #saveAs(id: string, found: Found): Promise<void> {
+    const taken = [...this.#cases.values()].flatMap(({ saved }) => saved ?? []);
+    this.#cases.set(found, await saveCase(found, casePathOf(id, this.#options, taken), this.#options.project));
   }
 }

@@ -68,8 +68,13 @@ export class Runs {
     return result;
   }
 
-  #begin(kind: keyof Runs['counts']): void {
+  /** Throws Stopped. */
+  stopIfOver(): void {
     if (this.#options.isOver()) throw new Stopped('the budget was used up');
+  }
+
+  #begin(kind: keyof Runs['counts']): void {
+    this.stopIfOver();
     this.counts[kind]++;
   }
 }

@@ -14,6 +14,7 @@ import { randomOf } from '../../../../src/sim/random.js';
 import { Findings, type Found, singleInstanceFirst } from '../findings.js';
 import { EVERY_REQUEST, Lane } from '../running/lane.js';
 import type { Runs } from '../running/runs.js';
+import type { Share } from '../sharing/share.js';
 import { type Basics, basicsOf } from '../study/basics.js';
 import { hasEffects, study, type Study } from '../study/study.js';
 import type { Alone } from '../study/studying.js';
@@ -38,6 +39,8 @@ export interface ExplorerOptions {
   readonly workers: number;
   /** Whether every trial starts the service again. */
   readonly isCold: boolean;
+  /** If other machines play a part of the trials. */
+  readonly share?: Share | undefined;
   /** Called with each error as soon as it is certain, and with the warnings at the end. */
   readonly onFinding: (found: Found) => Promise<void>;
 }
@@ -49,13 +52,13 @@ export interface SearchProgress {
   readonly total: number;
 }
 
-function chunksOf<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
+export function chunksOf<T>(items: readonly T[], size: number): readonly (readonly T[])[] {
   return Array.from({ length: Math.ceil(items.length / size) }, (_, nth) => items.slice(nth * size, (nth + 1) * size));
 }
 
 const pairOf = ({ profiles }: Experiment): string => JSON.stringify(unique(profiles.map(({ name }) => name)));
 
-function pursueAll(lane: Lane, knowledge: Knowledge, batch: readonly Experiment[]): Promise<readonly Pursued[]> {
+export function pursueAll(lane: Lane, knowledge: Knowledge, batch: readonly Experiment[]): Promise<readonly Pursued[]> {
   const trying = new Trying(lane, knowledge);
   return lane.checked(() => Promise.all(batch.map((experiment) => trying.pursue(experiment))));
 }
@@ -78,6 +81,7 @@ export class Explorer {
   constructor(runs: Runs, options: ExplorerOptions) {
     this.#lane = new Lane(runs);
     this.#options = options;
+    this.findings.observer = options.share?.observer;
     if (options.isCold) this.#lane.makeCold(EVERY_REQUEST, 'of --cold');
   }
 
@@ -104,6 +108,7 @@ export class Explorer {
     for (let warnings = this.findings.warnings(); warnings.length > 0; warnings = this.findings.warnings()) {
       for (const warning of warnings) await confirming.confirm(warning);
     }
+    await this.#options.share?.finish?.({ lane, study: whole, knowledge: confirming.knowledge });
     await lane.rest();
   }
 
@@ -169,9 +174,9 @@ export class Explorer {
       });
       return { experiments, notes };
     };
-    const estimates = await Promise.all(
-      rounds.map(async (round) => (await plan(round, () => Promise.resolve(undefined))).experiments.length),
-    );
+    const { share } = this.#options;
+    const sizes = await Promise.all(rounds.map(async (round) => (await plan(round, () => Promise.resolve(undefined))).experiments.length));
+    const estimates = sizes.map((size) => Math.ceil(size * (share?.fraction ?? 1)));
     this.#total = estimates.reduce((sum, count) => sum + count, 0);
 
     for (const [at, round] of rounds.entries()) {
@@ -180,10 +185,18 @@ export class Explorer {
         plan(round, async (trial) => (await trying.play({ trial })).observation),
       );
       this.#tally.add(notes);
-      this.#total += experiments.length - (estimates[at] ?? 0);
+      const doneBefore = this.#done;
+      const state = { lane: this.#lane, study: whole, knowledge: confirming.knowledge };
+      const own = (await share?.select({ ...state, nth: at, experiments, onPassed: (pursued) => this.#count(pursued) })) ?? experiments;
+      this.#total += this.#done - doneBefore + own.length - (estimates[at] ?? 0);
       this.findings.round = at;
-      await this.#round(experiments, confirming);
+      await this.#round(own, confirming);
     }
+  }
+
+  #count(pursued: Pursued, isBorrowed = false): void {
+    this.#done++;
+    if (!isBorrowed) this.#tally.add(pursued);
   }
 
   async #round(experiments: readonly Experiment[], confirming: Confirming): Promise<void> {
@@ -192,8 +205,8 @@ export class Explorer {
     let at = 0;
     for await (const pursued of this.#results(experiments, confirming)) {
       const experiment = experiments[at++] as Experiment;
-      this.#done++;
-      this.#tally.add(pursued);
+      this.#options.share?.onResult?.(experiment, pursued);
+      this.#count(pursued, this.#options.share?.isBorrowed?.(experiment));
       this.#leads.push(...pursued.leads);
 
       // A suspicion on two instances waits for the rest of its pair, which may show the same on one.

@@ -1,0 +1,71 @@
+/** The verdict and the report of a search, from plain data. */
+import { masked } from '../../../reports/credentials.js';
+import type { RaceFinding, RacesReport } from '../../../reports/races-report.js';
+import { EXIT } from '../../../src/core/run.js';
+import { acceptedPathOf } from './accepted.js';
+import type { Explored } from './search/tally.js';
+
+export const EXIT_OF_VERDICT = { violation: EXIT.bug, pass: EXIT.clean, unknown: EXIT.undecided } as const;
+const NOTHING_WRITES = 'anything at all, because no request writes; add one that does';
+
+/** The reason for each id. */
+export type Accepted = ReadonlyMap<string, string>;
+
+export interface Saved {
+  readonly finding: RaceFinding;
+  /** Its id in 0.3.0. */
+  readonly formerId: string;
+}
+
+export interface Searched {
+  /** With the description. */
+  readonly file: string;
+  readonly seed: number;
+  /** Whether the search leaves trials out on purpose. */
+  readonly isPartial: boolean;
+  readonly explored: Explored;
+  /** What is left of it, and why. Empty if it has ended. */
+  readonly unfinished: readonly string[];
+  /** Of `ignore` and `bestEffort`. */
+  readonly unmatched: readonly { readonly pattern: string; readonly note: string }[];
+  readonly wallMs: number;
+}
+
+/** Those under which it may be accepted. */
+const idsOf = ({ finding, formerId }: Saved): readonly string[] => [finding.id, formerId].flatMap((id) => [id, masked(id)]);
+
+export function withAcceptance(saved: Saved, accepted: Accepted): RaceFinding {
+  const [reason] = idsOf(saved).flatMap((id) => accepted.get(id) ?? []);
+  return reason === undefined ? saved.finding : { ...saved.finding, accepted: reason };
+}
+
+function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], accepted: Accepted): readonly string[] {
+  const found = saved.flatMap(idsOf);
+  const gone = [...accepted.keys()].filter((id) => !found.includes(id));
+  return [...unmatched.map(({ note }) => note), ...gone.map((id) => `${acceptedPathOf(file)} accepts ${id}, which was not found`)];
+}
+
+export function reportOf(searched: Searched, saved: readonly Saved[], accepted: Accepted): RacesReport {
+  const { file, seed, isPartial, unfinished, wallMs } = searched;
+  const { notes, notTried, ...explored } = searched.explored;
+  const findings = saved.map((one) => withAcceptance(one, accepted));
+  const hasErrors = findings.some((finding) => finding.level === 'error' && finding.accepted === undefined);
+
+  const hasEnded = unfinished.length === 0;
+  const missing = hasEnded && explored.tried.pairs === 0 ? [NOTHING_WRITES] : unfinished;
+  const withoutErrors = missing.length === 0 ? 'pass' : 'unknown';
+  // A part of the search says nothing about the rest.
+  const unmatched = hasEnded && !isPartial ? unmatchedNotes(searched, saved, accepted) : [];
+  return {
+    file,
+    seed,
+    verdict: hasErrors ? 'violation' : withoutErrors,
+    findings,
+    ...explored,
+    notTried: [...notTried, ...missing],
+    notes: [...notes, ...unmatched],
+    unmatched,
+    acceptedFile: acceptedPathOf(file),
+    wallMs,
+  };
+}

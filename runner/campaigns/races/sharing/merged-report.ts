@@ -1,0 +1,89 @@
+/** The report of a search from the directories of its shards. */
+import { existsSync } from 'node:fs';
+import { join, resolve, win32 } from 'node:path';
+import type { RacesReport } from '../../../../reports/races-report.js';
+import { UsageError } from '../../../../src/core/usage-error.js';
+import { messageOf } from '../../../../src/core/values.js';
+import { parseJson, readText } from '../../../../src/real/text-file.js';
+import { moduleFor, replayCommandOf } from '../../../cases/case-module.js';
+import { writeResult } from '../../../files/write-whole.js';
+import { acceptedPathOf, readAccepted } from '../accepted.js';
+import { reportOf, type Saved } from '../report-of.js';
+import { casePathOf, makeDirectory, writeReport } from '../reporting.js';
+import { firstDifference, SAME_SEARCH } from './identity.js';
+import { mergedFindings, mergedSearch, type Shards } from './merge.js';
+import { readShard, type StoredShard } from './shard-file.js';
+
+interface Located extends StoredShard {
+  readonly directory: string;
+}
+
+function movedTo(path: string, { finding, ...rest }: Saved, file: string): Saved {
+  return { ...rest, finding: { ...finding, saved: path, reproduce: replayCommandOf(path, file) } };
+}
+
+/** The directory may have had another name on its machine, which may have run Windows. */
+async function shardIn(directory: string): Promise<Located> {
+  const shard = await readShard(directory);
+  const here = (saved: Saved): Saved => movedTo(join(directory, win32.basename(saved.finding.saved ?? '')), saved, shard.searched.file);
+  const sightings = shard.sightings.map((one) => ({ ...one, confirmed: one.confirmed && here(one.confirmed) }));
+  return { ...shard, sightings, directory };
+}
+
+function checkTogether(one: Located, other: Located): void {
+  const both = `'${one.directory}' and '${other.directory}'`;
+  const name = firstDifference(one.identity, other.identity);
+  if (name !== undefined) {
+    const difference = `${name} is ${one.identity[name]} in one and ${other.identity[name]} in the other`;
+    throw new UsageError(`${both} are shards of different searches: ${difference}; ${SAME_SEARCH}`);
+  }
+  if (one.index === other.index) throw new UsageError(`${both} are both shard ${one.index}/${one.of}; name each shard once`);
+}
+
+async function shardsIn(directories: readonly string[]): Promise<Shards> {
+  const shards: Located[] = [];
+  for (const directory of directories) {
+    const shard = await shardIn(directory);
+    for (const earlier of shards) checkTogether(earlier, shard);
+    shards.push(shard);
+  }
+  return shards.sort((a, b) => a.index - b.index) as [Located, ...Located[]];
+}
+
+async function copyCase(from: string, to: string, file: string): Promise<void> {
+  const content = await readText(from)
+    .then(parseJson)
+    .catch((error: unknown) => {
+      throw new UsageError(`the case '${from}' cannot be read: ${messageOf(error)}; copy the whole directory of its shard`);
+    });
+  const module = existsSync(file) ? moduleFor(to, { moduleOf: () => file }, '') : {};
+  const copy = { ...(content as object), ...module, reproduce: replayCommandOf(to, file) };
+  await writeResult(to, 'case', `${JSON.stringify(copy, undefined, 2)}\n`);
+}
+
+async function copiedTo(out: string, findings: readonly Saved[], file: string): Promise<readonly Saved[]> {
+  await makeDirectory(out);
+  const copies = new Map<string, Saved>();
+  for (const saved of findings) {
+    const path = casePathOf(saved.finding.id, { file, out }, [...copies.keys()]);
+    await copyCase(saved.finding.saved ?? '', path, file);
+    copies.set(path, movedTo(path, saved, file));
+  }
+  return [...copies.values()];
+}
+
+/** Throws UsageError unless all directories are shards of one search. @param out gets the cases, report.json and junit.xml */
+export async function mergedReport(directories: readonly string[], out: string | undefined): Promise<RacesReport> {
+  if (out !== undefined && directories.some((directory) => resolve(directory) === resolve(out)))
+    throw new UsageError(`--out '${out}' is the directory of a shard, whose cases would be overwritten; name another one`);
+  const shards = await shardsIn(directories);
+  const searched = mergedSearch(shards);
+  const { file } = searched;
+  const accepted = existsSync(file) ? await readAccepted(acceptedPathOf(file)) : new Map(Object.entries(shards[0].accepted));
+
+  const findings = mergedFindings(shards);
+  if (out === undefined) return reportOf(searched, findings, accepted);
+  const report = reportOf(searched, await copiedTo(out, findings, file), accepted);
+  await writeReport(out, report);
+  return report;
+}

@@ -1,0 +1,54 @@
+/** A search that ends early says what it has found and what is left, and is never a pass. */
+import { afterAll, expect, test, vi } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+import { SEARCH, start, TILLS } from './fixtures/tills.js';
+
+const project = new UserProject({
+  ...TILLS,
+  // The command's clock jumps by two hours when it prints the phase, so no test depends on the speed of the machine.
+  'jump.cjs': `if (require('node:worker_threads').isMainThread) {
+    const now = performance.now.bind(performance);
+    const write = process.stderr.write.bind(process.stderr);
+    process.stderr.write = (text, ...rest) => {
+      if (String(text).startsWith(process.env.PHASE)) performance.now = () => now() + 7_200_000;
+      return write(text, ...rest);
+    };
+    const every = setInterval;
+    globalThis.setInterval = (work, ms) => every(work, Math.min(ms, 10));
+  }`,
+});
+afterAll(() => project.remove());
+
+const report = () => JSON.parse(project.read('.kelpie-dst/races/report.json'));
+
+test.each([
+  ['starting the app', /the study and its trials, because the budget was used up/],
+  ['studying the requests', /the study and its trials, because the budget was used up/],
+  ['racing', /about \d+ trials, because the budget was used up/],
+])('--budget holds while %s', async (phase, rest) => {
+  const env = { PHASE: phase, NODE_OPTIONS: '--require ./jump.cjs' };
+  const { code, stdout, stderr } = await start(project, `${SEARCH} --only tip --only ticket --budget 1h`, env).ended;
+  expect(stderr.trim().split('\n').at(-1)).toContain(phase);
+  expect(stdout).toMatch(rest);
+  expect(code).toBe(3);
+  expect(report().verdict).toBe('unknown');
+});
+
+test('Ctrl-C leaves a report, after a line of progress for each phase', async () => {
+  const { child, output, ended } = start(project, SEARCH.replace('triples 6', 'triples 500'));
+  await vi.waitUntil(() => output.stderr.includes('racing') && output.stdout.includes('lost update'), { interval: 10, timeout: 120_000 });
+  child.kill('SIGINT');
+  const { code, stdout, stderr } = await ended;
+  expect(stderr).toMatch(/^starting the app: 0 runs[\s\S]*^studying the requests: \d+ runs? in [\s\S]*^racing: \d+ of \d+ trials/m);
+  expect(stdout).toMatch(/about \d+ trials, because the command was interrupted/);
+  expect(code).toBe(130);
+  expect(report().findings[0].id).toBe('lost-update/sell');
+});
+
+test('--fail-fast stops at the first error that is not accepted', async () => {
+  project.write({ 'tills.races.accepted.json': '{ "lost-update/sell": "known" }' });
+  const { code, stdout } = await start(project, `${SEARCH} --fail-fast`).ended;
+  expect(stdout).toMatch(/1 error, 0 warnings, 1 accepted[\s\S]*partial-write\/move[\s\S]*because of --fail-fast/);
+  expect(code).toBe(1);
+  expect(report().tried.triples).toBe(0);
+});
