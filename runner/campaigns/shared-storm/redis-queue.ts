@@ -192,7 +192,7 @@ export class RedisQueue {
   }
 
   /** Adds jobs. Those that are in the queue already do not change. */
-  async fill(tasks: readonly Task[]): Promise<void> {
+  async enqueue(tasks: readonly Task[]): Promise<void> {
     for (let from = 0; from < tasks.length; from += FILL_AT_ONCE) await this.#ask(() => this.#add(tasks.slice(from, from + FILL_AT_ONCE)));
   }
 
@@ -288,7 +288,7 @@ export class RedisQueue {
     const lost = missing().filter(({ name }) => vanished.includes(name));
     // What is left of a job would keep a new one with its name out. Removing it fails when another machine has just restored and taken it.
     for (const { name } of lost) await this.#ask(() => this.#queue.remove(name));
-    await this.fill(lost);
+    await this.enqueue(lost);
   }
 
   async #add(jobs: readonly Task[]): Promise<void> {

@@ -106,7 +106,7 @@ export class RedisStorm implements SharedStorm {
   async once<T>(name: string, schema: z.ZodType<T>, work: () => Promise<T | undefined>): Promise<T | undefined> {
     const task = `task-${name}`;
     const known = (): Promise<T | undefined> => this.#queue.read(name, schema);
-    if ((await known()) === undefined) await this.#queue.fill([{ name: task, data: {} }]);
+    if ((await known()) === undefined) await this.#queue.enqueue([{ name: task, data: {} }]);
     while (!this.#options.signal.aborted) {
       const before = await known();
       if (before !== undefined) return before;
@@ -144,7 +144,7 @@ export class RedisStorm implements SharedStorm {
     });
     this.#batchSize = header.batch;
     if ((await this.#queue.get('filled')) !== null) return;
-    await this.#queue.fill(Array.from({ length: Math.ceil(runsOf(plan) / header.batch) }, (_, nth) => batchJob(nth)));
+    await this.#queue.enqueue(Array.from({ length: Math.ceil(runsOf(plan) / header.batch) }, (_, nth) => batchJob(nth)));
     await this.#queue.set('filled', this.machine);
   }
 

@@ -96,7 +96,7 @@ export class QueuedSearch implements Share {
     for (const entry of this.#entries.values()) this.#onEntry(entry);
 
     await this.#queue.sync();
-    await this.#queue.fill(this.#missing(batches));
+    await this.#queue.enqueue(this.#missing(batches));
     // What the search's own lane sees must not depend on the batches that this machine gets.
     await round.lane.rest();
     await Promise.all(Array.from({ length: this.#workers }, () => this.#work(batches, round)));
