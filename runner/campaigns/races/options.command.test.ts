@@ -61,8 +61,8 @@ const OF_CHECK: Cases = {
 let usual: string | undefined;
 
 describe.each([
-  ['defineRaces', OF_DESCRIPTION, (options: object, given: object = {}) => outcomeOf({ ...given, ...options })],
-  ['checkRaces', OF_CHECK, (options: object, given: object = {}) => outcomeOf(given, options)],
+  ['defineRaces', OF_DESCRIPTION, (options: object, given?: object) => outcomeOf({ ...given, ...options })],
+  ['checkRaces', OF_CHECK, (options: object, given?: object) => outcomeOf({ ...given }, options)],
 ])('%s', (_name, cases, observe) => {
   test('has a case for each of its own options', () => {
     const names = /Its options are ([\w, ]*\w)/.exec(observe({ unknown: 1 }))?.[1].split(', ');

@@ -87,7 +87,8 @@ test("a shard keeps a case for what its finding explains, if another shard's may
       `const copy = async (from, to, mark) => void (await redis.set(to, mark + (await redis.get(from))));
       routes['/ticket'] = () => copy('y', 'x', 'a');
       routes['/sell'] = () => copy('x', 'y', 'b');
-      routes['/move'] = () => copy('y', 'x', 'c').then(() => redis.get('x'));
+      // By reading the cash it meets tip, in the other shard.
+      routes['/move'] = () => redis.get('cash').then(() => copy('y', 'x', 'c')).then(() => redis.get('x'));
       http.createServer`,
     ),
   });
