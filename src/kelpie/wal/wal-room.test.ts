@@ -5,6 +5,8 @@ import { failure } from '../fixtures/failure.js';
 import { echo, request, World } from '../fixtures/wal-world.js';
 import { type Apply, Wal } from './wal.js';
 
+const later: Apply = () => Promise.reject(new KelpieError('timeout', 'not now'));
+
 describe('a write-ahead log', () => {
   it.each([
     ['that holds as much as one segment', { segmentBytes: 3_000, bytesMax: 3_000 }, 'p'.repeat(100)],
@@ -28,6 +30,28 @@ describe('a write-ahead log', () => {
       await wal.cleanup();
       expect((await wal.execute(request('next', payload), answer)).status).toBe('complete');
     });
+  });
+
+  it('ends a cleanup although its pending entries need several segments', async () => {
+    await new World().boot(async ({ open }) => {
+      const wal = await open({ segmentBytes: 1, keptMicros: 0 });
+      for (const key of ['a', 'b']) await expect(wal.execute(request(key), later)).rejects.toEqual(failure('timeout'));
+      await wal.cleanup();
+      expect(wal.pending().map(({ key }) => key)).toEqual(['a', 'b']);
+    });
+  });
+
+  it('copies a pending entry out of its only segment when it is full', async () => {
+    let pending: string[] = [];
+    await new World().boot(async ({ open }) => {
+      const wal = await open({ bytesMax: 3_000, keptMicros: 0 });
+      await expect(wal.execute(request('a'), later)).rejects.toEqual(failure('timeout'));
+      await wal.execute(request('large', 'p'.repeat(2_000)), echo);
+      await expect(wal.execute(request('next'), echo)).rejects.toEqual(failure('overloaded'));
+      await wal.cleanup();
+      pending = wal.pending().map(({ key }) => key);
+    });
+    expect(pending).toEqual(['a']);
   });
 
   it('frees space when its only segment holds nothing but the end of a removed entry', async () => {

@@ -54,6 +54,8 @@ export interface WalParts {
   makeDurable(file: DiskFile): Promise<void>;
   /** The first id after a recovery. `recovered` is the counter found in the segments. */
   firstId(recovered: number): number;
+  /** The last segment that a cleanup may remove, given the newest at its start. Later ones hold its own copies of pending entries. */
+  lastToClean(newest: number): number;
   /** Finds the entry of a key or appends one, atomically. */
   findOrAppend(log: WalAppender, request: WalRequest): Promise<{ readonly entry: WalEntry; readonly existing: boolean }>;
   /** Applies an operation and records its end. */
@@ -81,6 +83,7 @@ export interface WalAppender {
 export const correctWalParts: WalParts = {
   makeDurable: (file) => file.sync(),
   firstId: (recovered) => recovered,
+  lastToClean: (newest) => newest,
   async findOrAppend(log, request) {
     // Atomic because there is no await between `find` and `append`, which adds the entry to the index synchronously.
     const existing = log.find(request.key);
@@ -237,10 +240,11 @@ export class Wal {
 
   async #cleanup(): Promise<void> {
     const horizon = this.#now() - this.#options.keptMicros;
+    const last = this.#parts.lastToClean(this.#segments.newest?.index ?? 0);
     for (;;) {
       this.#checkOpen();
       const oldest = this.#segments.oldest ?? this.#onlySegmentWhenFull();
-      if (oldest === undefined) return;
+      if (oldest === undefined || oldest.index > last) return;
       const held = oldest.entries.map((id) => this.#entries.get(id)).filter((entry) => entry !== undefined);
       if (held.some((entry) => entry.status !== 'pending' && entry.atMicros > horizon)) return;
       // A copy written after the entry's end would count as pending. The next clean-up sees the end.
@@ -359,9 +363,7 @@ export class Wal {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ record, resolve, reject });
       if (record?.record === 'entry') this.#waitingBytes += record.payload.length;
-      this.#flushing ??= this.#flush().finally(() => {
-        this.#flushing = undefined;
-      });
+      this.#flushing ??= this.#flush();
     });
   }
 
@@ -385,6 +387,8 @@ export class Wal {
         else reject(failed.error);
       }
     }
+    // Before the waiters continue: one that writes again must start the next flush.
+    this.#flushing = undefined;
   }
 
   /**
