@@ -56,6 +56,10 @@ const held = (): Line[] => [...up('A', 'B'), ...claim('A', 1), invoke('A', 1)];
 describe('events of a placement that the spec allows:', () => {
   test.each<readonly [string, () => readonly Line[]]>([
     ['a claim, a release, and a claim by another node', () => [...held(), stop('A', 1), release('A', 1), ...claim('B', 2), invoke('B', 2)]],
+    [
+      'a response to a claim that arrives after its failover',
+      () => [...up('A', 'B'), read('A'), fail('B', 'A'), free('B', 'A', 1), freed('B', 'A', 1), commit('A', 1)],
+    ],
     ['a takeover from a dead node after its lease expired', () => [...held(), kill('A'), ...claim('B', 2), invoke('B', 2)]],
     [
       'a restarted node that claims its actor again',

@@ -277,6 +277,8 @@ class Registry implements Projection<Type> {
   #swept(body: Extract<KelpieEvent, { readonly type: 'failover.free' | 'failover.actor' }>): void {
     const actor = this.#actors.get(body.actor);
     if (actor === undefined || body.token < actor.newest || body.nodeLife !== this.#node(body.member).registration) return;
+    // A paused node may still get the response to the claim that has ended here.
+    if (body.type === 'failover.actor') actor.newest = body.token;
     this.#see(body.actor, body.member, (seen) => (body.type === 'failover.free' ? seen.mayBeSwept : seen.removed));
   }
 
