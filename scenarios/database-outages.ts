@@ -55,4 +55,4 @@ const waiting = kelpieScenario({
   },
 });
 
-export const databaseOutages: Scenario<KelpieParts> = { ...waiting, mainFault: 'database/outage' };
+export const databaseOutages: Scenario<KelpieParts> = { ...waiting, mainFaults: { 'database/outage': 1 } };

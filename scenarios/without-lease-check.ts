@@ -17,6 +17,7 @@ export const withoutLeaseCheck: Scenario<KelpieParts> = {
     summary: 'Nodes serve beyond the end of their leases, so the fence alone must refuse their writes',
     sometimes: { 'commit of a deposed holder refused': leaseGoals['commit of a deposed holder refused'] },
   }),
+  mainFaults: { 'cluster/lease-expiry-in-pause': 3 },
   parts: { ...correctParts, leaseTerm: { ...correctParts.leaseTerm, until: (startMicros) => startMicros + TERM_MICROS } },
   invariants: allInvariantsExcept(
     'conservation',

@@ -32,7 +32,7 @@ export type DrawableScenario = Pick<
   | 'chaosMicros'
   | 'chaosMicrosOn'
   | 'faultFactor'
-  | 'mainFault'
+  | 'mainFaults'
   | 'faults'
   | 'network'
 >;

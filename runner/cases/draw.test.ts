@@ -291,12 +291,22 @@ test('faults of single messages are not drawn where hosts have only connections'
 
 describe('the main fault of a scenario', () => {
   const hasIt = (seed: number, profile: 'swarm' | 'calm') =>
-    draw(seed, databaseOutages, { faults: registry, profile }).faults.some(({ id }) => id === databaseOutages.mainFault);
+    draw(seed, databaseOutages, { faults: registry, profile }).faults.some(({ id }) => id === 'database/outage');
 
   test('is in every seed of a swarm, and of no other profile', () => {
     for (let seed = 0; seed < 10; seed++) expect([hasIt(seed, 'swarm'), hasIt(seed, 'calm')]).toEqual([true, false]);
   });
 
   test('must exist', () =>
-    expect(() => draw(0, { ...databaseOutages, mainFault: 'database/outtage' }, { faults: registry })).toThrow('does not exist'));
+    expect(() => draw(0, { ...databaseOutages, mainFaults: { 'database/outtage': 1 } }, { faults: registry })).toThrow('does not exist'));
+
+  const faultsWith = (mainFaults: Record<string, number>) => draw(0, { ...databaseOutages, mainFaults }, { faults: registry }).faults;
+
+  test('has as many episodes as the scenario says', () =>
+    expect(faultsWith({ 'database/conflict': 7 }).filter(({ id }) => id === 'database/conflict')).toHaveLength(7));
+
+  test('must be able to occur', () => {
+    expect(() => faultsWith({ 'disk/full': 1 })).toThrow('would never occur');
+    expect(() => faultsWith({ 'database/conflict': 0 })).toThrow('from 1 to 100');
+  });
 });

@@ -47,6 +47,7 @@ const DENSEST_PER_MILLE = 600;
 const MILLE = 1_000;
 /** Episodes of a fault that is part of the run. */
 const SWARM_EPISODES: readonly number[] = [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 3];
+const MAIN_EPISODES_MAX = 100;
 const EVENTS_MAX = 20_000_000;
 const QUEUE_LENGTH_MAX = 200_000;
 /** Set-up, healing and the final reads each take at most the scenario's convergence time. */
@@ -167,9 +168,7 @@ function drawFaults(random: Random, scenario: DrawableScenario, budget: Budget, 
         : whyNotDrawable(fault, scenario, profile, scenario.isOpenEnded === true ? withOther : budget);
     if (wrong !== undefined) throw new UsageError(wrong);
   }
-  const { mainFault } = scenario;
-  if (mainFault !== undefined && faults.length > 0 && !faults.some(({ id }) => id === mainFault))
-    throw new UsageError(`the mainFault '${mainFault}' of '${scenario.id}' does not exist; 'kelpie-dst list faults' shows all faults`);
+  checkMainFaults(scenario, faults);
   const draws = drawEpisodes(random, scenario, budget, profile, options, 0);
   if (scenario.isOpenEnded !== true) return draws;
   const faultOf = (one: FaultDraw): Fault => faults.find(({ id }) => id === one.id) as Fault; // it was drawn from these
@@ -181,6 +180,20 @@ function drawFaults(random: Random, scenario: DrawableScenario, budget: Budget, 
     ),
   ];
   return isNamed ? all.map(onUnmarkedHosts) : all;
+}
+
+function checkMainFaults(scenario: DrawableScenario, faults: readonly Fault[]): void {
+  for (const [id, episodes] of Object.entries(scenario.mainFaults ?? {})) {
+    const named = `'${id}' in the mainFaults of '${scenario.id}'`;
+    if (!Number.isInteger(episodes) || episodes < 1 || episodes > MAIN_EPISODES_MAX) {
+      throw new UsageError(`${named} cannot have ${episodes} episodes; give an integer from 1 to ${MAIN_EPISODES_MAX}`);
+    }
+    if (faults.length === 0) continue;
+    const fault = faults.find((one) => one.id === id);
+    if (fault === undefined) throw new UsageError(`${named} does not exist; 'kelpie-dst list faults' shows all faults`);
+    const wrong = whyNotOffered(fault, scenario, 'swarm');
+    if (wrong !== undefined) throw new UsageError(`${named} would never occur: ${wrong}`);
+  }
 }
 
 /** Without servers, the faults of the network aim at the outside services, and those of services at their clients. */
@@ -214,9 +227,10 @@ function drawEpisodes(
     if (fault.chooseSteps !== undefined && (only === undefined || scenario.isOpenEnded === true)) continue;
     const own = random.fork(fault.id);
     const isIn = own.fork('in');
-    const isMain = profile === 'swarm' && fault.id === scenario.mainFault;
-    if (only === undefined ? !isMain && !chosen(profile, fault, density, isIn) : !only.includes(fault.id)) continue;
-    const episodes = profile === 'all' || fault.chooseSteps !== undefined ? 1 : own.fork('episodes').pick(SWARM_EPISODES);
+    const mainEpisodes = profile === 'swarm' ? (scenario.mainFaults?.[fault.id] ?? 0) : 0;
+    if (only === undefined ? mainEpisodes === 0 && !chosen(profile, fault, density, isIn) : !only.includes(fault.id)) continue;
+    const episodes =
+      profile === 'all' || fault.chooseSteps !== undefined ? 1 : Math.max(mainEpisodes, own.fork('episodes').pick(SWARM_EPISODES));
     for (let episode = before + 1; episode <= before + episodes; episode++) {
       const label = `${fault.id}#${episode}`;
       const params = fault.draw(own.fork(`#${episode}`), budget);

@@ -64,7 +64,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   chaosMicros: true,
   chaosMicrosOn: true,
   faultFactor: true,
-  mainFault: true,
+  mainFaults: true,
   knobs: true,
   means: true,
   withoutSpecs: true,

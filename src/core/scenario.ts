@@ -152,8 +152,8 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   chaosMicrosOn?(network: NetworkShape, quantumMicros: Micros): readonly Micros[];
   /** Multiplies how often each fault is drawn, for scenarios that few kinds of faults can affect. 1 when left out. */
   readonly faultFactor?: number;
-  /** The id of the fault that the scenario is about. Every seed of the profile `swarm` has it, besides those that it draws. */
-  readonly mainFault?: string;
+  /** The faults that the scenario is about, by id. Every seed of the profile `swarm` has at least so many episodes of each, from 1 to 100. */
+  readonly mainFaults?: Readonly<Record<string, number>>;
   /** Limits and timeouts of the program, drawn by the seed. */
   readonly knobs?: Readonly<Record<string, KnobRange>>;
   readonly means?: Means;
