@@ -25,6 +25,7 @@ import { capacityConsistency } from './registry/capacity-consistency.js';
 import { checkpointAtomicity } from './checkpoint/checkpoint-atomicity.js';
 import { checkpointStateConsistency } from './checkpoint/checkpoint-state-consistency.js';
 import { claimsEndOnce } from './safety/claims-end-once.js';
+import { claimsKnowTheirPast } from './decisions/claims-know-their-past.js';
 import { claimsShareTransactions } from './limits/claims-share-transactions.js';
 import { closedIntake } from './safety/closed-intake.js';
 import { configurationAtomicity } from './sandbox/configuration-atomicity.js';
@@ -33,8 +34,10 @@ import { conservation } from './responses/conservation.js';
 import { consistentHolder } from './single-activation/consistent-holder.js';
 import { countsMatchSettings } from './limits/counts-match-settings.js';
 import { deadlinesArePassedOn } from './limits/deadlines-are-passed-on.js';
+import { doubtHasACause } from './decisions/doubt-has-a-cause.js';
 import { durability } from './wal/durability.js';
 import { durableOnSuccess } from './agent-service/durable-on-success.js';
+import { errorsTellTheTruth } from './decisions/errors-tell-the-truth.js';
 import { exactlyOnce } from './responses/exactly-once.js';
 import { exactlyOnceExecution } from './agent-service/exactly-once-execution.js';
 import { failoverIsExecuted } from './liveness/failover-is-executed.js';
@@ -91,8 +94,11 @@ import { remindersAreNotLate } from './limits/reminders-are-not-late.js';
 import { remindersAreNotLost } from './reminders/reminders-are-not-lost.js';
 import { remindersFireOnce } from './reminders/reminders-fire-once.js';
 import { renewalRequiresOwnership } from './lease/renewal-requires-ownership.js';
+import { possibleMovesSucceed } from './decisions/possible-moves-succeed.js';
+import { renewalsAreOnTime } from './decisions/renewals-are-on-time.js';
 import { retriesAreBounded } from './limits/retries-are-bounded.js';
 import { rollbackCorrectness } from './actor-state/rollback-correctness.js';
+import { routesHaveACause } from './decisions/routes-have-a-cause.js';
 import { sandboxStateConsistency } from './sandbox/sandbox-state-consistency.js';
 import { sandboxesAreNotShared } from './safety/sandboxes-are-not-shared.js';
 import { sandboxesEndWithTheirActor } from './safety/sandboxes-end-with-their-actor.js';
@@ -234,6 +240,12 @@ const all: readonly Invariant[] = [
   countersAreTrue,
   readsSeeOneVersion,
   workSucceeds,
+  claimsKnowTheirPast,
+  doubtHasACause,
+  errorsTellTheTruth,
+  possibleMovesSucceed,
+  renewalsAreOnTime,
+  routesHaveACause,
 ];
 
 /** A scenario uses only some subsystems, so the invariants of the others get no events. */

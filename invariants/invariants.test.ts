@@ -8,6 +8,7 @@ import { answers } from './fixtures/answers.js';
 import { audits } from './fixtures/audits.js';
 import { clients } from './fixtures/clients.js';
 import { clusterMembership } from './fixtures/cluster-membership.js';
+import { decisions } from './fixtures/decisions.js';
 import { emitted } from './fixtures/events.js';
 import type { Examples, Line } from './fixtures/example.js';
 import { fdbTransaction } from './fixtures/fdb-transaction.js';
@@ -39,6 +40,7 @@ const EXAMPLES: Examples = {
   ...checkpoint,
   ...clients,
   ...clusterMembership,
+  ...decisions,
   ...fdbTransaction,
   ...histories,
   ...lease,

@@ -42,6 +42,16 @@ import { mappings } from '../../specs/index.js';
 import { kelpieEvents } from '../../src/kelpie/events/descriptions.js';
 import { ignoredIn, keepIgnored } from '../../src/core/ignored-input.js';
 
+/** These need the probes of Kelpie's own scenarios, or assume which errors their actors throw. */
+const OF_OWN_WORKLOADS = [
+  'claims-know-their-past',
+  'doubt-has-a-cause',
+  'errors-tell-the-truth',
+  'possible-moves-succeed',
+  'renewals-are-on-time',
+  'routes-have-a-cause',
+];
+
 /** The notes of a user have a type that only the functions of the user know. */
 type Program = ActorSimulationOptions<unknown>;
 
@@ -104,7 +114,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     invariants: [
       // Only the bank of Kelpie's own scenarios has money to conserve.
       // A user's actors may block their node or keep all deliveries busy, which no event shows.
-      ...allInvariantsExcept('conservation', 'no-blame-for-outages', 'reminders-are-not-late'),
+      ...allInvariantsExcept('conservation', 'no-blame-for-outages', 'reminders-are-not-late', ...OF_OWN_WORKLOADS),
       statedChecks,
       ...(options.models ?? []).map(({ invariant }) => invariant),
       ...(options.invariants ?? []),

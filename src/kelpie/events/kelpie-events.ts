@@ -31,6 +31,7 @@ import {
   type NodeEvent,
 } from './cluster-events.js';
 import type { Micros, NodeId } from '../../core/ports.js';
+import { PROBE_SENTENCES, type ProbeEvent } from './probe-events.js';
 import { REMINDER_SENTENCES, type ReminderEvent } from './reminder-events.js';
 import { SANDBOX_SENTENCES, type SandboxEvent, type SandboxState } from './sandbox-events.js';
 import { roughly, type Sentences, type TraceEvent, WORLD_SENTENCES, type WorldEvent } from '../../core/trace.js';
@@ -322,6 +323,7 @@ export type {
 /** Every event of Kelpie. */
 export type KelpieEvent =
   | AuditEvent
+  | ProbeEvent
   | AgentEvent
   | MemoryEvent
   | MembershipEvent
@@ -350,6 +352,7 @@ export const SENTENCES: Sentences<EventBody> = {
   ...WORLD_SENTENCES,
   ...OPERATION_SENTENCES,
   ...AUDIT_SENTENCES,
+  ...PROBE_SENTENCES,
   ...AGENT_SENTENCES,
   ...MEMORY_SENTENCES,
   ...MEMBERSHIP_SENTENCES,

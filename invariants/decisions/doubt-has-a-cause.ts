@@ -1,0 +1,94 @@
+/** Calls to other actors are not rolled back. So a failure is indeterminate if it interrupts code that has made some, but not if that code throws it. */
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { localKey } from '../bookkeeping/event-keys.js';
+
+/** Only the code of an actor ends an invocation with these. */
+const THROWN: ReadonlySet<string | null> = new Set(['invalid-argument', 'actor-error', 'not-found']);
+
+interface Call {
+  readonly invoked: number;
+  /** Its client has sent it several times, and each copy has its own outcome. */
+  readonly isShared: boolean;
+  hasCalled: boolean;
+  /** A run that had called another actor was interrupted. */
+  mustDoubt: boolean;
+  mayDoubt: boolean;
+}
+
+class DoubtHasACauseChecker implements Checker {
+  readonly #calls = new Map<string, Call>();
+  /** By incarnation and actor. */
+  readonly #running = new Map<string, Call | undefined>();
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    if (body.type === 'client.invoke') {
+      const isShared = this.#calls.has(body.request);
+      this.#calls.set(body.request, { invoked: event.index, isShared, hasCalled: false, mustDoubt: false, mayDoubt: false });
+    }
+    const call = this.#callOf(event, body);
+    if (body.type === 'invoke.start') this.#running.set(localKey(event, body.actor), call);
+    if (call === undefined || call.isShared) return undefined;
+    if (body.type !== 'client.answer') return note(call, body);
+
+    const violation = (expected: string, seen: string) =>
+      violationAt(event, `${body.request} ${expected}`, seen, undefined, [call.invoked]);
+    if (body.outcome === 'error' && call.mustDoubt) {
+      return violation('is indeterminate, since it was interrupted after a call to another actor', `'${body.code}' is reported as certain`);
+    }
+    if (body.outcome !== 'unknown' || !THROWN.has(body.code) || call.mustDoubt || call.mayDoubt) return undefined;
+    return violation('has certainly failed, since its actor has rejected it', `'${body.code}' is reported as indeterminate`);
+  }
+
+  #callOf(event: TraceEvent, body: EventBody): Call | undefined {
+    if (body.type === 'call.start' || body.type === 'call.end') return this.#running.get(localKey(event, body.actor));
+    return 'request' in body && typeof body.request === 'string' ? this.#calls.get(body.request) : undefined;
+  }
+}
+
+function note(call: Call, body: EventBody): undefined {
+  switch (body.type) {
+    case 'call.start':
+      call.hasCalled = true;
+      break;
+    case 'call.end':
+      call.mayDoubt ||= body.outcome !== 'ok';
+      break;
+    case 'invoke.start':
+      call.mustDoubt ||= call.hasCalled && body.tries > 1;
+      break;
+    case 'invoke.end':
+      call.mustDoubt ||= call.hasCalled && (body.outcome === 'ended' || body.codeRuns === true);
+      call.hasCalled = false;
+      break;
+    case 'client.attempt':
+      call.mayDoubt ||= body.attempt > 1;
+      break;
+    case 'forward.fail':
+      call.mayDoubt ||= body.why === 'timeout';
+      break;
+    default:
+      call.mayDoubt ||= body.type === 'invoke.suspected';
+  }
+}
+
+export const doubtHasACause: Invariant<EventBody> = {
+  id: 'doubt-has-a-cause',
+  statement:
+    'A call that is interrupted after it has called another actor is indeterminate. One that its actor rejects at the first attempt is not.',
+  kind: 'always',
+  eventTypes: [
+    'client.invoke',
+    'client.attempt',
+    'client.answer',
+    'forward.fail',
+    'invoke.start',
+    'invoke.end',
+    'invoke.suspected',
+    'call.start',
+    'call.end',
+  ],
+  start: () => new DoubtHasACauseChecker(),
+};

@@ -1,0 +1,126 @@
+/** Clients retry most errors, so a wrong code changes no result. But operators and callers act on it. */
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { localKey } from '../bookkeeping/event-keys.js';
+import { NodeSettings } from '../bookkeeping/node-settings.js';
+
+/** Runs of a call that keeps conflicting. */
+const TRIES_MAX = 5;
+/** Activations that end under a call before it fails. */
+const ACTIVATIONS_MAX = 20;
+
+interface Run {
+  readonly start: TraceEvent;
+  readonly tries: number;
+  /** It may pass on any error of the actor that it has called. */
+  hasFailedCall: boolean;
+  isDropped: boolean;
+}
+
+class ErrorsTellTheTruthChecker implements Checker {
+  readonly #nodes = new NodeSettings();
+  /** By incarnation, actor and token. */
+  readonly #runs = new Map<string, Run>();
+  readonly #newestRuns = new Map<string, Run>();
+  readonly #stopping = new Set<string>();
+  /** Codes with the request or the actor for which some node had a cause. Other nodes pass them on. */
+  readonly #explained = new Set<string>();
+  readonly #hops = new Map<string, number>();
+  readonly #activations = new Map<string, number>();
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    switch (body.type) {
+      case 'node.stop':
+        return void this.#stopping.add(localKey(event));
+      case 'forward':
+        return void this.#hops.set(body.request, Math.max(body.hops, this.#hops.get(body.request) ?? 0));
+      case 'activate.start':
+        return void this.#activations.set(body.actor, (this.#activations.get(body.actor) ?? 0) + 1);
+      case 'activate.fail':
+        return void this.#explained.add(`${body.code} ${body.actor}`);
+      case 'invoke.start': {
+        const run = { start: event, tries: body.tries, hasFailedCall: false, isDropped: false };
+        this.#newestRuns.set(localKey(event, body.actor), run);
+        return void this.#runs.set(localKey(event, body.actor, body.token), run);
+      }
+      case 'call.end': {
+        const run = this.#newestRuns.get(localKey(event, body.actor));
+        if (run !== undefined) run.hasFailedCall ||= body.outcome !== 'ok';
+        return undefined;
+      }
+      case 'activate.drop': {
+        const run = this.#runs.get(localKey(event, body.actor, body.token));
+        if (run !== undefined) run.isDropped = true;
+        return undefined;
+      }
+      case 'invoke.end': {
+        const run = body.outcome === 'ok' ? undefined : this.#runs.get(localKey(event, body.actor, body.token));
+        if (run === undefined) return undefined;
+        this.#explained.add(`${body.outcome} ${body.request}`);
+        return untrue(event, body.request, body.outcome, this.#objectionToEnd(event, body.outcome, run), run.start);
+      }
+      case 'request.refuse':
+        return this.#judgeResponse(event, body, body.code);
+      case 'request.answer':
+        return body.outcome === 'ok' ? undefined : this.#judgeResponse(event, body, body.outcome);
+      default:
+        return this.#nodes.observe(event);
+    }
+  }
+
+  #objectionToEnd(event: TraceEvent, code: string, run: Run): string | false {
+    if (code === 'ended') return !run.isDropped && !this.#stopping.has(localKey(event)) && 'its activation goes on';
+    if (code === 'timeout') return run.isDropped && 'its activation was dropped, so it can run elsewhere';
+    if (code !== 'transaction-conflict' || run.hasFailedCall) return false;
+    // A transaction that has run out of time is not retried.
+    const hasTime = event.at - run.start.at < this.#nodes.of(event, 'storeMicros') / 2;
+    return hasTime && run.tries < TRIES_MAX && `it has had only ${run.tries} of ${TRIES_MAX} runs`;
+  }
+
+  #judgeResponse(event: TraceEvent, { actor, request }: Record<'actor' | 'request', string>, code: string): ViolationDetails | undefined {
+    if (this.#explained.has(`${code} ${request}`) || this.#explained.has(`${code} ${actor}`)) return undefined;
+    this.#explained.add(`${code} ${request}`);
+    const objections: Readonly<Record<string, string | false>> = {
+      'shutting-down': !this.#stopping.has(localKey(event)) && 'the node is not stopping',
+      'not-owner': (this.#hops.get(request) ?? 0) < this.#nodes.of(event, 'hops') && 'the call has hops left',
+      'actor-deactivated': (this.#activations.get(actor) ?? 0) < ACTIVATIONS_MAX && 'the actor can be activated again',
+    };
+    return untrue(event, request, code, objections[code] ?? false);
+  }
+}
+
+function untrue(
+  event: TraceEvent,
+  request: string,
+  code: string,
+  objection: string | false,
+  start?: TraceEvent,
+): ViolationDetails | undefined {
+  if (objection === false) return undefined;
+  return violationAt(event, `the outcome of ${request} says what has happened`, `it is '${code}', but ${objection}`, undefined, [
+    start?.index,
+  ]);
+}
+
+export const errorsTellTheTruth: Invariant<EventBody> = {
+  id: 'errors-tell-the-truth',
+  statement:
+    'Even under faults, a call fails for a shutdown, a deactivation, too many hops or too many conflicts only if that has happened.',
+  kind: 'always',
+  eventTypes: [
+    'node.settings',
+    'node.stop',
+    'forward',
+    'activate.start',
+    'activate.fail',
+    'activate.drop',
+    'invoke.start',
+    'invoke.end',
+    'call.end',
+    'request.refuse',
+    'request.answer',
+  ],
+  start: () => new ErrorsTellTheTruthChecker(),
+};

@@ -1,0 +1,95 @@
+/** A client repeats a call at another node, which hides a node that routes badly or gives up too soon. */
+import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+
+/** Failed forwards after which a node gives up a call. */
+const FORWARDS_MAX = 3;
+
+class RoutesHaveACauseChecker implements Checker {
+  /** What each incarnation has learned about each actor that it has tried to claim. */
+  readonly #routes = new Map<string, Set<string>>();
+  /** The copies of a request that an incarnation has accepted, their failed forwards, and the last such event. */
+  readonly #calls = new Map<string, { copies: number; failures: number; failed?: number }>();
+  /** Members that an incarnation has found silent. Further silence may have no event, as when a failed forward is sent again. */
+  readonly #suspected = new Set<string>();
+  /** The failure that explains it must be the next event of its process. */
+  readonly #avoided = new Map<string, TraceEvent>();
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = bodyOf(event);
+    const avoided = this.#avoided.get(event.node);
+    this.#avoided.delete(event.node);
+    const isSilence = body.type === 'heartbeat.suspect' || (body.type === 'forward.fail' && body.why !== 'not-owner');
+    if (avoided?.incarnation === event.incarnation && !isSilence) {
+      return violationAt(
+        avoided,
+        `${avoided.node} avoids only nodes that do not respond`,
+        'no forward or heartbeat has gone without a response',
+      );
+    }
+    switch (body.type) {
+      case 'node.avoid':
+        if (!this.#suspected.has(localKey(event, body.member))) this.#avoided.set(event.node, event);
+        return undefined;
+      case 'heartbeat.suspect':
+        return void this.#suspected.add(localKey(event, body.member));
+      case 'claim.lost':
+        return this.#learn(event, body.actor, body.why === 'existing' ? `owner ${body.owner}` : 'free');
+      case 'migrate.redirect':
+        return this.#learn(event, body.actor, `owner ${body.to}`);
+      case 'forward': {
+        const known = this.#routes.get(localKey(event, body.actor));
+        if (body.to !== event.node && known?.has(body.place ? 'free' : `owner ${body.to}`) !== false) return undefined;
+        const seen = body.place ? `it tells ${body.to} to claim it` : `it takes ${body.to} for its owner`;
+        return violationAt(event, `${event.node} routes ${body.actor} by what the registry has said`, seen);
+      }
+      case 'request.accept':
+        getOrInsert(this.#calls, localKey(event, body.request), () => ({ copies: 0, failures: 0 })).copies++;
+        return undefined;
+      case 'forward.fail':
+        if (body.why === 'timeout') this.#suspected.add(localKey(event, body.to));
+        return body.why === 'no-type' ? undefined : this.#failed(event, body.request);
+      case 'request.answer': {
+        const call = body.outcome === 'node-unavailable' ? this.#calls.get(localKey(event, body.request)) : undefined;
+        if (call?.failed !== event.index - 1 || call.failures >= FORWARDS_MAX) return undefined;
+        return violationAt(event, triesOf(event, body.request), `it gives up after ${call.failures}`, undefined, [call.failed]);
+      }
+      default:
+        return undefined;
+    }
+  }
+
+  #learn(event: TraceEvent, actor: string, route: string): undefined {
+    getOrInsert(this.#routes, localKey(event, actor), () => new Set<string>()).add(route);
+  }
+
+  #failed(event: TraceEvent, request: string): ViolationDetails | undefined {
+    const call = this.#calls.get(localKey(event, request));
+    if (call === undefined) return undefined;
+    call.failed = event.index;
+    call.failures++;
+    if (call.failures <= FORWARDS_MAX * call.copies) return undefined;
+    return violationAt(event, triesOf(event, request), `${call.failures} have failed`);
+  }
+}
+
+const triesOf = ({ node }: TraceEvent, request: string): string => `${node} tries ${FORWARDS_MAX} forwards for each copy of ${request}`;
+
+export const routesHaveACause: Invariant<EventBody> = {
+  id: 'routes-have-a-cause',
+  statement: 'A node forwards a call by what the registry has said, tries three times, and avoids only nodes that do not respond.',
+  kind: 'always',
+  eventTypes: [
+    'node.avoid',
+    'heartbeat.suspect',
+    'claim.lost',
+    'migrate.redirect',
+    'forward',
+    'forward.fail',
+    'request.accept',
+    'request.answer',
+  ],
+  start: () => new RoutesHaveACauseChecker(),
+};
