@@ -9,17 +9,22 @@ import { checkpointRestore } from './checkpoint-restore.js';
 import { clusterSandboxes } from './cluster-sandboxes.js';
 import { crowdedNode } from './crowded-node.js';
 import { databaseOutages } from './database-outages.js';
+import { failingCommits } from './failing-commits.js';
+import { failingLinks } from './failing-links.js';
+import { failingNodes } from './failing-nodes.js';
 import { fastFailoverCluster } from './fast-failover-cluster.js';
 import { forwarding } from './forwarding.js';
 import { heartbeatFailover } from './heartbeat-failover.js';
 import { idleDeactivation } from './idle-deactivation.js';
 import { kelpieCluster } from './kelpie-cluster.js';
 import { kvStateAtomicity } from './kv-state-atomicity.js';
+import { largeState } from './large-state.js';
 import { leaseHandover } from './lease-handover.js';
 import { ledger } from './ledger.js';
 import { membershipChurn } from './membership-churn.js';
 import { memoryTiers } from './memory-tiers.js';
 import { migration } from './migration.js';
+import { mixedNodes } from './mixed-nodes.js';
 import { phantomList } from './phantom-list.js';
 import { placement } from './placement.js';
 import { registryCapacity } from './registry-capacity.js';
@@ -34,6 +39,7 @@ import { snapshotDisks } from './snapshot-disks.js';
 import { splitBrain } from './split-brain.js';
 import { teleport } from './teleport.js';
 import { twoKills } from './two-kills.js';
+import { walModel } from './wal-model.js';
 import { walRecovery } from './wal-recovery.js';
 import { withoutConflicts } from './without-conflicts.js';
 import { withoutFence } from './without-fence.js';
@@ -53,17 +59,22 @@ export const scenarios: readonly Scenario[] = [
   clusterSandboxes,
   crowdedNode,
   databaseOutages,
+  failingCommits,
+  failingLinks,
+  failingNodes,
   fastFailoverCluster,
   forwarding,
   heartbeatFailover,
   idleDeactivation,
   kelpieCluster,
   kvStateAtomicity,
+  largeState,
   leaseHandover,
   ledger,
   membershipChurn,
   memoryTiers,
   migration,
+  mixedNodes,
   phantomList,
   placement,
   registryCapacity,
@@ -78,6 +89,7 @@ export const scenarios: readonly Scenario[] = [
   splitBrain,
   teleport,
   twoKills,
+  walModel,
   walRecovery,
   withoutConflicts,
   withoutFence,

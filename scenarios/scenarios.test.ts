@@ -13,7 +13,7 @@ import { scenarios } from './index.js';
 import { type Scenario, serverIds } from '../src/core/scenario.js';
 
 const SEEDS = 12;
-/** A run of `kelpie-cluster` takes much longer than one of the others. */
+/** A run of `kelpie-cluster` or of a busy cluster takes much longer than one of the others. */
 const SEEDS_OF_KELPIE_CLUSTER = 6;
 const SEEDS_REPEATED = 3;
 const SEEDS_DRAWN = 20;
@@ -31,6 +31,12 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'checkpoint-restore': [],
   'cluster-sandboxes': [],
   'crowded-node': ['many actors claimed in one transaction'],
+  'failing-commits': ['indeterminate commit found lost'],
+  'failing-links': [],
+  'failing-nodes': ['calls abandoned by a stopping node'],
+  'large-state': ['result rejected for its size'],
+  'mixed-nodes': ['migration to a full node'],
+  'wal-model': ['pending entries copied by a cleanup'],
   'fast-failover-cluster': [],
   forwarding: [
     'call forwarded',
@@ -117,7 +123,7 @@ describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s
     'passes its first seeds reproducibly, judges every invariant and reaches the common goals',
     async () => {
       const runs: Run[] = [];
-      for (const seed of seeds(id.includes('cluster') ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
+      for (const seed of seeds(/cluster|failing/.test(id) ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
         const run = await runOf(drawn(seed, scenario), scenario);
         const { verdict, reason, violations, pending, traceHash } = run;
         expect({ seed, verdict, reason, violations, pending }).toEqual({ seed, verdict: 'pass', violations: [], pending: [] });

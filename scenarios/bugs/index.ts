@@ -51,6 +51,7 @@ import { updateAckBeforePersist } from './update-ack-before-persist.js';
 import { volatileIdempotency } from './volatile-idempotency.js';
 import { walApplyBeforeSync } from './wal-apply-before-sync.js';
 import { walDuplicateKey } from './wal-duplicate-key.js';
+import { walEndlessCleanup } from './wal-endless-cleanup.js';
 import { walNoFsync } from './wal-no-fsync.js';
 import { walNoReplay } from './wal-no-replay.js';
 import { walPartialReplay } from './wal-partial-replay.js';
@@ -114,6 +115,7 @@ export const bugs: readonly KnownBug[] = [
   volatileIdempotency,
   walApplyBeforeSync,
   walDuplicateKey,
+  walEndlessCleanup,
   walNoFsync,
   walNoReplay,
   walPartialReplay,

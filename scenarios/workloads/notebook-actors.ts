@@ -24,6 +24,8 @@ export type Spoil = { readonly op: string; readonly how: (typeof SPOILS)[number]
 export type SlowNote = { readonly op: string; readonly micros: Micros };
 /** A note for a chain of notebooks. Each calls the next one on the path and waits for it. */
 export type Relay = Note & { readonly path: readonly string[] };
+/** A slow note after a read of another notebook. With `refuses`, the invocation fails at its end. */
+export type Consult = SlowNote & { readonly other: string; readonly refuses: boolean };
 export type NotebookView = Sequences & { readonly marks: readonly string[] };
 
 type NotebookState = { notes: number; openings: number };
@@ -100,6 +102,14 @@ const operations: Readonly<Record<string, (ctx: Context, payload: never, clock: 
   async relay(ctx, { op, reads, path: [next, ...path] }: Relay) {
     if (next !== undefined) await ctx.call(notebook(next), 'relay', { op, reads, path }, { timeoutMicros: RELAY_MICROS });
     await write(ctx, { op, reads });
+    return null;
+  },
+
+  async consult(ctx, { op, other, micros, refuses }: Consult, clock) {
+    await ctx.call(notebook(other), 'read', null);
+    await clock.sleep(micros);
+    await write(ctx, { op, reads: 0 });
+    if (refuses) throw new KelpieError('invalid-argument', `${ctx.actor.key} does not take ${op}`);
     return null;
   },
 

@@ -9,7 +9,7 @@ import { hasFormOf, isExactly, mustFail } from './answer-checks.js';
 import { type HistoryEntry, MIGRATION_REFUSALS, combineOutcomes, type Outcome, LONG_DEADLINE_MICROS } from './history.js';
 import type { WorkloadClient } from '../builders/kelpie-scenario.js';
 import type { ClientContext } from '../builders/kelpie-system.js';
-import { diary, type BlindNote, notebook, type NotebookView, type SlowNote, type Spoil } from './notebook-actors.js';
+import { diary, type BlindNote, type Consult, notebook, type NotebookView, type SlowNote, type Spoil } from './notebook-actors.js';
 import type { BaseOperation, OperationSlot } from './draw-operations.js';
 
 /** An operation on notebooks. `book` is an actor: `notebook:b1`, `diary:d1`. */
@@ -32,6 +32,7 @@ export type NotebookOperation = BaseOperation &
     | { readonly kind: 'round'; readonly books: readonly string[] }
     /** An invocation that fails after it has written. */
     | { readonly kind: 'spoil'; readonly book: string; readonly how: Spoil['how'] }
+    | ({ readonly kind: 'consult'; readonly book: string } & Consult)
     | { readonly kind: 'read'; readonly book: string }
     /** A chain of calls. `path` has the ids of the notebooks. */
     | { readonly kind: 'relay'; readonly path: readonly string[] }
@@ -122,6 +123,16 @@ export class NotebookClient implements WorkloadClient<NotebookOperation> {
         const { book, how } = operation;
         await history.record({ op, kind: 'spoil', args: { book, how }, refusals: [SPOILT[how]], answer: mustFail }, () =>
           client.invoke(bookRef(book), 'spoil', { op, how } satisfies Spoil, { deadlineMicros }),
+        );
+        return;
+      }
+      case 'consult': {
+        const { book, other, micros, refuses } = operation;
+        const expected = refuses
+          ? { kind: 'spoil', refusals: [SPOILT.refuse], answer: mustFail }
+          : { kind: 'write', writes: [book], answer: isExactly(null) };
+        await history.record({ op, args: { book }, ...expected }, () =>
+          client.invoke(bookRef(book), 'consult', { op, other, micros, refuses } satisfies Consult, { deadlineMicros }),
         );
         return;
       }

@@ -10,7 +10,7 @@ import { seedAfter } from '../../runner/cases/seed.js';
 import { simulateCase } from '../../runner/runs/simulate-case.js';
 import { DEFAULT_SCENARIO } from '../../runner/cases/built-in.js';
 
-/** Ends the run of a mutant that loops. Runs of the correct runtime have fewer than a fifth of these events. */
+/** Ends the run of a mutant that loops. Runs of the correct runtime have fewer than half of these events. */
 const EVENTS_MAX = 200_000;
 const FIRST_SEED = 7_000_000;
 /** Every fourth run uses the default scenario, which tests everything. The other scenarios take turns in between. */

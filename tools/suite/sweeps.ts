@@ -98,7 +98,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/testing/check.command.test.ts': { seconds: 33, sample: /^node --test passes/ },
   'runner/testing/sim-test.command.test.ts': { seconds: 59, sample: /runs that test alone|opens in replay/ },
   'scenarios/blind-spots.test.ts': { seconds: 18, sample: /ignores (?:invocation|forward)Micros/ },
-  'scenarios/scenarios.test.ts': { seconds: 63, sample: /^(?:actor-lifecycle|the )/ },
+  'scenarios/scenarios.test.ts': { seconds: 100, sample: /^(?:actor-lifecycle|the )/ },
   'scenarios/user-actors/simulation.test.ts': { seconds: 14, sample: /finds an await/ },
   'src/kelpie/agents/agents-storm.test.ts': { seconds: 20, sample: /kept only/ },
   'src/kelpie/hosting/hosting.test.ts': { seconds: 11 },
