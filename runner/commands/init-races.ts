@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, extname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
+import { servicePackages } from './service-packages.js';
 
 const POSTGRES_CLIENTS = ['pg', 'postgres', 'pg-promise', 'slonik', '@prisma/adapter-pg'];
 const REDIS_CLIENTS = ['redis', 'ioredis', 'bullmq', 'bull'];
@@ -35,11 +36,12 @@ function requestLines(source: string): readonly string[] {
   );
 }
 
-/** Throws UsageError if the entry module does not exist. @param packages that the project has installed */
-export function firstRaces(project: string, entry: string, packages: readonly string[]): FirstRaces {
+/** Throws UsageError if the entry module does not exist. */
+export function firstRaces(project: string, entry: string): FirstRaces {
   const real = [resolve(entry), resolve(project, entry)].find((path) => extname(path) !== '' && existsSync(path));
   if (real === undefined) throw new UsageError(`--races: there is no file '${entry}'; name the module that starts your service`);
-  const [hasPostgres, hasRedis] = [POSTGRES_CLIENTS, REDIS_CLIENTS].map((names) => names.some((name) => packages.includes(name)));
+  const packages = servicePackages(project, real);
+  const [hasPostgres, hasRedis] = [POSTGRES_CLIENTS, REDIS_CLIENTS].map((names) => names.some((name) => packages.has(name)));
   const [schema, openapi] = [SCHEMAS, DOCUMENTS].map((paths) => paths.find((path) => existsSync(join(project, path))));
   const hasSql =
     schema !== undefined &&

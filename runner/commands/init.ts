@@ -77,7 +77,7 @@ export const initCommand: Command<{ folder: string; races: string | undefined }>
 function initRaces(directory: string, entry: string): string {
   const { dependencies, devDependencies } = manifestOf(directory);
   const packages = Object.keys({ ...dependencies, ...devDependencies });
-  const { path, text, needsPglite } = firstRaces(resolve(directory), entry, packages);
+  const { path, text, needsPglite } = firstRaces(resolve(directory), entry);
   const commands = [
     ...(resolve(directory) === process.cwd() ? [] : [shellCommand(['cd', pathWord(directory)])]),
     ...(needsPglite && !packages.includes('@electric-sql/pglite') ? [INSTALL] : []),

@@ -1,0 +1,57 @@
+/** The packages that a service may load. A framework or a package of the workspace often brings the database driver. */
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { projectFolder } from '../../src/node/loader/project-folder.js';
+
+interface Manifest {
+  readonly dependencies?: object;
+  readonly devDependencies?: object;
+  readonly optionalDependencies?: object;
+  readonly peerDependencies?: object;
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
+}
+
+/** It depends on a Redis client for its own queue. */
+const THIS_PACKAGE = 'kelpie-dst';
+
+function manifestIn(directory: string): Manifest {
+  try {
+    return { ...(JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8').trim()) as Manifest) };
+  } catch {
+    // A draft can do without one package.
+    return {};
+  }
+}
+
+function installedAt(name: string, from: string): string | undefined {
+  const directory = join(from, 'node_modules', name);
+  if (existsSync(directory)) return realpathSync(directory);
+  return dirname(from) === from ? undefined : installedAt(name, dirname(from));
+}
+
+/** An ORM lists every driver that it supports as an optional peer, so those do not count. */
+function neededBy({ dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta }: Manifest): readonly string[] {
+  const peers = Object.keys({ ...peerDependencies }).filter((name) => peerDependenciesMeta?.[name]?.optional !== true);
+  return [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers].filter((name) => name !== THIS_PACKAGE);
+}
+
+/** What the project and the entry's package list, and all that those need. Development tools are followed only if the entry names them. */
+export function servicePackages(project: string, entry: string): ReadonlySet<string> {
+  const source = readFileSync(entry, 'utf8');
+  const tools = Object.keys({ ...manifestIn(project).devDependencies });
+  const imported = tools.filter((name) => source.includes(`'${name}`) || source.includes(`"${name}`));
+  const names = new Set(tools);
+  const directories = new Set([
+    project,
+    projectFolder(dirname(realpathSync(entry))),
+    ...imported.map((name) => installedAt(name, project)),
+  ]);
+  for (const directory of directories) {
+    if (directory === undefined) continue;
+    for (const name of neededBy(manifestIn(directory))) {
+      names.add(name);
+      directories.add(installedAt(name, directory));
+    }
+  }
+  return names;
+}
