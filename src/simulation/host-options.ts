@@ -23,7 +23,7 @@ const areTexts = (value: unknown): value is object =>
 
 const isForwarding = ([port, to]: readonly [string, string]): boolean => /^[1-9]\d*$/.test(port) && /^[\w.-]+(?::\d+)?$/.test(to);
 
-const SHAPES: Readonly<Record<string, { readonly example: string; fits(value: unknown): boolean }>> = {
+export const SHAPES: Readonly<Record<string, { readonly example: string; fits(value: unknown): boolean }>> = {
   modules: { example: "{ stripe: './fake-stripe.ts' }", fits: (value) => areTexts(value) && !Array.isArray(value) },
   stdin: { example: "'a line\\n'", fits: (value) => typeof value === 'string' || value instanceof Uint8Array },
   addons: { example: "['sharp']", fits: (value) => areTexts(value) && Array.isArray(value) },

@@ -66,6 +66,24 @@ test.each(['steps', 'node_modules/steps'])('migrations that a program finds in %
   expect(sum()).toBe('7');
 });
 
+test('a migration program takes addons and modules, relative to the caller of postgres()', () => {
+  const options = ", addons: ['msgpackr-extract'], modules: { settings: './fake.js' }";
+  const project = new UserProject({
+    'db/migrate.js': `import addon from 'msgpackr-extract';
+      import pg from 'pg';
+      import { region } from 'settings';
+      const client = new pg.Client(process.env.DATABASE_URL);
+      await client.connect();
+      const text = addon.extractStrings(0, 3, Buffer.from([0xa2, 111, 107]));
+      await client.query(\`create table t as select '\${region} \${text}' as x, now() as at\`);
+      await client.end();`,
+    'db/fake.js': "export const region = 'north';",
+    'db/app.sim.js': FILES['app.sim.js'].replace(/, args:.*'\.\/sql'/, options),
+  });
+  onTestFinished(() => project.remove());
+  expect(project.shell('npx kelpie-dst run --scenario ./db/app.sim.js --seed 0').output).toContain('"x":"north ok"');
+});
+
 test('query() has a caveat if a client gets a copy of the database that the migration has named', () => {
   const project = new UserProject({
     'connect.js': `import pg from 'pg';

@@ -7,7 +7,9 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { ProgramOptions } from '../../../core/environment.js';
 import { UsageError } from '../../../core/usage-error.js';
+import { pathOf } from '../../../node/loader/commonjs.js';
 import { projectFolder } from '../../../node/loader/project-folder.js';
+import { SHAPES } from '../../../simulation/host-options.js';
 import type { Build } from '../binary/builds.js';
 import type { FileTree } from '../engine/files.js';
 import { digestOf, hasSameInputs } from './inputs.js';
@@ -51,7 +53,14 @@ function lockFileAbove(directory: string): string {
   return dirname(directory) === directory ? '' : lockFileAbove(dirname(directory));
 }
 
-function newSetup({ program, files = [], args = [], env }: SchemaProgram, { directory, host, port }: Place): Setup {
+/** The thread of the migration does not know who called `postgres()`. */
+function withAbsolutePaths(modules: SchemaProgram['modules'], directory: string): Readonly<Record<string, string>> {
+  if (modules === undefined || SHAPES['modules']?.fits(modules) !== true) return {};
+  const absolute = (path: string): string => resolve(directory, pathOf(path));
+  return Object.fromEntries(Object.entries(modules).map(([from, to]) => [from.startsWith('.') ? absolute(from) : from, absolute(to)]));
+}
+
+function newSetup({ program, files = [], args = [], env, modules, addons = [] }: SchemaProgram, { directory, host, port }: Place): Setup {
   // A module that is written in TypeScript may be named as it is imported.
   const source = program.replace(/\.([cm]?)js$/, '.$1ts');
   const path = existingPath(
@@ -63,6 +72,8 @@ function newSetup({ program, files = [], args = [], env }: SchemaProgram, { dire
   const address = { PGHOST: host, PGPORT: String(port), PGUSER: 'postgres', PGDATABASE: 'postgres' };
   const options = {
     args,
+    addons,
+    modules: withAbsolutePaths(modules, directory),
     env: { DATABASE_URL: `postgres://postgres@${host}:${port}/postgres`, ...address, ...env },
     files: Object.fromEntries(copied.map((file) => [relative(project, file).replaceAll('\\', '/'), readFileSync(file)])),
   };

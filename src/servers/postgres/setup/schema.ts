@@ -1,10 +1,11 @@
 /** The option `schema` of `postgres()`. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
-import type { Ignored } from '../../../core/ignored-input.js';
+import { type Ignored, ignoredField } from '../../../core/ignored-input.js';
 import { type OptionNames, unknownOptions } from '../../../core/options.js';
 import type { Caveat } from '../../../core/run.js';
 import { UsageError } from '../../../core/usage-error.js';
+import { SHAPES } from '../../../simulation/host-options.js';
 import type { ServerError } from '../messages.js';
 import { scriptText } from './script-text.js';
 
@@ -26,6 +27,10 @@ export interface SchemaProgram {
   readonly env?: Readonly<Record<string, string>>;
   /** Files or directories that are copied to the same places on its disk. It can read the project without this. */
   readonly files?: string | readonly string[];
+  /** Replacements for its modules, as for a host. Paths are relative to the file that calls `postgres()`. */
+  readonly modules?: Readonly<Record<string, string>>;
+  /** Packages whose native addon it may load, as for a host. */
+  readonly addons?: readonly string[];
 }
 
 export type Schema = string | SchemaFiles | SchemaProgram;
@@ -50,7 +55,8 @@ export interface Query {
 
 type OnCaveat = (caveat: Caveat) => void;
 
-const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true };
+const OWNER = "the option 'schema' of postgres()";
+const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true, modules: true, addons: true };
 /** It has no way back, but its rows may look like the mark of one. */
 const DUMP = /^--\s+-- PostgreSQL database dump/;
 const MARK_START = String.raw`^[ \t]*--[- \t]*`;
@@ -72,13 +78,23 @@ const OTHER_MIGRATION =
 const TOOLING = /^(?:\.|(?:index|migrate|migrations|schema|relations)\.[cm]?[jt]s$)|\.(?:d|config|test|spec|sim|races)\.\w+$/;
 const NAMED_MAX = 10;
 
+function unusedOptions(schema: Partial<SchemaProgram>): readonly Ignored[] {
+  return (['modules', 'addons'] as const).flatMap((option) => {
+    const hasProgram = schema.program !== undefined;
+    if (schema[option] === undefined || (hasProgram && SHAPES[option]?.fits(schema[option]) === true)) return [];
+    const expected = hasProgram ? `must look like ${SHAPES[option]?.example}` : "needs a 'program'";
+    return ignoredField(OWNER, option, `${OWNER}: ${option} ${expected}, so it has no effect`);
+  });
+}
+
 /** Returns its unknown fields. Throws UsageError if it names no schema. */
 export function checkSchema(schema: unknown): readonly Ignored[] {
   if (schema === undefined || typeof schema === 'string') return [];
-  const ignored = unknownOptions("the option 'schema' of postgres()", schema, OPTIONS);
+  const ignored = unknownOptions(OWNER, schema, OPTIONS);
   const { program, files, args, env } = schema as Partial<SchemaProgram>;
   const paths = program === undefined ? [files].flat() : [program, files ?? []].flat();
-  if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined)) return ignored;
+  if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined))
+    return [...ignored, ...unusedOptions(schema as Partial<SchemaProgram>)];
   throw new UsageError(
     ignored[0]?.text ??
       "the option 'schema' of postgres() must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }",
