@@ -37,11 +37,16 @@ describe('a refusal', () => {
     [probe, /child_process\.execSync, which cannot be simulated; only programs of Node can be started/],
     ["require('node:test')('adds', () => {})", /node:test, which cannot be simulated; call node:assert/],
     ["import('node:test').then(({ describe }) => describe.only('sums', () => {}))", /node:test, which cannot be simulated/],
-    ["require('./native.node')", /native addon of .*option 'addons'/],
+    ["require('./native.node').sum()", /native addon of .*option 'addons'/],
   ])('that nothing catches fails the run: %s', async (text, reason) => {
     const { runs } = await runsOf(join(projectWith({ 'main.cjs': text, 'native.node': '' }), 'main.cjs'));
     expect(runs).toMatchObject([{ verdict: 'crash', reason: expect.stringMatching(reason) as string }]);
   });
+});
+
+test('an addon that is never called leaves a caveat', async () => {
+  const { runs } = await runsOf(join(projectWith({ 'main.cjs': "require('./native.node')", 'native.node': '' }), 'main.cjs'));
+  expect(runs).toMatchObject([{ verdict: 'pass', caveats: [{ text: expect.stringMatching(/native\.node.*'addons'/) as string }] }]);
 });
 
 test('an addon that is named is loaded', async () => {

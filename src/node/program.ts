@@ -42,7 +42,7 @@ function addonOf({ project }: EntryFile, path: string, allowed: readonly string[
   const owner = withoutPlatform(name);
   const real = project.places.real(path);
   if (real !== undefined && owner === 'better-sqlite3') return betterSqlite(real, running, files);
-  if (real === undefined || !isAllowedAddon(name, allowed)) refuse(running, `the native addon of ${owner}`);
+  if (real === undefined || !isAllowedAddon(name, allowed)) return undefined;
   return loadAddon(real, running.ambient);
 }
 

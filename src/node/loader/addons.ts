@@ -14,11 +14,14 @@ const PURE_ADDONS: readonly string[] = ['argon2', 'bcrypt'];
 export const withoutPlatform = (name: string): string => name.replace(/-(?:linux|darwin|win32)\w*-.*$/, '');
 
 /** Users name the package that they import: `sharp` for `@img/sharp-linux-x64`, `oxc-parser` for `@oxc-parser/binding-linux-x64-gnu`. */
-export function isAllowedAddon(name: string, allowed: readonly string[]): boolean {
+export function isAddonOf(name: string, imported: string): boolean {
   const owner = withoutPlatform(name);
   const parts = owner === name ? [] : owner.replace(/^@/, '').split('/');
-  return PURE_ADDONS.includes(owner) || [name, owner, ...parts].some((one) => allowed.includes(one));
+  return [name, owner, ...parts].includes(imported);
 }
+
+export const isAllowedAddon = (name: string, allowed: readonly string[]): boolean =>
+  PURE_ADDONS.includes(withoutPlatform(name)) || allowed.some((one) => isAddonOf(name, one));
 
 /** About the time of a password hash with the usual settings. */
 const WORK_MICROS = 50_000;

@@ -13,6 +13,8 @@ export interface CommonJsHost {
   /** Runs code as the module, be it CommonJS or an ES module. */
   run(module: OwnModule, source: string, path: string): void;
   addon(path: string): unknown;
+  /** The exports of a module that has thrown. Undefined if its importer must get the error. */
+  placeholderFor(path: string): object | undefined;
   /** The value of a file that is no code, such as a `.txt` file. Undefined for code. */
   asset(path: string, from: string): unknown;
   /** Throws the refusal of a function. */
@@ -112,6 +114,10 @@ export function commonJs(host: CommonJsHost, workingDirectory: string): CommonJs
       Module._cache[filename] = module;
       try {
         module.load(filename);
+      } catch (error) {
+        const exports = host.placeholderFor(filename);
+        if (exports === undefined) throw error;
+        Object.assign(module, { exports, loaded: true });
       } finally {
         if (!module.loaded) Reflect.deleteProperty(Module._cache, filename);
       }

@@ -12,6 +12,8 @@ export interface EsModule {
   /** Returns the generator of the module. */
   start(record: object): Iterator<unknown> | AsyncIterator<unknown>;
   meta(): object;
+  /** Its exports after it has thrown. Undefined if its importer must get the error. */
+  placeholder(): Readonly<Record<string, unknown>> | undefined;
 }
 
 /** CommonJS, JSON, or one of Node's. */
@@ -217,7 +219,7 @@ class ModuleRecord {
   #run(): Promise<unknown> | undefined {
     const { module } = this;
     if (module.links !== undefined) {
-      const step = this.steps?.next();
+      const step = this.#runCode(module);
       return module.links.isAsync ? (step as Promise<unknown>) : undefined;
     }
     const read = module.load();
@@ -225,6 +227,17 @@ class ModuleRecord {
     this.#closeNamespace();
     for (const [name, binding] of this.#bindings) binding.set(read(String(name)));
     return undefined;
+  }
+
+  #runCode(module: EsModule): unknown {
+    try {
+      return this.steps?.next();
+    } catch (error) {
+      const exports = module.placeholder();
+      if (exports === undefined) throw error;
+      for (const [name, source] of module.links.exports) if (typeof source === 'number') this.#own(source).set(exports[name]);
+      return undefined;
+    }
   }
 
   #own(key: number | string): Binding {

@@ -14,6 +14,7 @@ import type { ModuleFile } from './module-file.js';
 import { functionWith } from './module-text.js';
 import { isWithin, WORKING_DIRECTORY } from './places.js';
 import type { Package, Project } from './project.js';
+import { type Placeholder, RefusedAddons } from './refused-addons.js';
 import { isPackaged, isTyped, type Manner } from './resolution.js';
 import { type AssetType, assetTypeOf, assetValue, dataModule } from './assets.js';
 import { wantsInnerDefault } from './source-uses.js';
@@ -33,6 +34,7 @@ export interface LoadingProcess {
   provides(name: string): boolean;
   /** One of Node's modules, or a package that the simulation serves. */
   provided(name: string): unknown;
+  /** Undefined if it may not be loaded. */
   addon(path: string): unknown;
   /** Makes the files of a package that lies outside the project readable. */
   usesPackage(found: Package): void;
@@ -67,6 +69,7 @@ export class Loader {
   readonly #own: LoadingProcess;
   readonly #commonJs: CommonJs;
   readonly #esModules: EsModules;
+  readonly #refusedAddons: RefusedAddons;
   /** Modules that only the disk of the host has. */
   readonly #onDisk: Set<string>;
   /** Specifiers of the option `modules` that the program has imported. */
@@ -85,13 +88,19 @@ export class Loader {
     this.#project = project;
     this.#own = own;
     this.#onDisk = new Set(own.installed);
+    this.#refusedAddons = new RefusedAddons(project, {
+      isEntry: (path) => path === this.#entry,
+      passesErrorOn: ({ specifier, from }) => project.passesErrorOn(from, specifier),
+      refuse: (api) => own.refuse(api),
+    });
     this.#commonJs = commonJs(
       {
-        locate: (specifier, from) => this.#locate(specifier, from, 'require'),
+        locate: (specifier, from) => this.#required(specifier, from),
         provided: (id) => (id.startsWith('/') ? undefined : this.provided(id)),
         source: (path) => this.#source(path),
         run: (module, source, path) => this.#run(module, project.module(path, source)),
-        addon: (path) => own.addon(path),
+        addon: (path) => own.addon(path) ?? this.#refusedAddons.refuse(path),
+        placeholderFor: (path) => this.#placeholderFor(path),
         asset: (path, from) => this.#asset(path, from, assetTypeOf(path)),
         refuse: (api) => own.refuse(api),
       },
@@ -163,6 +172,16 @@ export class Loader {
 
   #file(path: string): ModuleFile {
     return this.#project.module(path, this.#source(path));
+  }
+
+  #placeholderFor(path: string): Placeholder | undefined {
+    return this.#refusedAddons.placeholderFor(path, () => (NO_SCRIPT.test(path) ? [] : this.#project.exportNames(this.#file(path))));
+  }
+
+  #required(specifier: string, from: string): string | undefined {
+    const found = this.#locate(specifier, from, 'require');
+    if (found?.startsWith('/') === true) this.#refusedAddons.noteImport(found, specifier, from);
+    return found;
   }
 
   #locate(specifier: string, from: string, manner: Manner): string | undefined {
@@ -240,6 +259,7 @@ export class Loader {
     }
     if (!found.startsWith('/')) return found.replace(/^(?:node:)?/, isBuiltin(found) ? 'node:' : '');
     if (written === undefined) return found + query;
+    this.#refusedAddons.noteImport(found, specifier, importer);
     const type = assetTypeOf(found, written.type);
     if (type !== undefined) return this.#view(`${found}?${type}`, () => assetModule(this.#asset(found, importer, type), type));
     this.#compareWithNode(path, importer, found, written);
@@ -366,6 +386,7 @@ export class Loader {
       links: file.links,
       isTyped: isTyped(path),
       start: (record) => file.instantiate(...this.#scope(path, record), ...parameters())() as Iterator<unknown>,
+      placeholder: () => this.#placeholderFor(path),
       meta: () =>
         Object.assign(Object.create(null) as object, {
           dirname: posix.dirname(path),

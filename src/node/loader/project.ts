@@ -10,7 +10,7 @@ import { ProjectFiles, readProjectFile } from './project-files.js';
 import { type Failure, type Manner, Resolution } from './resolution.js';
 import { TransformCache } from './transform-cache.js';
 import type { CompilerOptions } from './typescript.js';
-import { commonJsVariables, defaultUses } from './source-uses.js';
+import { commonJsVariables, defaultUses, passesErrorOn } from './source-uses.js';
 
 interface Manifest {
   readonly folder: string;
@@ -58,6 +58,7 @@ export class Project {
   readonly #bytes = new Map<string, Buffer>();
   readonly #defaultUses = new Map<ModuleFile, Map<string, readonly string[]>>();
   readonly #variables = new Map<ModuleFile, readonly string[]>();
+  readonly #passesErrorOn = new Map<string, boolean>();
   readonly #failures = new Map<string, Failure | undefined>();
   readonly #sources = new Map<string, string>();
   readonly #modules = new Map<string, Map<string, ModuleFile>>();
@@ -137,6 +138,12 @@ export class Project {
 
   commonJsVariables(file: ModuleFile): readonly string[] {
     return once(this.#variables, file, () => commonJsVariables(file.path, file.source));
+  }
+
+  /** Whether an error of an import is sure to fail the importing module too. False if `from` is no module that was read from the project. */
+  passesErrorOn(from: string, specifier: string): boolean {
+    const source = this.#sources.get(from);
+    return source !== undefined && once(this.#passesErrorOn, `${from}\0${specifier}`, () => passesErrorOn(from, source, specifier));
   }
 
   /** The names that Node lets an ES module import from a CommonJS file. */

@@ -84,3 +84,36 @@ export function commonJsVariables(path: string, source: string): readonly string
     return mentions.some(isUse) && !mentions.some(isHandled);
   });
 }
+
+/** The specifier, if the node loads a module. */
+function loadedBy(node: Node): Node | undefined {
+  if (node.type === 'CallExpression') return nameOf(node.callee) === 'require' ? node.arguments[0] : undefined;
+  if (node.type === 'TSExternalModuleReference') return node.expression;
+  return 'source' in node ? (node.source ?? undefined) : undefined;
+}
+
+const isLoop = (node: Node): boolean =>
+  node.type === 'CallExpression' &&
+  node.callee.type === 'MemberExpression' &&
+  ['forEach', 'map'].includes(nameOf(node.callee.property) ?? '');
+
+/** Whether an error within the node may end elsewhere than at the module's top level. Any caller of a function may catch it. */
+function mayCatch({ node, parent, field }: Place): boolean {
+  if (node.type === 'ImportExpression') return parent.type !== 'AwaitExpression';
+  if ('async' in node) return node.async || !isLoop(parent);
+  return field === 'block' || node.type === 'ClassBody';
+}
+
+/** Whether a module is sure to fail if its import of `specifier` does. A specifier that it does not spell out is one of those that it computes. */
+export function passesErrorOn(path: string, source: string, specifier: string): boolean {
+  const places = placesIn(path, source);
+  const guarded = new Set<Node>();
+  for (const place of places) if (guarded.has(place.parent) || mayCatch(place)) guarded.add(place.node);
+
+  const isSpecifier = (node: Node): boolean => node.type === 'Literal' && node.value === specifier;
+  const loaded = places.flatMap(({ node }) => loadedBy(node) ?? []);
+  if (loaded.some(isSpecifier)) return !loaded.some((node) => isSpecifier(node) && guarded.has(node));
+  const computed = loaded.filter(({ type }) => type !== 'Literal');
+  const mentions = places.map(({ node }) => node).filter(isSpecifier);
+  return computed.length > 0 && ![...computed, ...mentions].some((node) => guarded.has(node));
+}
