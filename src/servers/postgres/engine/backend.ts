@@ -53,6 +53,7 @@ export class Backend {
   readonly client: Client;
   readonly #scheduler: Scheduler;
   readonly #machine: Machine;
+  readonly #parent: ProcessImage;
   #image: ProcessImage;
   #isNew = true;
   #isClosed = false;
@@ -73,6 +74,7 @@ export class Backend {
     this.#scheduler = scheduler;
     this.#machine = scheduler.machine;
     this.pid = pid;
+    this.#parent = image;
     this.#image = image;
     this.client = client;
   }
@@ -109,14 +111,14 @@ export class Backend {
     this.#wake?.cancel();
     this.#timeout?.cancel();
     this.#wake = undefined;
-    if (this.#log === undefined) this.#log = new CallLog(machine.memory, machine.shared.save());
+    if (this.#log === undefined) this.#log = new CallLog(machine.memory, machine.shared.update());
     else {
       this.#log.wake('wake', { shared: machine.shared.save(), signals: this.#takeSignals(), isLate: this.#isLate } satisfies Wake);
       machine.shared.load(this.#log.shared);
     }
     this.#isLate = false;
     this.#waitsForInput = false;
-    machine.load(this.#image);
+    machine.load(this.#image, this.#parent);
     try {
       this.#call();
     } catch (thrown) {
@@ -273,6 +275,8 @@ export class Backend {
         this.#scheduler.run(this);
       });
     } else if (!this.#waitsForInput && this.client.blocked !== undefined) this.#blockers = this.#blockingPids();
+    // The replay begins with shared memory as this call found it.
+    this.#machine.shared.keep();
     throw WAITS;
   }
 

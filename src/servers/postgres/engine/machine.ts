@@ -108,8 +108,9 @@ export class Machine implements CallContext {
     return { regions: this.#private.map((region) => region.save()), open: this.files.open };
   }
 
-  load({ regions, open }: ProcessImage): void {
-    for (const [nth, region] of this.#private.entries()) region.load(regions[nth] ?? EMPTY_IMAGE);
+  /** @param parent the image from which the process was forked. With it, the next `save` overwrites the image that is loaded. */
+  load({ regions, open }: ProcessImage, parent?: ProcessImage): void {
+    for (const [nth, region] of this.#private.entries()) region.load(regions[nth] ?? EMPTY_IMAGE, parent?.regions[nth]);
     this.files.open = open;
   }
 

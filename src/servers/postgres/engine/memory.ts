@@ -10,7 +10,7 @@ const MB = 1 << 20;
 export const LAYOUT = { dirtyMap: 12 * MB, libraries: 13 * MB, shared: 32 * MB, heap: 128 * MB, end: 2_048 * MB } as const;
 const FIRST_HEAP_BYTES = 32 * MB;
 
-/** The pages of a region. They never change, and those beyond the end are zero. */
+/** The pages of a region. Only `Region.update` changes them, and those beyond the end are zero. */
 export interface Image {
   readonly pages: readonly Uint8Array[];
   readonly id: number;
@@ -111,6 +111,8 @@ export class Region {
   readonly #end: number;
   /** What the memory contains, except in pages that are marked. */
   #image = EMPTY_IMAGE;
+  /** Pages of `#image` that this image lacks belong to no image that is still needed. */
+  #kept = EMPTY_IMAGE;
 
   /** Both addresses are multiples of the page size. */
   constructor(memory: Memory, start: number, end: number) {
@@ -119,31 +121,50 @@ export class Region {
     this.#end = end / PAGE_BYTES;
   }
 
-  /** The present content. */
+  /** The present content, as an image that stays valid. */
   save(): Image {
-    const marked = this.#takeMarked();
-    if (marked.length === 0) return this.#image;
-    const pages = this.#image.pages.slice();
-    for (const last = marked.at(-1) ?? -1; pages.length <= last; ) pages.push(ZERO);
-    const { buffer } = this.#memory.wasm;
-    for (const nth of marked) {
-      const page = new Uint8Array(buffer, (this.#first + nth) * PAGE_BYTES, PAGE_BYTES);
-      if (Buffer.compare(page, pages[nth] ?? ZERO) !== 0) pages[nth] = this.#memory.pool.copyOf(page);
-    }
-    this.#image = { pages, id: ++images };
+    this.update();
+    this.keep();
     return this.#image;
   }
 
-  load(image: Image): void {
+  /** The image that was made or loaded last stays valid. */
+  keep(): void {
+    this.#kept = this.#image;
+  }
+
+  /** The present content, as an image that the next one may overwrite. Statements change the same pages again and again. */
+  update(): Image {
+    const before = this.#image.pages;
+    let pages: Uint8Array[] | undefined;
+    const { buffer } = this.#memory.wasm;
+    for (const nth of this.#takeMarked()) {
+      const page = new Uint8Array(buffer, (this.#first + nth) * PAGE_BYTES, PAGE_BYTES);
+      const old = before[nth] ?? ZERO;
+      if (old !== (this.#kept.pages[nth] ?? ZERO)) old.set(page);
+      else if (Buffer.compare(page, old) !== 0) {
+        pages ??= before.slice();
+        while (pages.length < nth) pages.push(ZERO);
+        pages[nth] = this.#memory.pool.copyOf(page);
+      }
+    }
+    if (pages !== undefined) this.#image = { pages, id: ++images };
+    return this.#image;
+  }
+
+  /** @param kept the image from which `update` has made this one, if the next may overwrite it */
+  load(image: Image, kept = image): void {
     const { bytes } = this.#memory;
     for (const pages of [this.#takeMarked(), differences(this.#image, image)]) {
       for (const nth of pages) bytes.set(image.pages[nth] ?? ZERO, (this.#first + nth) * PAGE_BYTES);
     }
     this.#image = image;
+    this.#kept = kept;
   }
 
   /** The addresses of pages that have changed without a mark. It reads the whole region, and is meant for tests. */
   unnoticed(): number[] {
+    this.keep();
     const image = this.save();
     const { bytes } = this.#memory;
     const addresses = Array.from({ length: this.#pageCount() }, (_, nth) => (this.#first + nth) * PAGE_BYTES);
