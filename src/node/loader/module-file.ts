@@ -88,7 +88,7 @@ function transform(
 function compile({ real, isOriginal }: Surroundings, { text, map }: Transformed): ModuleFunction {
   try {
     if (map !== undefined) return compileMapped(`${real}.loaded.js`, text, inlineMap(map), isOriginal) as ModuleFunction;
-    return (compileFunction(`return ${text}`, [], { filename: real }) as () => ModuleFunction)();
+    return (compileFunction(`return(${text})`, [], { filename: real }) as () => ModuleFunction)();
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     // V8 names the line in the stack only.

@@ -1,5 +1,6 @@
 /**
  * Rewrites a module to the text of a function, which each process calls. Every line keeps its number.
+ * The function stands in parentheses, so that V8 compiles it at once instead of parsing it twice.
  *
  * An ES module becomes a generator. Its first step hands accessors of its variables to the linker, and its second evaluates it. Imports are
  * plain variables, which the exporting module sets whenever it assigns to what it exports. So no use of a name is rewritten, and no scope is
@@ -101,8 +102,8 @@ const mapOf = (path: string, start: string, body: MagicString): string =>
 export function commonJsText(path: string, source: string): ModuleText {
   const code = withoutHashbang(source);
   const body = mayImport(code) ? withOwnImport(code, parse(path, code, 'commonjs')) : undefined;
-  const start = `function(${SCOPE}){${OWN_GLOBALS}return function(${COMMONJS}){`;
-  return { text: `${start}${body?.toString() ?? code}\n}}`, map: () => mapOf(path, start, body ?? new (library('magic-string'))(code)) };
+  const start = `function(${SCOPE}){${OWN_GLOBALS}return(function(${COMMONJS}){`;
+  return { text: `${start}${body?.toString() ?? code}\n})}`, map: () => mapOf(path, start, body ?? new (library('magic-string'))(code)) };
 }
 
 /** Throws SyntaxError with file and line. */
@@ -170,7 +171,7 @@ class Rewriting {
     const setters = imported.map((name) => `${DEFAULT}$=>${name}=${DEFAULT}$`);
     const accessors = `${this.#beforeLinking}${RECORD}.accessors([${getters.join()}],[${setters.join()}])`;
     const end = `${imported.length > 0 ? `var ${imported.join()};` : ''}function ${RECORD}Link(){${accessors}}`;
-    const start = `function(${SCOPE},${COMMONJS}){"use strict";${OWN_GLOBALS}return ${this.#isAsync ? 'async ' : ''}function*(){yield ${RECORD}Link();`;
+    const start = `function(${SCOPE},${COMMONJS}){"use strict";${OWN_GLOBALS}return(${this.#isAsync ? 'async ' : ''}function*(){yield ${RECORD}Link();`;
     const links: Links = {
       requests: this.#requests,
       jsonKeywords: this.#jsonKeywords,
@@ -181,7 +182,7 @@ class Rewriting {
       hoisted: this.#hoisted,
       isAsync: this.#isAsync,
     };
-    return { text: `${start}${this.#text.toString()}\n;${end}}}`, links, map: () => mapOf(path, start, this.#text) };
+    return { text: `${start}${this.#text.toString()}\n;${end}})}`, links, map: () => mapOf(path, start, this.#text) };
   }
 
   #sourceOf(source: string | Foreign): number | Foreign {
