@@ -43,7 +43,7 @@ function addonOf({ project }: EntryFile, path: string, allowed: readonly string[
   const real = project.places.real(path);
   if (real !== undefined && owner === 'better-sqlite3') return betterSqlite(real, running, files);
   if (real === undefined || !isAllowedAddon(name, allowed)) return undefined;
-  return loadAddon(real, running.ambient);
+  return loadAddon(real, owner, running.ambient);
 }
 
 function familyOf(program: Program, own: OwnProcess): Family {

@@ -5,6 +5,7 @@
 import { createRequire } from 'node:module';
 import type { Ambient, Callable } from '../../core/ambient.js';
 import { loading, unguarded } from '../../sim/guard/gate.js';
+import { hashCall, keepHash, knownHash } from '../../sim/guard/known-hashes.js';
 import { throughPool } from '../../sim/guard/pool.js';
 
 /** They take their salt from `node:crypto`, and so from the seed. */
@@ -44,7 +45,22 @@ function inSimulatedTime(native: Callable, inRealTime: NonNullable<Ambient['inRe
   };
 }
 
-export function loadAddon(real: string, ambient: Ambient): unknown {
+/** For the functions of bcrypt, which return their result or pass it to a callback. */
+function withKnownHashes(native: Callable, name: string): Callable {
+  return function (...args) {
+    const callback = args.at(-1);
+    const inputs = typeof callback === 'function' ? args.slice(0, -1) : args;
+    const call = hashCall(name, inputs);
+    const known = knownHash(call);
+    if (typeof callback !== 'function') return known ?? keepHash(call, native.apply(this, args));
+    const done = (error: unknown, hash: unknown): void =>
+      void Reflect.apply(callback, undefined, [error, error ? hash : keepHash(call, hash)]);
+    return known === undefined ? native.call(this, ...inputs, done) : done(undefined, known);
+  };
+}
+
+/** @param owner the name of its package */
+export function loadAddon(real: string, owner: string, ambient: Ambient): unknown {
   const { inRealTime } = ambient;
   const exports = loading(() => require(real) as unknown);
   if (typeof exports !== 'object' || exports === null || inRealTime === undefined) return exports;
@@ -52,7 +68,9 @@ export function loadAddon(real: string, ambient: Ambient): unknown {
     Object.getOwnPropertyNames(exports).map((name) => {
       const value: unknown = Reflect.get(exports, name);
       const isFunction = typeof value === 'function' && !/^[A-Z]/.test(name);
-      return [name, isFunction ? inSimulatedTime(value as Callable, (work) => throughPool(ambient, WORK_MICROS, inRealTime(work))) : value];
+      if (!isFunction) return [name, value];
+      const native = owner === 'bcrypt' ? withKnownHashes(value as Callable, `${real} ${name}`) : (value as Callable);
+      return [name, inSimulatedTime(native, (work) => throughPool(ambient, WORK_MICROS, inRealTime(work)))];
     }),
   );
 }

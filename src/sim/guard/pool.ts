@@ -16,10 +16,12 @@ import {
   running,
   type Serve,
 } from './gate.js';
+import { hashCall, keepHash, knownHash } from './known-hashes.js';
 import type { Section } from './swap.js';
 import type { Ambient, Callable } from '../../core/ambient.js';
 
 const MICROS_PER_HASH_ROUND = 0.3;
+const PASSWORD_HASHES: ReadonlySet<string> = new Set(['pbkdf2', 'scrypt', 'argon2']);
 const ZLIB_BYTES_PER_MICRO = 50;
 export const SIGNATURE_MICROS = 300;
 const numberIn = (options: unknown, ...names: string[]): number | undefined =>
@@ -56,9 +58,11 @@ function byCounterpart(moduleName: string, name: string, counterpart: string): E
       const module = builtin(moduleName);
       const compute = memberOf(module, counterpart) as Callable;
       const callback = args.at(-1);
+      const inputs = args.slice(0, -1);
+      const call = PASSWORD_HASHES.has(name) ? hashCall(name, inputs) : undefined;
       let result: unknown;
       try {
-        result = Reflect.apply(compute, module, args.slice(0, -1));
+        result = knownHash(call) ?? keepHash(call, Reflect.apply(compute, module, inputs));
       } catch (error) {
         // Like the original, this throws an error about an argument immediately and passes other errors to the callback.
         const isArgument = error instanceof TypeError || error instanceof RangeError;
