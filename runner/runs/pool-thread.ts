@@ -1,4 +1,5 @@
 /** Prepares a thread of a watched pool. Loaded first, before any program under test. */
+import { modulesSoFar } from '../../src/node/loader/module-count.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
 import { preparation } from './progress.js';
 import { catchOutput } from '../output/program-output.js';
@@ -14,6 +15,8 @@ process.on('exit', () => batchProgress?.exit());
 
 /** A world stays in memory for this many runs. Each one that is kept for long costs the garbage collector time. */
 const RUNS_PER_KEPT_WORLD = 32;
+/** A world holds the modules of every process that it has started, killed ones included. With more on average, none is kept. */
+const MODULES_PER_KEPT_WORLD_MAX = 500;
 const keptWorlds: object[] = [];
 let runs = 0;
 
@@ -22,7 +25,8 @@ let runs = 0;
  * each run creates its own closures. Without this, every full garbage collection would delete code that the next run needs.
  */
 export function keepAlive(world: object): void {
-  if (runs % RUNS_PER_KEPT_WORLD === 0) keptWorlds[(runs / RUNS_PER_KEPT_WORLD) % 2] = world;
+  if (modulesSoFar() > MODULES_PER_KEPT_WORLD_MAX * (runs + 1)) keptWorlds.length = 0;
+  else if (runs % RUNS_PER_KEPT_WORLD === 0) keptWorlds[(runs / RUNS_PER_KEPT_WORLD) % 2] = world;
   runs++;
 }
 

@@ -83,7 +83,9 @@ function debuglog({ object }: OwnProcess, { args: [section, optimized] }: Call):
   const name = String(section).toUpperCase();
   const patterns = (object.env['NODE_DEBUG'] ?? '').split(',').map((one) => one.replace(/[^\w*-]/g, '\\$&').replaceAll('*', '.*'));
   const enabled = new RegExp(`^(?:${patterns.join('|')})$`, 'i').test(name);
-  const write = (...args: unknown[]): void => void (enabled && object.stderr.write(`${name} ${object.pid}: ${util.format(...args)}\n`));
+  // A copy of `fetch` keeps its loggers for later runs, and would keep this whole run with them.
+  const target = enabled ? object : undefined;
+  const write = (...args: unknown[]): void => void target?.stderr.write(`${name} ${target.pid}: ${util.format(...args)}\n`);
   let tell = typeof optimized === 'function' ? (optimized as Callable) : undefined;
   const log = (...args: unknown[]): void => {
     tell?.(Object.assign(write, { enabled }));
