@@ -51,6 +51,30 @@ test('a statement has its own line and request, through a new, an idle and a ful
   expect(seen).toEqual(statements.map((event) => `app.js:${/\d+/.exec(textOf(event))?.[0]} POST /${valuesOf(event)}`));
 });
 
+test.each([
+  ['postgres.js', "{ query: require('postgres')(url).unsafe }"],
+  ['TypeORM', "new (require('typeorm').DataSource)({ type: 'postgres', url }).initialize()"],
+])('a statement has its line and request through %s, including one that is returned and not awaited', async (_name, client) => {
+  const file = programs({
+    'app.js': `const url = 'postgres://postgres@db/postgres', ready = ${client};
+      async function work(db, path) {
+        await db.query('select 3, $1::text', [path]);
+        return db.query('select 4, $1::text', [path]);
+      }
+      require('http').createServer(async ({ url }, response) => { await work(await ready, url); response.end() }).listen(80);`,
+  });
+  const { trace } = await recorded(async (sim) => {
+    await sim.host('db', postgres({ schema: SCHEMA })).ready;
+    await sim.host('app', file('app.js')).listening();
+    await Promise.all([fetch('http://app/a'), fetch('http://app/b')]);
+  });
+  const statements = served(trace, 'db').filter((event) => /^select \d/.test(textOf(event)));
+  const seen = statements.map((event) => `${event.observed?.request} ${lineOf(event)} ${textOf(trace[event.within ?? -1] ?? event)}`);
+  expect(seen.sort()).toEqual(
+    [3, 4].flatMap((line) => ['/a', '/b'].map((path) => `select ${line}, '${path}'::text app.js:${line} GET ${path}`)),
+  );
+});
+
 test('statements that one helper sends in the same turn have the lines of its callers', async () => {
   const file = programs({
     'app.js': `const pool = new (require('pg').Pool)({ host: 'db', user: 'postgres' });

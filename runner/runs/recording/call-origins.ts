@@ -15,6 +15,7 @@ import { enableWithoutPromises } from '../../../src/sim/guard/escapes.js';
 import { framesBelow, running, unguarded } from '../../../src/sim/guard/gate.js';
 import { headOf, topicOfBytes } from '../../../src/sim/step-labels.js';
 import { stackHere, userLine } from '../source-lines.js';
+import { functionOf, isCarrier, isLogic, logicIn } from './package-lines.js';
 
 /** A call into a package makes its first promise within a few frames. The later ones inherit the origin. */
 const FRAMES_SHALLOW = 8;
@@ -25,6 +26,10 @@ const HANDSHAKE = /^(?:info|client|hello|auth|select)$/i;
 
 /** PostgreSQL clients write a statement as several messages. One that is prepared already begins with Bind, and all end with Sync. */
 const [BIND, SYNC, SYNC_BYTES] = [/^B\0/, /^S\0{3}/, 5];
+/** postgres.js asks for the types of a statement's parameters with Flush, and sends the rest after the reply. */
+const FLUSH = /^H\0{3}/;
+/** What postgres.js asks on its own when it connects, and the bytes within which it does. */
+const ARRAY_TYPES = { text: 'select b.oid, b.typarray', bytes: 64 };
 
 export interface Origin {
   readonly node: NodeId;
@@ -34,6 +39,8 @@ export interface Origin {
   readonly call?: UserCall | undefined;
   /** The user's line that has called the function with `line`. */
   readonly caller?: string | undefined;
+  /** Where the function with `line` begins. */
+  readonly inFunction?: string;
 }
 
 /** Where and when the user's code ran, as a debugger needs it. */
@@ -46,16 +53,21 @@ export interface UserCall {
   readonly turn: number;
 }
 
+/** The stack, without drivers and ORMs, where a package's logic made a call. Undefined if the user's code made it. */
+export type PackageFrames = readonly NodeJS.CallSite[] | undefined;
+
 /** The latest write to a connection. */
 export interface Write {
   readonly connection: string;
   readonly isServer: boolean;
   readonly bytes: Uint8Array;
   readonly origin: Origin | undefined;
+  readonly inPackage: PackageFrames;
 }
 
 interface Context {
   readonly origin?: Origin | undefined;
+  readonly inPackage?: PackageFrames;
   /** In the handlers of a socket: who opened it. What arrives later is mostly for others. */
   readonly opener?: Origin | undefined;
   /** In an event that such a handler has scheduled, as for a write that is held back: its `opener`. */
@@ -66,6 +78,7 @@ interface Context {
 
 interface Promised {
   readonly origin: Origin;
+  readonly inPackage: PackageFrames;
   readonly author: Author;
   /** The code that made it. One call may make promises in several places, but only one in each. */
   readonly position: string;
@@ -75,6 +88,12 @@ const NONE: Context = {};
 
 const isAtEntry = (frame: NodeJS.CallSite): boolean =>
   frame.getLineNumber() === frame.getEnclosingLineNumber() && frame.getColumnNumber() === frame.getEnclosingColumnNumber();
+
+/** An ORM may make its first promise far below its caller. */
+function endsInCarrier(frames: readonly NodeJS.CallSite[]): boolean {
+  const last = frames[FRAMES_SHALLOW - 1];
+  return last !== undefined && !last.isAsync() && !frames.some(isLogic) && frames.some(isCarrier);
+}
 
 export class CallOrigins {
   lastWrite: Write | undefined;
@@ -87,6 +106,8 @@ export class CallOrigins {
   readonly #lines = new Map<string, readonly string[]>();
   /** Who opened each connection. */
   readonly #openers = new Map<string, Origin | undefined>();
+  /** By connection: the write of a statement whose rest is still to come. */
+  readonly #unfinished = new Map<string, Write>();
   /** Pending reactions that the user's code has made, by `await` or `then`. */
   readonly #awaited = new Map<object, Awaiting>();
   /** Called whenever the user's code is seen to run at another line. */
@@ -101,11 +122,17 @@ export class CallOrigins {
     return this.#context.parser !== undefined;
   }
 
+  /** As of the latest look at the stack, such as `here`. */
+  get inPackage(): PackageFrames {
+    return this.#context.inPackage;
+  }
+
   begin(): void {
     const leave = (): void => void (this.#context = this.#outer.pop() ?? NONE);
     const created = (resource: object, kind: string): void => {
       const isLooking = running() !== undefined && this.#shallowStacks++ < SHALLOW_STACKS_MAX;
-      this.#created(resource, kind, isLooking ? framesBelow(created, FRAMES_SHALLOW) : []);
+      const near = isLooking ? framesBelow(created, FRAMES_SHALLOW) : [];
+      this.#created(resource, kind, endsInCarrier(near) ? framesBelow(created, FRAMES_DEEP) : near);
     };
     // Async hooks would give promises visible properties, and so change what a program prints.
     const stopPromises = promiseHooks.createHook({
@@ -139,7 +166,11 @@ export class CallOrigins {
   }
 
   scheduled(event: object): void {
-    this.#contexts.set(event, { origin: this.here(), deferredBy: this.#context.opener ?? this.#context.deferredBy });
+    this.#contexts.set(event, {
+      origin: this.here(),
+      inPackage: this.inPackage,
+      deferredBy: this.#context.opener ?? this.#context.deferredBy,
+    });
   }
 
   runs(event: { readonly at: Micros }): void {
@@ -158,13 +189,21 @@ export class CallOrigins {
   }
 
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
+    const begun = isServer ? undefined : this.#unfinished.get(connection);
+    this.lastWrite = begun === undefined ? this.#writeOf(connection, isServer, bytes) : { ...begun, bytes };
+    if (isServer) return;
+    if (FLUSH.test(headOf(bytes.subarray(-SYNC_BYTES)))) this.#unfinished.set(connection, this.lastWrite);
+    else this.#unfinished.delete(connection);
+  }
+
+  #writeOf(connection: string, isServer: boolean, bytes: Uint8Array): Write {
     const topic = isServer ? '' : topicOfBytes(bytes);
     const last = this.lastWrite;
     if (topic === '' && last?.connection === connection && !SYNC.test(headOf(last.bytes.subarray(-SYNC_BYTES)))) {
-      this.lastWrite = { ...last, bytes };
-      return;
+      return { ...last, bytes };
     }
     const frames = framesBelow(CallOrigins.prototype.writes, FRAMES_DEEP);
+    const inherited = this.#context.origin;
     const own = this.#originOf(frames);
     const isFirst = !this.#openers.has(connection);
     if (isFirst) this.#openers.set(connection, this.#context.opener ?? own);
@@ -172,9 +211,13 @@ export class CallOrigins {
     const isHandshake = headOf(bytes, 1) === '*' && HANDSHAKE.test(topic);
     // The promise of connecting waits for no write of its own.
     if (isHandshake) for (const [promise, { origin }] of this.#promised) if (origin === opener) this.#promised.delete(promise);
-    const isCall = topic === '' ? !isServer && BIND.test(headOf(bytes)) : !isHandshake;
-    const origin = (isCall ? this.#takeFromQueue(own, frames) : undefined) ?? own ?? (isFirst ? opener : undefined);
-    this.lastWrite = { connection, isServer, bytes, origin };
+    const isCall =
+      topic === '' ? !isServer && BIND.test(headOf(bytes)) : !isHandshake && !headOf(bytes, ARRAY_TYPES.bytes).includes(ARRAY_TYPES.text);
+    const queued = isCall ? this.#takeFromQueue([own, inherited], frames) : undefined;
+    const other = queued?.origin === inherited ? undefined : queued?.origin;
+    const origin = other ?? own ?? (isFirst ? opener : undefined);
+    const inPackage = origin === own ? this.inPackage : queued?.inPackage;
+    return { connection, isServer, bytes, origin, inPackage };
   }
 
   sourceOfStep(kind: StepKind, cause: number): string | undefined {
@@ -209,12 +252,13 @@ export class CallOrigins {
     if (kind === 'HTTPINCOMINGMESSAGE') return void this.#contexts.set(resource, { parser: resource });
     const origin = this.#originOf(frames);
     if (origin === undefined) return;
-    this.#contexts.set(resource, kind === 'SimulatedSocket' ? { opener: origin } : { origin });
+    const { inPackage } = this;
+    this.#contexts.set(resource, kind === 'SimulatedSocket' ? { opener: origin } : { origin, inPackage });
     const maker = frames.find((frame) => authorOf(frame) !== PLATFORM);
     if (maker === undefined) return;
     const { node, line, request } = origin;
     const author = authorOf(maker);
-    if (kind === 'new promise' && author !== USER) this.#promised.set(resource, { origin, author, position: positionOf(maker) });
+    if (kind === 'new promise' && author !== USER) this.#promised.set(resource, { origin, inPackage, author, position: positionOf(maker) });
     // Below the hook are only frames of V8's own functions, such as `then`, which have no file.
     const isDirect = frames.slice(1).find((frame) => Boolean(frame.getFileName())) === maker;
     if (kind === 'reaction' && author === USER && isDirect && line !== undefined)
@@ -225,10 +269,15 @@ export class CallOrigins {
   #originOf(frames: readonly NodeJS.CallSite[]): Origin | undefined {
     const node = running()?.node;
     if (node === undefined) return undefined;
+    this.#followPackage(node, frames);
     const inherited = this.#context.origin?.node === node ? this.#context.origin : undefined;
     const [frame, outer] = frames.filter((one) => authorOf(one) === USER);
     const [line, caller] = frame === undefined ? [] : this.#linesOf(frame, outer);
     if (frame === undefined || line === undefined) return inherited;
+    const inFunction = functionOf(frame);
+    // A function that has returned the promise of its call is not among those that await it.
+    const isFurtherOut = frame.isAsync() && inherited?.inFunction !== undefined && inherited.inFunction !== inFunction;
+    if (isFurtherOut && this.#shallowStacks < SHALLOW_STACKS_MAX) return inherited;
     // Several lines may call one helper in a turn. A deep stack is cut off before the caller.
     const isSameCall = inherited?.call?.turn === this.turn && (caller === undefined || caller === inherited.caller);
     if (line === inherited?.line && (frame.isAsync() || isSameCall)) return inherited;
@@ -239,10 +288,24 @@ export class CallOrigins {
       column: (frame.getColumnNumber() ?? 1) + (isAtEntry(frame) ? 1 : 0),
       turn: this.turn,
     };
-    const origin: Origin = { node, line, caller, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
+    const origin: Origin = { node, line, caller, inFunction, request: inherited?.request, call: frame.isAsync() ? inherited?.call : call };
     this.onCall?.(origin);
     this.#context = { ...this.#context, origin };
     return origin;
+  }
+
+  #followPackage(node: NodeId, frames: readonly NodeJS.CallSite[]): void {
+    const innermost = frames.find(isLogic);
+    if (innermost === undefined || (innermost.isAsync() && this.#shallowStacks < SHALLOW_STACKS_MAX)) return;
+    if (authorOf(innermost) === USER) {
+      if (this.inPackage !== undefined) this.#context = { ...this.#context, inPackage: undefined };
+      return;
+    }
+    const callsCarrier = frames.slice(0, frames.indexOf(innermost)).some(isCarrier);
+    const stack = callsCarrier && frames.length === FRAMES_SHALLOW ? framesBelow(framesBelow, FRAMES_DEEP) : frames;
+    // Background work of a package has neither a request nor a line of the user.
+    const origin = this.#context.origin ?? (callsCarrier ? { node, line: undefined, request: undefined } : undefined);
+    this.#context = { ...this.#context, origin, inPackage: logicIn(stack, this.inPackage) };
   }
 
   /** Only a formatted stack has the positions of every kind of source map. */
@@ -261,7 +324,7 @@ export class CallOrigins {
   }
 
   /** The call that a write serves: the one that is running, the one that opened the connection, or else the oldest. */
-  #takeFromQueue(own: Origin | undefined, frames: readonly NodeJS.CallSite[]): Origin | undefined {
+  #takeFromQueue(own: readonly (Origin | undefined)[], frames: readonly NodeJS.CallSite[]): Promised | undefined {
     const authors = new Set(frames.map(authorOf));
     const node = running()?.node;
     const queued = [...this.#promised.values()].filter(({ origin, author }) => origin.node === node && authors.has(author));
@@ -269,13 +332,16 @@ export class CallOrigins {
     const { opener, deferredBy } = this.#context;
     // A pool hands its call to a new client, which sends it later, with no frame of the pool on the stack.
     const waiting = [...this.#promised.values()].find(({ origin }) => origin.node === node && origin === (opener ?? deferredBy))?.origin;
-    const taken = [own, opener].find((origin) => origin !== undefined && origins.includes(origin)) ?? origins[0] ?? waiting;
+    const taken =
+      [...own, opener ?? deferredBy].find((origin) => origin !== undefined && origins.includes(origin)) ?? origins[0] ?? waiting;
+    const isTaken = ({ origin }: Promised): boolean => origin === taken;
+    const call = queued.find(isTaken) ?? [...this.#promised.values()].findLast(isTaken);
     const positions = new Set<string>();
     for (const [promise, { origin, position }] of this.#promised) {
       if (origin !== taken || positions.has(position)) continue;
       positions.add(position);
       this.#promised.delete(promise);
     }
-    return taken;
+    return call;
   }
 }

@@ -15,9 +15,10 @@ import { keptBeside } from '../../../src/sim/event-sources.js';
 import type { SimulateOptions, Tracking } from '../../../src/sim/simulate-options.js';
 import { type Described, describerOf } from '../describer.js';
 import { emittingLine } from '../source-lines.js';
-import { CallOrigins, type Origin } from './call-origins.js';
+import { CallOrigins, type Origin, type PackageFrames } from './call-origins.js';
 import { HttpWire } from './http-wire.js';
 import { observe } from './observe.js';
+import { lineOfFrame, type PackageCall, tellingLines } from './package-lines.js';
 import { RedisCommand } from './redis-command.js';
 
 /** The world does these to a process, whatever code of it ran last. */
@@ -34,6 +35,8 @@ const FILE_NOTES: Readonly<Record<string, Note['kind']>> = {
 };
 /** These change a directory, so a sync of their file does not make them durable. */
 const OF_NAMES: ReadonlySet<string> = new Set(['rename', 'remove', 'sync-directory']);
+/** A library for locks or caches, which the user's code calls, sends from about this many lines. */
+const LINES_OF_LIBRARY_CALL_MAX = 2;
 const NOTES_MAX = 50_000;
 
 export class Recording implements CallTracker {
@@ -46,6 +49,7 @@ export class Recording implements CallTracker {
   readonly #down = new Set<NodeId>();
   /** Statements and commands by their line, each with the line that called it. */
   readonly #sentFrom = new Map<string, (readonly [event: TraceEvent, caller: string | undefined])[]>();
+  readonly #packageCalls = new Map<TraceEvent, PackageCall>();
   #last: TraceEvent | undefined;
   #command: { readonly event: TraceEvent; readonly uses: RedisCommand } | undefined;
   /** Those of the last event. */
@@ -60,6 +64,7 @@ export class Recording implements CallTracker {
     this.origins.end();
     this.#http.describe();
     this.#skipQueryHelpers();
+    this.#placeInPackages();
     if (this.#last !== undefined) observe(this.#last, { awaiting: this.origins.awaiting().filter(({ node }) => !this.#down.has(node)) });
   }
 
@@ -154,10 +159,12 @@ export class Recording implements CallTracker {
       const { line, caller } = arrived?.origin ?? {};
       if (line !== undefined && !this.#sentFrom.has(line)) this.#sentFrom.set(line, []);
       this.#sentFrom.get(line ?? '')?.push([event, caller]);
+      this.#notePackageCall(event, arrived?.inPackage);
       return this.#place(event, line, arrived?.origin);
     }
     const origin = WITHOUT_ORIGIN.has(body.type) ? undefined : origins.here();
     this.#place(event, kept.source ?? emittingLine(event) ?? (body.type === 'fault' ? undefined : origin?.line), origin);
+    if (body.type === 'request') this.#notePackageCall(event, origins.inPackage);
     if (body.type !== 'handle') return;
     if (stream !== undefined) this.#http.handlesStream(event, arrived?.connection, stream);
     else if (arrived !== undefined && isHttp) this.#http.handles(event, arrived);
@@ -171,6 +178,22 @@ export class Recording implements CallTracker {
       byCaller.delete(undefined);
       if (new Set(byCaller.values()).size > 1) for (const [event, caller] of sent) this.#place(event, caller, undefined);
     }
+  }
+
+  #notePackageCall(event: TraceEvent, frames: PackageFrames): void {
+    if (frames === undefined) return;
+    const text = event.observed?.request ?? String(Reflect.get(event.body, 'body'));
+    this.#packageCalls.set(event, { text, lines: frames.map(lineOfFrame) });
+  }
+
+  /** The user's line stays, unless it only hands over to a package, as a route or a middleware does: then it stands for many lines there. */
+  #placeInPackages(): void {
+    const lines = tellingLines([...this.#packageCalls.values()]);
+    const calls = [...this.#packageCalls.keys()].map((event, at) => ({ event, own: event.source, line: lines[at] }));
+    const behind = new Map(calls.map(({ own }) => [own, new Set<string | undefined>()]));
+    for (const { own, line } of calls) behind.get(own)?.add(line);
+    for (const { event, own, line } of calls)
+      if (own === undefined || (behind.get(own)?.size ?? 0) > LINES_OF_LIBRARY_CALL_MAX) this.#place(event, line, undefined);
   }
 
   #place(event: TraceEvent, line: string | undefined, origin: Origin | undefined): void {
