@@ -51,12 +51,27 @@ test('a statement has its own line and request, through a new, an idle and a ful
   expect(seen).toEqual(statements.map((event) => `app.js:${/\d+/.exec(textOf(event))?.[0]} POST /${valuesOf(event)}`));
 });
 
+/** Sends a statement as postgres.js does. It has a connection for each value. */
+const TWO_STEPS = `const { serialize: to } = require('pg-protocol');
+  const connect = (path) => new Promise((resolve) => {
+    const socket = require('net').connect(5432, 'db').on('data', (data) => data.includes('Z\\0\\0\\0') && resolve([path, socket]));
+    socket.write(to.startup({ user: 'postgres' }));
+  });
+  module.exports = Promise.all(['/a', '/b'].map(connect)).then((sockets) => ({
+    query: (text, values) => new Promise((resolve) => {
+      const socket = new Map(sockets).get(values[0]);
+      socket.write(Buffer.concat([to.parse({ text }), to.flush()]));
+      socket.once('data', () => socket.once('data', resolve).write(Buffer.concat([to.bind({ values }), to.execute(), to.sync()])));
+    }),
+  }));`;
+
 test.each([
-  ['postgres.js', "{ query: require('postgres')(url).unsafe }"],
+  ['a driver that binds after a round trip', "require('./node_modules/two-steps')"],
   ['TypeORM', "new (require('typeorm').DataSource)({ type: 'postgres', url }).initialize()"],
 ])('a statement has its line and request through %s, including one that is returned and not awaited', async (_name, client) => {
   const file = programs({
-    'app.js': `const url = 'postgres://postgres@db/postgres', ready = ${client};
+    'src/node_modules/two-steps/index.js': TWO_STEPS,
+    'src/app.js': `const url = 'postgres://postgres@db/postgres', ready = ${client};
       async function work(db, path) {
         await db.query('select 3, $1::text', [path]);
         return db.query('select 4, $1::text', [path]);
@@ -65,7 +80,7 @@ test.each([
   });
   const { trace } = await recorded(async (sim) => {
     await sim.host('db', postgres({ schema: SCHEMA })).ready;
-    await sim.host('app', file('app.js')).listening();
+    await sim.host('app', file('src/app.js')).listening();
     await Promise.all([fetch('http://app/a'), fetch('http://app/b')]);
   });
   const statements = served(trace, 'db').filter((event) => /^select \d/.test(textOf(event)));

@@ -74,7 +74,7 @@ test('a migration program takes addons and modules, relative to the caller of po
       import { region } from 'settings';
       const client = new pg.Client(process.env.DATABASE_URL);
       await client.connect();
-      const text = addon.extractStrings(0, 3, Buffer.from([0xa2, 111, 107]));
+      const text = addon.extractStrings(0, 3, Uint8Array.of(0xa2, 111, 107).buffer);
       await client.query(\`create table t as select '\${region} \${text}' as x, now() as at\`);
       await client.end();`,
     'db/fake.js': "export const region = 'north';",
