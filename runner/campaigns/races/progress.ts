@@ -11,7 +11,7 @@ const CLEAR_LINE = '\r\u001B[K';
 
 const roughly = (ms: number): string => (ms < 100_000 ? `${Math.ceil(ms / 1_000)} s` : `${Math.round(ms / 60_000)} min`);
 
-export function progressText({ phase, done, total }: SearchProgress, runs: number, inPhaseMs: number, inAllMs: number): string {
+function progressText({ phase, done, total }: SearchProgress, runs: number, inPhaseMs: number, inAllMs: number): string {
   const trials = phase === 'racing' ? [`${done} of ${counted(total, 'trial')}`] : [];
   const ofWhat = phase === 'racing' ? '' : ' of the study';
   const left =

@@ -66,7 +66,6 @@ export const RULES = z.strictObject({
 });
 
 export type GeneratedNames = z.infer<typeof GENERATED_NAMES>;
-export type Cells = z.infer<typeof CELLS>;
 export type TimeRules = z.infer<typeof TIMES>;
 export type AttemptRecord = z.infer<typeof RECORD>;
 export type Rules = z.infer<typeof RULES>;

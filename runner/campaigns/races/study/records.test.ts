@@ -23,7 +23,7 @@ const ENTRY = 'insert into entries values (1)';
 const TAKE = 'update stock set n = n - 5';
 const entries =
   (row: object) =>
-  (times: number): Fact[] => [['stock', { n: 50 - 5 * times }], ...Array(times).fill(['entries', row])];
+  (times: number): Fact[] => [['stock', { n: 50 - 5 * times }], ...Array.from({ length: times }, (): Fact => ['entries', row])];
 
 test.each([
   ['has a label from the code', [ENTRY, TAKE], { action: 'purchase' }, ['entries']],
