@@ -70,6 +70,11 @@ test.each([
   expect(new Comparer({ ...NONE, ordered }).isEqual(state('xy'), state('yx'))).toBe(!isData);
 });
 
+test('a value that equal runs share by accident is masked too', () => {
+  const log = (...durations: number[]): Fact[] => durations.map((ms) => ['log', { path: '/', ms }]);
+  expect(learnedFrom(log(9, 3), log(8, 3)).isEqual(log(9, 3), log(300, 310))).toBe(true);
+});
+
 describe('an excuse', () => {
   const player = (visits: number, coins: number, shown = coins): Fact[] => [
     ['players', { visits, coins }],

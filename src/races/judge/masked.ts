@@ -68,6 +68,14 @@ export function markersOf(item: JsonValue): readonly string[] {
   return markers;
 }
 
+/** Without the leaf itself: that two runs have one value says nothing about its cell. */
+export function markersBeside({ path, item }: Leaf): readonly string[] {
+  const itself = leavesIn([['', item]])
+    .filter((own) => own.item === item && path.endsWith(own.path))
+    .map((own) => markerOf(own.path, own.value));
+  return markersOf(item).filter((marker) => !itself.includes(marker));
+}
+
 export interface MaskedFact {
   readonly masked: Masked;
   /** By path, and then by time. */

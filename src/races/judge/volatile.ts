@@ -4,7 +4,7 @@ import type { Outcome, Result } from '../observation.js';
 import { kindOf, responseSource } from '../sources.js';
 import { Comparer } from './comparer.js';
 import { generalized, learnedNames } from './generated-names.js';
-import { markersOf, shapeOfLeaf } from './masked.js';
+import { markersBeside, shapeOfLeaf } from './masked.js';
 import { rearranged } from './order.js';
 import { groupedBy, type Leaf, leavesByPath, leavesIn, unique } from './paths.js';
 import type { Rules, TimeRules } from './rules.js';
@@ -41,7 +41,7 @@ function pairsOf(
 }
 
 function byMarker(leaves: readonly Leaf[] = []): ReadonlyMap<string, readonly Leaf[]> {
-  const marked = leaves.flatMap((leaf) => (leaf.value === null ? [] : markersOf(leaf.item).map((marker) => ({ ...leaf, marker }))));
+  const marked = leaves.flatMap((leaf) => (leaf.value === null ? [] : markersBeside(leaf).map((marker) => ({ ...leaf, marker }))));
   return groupedBy(marked, ({ marker }) => marker);
 }
 

@@ -52,15 +52,17 @@ class RedisStore implements Store<readonly RedisWords[]> {
   prepare({ transient, counters }: Habits, firstId: number): void {
     this.#transient = transient;
     this.#counters.clear();
+    // Queues come first, so that the jump of a counter does not move their ids.
+    this.#keys.each((key) => {
+      const prefix = this.#queueShownBy(key);
+      if (prefix !== undefined) this.#spread(`${prefix}id`, firstId);
+    });
     // The commands of a request do not show which database its client has selected.
     for (let database = 0; database < DATABASES && counters.length > 0; database++) {
       this.#command('SELECT', database);
       for (const key of counters) this.#spread(key, firstId);
     }
-    this.#keys.each((key) => {
-      const prefix = this.#queueShownBy(key);
-      if (prefix !== undefined) this.#spread(`${prefix}id`, firstId);
-    });
+    this.#command('SELECT', 0);
   }
 
   accessOf({ text, keys, isWrite }: Operation): Access {
