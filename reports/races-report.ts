@@ -51,6 +51,8 @@ export interface Tried {
   readonly crashPoints: number;
   readonly lostResponses: number;
   readonly triples: number;
+  /** The trials of each kind that `skip` can leave out. 0 if it did not apply, and absent if it was skipped or not reached. */
+  readonly kinds: Readonly<Record<string, number>>;
   /** Including the serial ones. */
   readonly runs: number;
   /** Those of them in a service that was running already. */

@@ -125,6 +125,7 @@ export function summaryText({
     ...(open.length < findings.length ? [`${findings.length - open.length} accepted`] : []),
   ];
   const some = (count: number, name: string): readonly string[] => (count === 0 ? [] : [counted(count, name)]);
+  const kinds = Object.entries(tried.kinds);
   const work = [
     counted(tried.pairs, 'pair'),
     `${counted(tried.interleavings, 'interleaving')}${tried.onTwoInstances === 0 ? '' : ` (${tried.onTwoInstances} on two instances)`}`,
@@ -138,7 +139,8 @@ export function summaryText({
   return [
     `${counts.join(', ')} in ${counted(tried.requests, 'request')}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
     ...open.map(lineOf),
-    ...listed('tried', [work.join(', ')]),
+    ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
+    ...listed('did not apply', [kinds.flatMap(([kind, trials]) => (trials === 0 ? [kind] : [])).join(', ')].filter(Boolean)),
     ...listed('not tried', notTried),
     ...listed('not compared', notCompared.length === 0 ? [] : folded(notCompared.join(', '), WIDTH - 16)),
     ...listed('excused', excuses.map(excuseText)),

@@ -61,3 +61,11 @@ export function decoded(bytes: Buffer, encoding = ''): string {
   }
   return bytes.toString();
 }
+
+/** Of a form, it ends in the middle of the first file. */
+export function firstHalfOf(body: Buffer): Buffer {
+  const fileAt = body.indexOf('; filename="');
+  const from = fileAt === -1 ? 0 : body.indexOf('\r\n\r\n', fileAt) + '\r\n\r\n'.length;
+  const to = fileAt === -1 ? -1 : body.indexOf('\r\n--', from);
+  return body.subarray(0, Math.floor((from + (to === -1 ? body.length : to)) / 2));
+}

@@ -9,7 +9,7 @@ import { shownTime } from './judge/times.js';
 import { responseFacts } from './judge/volatile.js';
 import { isRead, kindOf } from './sources.js';
 import { storeKindOf } from './stores/lookup.js';
-import type { Serial, Trial } from './trial.js';
+import type { Trial } from './trial.js';
 import type { Objection } from './trials/experiment.js';
 import { trialKindOf } from './trials/lookup.js';
 
@@ -34,7 +34,10 @@ function lackingText(source: string): string {
   return `${source}: ${item === undefined ? 'none' : `no such ${item}`}`;
 }
 
-function labelOf({ sent }: Serial, trial: Trial): string {
+function labelOf(baseline: Trial, trial: Trial): string {
+  const { sent } = baseline;
+  const own = trialKindOf(trial).labelOf?.(baseline);
+  if (own !== undefined) return own;
   if (trialKindOf(trial).isRace && sent.length > 0)
     return `${sent.length < trial.sent.length ? 'only ' : ''}${sent.map(({ name }) => name).join(', then ')}`;
   return ['not sent', 'sent once', 'sent twice'][sent.length] ?? '';
@@ -138,5 +141,5 @@ export function objectionText(trial: Trial, objection: Objection, comparer: Comp
   const lines = compare(trial, objection, comparer).map(
     ({ label, statuses, facts }) => `${label}: ${[statuses.join(', '), ...facts].filter(Boolean).join('; ')}`,
   );
-  return [`${subject} ${objection.problem.says}`, ...lines].join(' | ');
+  return [`${subject || 'two instances'} ${objection.problem.says}`, ...lines].join(' | ');
 }

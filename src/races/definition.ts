@@ -66,6 +66,10 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * be ones that serial runs write, and everything else is compared as usual. A finding prints the entry that would accept it.
    */
   readonly bestEffort?: readonly string[];
+  /** Webhooks among the requests. Each list names events in the order in which they happened. They are delivered twice and out of order. */
+  readonly events?: readonly (readonly string[])[];
+  /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall` or `token`. */
+  readonly skip?: readonly string[];
   /** 1 for a service that never runs twice at the same time; 2 by default. */
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
@@ -87,6 +91,8 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   headers: true,
   parameters: true,
   ignore: true,
+  events: true,
+  skip: true,
   bestEffort: true,
   instances: true,
   settleMs: true,
@@ -107,6 +113,8 @@ export function checkRequest(owner: string, request: unknown): RaceRequest {
   throw new UsageError(`${owner} must look like ${REQUEST_EXAMPLE}, with headers as a fourth item, not ${JSON.stringify(request)}`);
 }
 
+const isNames = (value: unknown): boolean => Array.isArray(value) && value.every((name) => typeof name === 'string');
+
 /** Returns its unknown options. Throws UsageError for a wrong value. */
 export function checkDefinition(definition: RacesDefinition): readonly Ignored[] {
   checkShape('the description of races', definition, OPTIONS);
@@ -121,10 +129,10 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   const hasRequests = typeof requests === 'function' || (isObject(requests) && !Array.isArray(requests));
   need(hasRequests || (requests === undefined && (openapi ?? har) !== undefined), 'requests', `like { order: ${REQUEST_EXAMPLE} }`);
   for (const name of ['openapi', 'har'] as const) need(typeof (definition[name] ?? '') === 'string', name, 'the path of a file');
-  for (const name of ['ignore', 'bestEffort'] as const) {
-    const patterns = definition[name] ?? [];
-    need(Array.isArray(patterns) && patterns.every((pattern) => typeof pattern === 'string'), name, "like ['audit', 'users.last_seen']");
-  }
+  for (const name of ['ignore', 'bestEffort'] as const) need(isNames(definition[name] ?? []), name, "like ['audit', 'users.last_seen']");
+  const { events = [], skip = [] } = definition;
+  need(Array.isArray(events) && events.every(isNames), 'events', "like [['renewed', 'canceled']]");
+  need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');
   const ignored = unknownOptions('the description of races', definition, OPTIONS);

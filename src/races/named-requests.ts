@@ -14,6 +14,8 @@ import { plainHeaders } from './service/client.js';
 import { routeOf } from './sources.js';
 import { isGraphQlQuery } from './stores/calls/call-facts.js';
 
+/** About one packet. */
+const SHORT_BODY_LENGTH = 1_400;
 const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
 
 export interface NamedRequests {
@@ -36,6 +38,12 @@ function importsOf({ openapi, har }: RacesDefinition, parameters: Fields, direct
   if (har !== undefined) imports.push(loading(() => harRequests(har, readDocument(resolve(directory, har)), url)));
   lastImports = { key, imports };
   return imports;
+}
+
+function sizeOf(body: unknown): RequestFacts['body'] {
+  if (body === undefined || body === null || body === '') return 'none';
+  const isJson = ['[object Object]', '[object Array]', '[object URLSearchParams]'].includes(Object.prototype.toString.call(body));
+  return (isJson || typeof body !== 'object') && exactJson(body).length <= SHORT_BODY_LENGTH ? 'short' : 'upload';
 }
 
 /** Throws UsageError. */
@@ -62,6 +70,7 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
       method: method.toUpperCase(),
       route: operation === undefined ? route : `${route} ${operation}`,
       isQuery: isReadMethod(method) || isGraphQlQuery(body),
+      body: sizeOf(body),
       content: typeof body === 'string' ? body : exactJson([body instanceof Uint8Array ? null : body, all]),
       hasIdempotencyKey,
       isImported,

@@ -13,6 +13,10 @@ export interface Message extends Operation, Access {
   readonly atMs: number;
   /** Whether an effect may become permanent with it: it writes outside a transaction, or ends one that has written. */
   readonly commits: boolean;
+  /** The same for messages on one connection. */
+  readonly connection: number;
+  /** It begins a transaction on a connection that is in one. */
+  readonly isNested: boolean;
   /** Set when its reply says so. */
   changesNothing?: boolean;
 }
@@ -39,6 +43,11 @@ export interface Outcome {
   readonly state: readonly Fact[];
   /** What the state leaves out. */
   readonly excuses?: readonly Excuse[];
+  /** The requests that other hosts have sent to the app. */
+  readonly callbacks?: readonly { readonly route: string; readonly atMs: number }[];
+  /** The sources of the calls that fetch a credential, and of those that were rejected when they were repeated. */
+  readonly logins?: readonly string[];
+  readonly spent?: readonly string[];
 }
 
 export interface RequestFacts {
@@ -50,6 +59,8 @@ export interface RequestFacts {
   readonly isQuery: boolean;
   /** Its body and headers, as JSON. */
   readonly content: string;
+  /** `upload`: a form, bytes, or anything long. */
+  readonly body: 'none' | 'short' | 'upload';
   readonly hasIdempotencyKey: boolean;
   /** It comes from an OpenAPI document or a HAR file. */
   readonly isImported: boolean;
@@ -73,7 +84,10 @@ export interface Survey {
   readonly durationMs: number;
   /** Whether a snapshot would save migrations or a setup, and why there can be none. */
   readonly snapshot: { readonly isUseful: boolean; readonly obstacle: string | undefined };
+  readonly writesAtStart: boolean;
   readonly options: {
+    readonly skip: readonly string[];
+    readonly events: readonly (readonly string[])[];
     readonly ignore: readonly string[];
     readonly bestEffort: readonly string[];
     readonly instances: 1 | 2;

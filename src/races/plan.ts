@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type Habits, HABITS } from './habits.js';
 import { type Rules, RULES } from './judge/rules.js';
 import type { Trial } from './trial.js';
-import { PLAYERS } from './trials/lookup.js';
+import { playerOf, PLAYERS } from './trials/lookup.js';
 
 const DELAY_MS = 11;
 
@@ -23,7 +23,8 @@ export const PLAN: z.ZodType<Plan> = z.strictObject({
 /** The setup may have put a limit into the memory of the app, so trials that go to a limit make the whole setup. */
 export function planFor(trial: Trial, habits: Habits): Plan {
   const reachesLimit = trial.before.length > 0 || 'endsAtChange' in trial;
-  return { trial, habits: reachesLimit && habits.hasSetup === true ? { ...habits, usesSnapshot: false } : habits };
+  const needsSetup = (reachesLimit && habits.hasSetup === true) || playerOf(trial).needsSetup === true;
+  return { trial, habits: needsSetup ? { ...habits, usesSnapshot: false } : habits };
 }
 
 /** Every second sample of a serial trial is slow, as a request is that waits for another. */

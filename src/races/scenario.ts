@@ -37,7 +37,7 @@ import { serialOf } from './trial.js';
 import { samplesOfCase, trialKindOf } from './trials/lookup.js';
 
 const ID = 'races';
-const TIMEOUT_MS = 3_600_000;
+const TIMEOUT_MS = 7_200_000;
 /** No trial has it. A run with the seed of its snapshot would generate the same ids again. */
 const SETUP_SEED = Number.MAX_SAFE_INTEGER;
 
@@ -49,6 +49,7 @@ const MISSED: Caveat = {
 const SENTENCES: Sentences<RacesEvent> = {
   'races.send': ({ name, isRetry }) => `${isRetry ? 'retries' : 'sends'} the request ${name}`,
   'races.hold': ({ name, message }) => `holds ${name} back before: ${message}`,
+  'races.watch': () => 'watches what the service does by itself',
   'races.release': () => 'releases what it has held back',
   'races.end': () => 'reads the state',
 };

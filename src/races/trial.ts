@@ -14,6 +14,10 @@ const SENT = z.strictObject({
   holdsReply: z.literal(true).optional(),
   /** It is sent without its body and headers, to provoke a rejection. */
   isSpoiled: z.literal(true).optional(),
+  /** Only the first half of its body is sent. */
+  isCut: z.literal(true).optional(),
+  /** How long its client waits, if not the usual two minutes. */
+  timeoutMs: z.number().min(0).optional(),
   /** It is sent so long after the request before it. */
   afterMs: z.number().min(0).optional(),
 });
@@ -23,6 +27,8 @@ export const TRIAL_FIELDS = {
   sent: z.array(SENT).readonly(),
   instances: z.literal([1, 2]),
 };
+/** For a kind whose baselines are trials of its own. */
+export const BASELINE_FIELDS = { isBaseline: z.literal(true).optional() };
 export const RECOVERY_FIELDS = {
   /** After the first request, the service gets this time to resume interrupted work. Serial runs wait too, so that the same keys expire. */
   recoveryMs: z.number().min(0).optional(),
@@ -52,6 +58,7 @@ export type MessageName = z.infer<typeof MESSAGE_NAME>;
 /** Each kind adds fields of its own. */
 export interface Trial extends Pick<Serial, keyof typeof TRIAL_FIELDS> {
   readonly kind: string;
+  readonly isBaseline?: true | undefined;
 }
 
 /** A request is repeated so often to find a limit. */

@@ -7,7 +7,7 @@ HTTPParser.encoding = 'latin1';
 const REQUEST_LINE = /^([A-Z]{3,7}) (\S+) HTTP\/1\.[01]\r\n/;
 /** Informational responses, except that of an upgrade, are followed by another one. */
 const STATUS_LINE = /^HTTP\/1\.[01] (101|[2-5]\d\d)/;
-const END_OF_HEAD = '\r\n\r\n';
+export const END_OF_HEAD = '\r\n\r\n';
 
 export interface HttpMessage {
   /** Empty in a response. */

@@ -20,6 +20,8 @@ export interface Operation {
   readonly transaction?: 'begin' | 'end' | undefined;
   /** It makes its transaction read from one snapshot, without protection from write skew. */
   readonly takesSnapshot?: boolean;
+  /** It creates, alters or drops something such as a table. */
+  readonly changesSchema?: boolean;
   /** It is a write that contains a query. */
   readonly hasQuery?: boolean;
   /** Another session can write between its own read and its own write. */
@@ -36,6 +38,8 @@ export interface Pipelined {
   /** Whether the write is longer than what the server reads at once. A shorter one is seldom divided. */
   readonly isLong: boolean;
 }
+
+export const changesStore = ({ isWrite, changesSchema }: Operation): boolean => isWrite || changesSchema === true;
 
 /** Follows one connection. */
 export interface Reader {

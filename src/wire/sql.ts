@@ -99,6 +99,7 @@ export function sqlOperation(protocol: string, sql: string): Operation {
     isStep: !PREPARES.test(keywords),
     transaction: transactionEdgeOf(keywords),
     takesSnapshot: /\brepeatable read\b/i.test(keywords),
+    changesSchema: /^(?:create|alter|drop)\b/i.test(keywords),
     hasQuery: isWrite && /\bselect\b/i.test(keywords),
     hasGapWithin: READS_WHILE_WRITING.some((pattern) => pattern.test(keywords)),
   };

@@ -35,7 +35,7 @@ interface Cause extends Diagnosis {
 }
 
 /** What decides whether one cause explains another. */
-export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'level' | 'sources' | 'isRace' | 'routes'>;
+export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'scope' | 'level' | 'sources' | 'isRace' | 'routes'>;
 
 /** Learns what becomes of each suspicion. */
 export interface FindingsObserver {
@@ -67,6 +67,7 @@ export function wrongSourcesOf(attempt: Attempt, comparer: Comparer): readonly s
 function diagnosisOf({ experiment, objection, failure }: Attempt, sources: readonly string[]): Diagnosis {
   if (objection !== undefined) return trialKindOf(experiment.trial).diagnose(experiment, objection, sources);
   const culprit = experiment.profiles[0] as Profile;
+  if (failure?.crash !== undefined) return { ...failure.crash, culprit };
   return failure?.isCrash === true
     ? { kind: 'crash', culprit, remedy: FOR_CRASH }
     : { kind: 'no response', culprit, remedy: FOR_NO_RESPONSE };
@@ -88,7 +89,8 @@ function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
 
 export function explains(known: Likeness, cause: Likeness): boolean {
   const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
-  if (!known.routes.some((route) => cause.routes.includes(route))) return false;
+  if (cause.scope !== 'service' && !known.routes.some((route) => cause.routes.includes(route))) return false;
+  if ((known.scope ?? cause.scope) !== undefined) return isAlike && (known.level === 'error' || cause.level === 'warning');
   if ([known, cause].some(({ kind }) => SEPARATE.includes(kind))) return isAlike;
   // Writes without a transaction also show as races.
   if (known.kind === 'partial write' && ['race', 'visible intermediate state', 'read after the write'].includes(cause.kind)) return true;

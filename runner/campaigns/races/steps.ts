@@ -46,6 +46,13 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
   const routine = new Set<string | undefined>();
   let open = 0;
   let isRacing = false;
+  let watched: Extract<RacesEvent, { type: 'races.watch' }> | undefined;
+  let app: string | undefined;
+  const numbered = (name: string): string => {
+    const nth = (counts.get(name) ?? 0) + 1;
+    counts.set(name, nth);
+    return nth === 1 ? name : `${name} #${nth}`;
+  };
   const add = (text: string | undefined, { within, source }: Origin, otherwise?: string): void => {
     const request = requests.get(within ?? -1) ?? otherwise;
     if (request !== undefined && text !== undefined) steps.push({ request, text, ...(source === undefined ? {} : { source }) });
@@ -54,18 +61,23 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
     const { body, index, observed } = event;
     const own = body as RacesEvent;
     if (own.type === 'races.send' || own.type === 'races.end') isRacing = own.type === 'races.send';
-    if (own.type === 'races.send') {
-      const nth = (counts.get(own.name) ?? 0) + 1;
-      counts.set(own.name, nth);
-      sent.push(own.isRetry ? 'retry' : nth === 1 ? own.name : `${own.name} #${nth}`);
-    } else if (own.type === 'races.end') sent.length = 0;
+    if (own.type === 'races.watch' || own.type === 'races.end') watched = own.type === 'races.watch' ? own : undefined;
+    if (own.type === 'races.send') sent.push(own.isRetry ? 'retry' : numbered(own.name));
+    else if (isRacing && body.type === 'stop') steps.push({ request: '', text: `${event.node} gets SIGTERM` });
+    else if ((isRacing || watched !== undefined) && (body.type === 'exit' || body.type === 'crash'))
+      steps.push({ request: '', text: `${event.node} ${plainWords(event)}` });
+    else if (own.type === 'races.end') sent.length = 0;
     else if (body.type === 'kill') {
       open = 0;
       steps.push({ request: '', text: `${event.node} is killed` });
     } else if (body.type === 'handle' && 'from' in body && body.from === 'test' && sent.length > 0) {
       requests.set(index, sent.shift() ?? '');
       open++;
+      app = event.node;
       add('arrives', { within: index });
+    } else if (isRacing && body.type === 'handle' && event.node === app && observed?.headers !== undefined) {
+      requests.set(index, numbered('webhook'));
+      add(shownText(`${observed.request} -> ${observed.result?.split(' ')[0] ?? 'no response'}`), { within: index });
     } else if (body.type === 'send' && 'to' in body && body.to === 'test' && observed?.result !== undefined) {
       if (requests.has(observed.partner ?? -1)) open--;
       add(shownText(`responds ${observed.result.split(' ')[0]}`), { within: observed.partner, source: event.source });
@@ -75,7 +87,8 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
       const isOfRace = open > 0 && event.within === undefined && 'pid' in body && !routine.has(observed?.request);
       const text = textOf(event);
       const isNews = isRacing && text !== undefined && !FINDS_NOTHING.test(text) && steps.slice(-2).some((one) => one.text !== text);
-      add(text, event, isOfRace ? '(app)' : isNews && sources.some((source) => concerns(text, source)) ? '(background)' : undefined);
+      if (watched !== undefined) add(text, event, watched.as ?? ('from' in body ? String(body.from) : event.node));
+      else add(text, event, isOfRace ? '(app)' : isNews && sources.some((source) => concerns(text, source)) ? '(background)' : undefined);
     }
     for (const note of observed?.notes ?? []) add(shownText(note.words), note);
   }

@@ -6,7 +6,7 @@ import { joined } from '../access.js';
 import { type Excuse, type Fact, sourcesOf } from '../facts.js';
 import type { Outcome, Result } from '../observation.js';
 import { isKept } from '../sources.js';
-import type { Serial } from '../trial.js';
+import type { Trial } from '../trial.js';
 import type { Comparer } from './comparer.js';
 import { Excusing, type Sides } from './excuses.js';
 import { rearranged } from './order.js';
@@ -16,7 +16,7 @@ import { statusOf } from './statuses.js';
 import { responseFacts } from './volatile.js';
 
 export interface Baseline {
-  readonly serial: Serial;
+  readonly serial: Trial;
   /** With different seeds. */
   readonly outcomes: readonly Outcome[];
 }

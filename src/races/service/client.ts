@@ -2,9 +2,10 @@
 import http from 'node:http';
 import { noteSecrets } from '../../core/secrets/known-secrets.js';
 import type { JsonValue } from '../../simulation/sim.js';
-import { decoded, encoded } from '../bodies.js';
+import { decoded, encoded, firstHalfOf } from '../bodies.js';
 import type { RaceHeaders, RaceRequest, RaceResponse } from '../definition.js';
 import { structured } from '../sources.js';
+import type { Sent } from '../trial.js';
 
 /** Longer than any lock timeout that a service is likely to have. */
 const RESPONSE_TIMEOUT_MS = 120_000;
@@ -28,7 +29,11 @@ export interface Exchange {
   disconnect(): void;
 }
 
-export function send(url: URL, [method, path, given, headers]: RaceRequest): Exchange {
+export function send(
+  url: URL,
+  [method, path, given, headers]: RaceRequest,
+  { isCut, timeoutMs = RESPONSE_TIMEOUT_MS }: Pick<Sent, 'isCut' | 'timeoutMs'> = {},
+): Exchange {
   noteSecrets('', path);
   for (const [name, value] of Object.entries(plainHeaders(headers))) noteSecrets(name, value);
   const request = http.request({
@@ -40,7 +45,7 @@ export function send(url: URL, [method, path, given, headers]: RaceRequest): Exc
     headers: plainHeaders(headers),
     agent: false,
   });
-  const timer = setTimeout(() => request.destroy(new Error(`no response in ${RESPONSE_TIMEOUT_MS / 1_000} s`)), RESPONSE_TIMEOUT_MS);
+  const timer = setTimeout(() => request.destroy(new Error(`no response in ${timeoutMs / 1_000} s`)), timeoutMs);
   const response = new Promise<RaceResponse>((resolve) => {
     const failed = ({ message }: Error): void => resolve({ status: 0, headers: {}, body: message });
     request.on('error', failed).on('response', (message) => {
@@ -59,7 +64,8 @@ export function send(url: URL, [method, path, given, headers]: RaceRequest): Exc
       // With the header Expect, Node has sent them already.
       for (const [name, value] of request.headersSent ? [] : Object.entries(usual))
         if (value !== undefined && !request.hasHeader(name)) request.setHeader(name, value);
-      request.end(body);
+      if (isCut === true) request.write(firstHalfOf(Buffer.from(body ?? '')));
+      else request.end(body);
     },
     (error: Error) => request.destroy(error),
   );

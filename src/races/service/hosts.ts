@@ -32,6 +32,8 @@ export class ServiceHosts {
   /** All but the app, by name. */
   readonly others: Record<string, HostHandle<unknown>> = {};
   readonly apps: HostHandle<number>[] = [];
+  /** Whether instances that start from now on are restarted after a crash, instead of failing the run. */
+  isSupervised = false;
   readonly #definition: RacesDefinition;
   readonly #in: Surroundings;
   readonly #url: URL;
@@ -84,7 +86,7 @@ export class ServiceHosts {
     const name = this.apps.length === 0 ? first : `${first}-${this.apps.length + 1}`;
     const options = Object.fromEntries(Object.entries(this.#definition).filter(([option]) => Object.hasOwn(PROGRAM_OPTIONS, option)));
     this.#in.tap.apps.push(name);
-    const handle = this.#startProgram(name, this.#definition.app, options);
+    const handle = this.#startProgram(name, this.#definition.app, this.isSupervised ? { ...options, restart: 'on-failure' } : options);
     this.apps.push(handle);
     return this.#listening(handle, this.#port);
   }

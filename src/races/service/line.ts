@@ -1,9 +1,12 @@
 /** One outgoing connection, which a trial can hold or break. A held message delays only its own connection, as a slow network would. */
 import type { RunningProcess } from '../../core/environment.js';
 import type { TcpConnection, TcpHandler } from '../../core/tcp.js';
+import { END_OF_HEAD, httpMessagesIn } from '../../wire/http.js';
 
 /** A held message looks for its release by a timer of its own, so that the trace keeps its line and its request. */
 export const LOOK_MS = 2;
+
+export type Done = Parameters<TcpConnection['send']>[1];
 
 export interface LineControl {
   isReleased(): boolean;
@@ -17,15 +20,17 @@ export class Line {
   readonly #control: LineControl;
   /** The writes of each message that waits. */
   readonly #held: (() => void)[][] = [];
+  readonly #handler: TcpHandler;
   #losesReply = false;
 
   constructor(process: RunningProcess, connection: TcpConnection, handler: TcpHandler, control: LineControl) {
     this.#process = process;
     this.#connection = connection;
     this.#control = control;
+    this.#handler = handler;
 
     const end = connection.end.bind(connection);
-    connection.end = () => this.inTurn(end);
+    connection.end = () => this.write(end, () => undefined);
     const data = handler.data.bind(handler);
     handler.data = (bytes) => {
       if (!this.#losesReply) return data(bytes);
@@ -52,10 +57,11 @@ export class Line {
     );
   }
 
-  /** Writes now, or after what is held. */
-  inTurn(write: () => void): void {
-    if (this.isHolding) this.#held.at(-1)?.push(write);
-    else write();
+  /** Writes now, or after what is held. The program takes a held write for sent. */
+  write(send: (done: Done) => void, done: Done): void {
+    if (!this.isHolding) return send(done);
+    this.#held.at(-1)?.push(() => send(() => undefined));
+    done();
   }
 
   holdReply(): void {
@@ -71,6 +77,25 @@ export class Line {
         resume();
       },
     );
+  }
+
+  /** The program hears nothing more from its peer, from now on or from the end of the head of an HTTP response. */
+  stallReply(afterHead: boolean): void {
+    const data = this.#handler.data.bind(this.#handler);
+    let head = afterHead ? '' : END_OF_HEAD;
+    this.#handler.ended = () => undefined;
+    this.#handler.failed = () => undefined;
+    this.#handler.data = (bytes) => {
+      if (head.includes(END_OF_HEAD)) return;
+      const before = head.length;
+      head += Buffer.from(bytes).toString('latin1');
+      const endAt = head.indexOf(END_OF_HEAD);
+      if (endAt === -1) return data(bytes);
+      // A response without a body is complete, and its connection serves the next call.
+      if (httpMessagesIn(Buffer.from(head.slice(0, endAt) + END_OF_HEAD, 'latin1'), 'RESPONSE')[0]?.isComplete === true)
+        this.#handler.data = data;
+      data(bytes.subarray(0, endAt + END_OF_HEAD.length - before));
+    };
   }
 
   loseReply(): void {

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
+import { changesStore } from '../../wire/protocol.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';
 import { type Excuse, type Fact, isAppendOnly, type Period, sourcesOf } from '../facts.js';
 import { unique } from '../judge/paths.js';
@@ -9,7 +10,9 @@ import { type NamedRequests, requestsOf } from '../named-requests.js';
 import { consultedBy } from '../observation.js';
 import { readSource } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
+import type { Call } from '../stores/calls/calls.js';
 import { fileFacts } from '../stores/files.js';
+import { isToStore } from '../stores/lookup.js';
 import type { Store } from '../stores/store.js';
 import type { Sent } from '../trial.js';
 import { contentOf, type Exchange, send } from './client.js';
@@ -56,11 +59,12 @@ export class Service {
   againstSnapshot: string | undefined;
   /** Whether its programs have used a store while they started. */
   hasMigrated = false;
+  writesAtStart = false;
   #saved: Snapshot['stores'] | undefined;
   #setup: unknown;
   #filesAfterSetup = '';
   #setupPeriod: Period = { fromMs: 0, toMs: 0 };
-  #sinceMs = 0;
+  #sinceMs = Date.now();
   readonly #directory: string;
   readonly #runBeganMs = Date.now();
 
@@ -105,11 +109,17 @@ export class Service {
     return { setup: this.#setup, stores, images, atMs: Date.now() - this.#runBeganMs };
   }
 
-  send({ name, isSecond, isSpoiled }: Sent): Exchange {
+  send({ name, isSecond, isSpoiled, ...manner }: Sent): Exchange {
     const request = this.named.requests.get(name);
     if (request === undefined) throw new UsageError(`the description has no request '${name}' any more; run 'kelpie-dst races' again`);
     const [method, path] = request;
-    return send(this.hosts.urlOf(isSecond === true ? 1 : 0), isSpoiled === true ? [method, path, {}] : request);
+    return send(this.hosts.urlOf(isSecond === true ? 1 : 0), isSpoiled === true ? [method, path, {}] : request, manner);
+  }
+
+  /** Sends a request of another host again. */
+  async deliver({ method, path, headers, body }: Call): Promise<void> {
+    const own = [...headers].filter(([name]) => !/^(?:connection|content-length|content-encoding|transfer-encoding)$/.test(name));
+    await send(new URL('/', this.hosts.urlOf(0)), [method, path, body, Object.fromEntries(own)]).response;
   }
 
   /** Waits until the work that follows a response has ended. */
@@ -183,7 +193,9 @@ export class Service {
     this.#saved = snapshot?.stores;
     await this.hosts.startOthers(startsOnData ? snapshot.images : undefined);
     if (startsOnData) this.#restore();
+    const messages = this.tap.begin();
     await this.#startApps(instances);
+    this.writesAtStart = messages.some((message) => isToStore(message) && changesStore(message) && message.changesNothing !== true);
     const filesAtStart = this.#dataFiles();
     this.hasMigrated = this.tap.hasUsedStore;
 

@@ -2,6 +2,8 @@
 import type { Platform, ProgramEvent, Random, Tracer } from '../../core/ports.js';
 import { FIRST_RANGE } from '../id-ranges.js';
 import type { Outcome, Result } from '../observation.js';
+import { routeOf } from '../sources.js';
+import { callFacts } from '../stores/calls/call-facts.js';
 import type { Sent, Trial } from '../trial.js';
 import { contentOf } from './client.js';
 import type { Service } from './service.js';
@@ -16,6 +18,8 @@ const ID_SHIFT_MAX = 1_000;
 export type RacesEvent =
   | { readonly type: 'races.send'; readonly name: string; readonly isRetry: boolean }
   | { readonly type: 'races.hold'; readonly name: string; readonly message: string }
+  /** What programs do from now on belongs to the trial, even without a request. */
+  | { readonly type: 'races.watch'; readonly as?: string }
   | { readonly type: 'races.release' }
   | { readonly type: 'races.end' };
 
@@ -69,6 +73,7 @@ export class TrialStage {
       await service.settle();
     }
     await sleep(this.#random.int(SHIFT_MS_MAX));
+    this.tap.reset();
     this.isRacing = true;
   }
 
@@ -85,9 +90,13 @@ export class TrialStage {
   /** Waits for the work of these requests, and reads the state. */
   async outcomeOf(results: readonly Result[], reads = this.tap.habits.reads): Promise<Outcome> {
     await this.service.settle();
+    // A real provider delivers these again, even if its fake does not.
+    for (const callback of this.tap.callbacks.rejected()) await this.service.deliver(callback).then(() => this.service.settle());
+    const callbacks = this.tap.callbacks.all().map(({ method, path, atMs }) => ({ route: routeOf(method, path), atMs }));
+    const { logins, spent } = callFacts(this.tap.calls());
     this.isRacing = false;
     this.emit({ type: 'races.end' });
-    return { results, state: await this.service.state(reads), excuses: this.service.excuses.splice(0) };
+    return { results, callbacks, logins, spent, state: await this.service.state(reads), excuses: this.service.excuses.splice(0) };
   }
 
   #send(sent: Sent, aim: Aim | undefined): Started {

@@ -1,14 +1,15 @@
 /** Sits between the programs of a service and their outgoing connections. It notes what they send, and acts on a chosen message. */
 import type { RunningProcess } from '../../core/environment.js';
 import type { TcpConnection, TcpHandler } from '../../core/tcp.js';
-import type { Operation, Protocol, Reader } from '../../wire/protocol.js';
+import { changesStore, type Operation, type Protocol, type Reader } from '../../wire/protocol.js';
 import { type Access, ANY } from '../access.js';
 import type { Habits } from '../habits.js';
 import type { Message } from '../observation.js';
 import { type Call, callsIn, type Conversation } from '../stores/calls/calls.js';
 import { accessOfCall, callProtocol } from '../stores/calls/protocol.js';
 import { isNamed, type MessageName } from '../trial.js';
-import { Line } from './line.js';
+import { Callbacks } from './callbacks.js';
+import { type Done, Line } from './line.js';
 
 export interface Aim {
   readonly at: MessageName;
@@ -23,6 +24,7 @@ interface Peer {
 }
 
 interface Tapped {
+  readonly number: number;
   readonly process: RunningProcess;
   readonly peer: Peer;
   readonly reader: Reader;
@@ -36,8 +38,6 @@ interface Tapped {
   last?: Message | undefined;
 }
 
-type Done = Parameters<TcpConnection['send']>[1];
-
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 type Followed = Omit<Message, 'occurrence' | 'atMs'>;
@@ -46,12 +46,13 @@ type Followed = Omit<Message, 'occurrence' | 'atMs'>;
 function follow(tapped: Tapped, operation: Operation): Followed {
   const access = tapped.peer.accessOf(operation);
   // A function may write too.
-  const mayWrite = operation.isWrite || (operation.isStep && access.reads.has(ANY));
+  const mayWrite = changesStore(operation) || (operation.isStep && access.reads.has(ANY));
+  const isNested = operation.transaction === 'begin' && tapped.transaction !== 'none';
   if (operation.transaction === 'begin') tapped.transaction = 'reading';
   if (mayWrite && tapped.transaction === 'reading') tapped.transaction = 'writing';
   const commits = operation.transaction === 'end' ? tapped.transaction === 'writing' : mayWrite && tapped.transaction === 'none';
   if (operation.transaction === 'end') tapped.transaction = 'none';
-  return { ...operation, ...access, commits };
+  return { ...operation, ...access, commits, isNested, connection: tapped.number };
 }
 
 export class Tap {
@@ -68,6 +69,9 @@ export class Tap {
   /** Those on which the app has listened, in that order. */
   readonly ports = new Set<number>();
   readonly nowMs: () => number;
+  readonly callbacks: Callbacks;
+  /** Called before each step of any host is written. */
+  onStep: ((message: Message, line: Line) => void) | undefined;
   habits: Habits;
   /** When a program has last sent something that is no background work. */
   activeAtMs = 0;
@@ -87,6 +91,7 @@ export class Tap {
   readonly #inTransaction = new Set<Tapped>();
   readonly #conversations: Conversation[] = [];
   #messages: Message[] = [];
+  #connections = 0;
   #begunMs = 0;
   #aim: Aim | undefined;
   #isReleased = false;
@@ -94,6 +99,7 @@ export class Tap {
   constructor(habits: Habits, nowMs: () => number) {
     this.habits = habits;
     this.nowMs = nowMs;
+    this.callbacks = new Callbacks(nowMs);
   }
 
   get port(): number | undefined {
@@ -102,6 +108,11 @@ export class Tap {
 
   get hasOpenTransaction(): boolean {
     return this.#inTransaction.size > 0;
+  }
+
+  /** The connections that are in a transaction, and wait for nothing from their server. */
+  get idleInTransaction(): number {
+    return [...this.#inTransaction].filter((tapped) => !this.#waiting.has(tapped)).length;
   }
 
   get isWaitingForServer(): boolean {
@@ -113,12 +124,29 @@ export class Tap {
     this.#messages = [];
     this.#waiting.clear();
     this.#aim = aim;
-    if (aim !== undefined) this.#isReleased = false;
     this.isHit = false;
     this.isQueued = false;
     this.#begunMs = this.nowMs();
     this.activeAtMs = this.#begunMs;
     return this.#messages;
+  }
+
+  /** A trial begins, which may hold messages again. */
+  reset(): void {
+    this.#isReleased = false;
+    this.onStep = undefined;
+    this.callbacks.forget();
+  }
+
+  /** Holds the next such step of any host. Returns the function that says whether it has come. */
+  holdFirst(isMeant: (message: Message) => boolean): () => boolean {
+    let isHeld = false;
+    this.onStep = (message, line) => {
+      if (isHeld || !isMeant(message)) return;
+      isHeld = true;
+      line.hold();
+    };
+    return () => isHeld;
   }
 
   release(): void {
@@ -147,6 +175,8 @@ export class Tap {
       const connection = connect(from, to, handler);
       if (connection.remote.node !== node) this.workers.delete(connection.remote.node);
       if (!this.apps.includes(connection.remote.node)) this.#watch(process, connection, handler);
+      else if (!this.apps.includes(node) && !this.workers.has(node))
+        this.callbacks.watch(connection, handler, this.#lineOf(process, connection, handler));
       return connection;
     };
 
@@ -165,12 +195,10 @@ export class Tap {
     const peer: Peer = this.stores.get(host) ?? { protocol: callProtocol, accessOf: (operation) => accessOfCall(host, operation) };
     const conversation: Conversation | undefined = this.stores.has(host) ? undefined : { peer: host, sent: [], received: [], earlier: 0 };
     if (conversation !== undefined) this.#conversations.push(conversation);
-    const line = new Line(process, connection, handler, {
-      isReleased: () => this.#isReleased,
-      onResumed: () => void (this.activeAtMs = this.nowMs()),
-    });
+    const line = this.#lineOf(process, connection, handler);
     const send = connection.send.bind(connection);
     const tapped: Tapped = {
+      number: this.#connections++,
       process,
       peer,
       reader: peer.protocol(host),
@@ -187,6 +215,13 @@ export class Tap {
       this.#receives(tapped, bytes);
       data(bytes);
     };
+  }
+
+  #lineOf(process: RunningProcess, connection: TcpConnection, handler: TcpHandler): Line {
+    return new Line(process, connection, handler, {
+      isReleased: () => this.#isReleased,
+      onResumed: () => void (this.activeAtMs = this.nowMs()),
+    });
   }
 
   #receives(tapped: Tapped, bytes: Uint8Array): void {
@@ -210,6 +245,7 @@ export class Tap {
     const step = messages.find(({ isStep }) => isStep);
     tapped.last = messages.at(-1);
     if (isApp && step !== undefined) this.#reaches(tapped, step);
+    if (step !== undefined) this.onStep?.(step, tapped.line);
 
     // A hold inside a pipeline divides the write.
     const inner = messages.find((message) => isNamed(message, this.#aim?.at));
@@ -275,15 +311,12 @@ export class Tap {
   }
 
   #write({ process, line, send, conversation }: Tapped, bytes: Uint8Array, messages: readonly Message[], done: Done): void {
-    // The program takes a held write for sent.
-    const isHeld = line.isHolding;
-    line.inTurn(() => {
+    line.write((then) => {
       this.sending = messages;
-      send(bytes, isHeld ? () => undefined : done);
+      send(bytes, then);
       this.sending = [];
       // A fault may have killed the process before the write.
       if (process.isAlive()) conversation?.sent.push(bytes);
-    });
-    if (isHeld) done();
+    }, done);
   }
 }

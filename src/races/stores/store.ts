@@ -20,6 +20,8 @@ export interface Store<Saved = unknown> {
   restore(saved: Saved): void;
   /** What `save` cannot hold, such as tables that the app has created. A later run opens the store with it. */
   image?(): unknown;
+  /** The paths of values that come from its sequences, or refer to such. */
+  idPaths?(): readonly string[];
   /** Skips the time that a patient client would wait for the locks of a killed process. Returns their sources. */
   expire?(): readonly string[];
   /** Makes the operations that arrive next run at the same time. */

@@ -5,7 +5,8 @@ import type { Excuse } from '../facts.js';
 import type { Habits } from '../habits.js';
 import type { Comparer } from '../judge/comparer.js';
 import type { Baseline } from '../judge/judge.js';
-import type { Observation, Outcome } from '../observation.js';
+import type { Rules } from '../judge/rules.js';
+import type { Observation, Outcome, Survey } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { MessageName, Trial } from '../trial.js';
 
@@ -58,11 +59,12 @@ export interface Attempt<T extends Trial = Trial> {
   /** The differences that did not count. */
   readonly excuses: readonly Excuse[];
   /** If the run did not come to its end. */
-  readonly failure: { readonly isCrash: boolean; readonly reason: string } | undefined;
+  readonly failure: { readonly isCrash: boolean; readonly reason: string; readonly crash?: Crash | undefined } | undefined;
 }
 
 /** Undefined if nothing is wrong. */
-export const levelOf = ({ objection, failure }: Attempt): Level | undefined => (failure === undefined ? objection?.problem.level : 'error');
+export const levelOf = ({ objection, failure }: Attempt): Level | undefined =>
+  failure === undefined ? objection?.problem.level : (failure.crash?.level ?? 'error');
 
 export interface Diagnosis {
   /** Such as `lost update`. It is part of the finding's id, so it must never change. */
@@ -72,12 +74,19 @@ export interface Diagnosis {
   /** The request whose code has the gap. */
   readonly culprit: Profile;
   readonly remedy: string;
+  /** Only a finding of the same kind explains it: one of its route, or any. Otherwise those about the same data do too. */
+  readonly scope?: 'route' | 'service' | undefined;
 }
+
+export type Crash = Omit<Diagnosis, 'culprit'> & { readonly level: Level };
 
 /** What a round may use to plan. */
 export interface Planning {
   readonly profiles: readonly Profile[];
   readonly habits: Habits;
+  readonly rules: Rules;
+  readonly survey: Survey;
+  readonly instances: 1 | 2;
   /** What earlier rounds have noted with `Pursuit.lead`, in the order of their plans. */
   readonly leads: readonly Experiment[];
   readonly triples: number;
@@ -105,8 +114,10 @@ export interface Pursuit {
 
 const MESSAGE_LENGTH_MAX = 70;
 
+export const quoted = (text: string): string =>
+  `\`${text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`}\``;
+
 /** A message of the first request, for a sentence. */
 export function shownMessage({ profiles }: Experiment, { signature }: MessageName): string {
-  const text = profiles[0]?.result.messages.find((one) => one.signature === signature)?.text ?? signature;
-  return `\`${text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`}\``;
+  return quoted(profiles[0]?.result.messages.find((one) => one.signature === signature)?.text ?? signature);
 }

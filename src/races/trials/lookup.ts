@@ -1,7 +1,7 @@
 /** Finds the kind of a trial. */
 import { canonical } from '../../core/trace.js';
 import type { Habits } from '../habits.js';
-import type { Serial, Trial } from '../trial.js';
+import type { Trial } from '../trial.js';
 import { TRIAL_KINDS } from './index.js';
 import { surveyPlayer } from './survey.js';
 import type { Player, TrialKind } from './trial-kind.js';
@@ -15,19 +15,27 @@ function among<Kind extends Player>(kinds: readonly Kind[], trial: Trial): Kind 
   return found;
 }
 
+/** In the order in which they are played. */
+export const ROUNDS = TRIAL_KINDS.flatMap(({ rounds, option }) => rounds.map((round) => ({ ...round, option }))).sort(
+  (a, b) => a.rank - b.rank,
+);
+/** The place of the round in which each request meets itself. */
+export const FIRST_RACES = ROUNDS.findIndex(({ option }) => option === undefined);
+export const OPTIONAL_KINDS: readonly string[] = TRIAL_KINDS.flatMap(({ option }) => option ?? []);
+
 export const playerOf = (trial: Trial): Player => among(PLAYERS, trial);
 export const trialKindOf = (trial: Trial): TrialKind => among(TRIAL_KINDS, trial);
 
-const distinct = (serials: readonly Serial[]): readonly Serial[] => [...new Map(serials.map((one) => [canonical(one), one])).values()];
+const distinct = (serials: readonly Trial[]): readonly Trial[] => [...new Map(serials.map((one) => [canonical(one), one])).values()];
 
 /** The baselines of a trial, each once. `all` begins with `usual`. */
-export function serialsOf(trial: Trial, habits: Habits): { readonly usual: readonly Serial[]; readonly all: readonly Serial[] } {
+export function serialsOf(trial: Trial, habits: Habits): { readonly usual: readonly Trial[]; readonly all: readonly Trial[] } {
   const { usual, others } = trialKindOf(trial).baselines(trial, habits);
   return { usual: distinct(usual), all: distinct([...usual, ...others]) };
 }
 
 /** The serial trials that a saved case is compared with, each with its number of seeds. Two show what a changed service generates. */
-export function samplesOfCase(trial: Trial, habits: Habits): readonly (readonly [serial: Serial, seeds: number])[] {
+export function samplesOfCase(trial: Trial, habits: Habits): readonly (readonly [serial: Trial, seeds: number])[] {
   const { usual, all } = serialsOf(trial, habits);
   return all.map((serial, at) => [serial, at < usual.length ? 2 : 1]);
 }

@@ -45,7 +45,6 @@ export const serialKind: TrialKind<Serial> = {
   isRace: false,
   needsOwnStart: ({ restartAfter, recoveryMs = 0 }) => restartAfter !== undefined || recoveryMs > WARM_WAIT_MS_MAX,
   rounds: [{ rank: 60, plan: withOneKey }],
-  countsAs: () => [],
 
   async play(trial, stage) {
     await stage.open(trial);

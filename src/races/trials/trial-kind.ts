@@ -4,8 +4,8 @@ import type { Habits } from '../habits.js';
 import type { Judge } from '../judge/judge.js';
 import type { Observation } from '../observation.js';
 import type { TrialStage } from '../service/stage.js';
-import type { Serial, Trial } from '../trial.js';
-import type { Attempt, Diagnosis, Experiment, Objection, Planning, Pursuit } from './experiment.js';
+import type { Trial } from '../trial.js';
+import type { Attempt, Crash, Diagnosis, Experiment, Objection, Planning, Pursuit } from './experiment.js';
 
 export interface Player<T extends Trial = Trial> {
   /** The values of `kind` in its trials. */
@@ -13,6 +13,8 @@ export interface Player<T extends Trial = Trial> {
   readonly schema: z.ZodType<T>;
   /** Whether it restarts a host or waits for minutes, so that it cannot share a running service with other trials. */
   needsOwnStart?(trial: T): boolean;
+  /** Whether it cannot start from the data of an earlier run. */
+  readonly needsSetup?: true;
   /** Runs inside the simulation. */
   play(trial: T, stage: TrialStage): Promise<Observation>;
 }
@@ -21,15 +23,21 @@ export interface TrialKind<T extends Trial = Trial> extends Player<T> {
   /** Whether requests overlap in it. Findings of races and of interruptions have different causes. */
   readonly isRace: boolean;
   readonly rounds: readonly Round<T>[];
-  /** The counts of the summary to which a trial adds. */
-  countsAs(trial: T): readonly string[];
+  /** Its name in `skip` and in the summary. */
+  readonly option?: string;
+  /** The counts of the summary to which a trial adds, if it has no `option`. */
+  countsAs?(trial: T): readonly string[];
   baselines(trial: T, habits: Habits): Baselines;
+  /** What the report calls a baseline, if not by its requests. */
+  labelOf?(baseline: Trial): string;
   /** Undefined if the outcome is acceptable. It is pure. */
   assess(trial: T, observation: Observation, judge: Judge): Objection | undefined;
   /** Plays the variants that an attempt calls for, and returns the attempts that stand in its place. */
   followUp?(attempt: Attempt<T>, search: Pursuit): Promise<readonly Attempt[]>;
   /** @param sources where the state differs from the nearest serial one */
   diagnose(experiment: Experiment<T>, objection: Objection, sources: readonly string[]): Diagnosis;
+  /** What a crash of the app means in this trial, if it is no plain one. */
+  onCrash?(experiment: Experiment<T>): Crash;
   /** What was done, as a sentence without its period. */
   describe(experiment: Experiment<T>): string;
 }
@@ -42,6 +50,6 @@ export interface Round<T extends Trial = Trial> {
 
 /** The serial trials whose outcomes a trial may have. Most outcomes equal a usual one, which saves running the others. */
 export interface Baselines {
-  readonly usual: readonly Serial[];
-  readonly others: readonly Serial[];
+  readonly usual: readonly Trial[];
+  readonly others: readonly Trial[];
 }

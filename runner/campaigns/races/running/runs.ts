@@ -15,7 +15,7 @@ import { WarmRun } from './warm-channel.js';
 export class Stopped extends Error {}
 
 /** Whether several parts of a search want the result of this trial. */
-export const isReusable = ({ kind }: Trial): boolean => kind === 'serial' || kind === SURVEY.kind;
+export const isReusable = ({ kind, isBaseline }: Trial): boolean => isBaseline === true || kind === 'serial' || kind === SURVEY.kind;
 
 export interface RunsOptions {
   readonly seed: number;

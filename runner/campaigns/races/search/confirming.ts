@@ -18,6 +18,9 @@ import { assessedBy, type Knowledge, Trying, unassessed } from './trying.js';
 /** Serial runs that an objection must survive, over all orders: if another seed repeats it, and if none does. */
 const SAMPLES = { repeated: 12, rare: 48 };
 
+/** The baselines that a kind plays itself migrate or wait for long, so it gets so many times fewer. */
+const COSTLY_FACTOR = 6;
+
 /** The entries of `bestEffort` with which an error would pass: those of one source, and rather of one that nothing reads. */
 function declarationFor(attempt: Attempt, baselines: readonly Baseline[], comparer: Comparer): readonly string[] | undefined {
   const { objection, experiment } = attempt;
@@ -94,7 +97,8 @@ export class Confirming {
   async #sample({ experiment, isCold }: Attempt, count: number): Promise<void> {
     const { usual } = serialsOf(experiment.trial, this.knowledge.habits);
     const samples = new Map(this.knowledge.samples);
-    for (const key of usual.map(canonical)) samples.set(key, Math.max(Math.ceil(count / usual.length), samples.get(key) ?? 0));
+    const total = usual.some(({ isBaseline }) => isBaseline) ? count / COSTLY_FACTOR : count;
+    for (const key of usual.map(canonical)) samples.set(key, Math.max(2, Math.ceil(total / usual.length), samples.get(key) ?? 0));
     this.knowledge = { ...this.knowledge, samples };
 
     const groups = (await this.#trying.baselines(usual, isCold ? usual : [])).map(({ outcomes }) => outcomes);

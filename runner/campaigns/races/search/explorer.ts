@@ -8,7 +8,7 @@ import type { Profile } from '../../../../src/races/profile.js';
 import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
 import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js';
 import { type Attempt, type Experiment, levelOf, type Planning } from '../../../../src/races/trials/experiment.js';
-import { TRIAL_KINDS } from '../../../../src/races/trials/index.js';
+import { FIRST_RACES, ROUNDS } from '../../../../src/races/trials/lookup.js';
 import type { Round } from '../../../../src/races/trials/trial-kind.js';
 import { randomOf } from '../../../../src/sim/random.js';
 import { Findings, type Found, singleInstanceFirst } from '../findings.js';
@@ -115,7 +115,7 @@ export class Explorer {
   /** By round, and in the first one in the order of the description. */
   ordered(): readonly Found[] {
     const names = this.#study?.profiles.map(({ name }) => name) ?? [];
-    const placeOf = ({ round, finding }: Found): number => (round === 0 ? names.indexOf(finding.requests[0] ?? '') : names.length);
+    const placeOf = ({ round, finding }: Found): number => (round <= FIRST_RACES ? names.indexOf(finding.requests[0] ?? '') : names.length);
     return this.findings.all.toSorted((a, b) => placeOf(a) - placeOf(b));
   }
 
@@ -160,7 +160,9 @@ export class Explorer {
   }
 
   async #rounds(whole: Study, confirming: Confirming): Promise<void> {
-    const rounds = TRIAL_KINDS.flatMap((kind) => kind.rounds).sort((a, b) => a.rank - b.rank);
+    const { skip } = whole.survey.options;
+    if (skip.length > 0) this.#tally.notTried.add(`${skip.join(', ')}, because of 'skip'`);
+    const rounds = ROUNDS.map((round) => (skip.includes(round.option ?? '') ? { ...round, option: undefined, plan: () => [] } : round));
     const plan = async (round: Round, observe: Planning['observe']): Promise<{ experiments: readonly Experiment[]; notes: Pursued }> => {
       const notes: Pursued = { suspicions: [], counts: [], excuses: [], leads: [], notTried: [] };
       const experiments = await round.plan({
@@ -191,6 +193,7 @@ export class Explorer {
       this.#total += this.#done - doneBefore + own.length - (estimates[at] ?? 0);
       this.findings.round = at;
       await this.#round(own, confirming);
+      if (round.option !== undefined) this.#tally.count(round.option, 0);
     }
   }
 

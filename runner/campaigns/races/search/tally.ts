@@ -3,6 +3,7 @@ import type { RacesReport } from '../../../../reports/races-report.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
 import { kindOf } from '../../../../src/races/sources.js';
+import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import { EVERY_REQUEST, type Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
 import type { Pursued } from './trying.js';
@@ -35,10 +36,11 @@ function notesOnSpeed({ cold }: Lane): readonly string[] {
 export class Tally {
   readonly notTried = new Set<string>();
   readonly #counts = { pairs: 0, interleavings: 0, onTwoInstances: 0, limits: 0, crashPoints: 0, lostResponses: 0, triples: 0 };
+  readonly #kinds: Record<string, number> = {};
   readonly #excuses = new Map<string, Explored['excuses'][number]>();
 
   count(name: string, added: number): void {
-    const counts: Record<string, number> = this.#counts;
+    const counts: Record<string, number> = OPTIONAL_KINDS.includes(name) ? this.#kinds : this.#counts;
     counts[name] = (counts[name] ?? 0) + added;
   }
 
@@ -54,7 +56,7 @@ export class Tally {
     const { profiles = [], notes = [], notTried = [], skipped = [] } = study ?? {};
     const repeated = profiles.filter(({ isRepeated, hasIdempotencyKey }) => isRepeated && !hasIdempotencyKey).map(({ name }) => name);
     return {
-      tried: { requests: profiles.length, ...this.#counts, runs: counts.cold + counts.warm, warmRuns: counts.warm },
+      tried: { requests: profiles.length, ...this.#counts, kinds: this.#kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
       notTried: [...notTried, ...this.notTried],
       notCompared: study === undefined ? [] : notComparedIn(study, rules ?? study.rules, ignored.unmatched),
       excuses: [...this.#excuses.values(), ...skipped],

@@ -6,7 +6,7 @@ import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { type Baseline, Judge } from '../../../../src/races/judge/judge.js';
 import type { Outcome } from '../../../../src/races/observation.js';
 import { planFor, sampleOf } from '../../../../src/races/plan.js';
-import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
+import { serialOf, type Trial } from '../../../../src/races/trial.js';
 import { type Attempt, type Experiment, levelOf, type Pursuit } from '../../../../src/races/trials/experiment.js';
 import { serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
 import type { Answer, Lane } from '../running/lane.js';
@@ -33,7 +33,8 @@ export interface Pursued {
 
 export function unassessed<T extends Trial>(experiment: Experiment<T>, { observation, run }: Answer): Attempt<T> {
   const hasEnded = run === undefined || (observation !== undefined && run.verdict === 'pass');
-  const failure = hasEnded ? undefined : { isCrash: run.verdict === 'crash', reason: run.reason ?? run.pending.join('; ') };
+  const crash = run?.verdict === 'crash' ? trialKindOf(experiment.trial).onCrash?.(experiment) : undefined;
+  const failure = hasEnded ? undefined : { crash, isCrash: run.verdict === 'crash', reason: run.reason ?? run.pending.join('; ') };
   return { experiment, observation, isCold: run !== undefined, objection: undefined, excuses: [], failure };
 }
 
@@ -80,7 +81,7 @@ export class Trying {
       lead: (experiment) => void pursued.leads.push(experiment),
       async pursue(experiment) {
         const kind = trialKindOf(experiment.trial);
-        pursued.counts.push(...kind.countsAs(experiment.trial));
+        pursued.counts.push(...(kind.option === undefined ? (kind.countsAs?.(experiment.trial) ?? []) : [kind.option]));
         const attempt = await pursuit.attempt(experiment);
         return (await kind.followUp?.(attempt, pursuit)) ?? [attempt];
       },
@@ -103,8 +104,8 @@ export class Trying {
   }
 
   /** @param cold those of them whose first outcome must come from a new process */
-  baselines(serials: readonly Serial[], cold: readonly Serial[] = []): Promise<readonly Baseline[]> {
-    const baselineOf = async (trial: Serial): Promise<Baseline> => {
+  baselines(serials: readonly Trial[], cold: readonly Trial[] = []): Promise<readonly Baseline[]> {
+    const baselineOf = async (trial: Trial): Promise<Baseline> => {
       const key = canonical(trial);
       const isCold = cold.some((one) => canonical(one) === key);
       const length = this.#knowledge.samples.get(key) ?? 1;
@@ -114,7 +115,7 @@ export class Trying {
     return Promise.all(serials.map(baselineOf));
   }
 
-  #knownBaselines(serials: readonly Serial[]): readonly Baseline[] {
+  #knownBaselines(serials: readonly Trial[]): readonly Baseline[] {
     return serials.map((serial) => {
       const plan = planFor(serial, this.#knowledge.habits);
       return { serial, outcomes: outcomesIn([this.#lane.known({ plan, nth: 0, isCold: true }) ?? this.#lane.known({ plan, nth: 0 })]) };

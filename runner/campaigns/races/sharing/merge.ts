@@ -1,6 +1,7 @@
 /** Joins the data of shards into that of the undivided search. It runs nothing. */
 import type { RaceFinding, Tried } from '../../../../reports/races-report.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
+import { FIRST_RACES } from '../../../../src/races/trials/lookup.js';
 import { explains, numbered } from '../findings.js';
 import type { Saved, Searched } from '../report-of.js';
 import type { Explored } from '../search/tally.js';
@@ -61,19 +62,20 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
     const finding = findingOf(group, merged);
     const formerIds = merged.map((one) => one.formerId);
     const formerId = renumbered(group.confirmed.formerId, formerIds);
-    const isEarly = group.first.round === 0 && finding.level === 'error';
+    const isEarly = group.first.round <= FIRST_RACES && finding.level === 'error';
     merged.push({ finding, formerId, place: isEarly ? names.indexOf(finding.requests[0] ?? '') : names.length });
   }
   return merged.sort((a, b) => a.place - b.place);
 }
 
 function triedIn(shards: Shards): Tried {
-  const tried = { ...shards[0].searched.explored.tried };
-  for (const name of Object.keys(tried) as (keyof Tried)[]) {
+  const { kinds: ofFirst, ...tried } = shards[0].searched.explored.tried;
+  for (const name of Object.keys(tried) as (keyof typeof tried)[]) {
     const counts = shards.map(({ searched }) => searched.explored.tried[name]);
     tried[name] = OF_THE_PLAN.includes(name) ? Math.max(...counts) : sum(counts);
   }
-  return tried;
+  const trialsOf = (kind: string): number => sum(shards.map(({ searched }) => searched.explored.tried.kinds[kind] ?? 0));
+  return { ...tried, kinds: Object.fromEntries(Object.keys(ofFirst).map((kind) => [kind, trialsOf(kind)])) };
 }
 
 function excusesIn(all: Explored['excuses']): Explored['excuses'] {

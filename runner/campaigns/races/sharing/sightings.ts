@@ -20,9 +20,10 @@ interface Noted extends Omit<Sighting, 'cause' | 'confirmed'> {
   suspicion?: Attempt;
 }
 
-const likenessOf = ({ kind, formerKind = kind, level, sources, isRace, routes }: Likeness): Likeness => ({
+const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, routes }: Likeness): Likeness => ({
   kind,
   formerKind,
+  scope,
   level,
   sources,
   isRace,

@@ -10,6 +10,7 @@ import { isSuccess } from '../../../../src/races/judge/statuses.js';
 import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
 import { fileSource, isCall } from '../../../../src/races/sources.js';
 import { serialOf } from '../../../../src/races/trial.js';
+import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import type { Lane } from '../running/lane.js';
 import { countersOf } from './counters.js';
 import { leftOut } from './failing.js';
@@ -34,10 +35,17 @@ export interface Basics {
   readonly caveats: readonly Caveat[];
 }
 
-function wantedOf({ requests }: Survey, only: readonly string[]): readonly RequestFacts[] {
+/** Throws UsageError. */
+function checkNames(owner: string, what: string, given: readonly string[], known: readonly string[]): void {
+  const unknown = given.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new UsageError(`${owner}: there is no ${what} '${unknown}'; choose from ${known.join(', ')}`);
+}
+
+function wantedOf({ requests, options }: Survey, only: readonly string[]): readonly RequestFacts[] {
   const names = requests.map(({ name }) => name);
-  const unknown = only.find((name) => !names.includes(name));
-  if (unknown !== undefined) throw new UsageError(`--only: there is no request '${unknown}'; choose from ${names.join(', ')}`);
+  checkNames('--only', 'request', only, names);
+  checkNames("'events'", 'request', options.events.flat(), names);
+  checkNames("'skip'", 'kind of trial', options.skip, OPTIONAL_KINDS);
   return requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
 }
 

@@ -39,6 +39,7 @@ const FIRST_SAMPLES = 3;
 export interface Study {
   readonly habits: Habits;
   readonly rules: Rules;
+  readonly survey: Survey;
   /** Of the requests that can be used. */
   readonly profiles: readonly Profile[];
   readonly instances: 1 | 2;
@@ -229,6 +230,7 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
     habits: studying.habits,
     rules: { ...origins, caches, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort },
     profiles: profilesOf(all, reads, idle, records),
+    survey: idle.survey,
     instances: idle.survey.options.instances,
     skipped: [
       ...caches.map((what) => ({ what, why: 'it is filled like a cache' })),

@@ -3,7 +3,7 @@ import { isObject } from '../../../core/values.js';
 import type { JsonValue } from '../../../simulation/sim.js';
 import { isReadMethod } from '../../../wire/http.js';
 import { type Excuse, type Fact, sourcesOf } from '../../facts.js';
-import { leavesIn } from '../../judge/paths.js';
+import { groupedBy, leavesIn } from '../../judge/paths.js';
 import { callSource, partsOf, structured } from '../../sources.js';
 import type { Call } from './calls.js';
 
@@ -51,7 +51,21 @@ function credentialsOf({ headers }: Call): readonly string[] {
   return presented.map(([, value]) => value.replace(/^\S+ /, ''));
 }
 
-export function callFacts(calls: readonly Call[]): { readonly facts: readonly Fact[]; readonly excuses: readonly Excuse[] } {
+interface CallFacts {
+  readonly facts: readonly Fact[];
+  readonly excuses: readonly Excuse[];
+  /** As in `Outcome`. */
+  readonly logins: readonly string[];
+  readonly spent: readonly string[];
+}
+
+function spentIn(calls: readonly Call[]): readonly string[] {
+  const isRefused = ({ status = 0 }: Call): boolean => status >= 400 && status < 500;
+  const repetitions = [...groupedBy(calls, (call) => JSON.stringify([call.peer, call.path, call.body, credentialsOf(call)])).values()];
+  return sourcesOf(repetitions.filter((same) => same.some(isRefused) && !same.every(isRefused)).flatMap((same) => same.map(factOf)));
+}
+
+export function callFacts(calls: readonly Call[]): CallFacts {
   const credentials = calls.flatMap(credentialsOf);
   const writing = calls.filter((call) => !isReadMethod(call.method) && !isGraphQlQuery(structured(call.body)));
   const logins = sourcesOf(writing.filter((call) => fetchesCredential(call, credentials)).map(factOf));
@@ -67,5 +81,5 @@ export function callFacts(calls: readonly Call[]): { readonly facts: readonly Fa
     else facts.push(fact);
     identities.add(identity);
   }
-  return { facts, excuses };
+  return { facts, excuses, logins, spent: spentIn(writing) };
 }

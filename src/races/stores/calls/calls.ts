@@ -20,6 +20,7 @@ export interface Call {
   readonly body: string;
   /** The body of its response, if one has come. */
   readonly reply?: string | undefined;
+  readonly status?: number | undefined;
 }
 
 const textOf = ({ body, headers }: HttpMessage): string => decoded(body, headers.get('content-encoding'));
@@ -33,9 +34,9 @@ export function callsIn({ peer, sent, received }: Conversation): readonly Call[]
   const bytes = Buffer.concat(sent);
   const requests = httpMessagesIn(bytes, 'REQUEST').filter(({ isComplete }) => isComplete);
   const responses = httpMessagesIn(Buffer.concat(received), 'RESPONSE');
-  const replies = responses.filter(({ status }) => status >= 200).map(textOf);
+  const replies = responses.filter(({ status }) => status >= 200).map((one) => ({ reply: textOf(one), status: one.status }));
   return [
     ...mailsIn(bytes).map((mail) => mailCall(peer, mail)),
-    ...requests.map((request, at) => ({ ...request, peer, body: textOf(request), reply: replies[at] })),
+    ...requests.map((request, at) => ({ ...request, peer, body: textOf(request), ...replies[at] })),
   ];
 }

@@ -10,13 +10,16 @@ import type { Fact } from '../../facts.js';
 import type { Habits } from '../../habits.js';
 import { FIRST_RANGE, startOfSequence } from '../../id-ranges.js';
 import type { Store, StoreKind, StorePlace } from '../store.js';
-import { type Layout, layoutsOf } from './layout.js';
+import { type Layout, layoutsOf, queryIn } from './layout.js';
 import { withBossJob } from './pg-boss.js';
 import { POSTGRES, postgresProtocol } from './protocol.js';
 import { rowsOf, rowsOfNewTables } from './rows.js';
 import { restoreDatabase, saveDatabase, type SavedDatabase } from './snapshot.js';
 
 const CURRENT_TRANSACTION = 'select txid_current() % 4294967296 as id';
+const ID_COLUMNS = `select lower(relname) as "table", attname as "column" from pg_attribute a join pg_class c on c.oid = attrelid
+  where c.oid >= 16384 and relkind in ('r', 'p') and attnum > 0 and not attisdropped and (pg_get_serial_sequence(c.oid::regclass::text, attname) is not null
+    or exists (select from pg_constraint where conrelid = c.oid and contype = 'f' and attnum = any (conkey)))`;
 
 type Server = HostHandle<unknown> & PostgresMethods;
 
@@ -82,6 +85,15 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
 
   image(): FileTree | undefined {
     return savedData(this.#server);
+  }
+
+  idPaths(): readonly string[] {
+    const columns = this.#layouts().flatMap(({ database }) =>
+      queryIn(this.#server, database)<{ table: string; column: string }>(ID_COLUMNS),
+    );
+    return this.collections.flatMap((source) =>
+      columns.filter(({ table }) => table === bareNameOf(source)).map(({ column }) => `${source}.${column}`),
+    );
   }
 
   overlap(): void {

@@ -1,8 +1,8 @@
 /** Two or three requests overlap. */
 import { isConflict, statusOf } from '../../judge/statuses.js';
 import type { Result } from '../../observation.js';
-import type { Sent } from '../../trial.js';
-import { type Attempt, levelOf, shownMessage } from '../experiment.js';
+import type { Sent, Trial } from '../../trial.js';
+import { type Attempt, type Experiment, levelOf, shownMessage } from '../experiment.js';
 import type { TrialKind } from '../trial-kind.js';
 import { assessRace, RACE_PROBLEMS, serialOrders } from './assess.js';
 import { diagnoseRace } from './diagnose.js';
@@ -37,7 +37,7 @@ function needsSecondInstance({ experiment: { trial, profiles, isCold }, observat
 }
 
 /** The same, with the second request on a second instance. */
-function onTwoInstances({ trial, ...rest }: Race): Race {
+export function onTwoInstances<T extends Trial>({ trial, ...rest }: Experiment<T>): Experiment<T> {
   const sent = trial.sent.map((one, at): Sent => (at === 1 ? { ...one, isSecond: true } : one));
   return { ...rest, trial: { ...trial, instances: 2, sent } };
 }

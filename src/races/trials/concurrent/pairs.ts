@@ -18,7 +18,8 @@ export type Race = Experiment<Concurrent>;
 export type Timing = Omit<Sent, 'name'>;
 
 /** At most so many, at even distances. */
-const spread = <T>(items: readonly T[], max: number): readonly T[] => items.filter((_item, at) => at % Math.ceil(items.length / max) === 0);
+export const spread = <T>(items: readonly T[], max: number): readonly T[] =>
+  items.filter((_item, at) => at % Math.ceil(items.length / max) === 0);
 
 export const heldAt = (message: Message | undefined): Timing => (message === undefined ? {} : { holdAt: nameOfMessage(message) });
 

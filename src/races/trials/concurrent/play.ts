@@ -21,7 +21,7 @@ export type Concurrent = z.infer<typeof CONCURRENT>;
 
 export const isOverlapping = (sent: readonly Sent[]): boolean => sent.every(({ holdAt }) => holdAt !== undefined);
 
-function aimOf({ holdAt, holdsReply }: Sent): Aim | undefined {
+export function aimOf({ holdAt, holdsReply }: Sent): Aim | undefined {
   return holdAt && { at: holdAt, act: (line) => (holdsReply === true ? line.holdReply() : line.hold()) };
 }
 

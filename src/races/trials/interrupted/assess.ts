@@ -23,6 +23,7 @@ export const INTERRUPTION_PROBLEMS = {
     label: 'interrupted',
     isDeclarable: true,
   },
+  lostToken: { level: 'warning', says: 'had redeemed a token that works only once, and lost its replacement', label: 'retried' },
   recordedFailure: { level: 'warning', says: 'left data that no serial order writes', label: 'interrupted' },
   retry: { level: 'error', says: 'was retried, and is then done neither once nor twice', label: 'retried' },
   retryBlocked: { level: 'error', says: 'then blocked its own retry', label: 'retried' },
@@ -140,6 +141,8 @@ export function assessInterruption(trial: Interrupted, { retry, ...first }: Obse
   if (retry === undefined) throw new Error('the trial has no retry');
   const objection = new Assessment(judge, first, retry, trial).objection();
   if (objection === undefined) return withoutDoubtfulRecords(judge, (strict) => new Assessment(strict, first, retry, trial).objection());
+  const logins = judge.outcomesOf(first.results).flatMap((serial) => serial.logins ?? []);
+  if (retry.spent?.some((source) => logins.includes(source)) === true) return { ...objection, problem: PROBLEMS.lostToken };
   if (objection.problem.level !== 'error' || trial.kind !== 'lose') return objection;
 
   // Serial runs never show this failure, so they cannot show where the service records it.

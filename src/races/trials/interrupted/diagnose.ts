@@ -22,6 +22,8 @@ const REMEDIES = {
   'write after a failure': "This is harmless if the data only records the failure, as a table of errors does. Then add it to 'ignore'.",
   'entry outside the transaction':
     'This is harmless if the entry is only a log. If people or other systems rely on it, write it in one transaction with the work.',
+  'lost token':
+    'No app can prevent this. Store the replacement at once, and let the user authorize again when the provider rejects a token.',
   'failing retry': 'Recognize work that is done already, and respond as to any repeated request. This client takes it for failed.',
   'key that never expires':
     'Write the key and set its TTL in one MULTI or one Lua script. A rate limit that never resets locks its client out.',
@@ -39,6 +41,7 @@ const KINDS = new Map<Problem, Kind>([
   [INTERRUPTION_PROBLEMS.repairedByRetry, 'half done until retried'],
   [INTERRUPTION_PROBLEMS.recordedFailure, 'write after a failure'],
   [INTERRUPTION_PROBLEMS.unreadEntry, 'entry outside the transaction'],
+  [INTERRUPTION_PROBLEMS.lostToken, 'lost token'],
   [INTERRUPTION_PROBLEMS.lostTtl, 'key that never expires'],
 ]);
 

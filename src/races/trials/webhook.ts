@@ -1,0 +1,214 @@
+/**
+ * Providers deliver webhooks early, twice and out of order, and the final state must be that of an undisturbed delivery. A webhook is a request
+ * from another host to the app, or one of the `events` of the description.
+ */
+import { z } from 'zod';
+import { joined } from '../access.js';
+import { factsIn } from '../facts.js';
+import { NAMES } from '../habits.js';
+import type { Judge } from '../judge/judge.js';
+import type { AttemptRecord } from '../judge/rules.js';
+import { isAccepted } from '../judge/statuses.js';
+import { consultedBy, type Message, type Observation, type Outcome, type Result } from '../observation.js';
+import { isWriter, type Profile } from '../profile.js';
+import type { TrialStage } from '../service/stage.js';
+import { sleep } from '../service/waiting.js';
+import { isCall } from '../sources.js';
+import type { Call } from '../stores/calls/calls.js';
+import { inTurn, type Sent, type Serial, serialOf, TRIAL_FIELDS } from '../trial.js';
+import { heldAt } from './concurrent/pairs.js';
+import { aimOf } from './concurrent/play.js';
+import { type Experiment, type Planning, shownMessage } from './experiment.js';
+import { diagnoseKnown, type KnownProblem, sending, stepsBeforeResponse } from './known-problem.js';
+import type { TrialKind } from './trial-kind.js';
+
+/** A longer hold may reach a timeout of the app. */
+const EARLY_MS_MAX = 4_000;
+const HANDLING_MS = 300;
+
+const WEBHOOK = z.strictObject({
+  kind: z.literal('webhook'),
+  ...TRIAL_FIELDS,
+  delivery: z.literal(['early', 'twice', 'twice at once', 'late']),
+  /** Of a webhook from another host: its place among those that the request causes, and when the next thing that matters happens. */
+  callback: z.strictObject({ nth: z.int().min(0), route: z.string(), waitMs: z.number().min(0) }).optional(),
+  /** Otherwise `sent` are events, and this is the order in which they happened. */
+  events: NAMES.optional(),
+});
+type Webhook = z.infer<typeof WEBHOOK>;
+
+const says = 'left a state that an undisturbed delivery does not leave';
+const REPEATED = {
+  level: 'error',
+  kind: 'webhook applied twice',
+  says,
+  label: 'delivered twice',
+  remedy: "Store the event's id under a unique index, in the same transaction as its work, and do nothing if it is there already.",
+} as const;
+const PROBLEMS: Readonly<Record<Webhook['delivery'], KnownProblem>> = {
+  early: {
+    level: 'error',
+    kind: 'early webhook',
+    says,
+    label: 'delivered early',
+    remedy:
+      'Commit what the webhook looks for before the call, and never overwrite its result afterwards. Or respond to an unknown one with an error, so that it is delivered again.',
+  },
+  twice: REPEATED,
+  'twice at once': REPEATED,
+  late: {
+    level: 'error',
+    kind: 'webhook out of order',
+    says,
+    label: 'out of order',
+    remedy:
+      'Apply an event only if it is newer than what is stored (update ... where version < $1), or fetch the current state from the provider.',
+  },
+};
+
+async function ofCallbacks(profile: Profile, search: Planning): Promise<readonly Experiment<Webhook>[]> {
+  const steps = stepsBeforeResponse(profile);
+  const { callbacks = [] } = (await search.observe(serialOf([profile.name]))) ?? {};
+  const trials = callbacks.flatMap(({ route, atMs }, nth): readonly Webhook[] => {
+    const trial = { kind: 'webhook', ...sending(profile), callback: { nth, route, waitMs: atMs + HANDLING_MS } } as const;
+    const cause = steps.findIndex(({ protocol }) => protocol === 'call');
+    const canBeEarly = nth === 0 && cause !== -1 && atMs <= EARLY_MS_MAX;
+    const holds = canBeEarly
+      ? steps.slice(cause).map((step, at): Sent => ({ name: profile.name, ...heldAt(step), ...(at === 0 && { holdsReply: true }) }))
+      : [];
+    const next = callbacks.slice(nth + 1, nth + 2);
+    return [
+      ...holds.map((held) => ({ ...trial, delivery: 'early', sent: [held] }) as const),
+      { ...trial, delivery: 'twice' },
+      { ...trial, delivery: 'twice at once' },
+      ...next.map((one) => ({ ...trial, delivery: 'late', callback: { nth, route, waitMs: one.atMs + HANDLING_MS } }) as const),
+    ];
+  });
+  return trials.map((trial) => ({ trial, profiles: [profile] }));
+}
+
+/** Each event comes twice, after its successor, and again at the end. */
+function ofEvents(events: readonly string[], { profiles: all }: Planning): readonly Experiment<Webhook>[] {
+  const profiles = events.flatMap((name) => all.filter((one) => one.name === name));
+  if (profiles.length < events.length) return [];
+  const deliver = (delivery: Webhook['delivery'], order: readonly string[], profile: Profile): Experiment<Webhook> => ({
+    trial: { ...serialOf(order), kind: 'webhook', delivery, events },
+    profiles: [profile],
+  });
+  return profiles.flatMap((profile, at) => {
+    const { name } = profile;
+    const late = at === events.length - 1 ? [] : [events.toSpliced(at, 1).toSpliced(at + 1, 0, name), [...events, name]];
+    return [deliver('twice', events.toSpliced(at, 0, name), profile), ...late.map((order) => deliver('late', order, profile))];
+  });
+}
+
+async function plan(search: Planning): Promise<readonly Experiment<Webhook>[]> {
+  const caused = await Promise.all(search.profiles.filter(isWriter).map((profile) => ofCallbacks(profile, search)));
+  return [...caused.flat(), ...search.survey.options.events.flatMap((events) => ofEvents(events, search))];
+}
+
+async function deliverEvents({ sent }: Webhook, stage: TrialStage): Promise<Observation> {
+  const results: Result[] = [];
+  for (const event of sent) {
+    results.push(await stage.start(event).result);
+    await stage.service.settle();
+  }
+  for (const { name } of results.filter((result) => !isAccepted(result))) results.push(await stage.retry({ name }));
+  return stage.outcomeOf(results);
+}
+
+/** One copy is held before its first write, while the other one runs. */
+async function deliverAtOnce({ tap, service }: TrialStage, callback: Call): Promise<void> {
+  tap.holdFirst(({ isWrite }) => isWrite);
+  for (let copy = 0; copy < 2; copy++) {
+    void service.deliver(callback);
+    await sleep(HANDLING_MS);
+  }
+  tap.onStep = undefined;
+}
+
+async function play(trial: Webhook, stage: TrialStage): Promise<Observation> {
+  await stage.open(trial);
+  const { delivery, callback } = trial;
+  if (callback === undefined) return deliverEvents(trial, stage);
+  const { tap, service } = stage;
+  const sent = trial.sent[0] as Sent;
+  if (delivery === 'late' || delivery === 'twice at once') tap.callbacks.hold(callback.nth);
+  const started = stage.start(sent, aimOf(sent));
+  await sleep(Math.ceil(callback.waitMs));
+
+  if (delivery === 'twice') await service.settle();
+  const call = tap.callbacks.all()[callback.nth];
+  stage.hasMissed = call === undefined;
+  if (call !== undefined && delivery === 'twice') await service.deliver(call);
+  if (call !== undefined && delivery === 'twice at once') await deliverAtOnce(stage, call);
+  tap.release();
+  return stage.outcomeOf([await started.result]);
+}
+
+/**
+ * What may differ with the deliveries: entries that nothing reads, such as a log or a history, and the calls for an event that is out of date.
+ * More entries are excused only if other work was done no more often.
+ */
+function traces({ results, state }: Outcome, serial: Outcome, judge: Judge): readonly AttemptRecord[] {
+  const effectsIn = (some: readonly Result[]): readonly Message[] =>
+    some.flatMap(({ messages }) => messages).filter(({ isWrite, changesNothing }) => isWrite && changesNothing !== true);
+  const writesTo = (source: string, some: readonly Result[]): readonly Message[] =>
+    effectsIn(some).filter(({ writes }) => writes.has(source));
+  const consulted = consultedBy(results.flatMap(({ messages }) => messages));
+  const causeMs = serial.callbacks?.[0]?.atMs ?? 0;
+  const handling = effectsIn(serial.results).filter(({ atMs }) => atMs >= causeMs);
+
+  const isTrace = (source: string): boolean => {
+    const hasMore = factsIn(state, source).length > factsIn(serial.state, source).length;
+    if (isCall(source)) return !hasMore;
+    const writes = writesTo(source, results);
+    if (writes.length === 0 || consulted.has(source) || writes.some(({ verb }) => verb !== 'insert')) return false;
+    const work = [...joined(handling).writes].filter((other) => other !== source);
+    const isWorkOnce = work.some((other) => writesTo(other, results).length <= writesTo(other, serial.results).length);
+    const comesFirst = handling[0]?.writes.has(source) === true && handling[0].commits;
+    return !hasMore || isWorkOnce || (work.length > 0 && comesFirst);
+  };
+  const sources = judge.comparer.differing(state, serial.state).filter(isTrace);
+  return sources.map((path) => ({ path, why: 'it follows the deliveries of webhooks, and nothing reads it' }));
+}
+
+const undisturbed = ({ sent, events }: Webhook): Serial => (events === undefined ? inTurn(sent) : serialOf(events));
+
+export const webhookKind: TrialKind<Webhook> = {
+  names: ['webhook'],
+  option: 'webhook',
+  schema: WEBHOOK,
+  isRace: true,
+  // Before the pairs, whose holds let a webhook come early too, without naming it.
+  rounds: [{ rank: 5, plan }],
+  play,
+  baselines: (trial) => ({ usual: [undisturbed(trial)], others: [] }),
+  labelOf: () => 'undisturbed',
+
+  assess(trial, outcome, judge) {
+    const done = undisturbed(trial).sent;
+    const notes = judge
+      .outcomesOf(done)
+      .slice(0, 1)
+      .flatMap((serial) => traces(outcome, serial, judge));
+    const allowed = trial.delivery === 'late' ? notes : notes.filter(({ path }) => !isCall(path));
+    if (judge.leaves(done, outcome.state, { hasAttempts: true, notes: allowed })) return undefined;
+    return { problem: PROBLEMS[trial.delivery], outcome, expected: judge.baselines };
+  },
+
+  // An early webhook also explains what the pairs find in the same data.
+  diagnose: (experiment, objection) => ({
+    ...diagnoseKnown(experiment, objection),
+    ...(experiment.trial.delivery === 'early' && { scope: undefined }),
+  }),
+
+  describe(experiment) {
+    const { delivery, callback, sent } = experiment.trial;
+    const [cause] = sent;
+    if (callback === undefined) return `The events were delivered as ${sent.map(({ name }) => name).join(', then ')}`;
+    const webhook = `The webhook ${callback.route}, which ${cause?.name} causes,`;
+    if (cause?.holdAt === undefined) return `${webhook} was delivered ${delivery === 'late' ? 'after the next one' : delivery}`;
+    return `${webhook} came before ${cause.name} had ${cause.holdsReply === true ? 'the reply to' : 'sent'} ${shownMessage(experiment, cause.holdAt)}`;
+  },
+};
