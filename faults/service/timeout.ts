@@ -1,13 +1,18 @@
 /** The service does not answer in time. The caller cannot know whether it acted on the request. */
 import { judging } from '../../src/core/fault.js';
-import { callers, hits, LONG_EPISODE, parameters, rate } from '../parameters.js';
+import type { Silence } from '../../src/core/seams.js';
+import { callers, type Field, hits, LONG_EPISODE, oneOf, parameters, rate } from '../parameters.js';
+
+const anySilence = oneOf<Silence>('closes', 'before-response', 'within-response');
+/** The cases of 0.3.0 lack it, and close the connection. */
+const silence: Field<Silence> = { ...anySilence, check: (value) => anySilence.check(value === undefined ? 'closes' : value) };
 
 export const timeout = judging('service', {
   id: 'service/timeout',
   summary: 'External services do not respond in time',
   needs: ['service'],
   core: false,
-  ...parameters({ nodes: callers(), rate: rate(100, 1000) }, LONG_EPISODE),
+  ...parameters({ nodes: callers(), rate: rate(100, 1000), silence }, LONG_EPISODE),
   judge: (event, params, random) =>
-    hits(event, params, random) ? { kind: 'fail', code: 'timeout', acted: random.chance(1, 2) } : undefined,
+    hits(event, params, random) ? { kind: 'fail', code: 'timeout', acted: random.chance(1, 2), silence: params.silence } : undefined,
 });

@@ -139,7 +139,7 @@ export interface ConnectionEvent {
 export type ConnectionVerdict = { readonly kind: 'fail' };
 
 export type ServiceVerdict =
-  | { readonly kind: 'fail'; readonly code: ServiceErrorCode; readonly acted: boolean }
+  | { readonly kind: 'fail'; readonly code: ServiceErrorCode; readonly acted: boolean; readonly silence?: Silence | undefined }
   | { readonly kind: 'status'; readonly status: number; readonly headers: Readonly<Record<string, string>>; readonly acted: boolean }
   | { readonly kind: 'delay'; readonly micros: Micros }
   | { readonly kind: 'garble' }
@@ -426,3 +426,6 @@ export interface WorldDisk {
  * loses each change of a name independently.
  */
 export type CrashBehaviour = 'mixed' | 'lose' | 'keep' | 'tear' | 'reorder' | 'lose-names';
+
+/** What a timeout does to an HTTP connection: it is closed after 30 s, or stays open for good, before the response or within it. */
+export type Silence = 'closes' | 'before-response' | 'within-response';

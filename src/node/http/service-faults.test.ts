@@ -78,7 +78,7 @@ describe('an outside service', () => {
     ['service/duplicate-delivery', ['200, 2x']],
     ['service/refused', ['UND_ERR_SOCKET, 0x']],
     ['service/server-crash', ['UND_ERR_SOCKET, 0x', 'UND_ERR_SOCKET, 1x']],
-    ['service/timeout', [/^UND_ERR_SOCKET late, [01]x/]],
+    ['service/timeout', [/^UND_ERR_SOCKET late, [01]x/, /^UND_ERR_HEADERS_TIMEOUT late, [01]x/, 'cut body late, 1x']],
     ['network/lost-response', ['ECONNRESET, 1x']],
     ['network/connection-reset', [/^ECONNRESET, 0x/]],
   ])('under %s', async (id, expected) => {

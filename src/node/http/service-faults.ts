@@ -119,6 +119,13 @@ function apply(
         );
       });
     case 'fail':
+      if (verdict.silence === 'before-response') return afterActing(verdict.acted, () => undefined);
+      if (verdict.silence === 'within-response')
+        return capture(
+          handle,
+          request,
+          (captured) => captured.body.length > 0 && void send(captured).write(captured.body.subarray(0, captured.body.length >> 1)),
+        );
       if (verdict.code !== 'truncated') {
         const micros = verdict.code === 'timeout' ? SILENCE_MICROS : 0;
         return afterActing(verdict.acted, () => process.ambient.after(micros, () => socket.destroy()));
