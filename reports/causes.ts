@@ -21,7 +21,8 @@ const CLOCKS_MAX = 3;
 const WORLD_SHARE_DIVISOR = 3;
 
 /** Packets that arrive are normal, and too many to show. Lost ones are shown. */
-const isNoise = ({ body }: TraceEvent): boolean => body.type === 'send' || body.type === 'deliver';
+const isNoise = ({ body, observed }: TraceEvent): boolean =>
+  (body.type === 'send' && observed?.messages === undefined) || body.type === 'deliver';
 
 /** Types of events in which the world acts on a node. */
 const OF_THE_WORLD: ReadonlySet<string> = new Set(['kill', 'crash', 'boot', 'stop', 'exit', 'pause', 'resume', 'clock']);

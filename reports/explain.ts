@@ -25,7 +25,8 @@ const DISTANCE_MAX = 12;
 const STEPS_BACK_MAX = 60;
 
 /** Packets, which are too many to show. */
-const isPacket = ({ body: { type } }: TraceEvent): boolean => type === 'send' || type === 'deliver';
+const isPacket = ({ body: { type }, observed }: TraceEvent): boolean =>
+  (type === 'send' && observed?.messages === undefined) || type === 'deliver';
 
 /** Events at which a story begins: what led to them concerns earlier calls. */
 const isBeginning = (event: TraceEvent): boolean =>

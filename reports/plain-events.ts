@@ -32,6 +32,7 @@ export function plainWords(event: TraceEvent): string {
   if (text !== undefined) return shownText(`prints ${text.split('\n')[0] ?? ''}`);
   const sentence =
     words ??
+    messageWords(event) ??
     protocolWords(event) ??
     meaning?.sentence ??
     meaningOf(WORLD_EVENTS, body)?.sentence ??
@@ -40,4 +41,9 @@ export function plainWords(event: TraceEvent): string {
   if (typeof error !== 'string' || sentence.includes(error)) return shownText(sentence);
   const short = error.length > ERROR_LENGTH_MAX ? `${error.slice(0, ERROR_LENGTH_MAX)}...` : error;
   return shownText(body.type === 'crash' ? `throws ${short}` : `${sentence} (${short})`);
+}
+
+function messageWords({ body, observed: { messages } = {} }: TraceEvent): string | undefined {
+  if (messages === undefined || !('to' in body)) return undefined;
+  return `sends ${String(body.to)} the WebSocket ${messages.length === 1 ? 'message' : 'messages'} ${messages.join(', ')}`;
 }

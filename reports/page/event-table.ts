@@ -71,7 +71,7 @@ export function encodeEvents(trace: readonly TraceEvent[]): readonly string[] {
     incarnation: trace.map(({ incarnation }) => incarnation),
     cause: trace.map(({ index, cause }) => (cause < 0 ? 0 : index - cause)),
     type: trace.map(({ body, observed }) =>
-      types.numberOf(body.type === 'send' && observed?.result !== undefined ? 'response' : body.type),
+      types.numberOf(body.type === 'send' && (observed?.result ?? observed?.messages) !== undefined ? 'response' : body.type),
     ),
     sentence: trace.map((event) => sentences.numberOf(plainWords(event))),
     hosts: hosts.strings,

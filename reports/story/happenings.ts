@@ -9,6 +9,8 @@ export type Kind =
   | 'response'
   /** A statement, a command, an operation on a file, or an expiry. */
   | 'access'
+  /** Over a WebSocket. */
+  | 'message'
   | 'lock-wait'
   | 'output'
   /** A request or a connection has failed. */
@@ -160,7 +162,11 @@ export class Happenings {
   #addEvent(event: TraceEvent): void {
     const { node, body, observed } = event;
     const key = `${node} ${textOf(event, 'request')}`;
-    if (body.type === 'request') this.unanswered.set(key, event);
+    // No event ends a request that was upgraded to another protocol.
+    if (body.type === 'request' && observed?.result?.startsWith('101') === true)
+      this.#add(event, 'other', { words: `upgrades its connection to ${hostIn(event, 'to')}: ${requestText(event)}` });
+    else if (observed?.messages !== undefined) this.#add(event, 'message');
+    else if (body.type === 'request') this.unanswered.set(key, event);
     else if (body.type === 'answer' || body.type === 'request.failed') this.#settle(event, key);
     else if (body.type === 'handle') this.#addHandled(event);
     else if (body.type === 'send' && observed?.result !== undefined) {

@@ -37,6 +37,8 @@ export interface Observed extends Access {
   readonly partner?: number | undefined;
   /** For a `send` with several responses of HTTP/2, the `handle` events of all but the first. */
   readonly otherPartners?: readonly number[];
+  /** For a `send` over a WebSocket, the messages that it completes. */
+  readonly messages?: readonly string[];
   /** What happened after this event and before the next one. */
   readonly notes?: readonly Note[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */

@@ -11,7 +11,7 @@ export interface ResultInput {
   /** Why the run ended early, if it did. */
   readonly ended: { readonly verdict: Verdict; readonly reason: string } | undefined;
   readonly pending: readonly string[];
-  readonly tcp: { waiting(): readonly string[] };
+  readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
   readonly invariants: InvariantChecker;
   readonly conformance: RunConformance | undefined;
   readonly kernel: Kernel;
@@ -39,9 +39,14 @@ export function resultOf(input: ResultInput): Run {
   const divergences = wouldPass ? (conformance?.unexercised?.() ?? []) : diverged;
   const violations = [...invariants.violations, ...divergences];
   const verdict = invariants.violations.length > 0 ? 'violation' : divergences.length > 0 ? 'spec-divergence' : (ended?.verdict ?? 'pass');
-  const reason = violations.length > 0 ? undefined : ended?.reason;
+  const [stuck] = verdict === 'liveness' ? input.tcp.halfOpen() : [];
+  const hang = stuck && `${stuck.node} did not exit, and its connection to ${stuck.to} is half-open`;
+  const cause = hang === undefined ? ended?.reason : ended?.reason?.replace(/client \S+ has not completed its operations/, hang);
+  const reason = violations.length > 0 ? undefined : cause;
   const isLate = (verdict !== 'pass' && input.pending.length > 0) || violations.some(({ expected }) => expected.endsWith(WITHOUT_FAULTS));
-  const waiting = isLate ? input.tcp.waiting() : [];
+  const waiting = isLate
+    ? [...input.tcp.waiting(), ...(hang === undefined ? [] : [`${hang}: its peer is gone, and only keep-alive or a timeout would end it`])]
+    : [];
   const idleInvariants = invariants.idle();
   return {
     seed: run.seed,

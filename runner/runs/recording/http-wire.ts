@@ -4,7 +4,8 @@ import { isSecretName } from '../../../reports/credentials.js';
 import { MASK } from '../../../src/core/secrets/known-secrets.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import { headOf } from '../../../src/sim/step-labels.js';
-import { type Direction, finalStatusOf, isReadMethod, requestLineOf, startOfMessage } from '../../../src/wire/http.js';
+import { type Direction, END_OF_HEAD, finalStatusOf, isReadMethod, requestLineOf, startOfMessage } from '../../../src/wire/http.js';
+import { WebSocketReader } from '../../../src/wire/websocket.js';
 import type { Write } from './call-origins.js';
 import { cut, observe } from './observe.js';
 
@@ -33,6 +34,24 @@ function parsed(bytes: string, direction: Direction): { readonly headers: Readon
   return { headers, body: cut(shown.replace(/\s+/g, ' ').trim(), BODY_MAX) };
 }
 
+type Frames = Pick<Write, 'isServer' | 'bytes'> & { readonly event: TraceEvent };
+
+/** With a copy of the bytes, which their receiver may unmask in place. */
+const framesOf = (event: TraceEvent, { isServer, bytes }: Omit<Frames, 'event'>): Frames => ({
+  event,
+  isServer,
+  bytes: Uint8Array.from(bytes),
+});
+
+function describeMessages(writes: readonly Frames[]): void {
+  const ofClient = new WebSocketReader();
+  const ofServer = new WebSocketReader();
+  for (const { event, isServer, bytes } of writes) {
+    const messages = (isServer ? ofServer : ofClient).read(bytes);
+    if (messages.length > 0) observe(event, { messages: messages.map((text) => cut(text.replace(/\s+/g, ' '), BODY_MAX)) });
+  }
+}
+
 const keyOf = ({ node, body }: TraceEvent): string => `${node} ${Reflect.get(body, 'request')}`;
 
 export class HttpWire {
@@ -47,6 +66,8 @@ export class HttpWire {
   readonly #overHttp2: Exchange[] = [];
   /** Those of them whose response has not been sent. */
   readonly #streams = new Map<Exchange, { readonly connection: string | undefined; readonly stream: ServerHttp2Stream }>();
+  /** The writes of each connection that has become a WebSocket. */
+  readonly #sockets = new Map<string, Frames[]>();
   #lastWrite: Write | undefined;
 
   asks(event: TraceEvent): void {
@@ -66,8 +87,13 @@ export class HttpWire {
   sends(event: TraceEvent, write: Write): void {
     if (write === this.#lastWrite) return;
     this.#lastWrite = write;
+    if (this.#sockets.has(write.connection)) return void this.#sockets.get(write.connection)?.push(framesOf(event, write));
     const text = headOf(write.bytes, KEPT_MAX);
     const exchanges = this.#exchanges.get(write.connection) ?? [];
+    if (write.isServer && finalStatusOf(text) === '101' && /^upgrade: *websocket/im.test(text)) {
+      const bytes = write.bytes.subarray(text.indexOf(END_OF_HEAD) + END_OF_HEAD.length);
+      this.#sockets.set(write.connection, [framesOf(event, { isServer: true, bytes })]);
+    }
     if (write.isServer) this.#respondsToStreams(event, write);
     if (write.isServer) return this.#responds(event, exchanges, text);
     const { method, path } = requestLineOf(text) ?? {};
@@ -100,6 +126,7 @@ export class HttpWire {
 
   /** Adds to the events of each exchange what was sent in the end. */
   describe(): void {
+    for (const writes of this.#sockets.values()) describeMessages(writes);
     for (const { request, response, asked, handled, responded } of [...this.#exchanges.values(), this.#overHttp2].flat()) {
       const { method = '', path = '' } = requestLineOf(request) ?? {};
       const sent = parsed(request, 'REQUEST');

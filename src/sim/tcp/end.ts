@@ -117,6 +117,15 @@ export class End implements TcpConnection, OutboxOwner, Probed {
     return this.peer.#outbox.isRetransmitting ? 'the network loses what it sends' : 'it has sent nothing';
   }
 
+  /** Whether it is open although its peer is gone, and nothing will ever say so. */
+  get isHalfOpen(): boolean {
+    return (
+      this.isOpen &&
+      this.#isConnected &&
+      (!this.#tcp.hasPower(this.remote.node) || this.peer === undefined || this.peer.#isGone || !this.peer.owner.alive)
+    );
+  }
+
   get waitingBytes(): number {
     return this.#isGone ? 0 : Math.max(0, this.#writtenBytes - this.#sentBytes - this.#bufferBytes);
   }

@@ -131,6 +131,15 @@ export class SimTcp implements Stacks {
       });
   }
 
+  /** The running programs that have opened a connection whose server is gone. */
+  halfOpen(): readonly { readonly node: NodeId; readonly to: string }[] {
+    const ends = [...this.#machines.values()].flatMap((machine) => [...machine.ends]);
+    const abandoned = ends.filter((end) => !end.isServer && end.owner.alive && end.isHalfOpen);
+    // A server is not meant to exit.
+    const serves = (end: End): boolean => [...this.#portsOf(end.local.node).listeners].some(({ owner }) => owner === end.owner);
+    return abandoned.filter((end) => !serves(end)).map(({ owner, remote }) => ({ node: owner.node, to: `${remote.node}:${remote.port}` }));
+  }
+
   randomOf(node: NodeId): Random {
     return this.#portsOf(node).random;
   }
