@@ -34,6 +34,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/campaigns/guided/branch.test.ts': { seconds: 11, sample: /is a valid case/ },
   'runner/campaigns/guided/guided.command.test.ts': { seconds: 35, sample: /^(?!a guided storm does not depend)/ },
   'runner/campaigns/races/aftermath.command.test.ts': { seconds: 115, sample: /a temporary key that blocks nothing/ },
+  'runner/campaigns/races/kinds.test.ts': { seconds: 45, sample: /case [03-57]$|case 1[01]$|standstill/ },
   'runner/campaigns/races/options.command.test.ts': { seconds: 62, sample: /defineRaces has a case/ },
   'runner/campaigns/races/queues.command.test.ts': { seconds: 133, sample: /is leased|added after a check/ },
   'runner/campaigns/races/races.command.test.ts': {

@@ -44,6 +44,8 @@ const OF_DESCRIPTION: Cases = {
   parameters: [{ name: 'denied-too' }, /denied-too/, { openapi: './api.json' }],
   ignore: [['*done*'], /changes nothing that is compared|no request writes/],
   bestEffort: [['file /app/dome'], /in 'bestEffort' matched nothing/],
+  events: [[['one', 'two']], /webhook-out-of-order/],
+  skip: [['burst'], /burst, because of 'skip'/],
   instances: [1, /"onTwoInstances":0/],
   settleMs: [40_000, /work-lost-after-the-response\/late/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],
   strict: [true, /because 'strict' is set/, { unknown: 1 }],

@@ -56,6 +56,7 @@ export const stallKind: TrialKind<Stall> = {
     const patient = { ...(trial.sent[0] as Sent), timeoutMs: SILENCE_MS };
     const result = await stage.start(patient, { at: trial.at, act: (line) => line.stallReply(trial.afterHead) }).result;
     stage.hasMissed = !stage.tap.isHit;
+    stage.emit({ type: 'races.end' });
     return { results: [result], state: [] };
   },
 
