@@ -79,9 +79,9 @@ async function ofCallbacks(profile: Profile, search: Planning): Promise<readonly
     const next = callbacks.slice(nth + 1, nth + 2);
     return [
       ...holds.map((held) => ({ ...trial, delivery: 'early', sent: [held] }) as const),
+      ...next.map((one) => ({ ...trial, delivery: 'late', callback: { nth, route, waitMs: one.atMs + HANDLING_MS } }) as const),
       { ...trial, delivery: 'twice' },
       { ...trial, delivery: 'twice at once' },
-      ...next.map((one) => ({ ...trial, delivery: 'late', callback: { nth, route, waitMs: one.atMs + HANDLING_MS } }) as const),
     ];
   });
   return trials.map((trial) => ({ trial, profiles: [profile] }));
