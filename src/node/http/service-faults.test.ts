@@ -82,7 +82,7 @@ describe('an outside service', () => {
     ['network/lost-response', ['ECONNRESET, 1x']],
     ['network/connection-reset', [/^ECONNRESET, 0x/]],
   ])('under %s', async (id, expected) => {
-    const noted = await notedUnder([id], paying(true), id === 'service/timeout' ? 20 : 8);
+    const noted = await notedUnder([id], paying(true), id === 'service/timeout' ? 40 : 8);
     for (const one of expected) expect(noted).toContainEqual(expect.stringMatching(one));
     expect(noted.filter((one) => one !== '200, 1x' && !expected.some((other) => one.match(other)))).toEqual(
       id === 'network/connection-reset' ? expect.any(Array) : [],
