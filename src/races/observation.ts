@@ -105,6 +105,8 @@ export interface Observation extends Outcome {
   readonly survey?: Survey;
   /** Whether the last request of a concurrent trial had to wait for something inside the app, and not for a server. */
   readonly isBlockedInApp?: boolean;
+  /** The ids of the run's caveats that the trial causes itself. The user cannot act on them. */
+  readonly ownCaveats?: readonly string[];
 }
 
 /** A step of the app or a worker while it worked on the requests. */

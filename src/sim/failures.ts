@@ -30,7 +30,7 @@ const failedExit = (node: NodeId): Caveat => ({
   text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
 });
 
-const restarted = (node: NodeId): Caveat => ({
+export const restarted = (node: NodeId): Caveat => ({
   id: `restarted/${node}`,
   text: `The program of '${node}' failed before any fault had acted, and was restarted. To see the error, leave out its option 'restart'.`,
 });

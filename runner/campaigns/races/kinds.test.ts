@@ -31,3 +31,10 @@ test.each([
   expect(findings).toEqual([]);
   expect(tried.kinds[kind]).toBeGreaterThan(0);
 });
+
+test('a crash of the second instance is a warning, without a caveat about the restart that the trial has made', async () => {
+  const description = { app, env: { SERVICE: 'migration' }, hosts: { db: postgres({ schema }) }, requests: { act: ['POST', '/'] } };
+  const { findings, caveats } = await searchHere(description, import.meta.filename, 'start');
+  expect(findings).toMatchObject([{ id: 'crash-at-startup/start', level: 'warning' }]);
+  expect(caveats).toEqual([]);
+});

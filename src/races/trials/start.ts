@@ -1,5 +1,6 @@
 /** Two instances start together, as in a deploy. Their migrations and seeding must leave what two starts in turn leave. */
 import { z } from 'zod';
+import { restarted } from '../../sim/failures.js';
 import { changesStore } from '../../wire/protocol.js';
 import { FIRST_RANGE } from '../id-ranges.js';
 import type { Message, Observation } from '../observation.js';
@@ -101,6 +102,7 @@ async function play({ holdAt }: Start, stage: TrialStage): Promise<Starts> {
     state: state.filter(([source]) => kindOf(source) === 'stored'),
     messages,
     hasCrashed: tap.apps.some((app) => (tap.incarnations.get(app) ?? 1) > 1),
+    ownCaveats: tap.apps.map((app) => restarted(app).id),
     isUp: !areUp.includes(false),
     idPaths: service.stores.flatMap((store) => store.idPaths?.() ?? []),
   };

@@ -64,7 +64,8 @@ export class Runs {
   async run(order: Order): Promise<Recorded> {
     const result = await this.#options.execute(order, () => this.#begin('cold'));
     if (result.observation !== undefined) this.ignored.see(result.observation);
-    if (order.baselines === undefined) this.caveats.add(result.run.caveats);
+    const ownCaveats = result.observation?.ownCaveats ?? [];
+    if (order.baselines === undefined) this.caveats.add(result.run.caveats?.filter(({ id }) => !ownCaveats.includes(id)));
     return result;
   }
 
