@@ -4,7 +4,7 @@ import http2 from 'node:http2';
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -76,7 +76,7 @@ testBothWays({
     });
   },
   'files as responses': async () => {
-    fs.mkdirSync(tmpdir(), { recursive: true });
+    fs.mkdirSync(dirname(FILE), { recursive: true });
     fs.writeFileSync(FILE, 'one two three');
     const server = http2.createServer().on('stream', (stream, { ':path': path }) => {
       const onError = ({ code }: NodeJS.ErrnoException): void => {
