@@ -55,7 +55,8 @@ describe.each<[string, Scenario<KelpieParts>, KelpieParts, string]>([
   ['a log that is always full, below agents', kelpieCluster, withLog('overloaded'), 'untouched-journals-are-usable'],
   ['renewals that always fail', leaseHandover, { ...correctParts, renew: refuse('store-unavailable') }, 'leases-are-renewed'],
   ['leases that are never taken over', zombieOwner, withoutTakeover, 'leases-are-taken-over'],
-  ['commits that always conflict', kelpieCluster, { ...correctParts, commit: refuse('transaction-conflict') }, 'work-succeeds'],
+  ['commits that always fail', kelpieCluster, { ...correctParts, commit: refuse('store-unavailable') }, 'work-succeeds'],
+  ['conflicts without a retry', kelpieCluster, { ...correctParts, commit: refuse('transaction-conflict') }, 'errors-tell-the-truth'],
 ])('%s', (_, scenario, parts, invariantId) => {
   it(
     `violates ${invariantId}`,
