@@ -41,7 +41,8 @@ export function firstRaces(project: string, entry: string): FirstRaces {
   const real = [resolve(entry), resolve(project, entry)].find((path) => extname(path) !== '' && existsSync(path));
   if (real === undefined) throw new UsageError(`--races: there is no file '${entry}'; name the module that starts your service`);
   const packages = servicePackages(project, real);
-  const [hasPostgres, hasRedis] = [POSTGRES_CLIENTS, REDIS_CLIENTS].map((names) => names.some((name) => packages.has(name)));
+  const hasPostgres = POSTGRES_CLIENTS.some((name) => packages.has(name));
+  const hasRedis = REDIS_CLIENTS.some((name) => packages.has(name));
   const [schema, openapi] = [SCHEMAS, DOCUMENTS].map((paths) => paths.find((path) => existsSync(join(project, path))));
   const hasSql =
     schema !== undefined &&
@@ -93,6 +94,6 @@ export function firstRaces(project: string, entry: string): FirstRaces {
   return {
     path: `${basename(real, extname(real))}.races.${real.endsWith('ts') ? 'ts' : 'js'}`,
     text: lines.join('\n'),
-    needsPglite: hasPostgres === true,
+    needsPglite: hasPostgres,
   };
 }

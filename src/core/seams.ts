@@ -427,5 +427,5 @@ export interface WorldDisk {
  */
 export type CrashBehaviour = 'mixed' | 'lose' | 'keep' | 'tear' | 'reorder' | 'lose-names';
 
-/** What a timeout does to an HTTP connection: it is closed after 30 s, or stays open for good, before the response or within it. */
+/** What a timeout does to an HTTP connection: it is closed after 30 s, or stays open forever, before the response or within it. */
 export type Silence = 'closes' | 'before-response' | 'within-response';

@@ -17,7 +17,8 @@ test('a statement that joins a table with a view may read any table', () => {
 });
 
 test('a request with a store may also read the file that another one writes, at any of its steps', () => {
-  const [order, upload] = [profileSending(['select from users', 'update stock set n = 1']), profileSending([], ['file /app/prices.json'])];
+  const order = profileSending(['select from users', 'update stock set n = 1']);
+  const upload = profileSending([], ['file /app/prices.json']);
   expect(conflict(order, upload)).toBe(true);
   expect(holdPoints(order, upload)).toHaveLength(2);
 });

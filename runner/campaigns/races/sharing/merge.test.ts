@@ -30,7 +30,8 @@ test('ids are numbered again', () => {
 });
 
 test("the repetitions of a shard's leads come first, and do not move other trials", () => {
-  const [lead, other] = ['a', 'b'].map((name) => ({ trial: { sent: [{ name }] } })) as unknown as [Experiment, Experiment];
+  const lead = { trial: { sent: [{ name: 'a' }] } } as unknown as Experiment;
+  const other = { trial: { sent: [{ name: 'b' }] } } as unknown as Experiment;
   const turns = new Turns();
   turns.noteLeads([lead], [0, 1, 7]);
   const [first = [], second = []] = turns.of(4, [lead, other]).values();

@@ -1,4 +1,4 @@
-/** What the user is told about requests that fail, or do nothing, when they are sent alone. */
+/** Messages about requests that fail, or do nothing, when they are sent alone. */
 import type { Caveat } from '../../../../src/core/run.js';
 import type { Survey } from '../../../../src/races/observation.js';
 import { type Alone, withOutput } from './studying.js';

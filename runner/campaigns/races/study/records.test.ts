@@ -14,7 +14,8 @@ const pathsOf = (records: readonly AttemptRecord[]) => records.map(({ path }) =>
 
 /** @param after the state after so many requests */
 function conductOf(texts: string[], after: (times: number) => Fact[], body = {}) {
-  const [first, second] = [0, 1].map((times) => changesBetween(after(times), after(times + 1), comparer));
+  const first = changesBetween(after(0), after(1), comparer);
+  const second = changesBetween(after(1), after(2), comparer);
   const request = { name: 'buy', method: 'POST', route: 'POST /buy', content: '{"sku":"mug"}' };
   return { request, result: resultOf(texts, 200, body), state: after(1), first, second } as Conduct;
 }
