@@ -158,5 +158,5 @@ const SHORT_LEASES = kelpieConfig({
 
 export const fewActors = (): Promise<BenchRow[]> => rowsOf([100, 1_000], SHORT_LEASES, 3_000);
 
-/** The table in `docs/kelpie-runtime.md`. It takes about a quarter of an hour. */
+/** The table in `docs/reference/kelpie-runtime.md`. It takes about a quarter of an hour. */
 export const manyActors = (): Promise<BenchRow[]> => rowsOf([100, 1_000, 10_000, 100_000], DEFAULT_CONFIG, 12_000);

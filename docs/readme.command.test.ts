@@ -4,26 +4,18 @@
  * session. A `js` block is a program that prints exactly the `text` block after it.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { allPages, writtenPages } from '../tools/reference/manual.js';
 
 const root = join(import.meta.dirname, '..');
 const cli = join(root, 'dist', 'runner', 'cli.js');
 const node = join(root, 'dist', 'runner', 'kelpie-node.js');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const pages = [
-  'README.md',
-  'ARCHITECTURE.md',
-  'CONTRIBUTING.md',
-  'CHANGELOG.md',
-  'specs/README.md',
-  ...readdirSync(join(root, 'docs'))
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/${name}`),
-];
-const TUTORIAL = 'docs/tutorial.md';
+const pages = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'specs/README.md', ...writtenPages(root)];
+const TUTORIAL = 'docs/start/tutorial.md';
 /** Start the programs as they are built here. */
 const NPX = `#!/bin/sh
 shift
@@ -154,8 +146,7 @@ test('links between pages lead to a file and a heading', () => {
         .replaceAll(/[^\w -]/g, '')
         .replaceAll(' ', '-'),
     );
-  const generated = readdirSync(join(root, 'docs', 'reference')).map((name) => `docs/reference/${name}`);
-  const broken = [...pages, ...generated, 'examples/README.md'].flatMap((page) =>
+  const broken = [...new Set([...pages, ...allPages(root)]), 'examples/README.md'].flatMap((page) =>
     [...read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([\w-]+))?\)/g)].flatMap(([link, target = '', anchor]) => {
       const path = target === '' ? page : join(dirname(page), target);
       const isThere = existsSync(join(root, path)) && (anchor === undefined || anchorsOf(path).includes(anchor));
@@ -163,4 +154,9 @@ test('links between pages lead to a file and a heading', () => {
     }),
   );
   expect(broken).toEqual([]);
+});
+
+test('the addresses that releases print lead to a page', () => {
+  const printed = ['docs/test-runners.md', 'docs/detection.md', 'docs/reports/detection.md', 'docs/simulations/test-runners.md'];
+  expect(allPages(root)).toEqual(expect.arrayContaining(printed));
 });

@@ -2,13 +2,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import * as library from '../runner/entries/index.js';
+import { GENERATED } from '../tools/reference/markdown.js';
 import { referencePages } from '../tools/reference/pages.js';
 
 const directory = join(import.meta.dirname, 'reference');
 
-test('the reference is what `npm run reference` writes, and has every export', { timeout: 300_000 }, () => {
+test('the generated reference is what `npm run reference` writes, and has every export', { timeout: 300_000 }, () => {
   const pages = referencePages(join(import.meta.dirname, '..'));
-  const written = readdirSync(directory).map((name) => [name, readFileSync(join(directory, name), 'utf8')]);
+  const written = readdirSync(directory)
+    .map((name) => [name, readFileSync(join(directory, name), 'utf8')] as const)
+    .filter(([, text]) => text.includes(GENERATED));
   expect(Object.fromEntries(written)).toEqual(Object.fromEntries(pages));
   expect(Object.keys(library).filter((name) => pages.get('kelpie-dst.md')?.includes(`### \`${name}\``) !== true)).toEqual([]);
 });

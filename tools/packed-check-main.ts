@@ -4,11 +4,12 @@
  * print what the page says. The programs and stored samples of each release must still work with it.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { exampleModules } from './reference/examples.js';
+import { writtenPages } from './reference/manual.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -68,13 +69,7 @@ try {
   if (!printed.includes(shown.trim())) throw new Error(`README.md shows another output than its first test has:\n${printed}`);
   console.log('README.md: its first test prints what the page shows');
 
-  const pages = [
-    'README.md',
-    ...readdirSync(join(root, 'docs'))
-      .filter((name) => name.endsWith('.md'))
-      .map((name) => `docs/${name}`),
-  ];
-  const modules = pages.flatMap(modulesOf);
+  const modules = ['README.md', ...writtenPages(root)].flatMap(modulesOf);
   // Modules that import each other begin with their names.
   for (const [number, text] of modules.entries()) {
     writeFileSync(join(project, /^\/\/ ([\w.-]+\.ts)\n/.exec(text)?.[1] ?? `page-${number}.ts`), text);

@@ -1,4 +1,7 @@
-/** `npm run reference`: writes `docs/reference/`. Needed after a change of an export, its TSDoc, a flag, a setting or a part of a catalogue. */
+/**
+ * `npm run reference`: writes the generated pages of `docs/reference/`. Needed after a change of an export, its TSDoc, a flag, a setting or
+ * a part of a catalogue.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { referencePages } from './reference/pages.js';

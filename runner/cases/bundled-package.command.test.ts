@@ -27,7 +27,7 @@ it('the package has its manual and the sources of its maps, and no test support'
     .flatMap((path) =>
       (JSON.parse(readFileSync(join(root, path), 'utf8')) as { sources: string[] }).sources.map((one) => posix.join(path, '..', one)),
     );
-  expect([files.has('docs/commands.md'), sources.length > 0]).toEqual([true, true]);
+  expect([files.has('docs/README.md'), sources.length > 0]).toEqual([true, true]);
   expect(sources.filter((path) => !files.has(path))).toEqual([]);
   expect([...files].filter((path) => /\.test[.-]|\.sim\.|fixtures\/|^(?:dist\/)?(?:tools|bench)\//.test(path))).toEqual([]);
 });

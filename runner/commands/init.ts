@@ -43,7 +43,7 @@ export default defineConfig({
 
 const JEST_ADVICE = `
 Jest cannot run sim/counter.test.ts. Add "/sim/" to its testPathIgnorePatterns, or replace simTest with check,
-as in node_modules/kelpie-dst/docs/test-runners.md.
+as in node_modules/kelpie-dst/docs/simulations/test-runners.md.
 `;
 
 interface Manifest {

@@ -14,4 +14,4 @@ function sectionsOf(root: string, words: readonly string[]): readonly string[] {
 
 /** @param root of the repository, after a build */
 export const commandsPage = (root: string): string =>
-  ['# Commands and flags', '', `${GENERATED} [Commands](../commands.md) explains how they behave.`, '', ...sectionsOf(root, [])].join('\n');
+  ['# Commands and flags', '', `${GENERATED} [Commands](cli.md) explains how they behave.`, '', ...sectionsOf(root, [])].join('\n');

@@ -76,7 +76,7 @@ export function settingsPage(root: string): string {
   return [
     '# Settings of a Kelpie node',
     '',
-    `${GENERATED} [Kelpie runtime](../kelpie-runtime.md#settings) says how to choose them.`,
+    `${GENERATED} [Kelpie runtime](kelpie-runtime.md#settings) says how to choose them.`,
     '',
     '## `kelpie`',
     '',

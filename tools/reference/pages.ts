@@ -1,4 +1,4 @@
-/** The pages of `docs/reference/`: every export of the package, its commands, every fault that a simulation can have, and Kelpie's parts. */
+/** The generated pages of `docs/reference/`: the exports of the package, its commands, the faults of simulations, and Kelpie's parts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { faults } from '../../faults/index.js';
