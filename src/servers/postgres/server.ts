@@ -14,9 +14,10 @@ import { type Build, INSTALL } from './binary/builds.js';
 import { Database } from './database.js';
 import type { FileTree } from './engine/files.js';
 import { concurrentBuild } from './setup/concurrent-build.js';
-import { migrationSetup, type Place } from './setup/migration.js';
+import type { Place } from '../schema/program.js';
+import { migrationSetup } from './setup/migration.js';
 import { PreparedCluster } from './setup/prepared-clusters.js';
-import { checkSchema, isProgram, type Schema, scriptsOf } from './setup/schema.js';
+import { checkSchema, isProgram, type Schema, scriptsOf } from '../schema/schema.js';
 import { scriptSetup } from './setup/scripts.js';
 import { type PostgresInstance, startInstance } from './single-session/instance.js';
 import { SingleSessionServer } from './single-session/session.js';
@@ -76,13 +77,13 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
     const build = await installed;
     if (build === undefined) {
       if (isProgram(schema)) throw new UsageError(`a program as the schema of postgres() needs another version of PGlite: ${INSTALL}`);
-      const scripts = scriptsOf(schema, place.directory, onCaveat);
+      const scripts = scriptsOf(schema, place, onCaveat);
       const instance = freeInstances.pop() ?? (await startInstance());
       afterRun(run, () => freeInstances.push(instance));
       instance.putBack();
       return () => new SingleSessionServer(instance, scripts);
     }
-    const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place.directory, onCaveat));
+    const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place, onCaveat));
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(build));
     afterRun(run, () => freeClusters.push(prepared));
     await prepared.reset(setup, data);
@@ -130,7 +131,7 @@ export function startFrom(handle: PostgresMethods, data: FileTree): void {
 export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresMethods> {
   const ignored = unknownOptions('postgres()', options, OPTIONS);
   const { port = PORT, schema } = options;
-  const ignoredInSchema = checkSchema(schema);
+  const ignoredInSchema = checkSchema(schema, 'postgres');
   const directory = typeof schema === 'object' ? dirname(fileOfCaller(postgres) ?? '.') : '.';
   const hosts = new Map<string, Host>();
 
@@ -140,7 +141,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
     const host = hosts.get(running.platform.node) ?? {};
     hosts.set(running.platform.node, host);
     if (host.server === undefined || host.process?.names !== running.names) {
-      host.server = await openServer(running, schema, { directory, host: running.platform.node, port }, host.data);
+      host.server = await openServer(running, schema, { maker: 'postgres', directory, host: running.platform.node, port }, host.data);
     }
     host.process = running;
     const listener = net.createServer();

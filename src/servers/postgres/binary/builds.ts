@@ -37,3 +37,6 @@ export function buildIn(directory: string): Build {
   const checksum = createHash('sha256').update(binary).digest('hex');
   return { version: KNOWN[checksum] ?? checksum, isKnown: checksum in KNOWN, directory };
 }
+
+/** Beside the other caches of the project: `dist` lies three levels below `node_modules`. */
+export const cacheOf = ({ directory }: Build): string => join(directory, '..', '..', '..', '.cache', 'kelpie-dst-postgres');

@@ -1,11 +1,11 @@
 /** PGlite's binary with all edits and the write barrier. To make it takes a third of a server's start, so it is kept on disk. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Build } from '../binary/builds.js';
+import { type Build, cacheOf } from '../binary/builds.js';
 import { type Addresses, editPostgres } from '../binary/edits.js';
 import { WasmModule } from '../binary/wasm-module.js';
 import { withWriteBarrier } from '../binary/write-barrier.js';
-import { cachedData, cacheOf } from '../data-cache.js';
+import { cachedData } from '../../schema/data-cache.js';
 import { LAYOUT } from './memory.js';
 
 export async function editedBinary(build: Build): Promise<{ readonly code: Uint8Array; readonly addresses: Addresses }> {

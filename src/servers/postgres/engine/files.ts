@@ -1,4 +1,5 @@
 /** The files of PostgreSQL, which Emscripten keeps in memory. Snapshots share the content of a file until it is written to. */
+import type { FileTree } from '../../schema/data-cache.js';
 
 interface FileNode {
   readonly mode: number;
@@ -35,8 +36,7 @@ export interface EmscriptenFiles {
   open(path: string, flags: string): OpenFile;
 }
 
-/** The content of each file by its path, and undefined for each directory. A directory comes before its entries. */
-export type FileTree = ReadonlyMap<string, Uint8Array | undefined>;
+export type { FileTree };
 
 const [FILE_MODE, DIRECTORY_MODE] = [0o600, 0o700];
 const NEVER = new Date(0);

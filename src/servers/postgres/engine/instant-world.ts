@@ -1,12 +1,10 @@
 /** The world of a server outside of any run, while it is set up. It is the same every time, so that all threads and machines get the same data. */
 import type { Micros, Timer } from '../../../core/ports.js';
-import { WALL_EPOCH_MICROS } from '../../../sim/clock.js';
 import { randomOf } from '../../../sim/random.js';
+import { SETUP_MICROS } from '../../schema/schema.js';
 import type { World } from './world.js';
 
 const DAY_MICROS = 86_400_000_000;
-/** What the setup has stamped with the time lies in the past of every host. */
-export const SETUP_MICROS: Micros = WALL_EPOCH_MICROS - DAY_MICROS;
 
 export class InstantWorld implements World {
   readonly random = randomOf(0);

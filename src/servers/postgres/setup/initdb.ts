@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Build } from '../binary/builds.js';
 import type { FileTree } from '../engine/files.js';
-import { SETUP_MICROS } from '../engine/instant-world.js';
+import { SETUP_MICROS } from '../../schema/schema.js';
 import { DATA_DIRECTORY } from '../engine/machine.js';
-import { resultOfThread } from './thread.js';
+import { resultOfThread } from '../../schema/thread.js';
 
 /** The thread has a fixed clock and fixed random bytes, because both end up in the files. */
 const THREAD = `

@@ -1,7 +1,7 @@
 /** The clusters of this thread. Each serves one run after another, and begins each from a snapshot that was taken after the schema. */
 import { MAIN_DATABASE } from '../accounts.js';
-import type { Build } from '../binary/builds.js';
-import { cachedData, cacheOf } from '../data-cache.js';
+import { type Build, cacheOf } from '../binary/builds.js';
+import { cachedData } from '../../schema/data-cache.js';
 import { DirectSession } from '../direct-session.js';
 import { Cluster } from '../engine/cluster.js';
 import type { FileTree } from '../engine/files.js';

@@ -2,7 +2,8 @@
 import { UsageError } from '../../../core/usage-error.js';
 import { MAIN_DATABASE } from '../accounts.js';
 import { type Item, itemsOf } from './psql-items.js';
-import { lineAt, type Query, type Script } from './schema.js';
+import { lineAt, type Script } from '../../schema/schema.js';
+import type { Query } from './script-error.js';
 
 const OUTSIDE_TRANSACTIONS =
   /^(?:(?:create|drop)\s+(?:unique\s+)?index\s+concurrently|reindex\b[^;]*\bconcurrently|vacuum|(?:create|drop)\s+database|alter\s+system)\b/i;

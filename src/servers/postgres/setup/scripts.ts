@@ -8,7 +8,8 @@ import type { Cluster } from '../engine/cluster.js';
 import type { FileTree } from '../engine/files.js';
 import { InstantWorld } from '../engine/instant-world.js';
 import { type SplitScript, withQueries } from './queries.js';
-import { type Script, scriptError } from './schema.js';
+import type { Script } from '../../schema/schema.js';
+import { scriptError } from './script-error.js';
 
 export interface Setup {
   /** What the result is known to depend on before it is made. */

@@ -8,7 +8,8 @@ import type { Handled } from '../../../simulation/simulation-events.js';
 import { INSTALL } from '../binary/builds.js';
 import { errorOf, MessageReader, query, sqlOf, statusAfter, sync, withOwnStatements } from '../messages.js';
 import { withQueries } from '../setup/queries.js';
-import { type Script, scriptError } from '../setup/schema.js';
+import type { Script } from '../../schema/schema.js';
+import { scriptError } from '../setup/script-error.js';
 import { SERIALIZED, SessionFeatures } from './caveats.js';
 import type { PostgresInstance } from './instance.js';
 

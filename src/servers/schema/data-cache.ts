@@ -3,8 +3,9 @@ import { createHash, randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { Build } from './binary/builds.js';
-import type { FileTree } from './engine/files.js';
+
+/** The content of each file by its path, and undefined for each directory. A directory comes before its entries. */
+export type FileTree = ReadonlyMap<string, Uint8Array | undefined>;
 
 /** Raise it when the same inputs give other data, such as after a change of the settings, the setup or the edits. */
 const FORMAT = 1;
@@ -76,9 +77,6 @@ function write(directory: string, file: string, packed: Buffer): void {
     // The next thread makes the data again.
   }
 }
-
-/** Beside the other caches of the project: `dist` lies three levels below `node_modules`. */
-export const cacheOf = ({ directory }: Build): string => join(directory, '..', '..', '..', '.cache', 'kelpie-dst-postgres');
 
 export async function cachedData(
   directory: string,

@@ -1,8 +1,8 @@
 /** The text of a schema file, whatever its encoding. */
 import { gunzipSync } from 'node:zlib';
-import { UsageError } from '../../../core/usage-error.js';
-import { messageOf } from '../../../core/values.js';
-import { decodeText } from '../../../real/text-file.js';
+import { UsageError } from '../../core/usage-error.js';
+import { messageOf } from '../../core/values.js';
+import { decodeText } from '../../real/text-file.js';
 
 const CLIENT_ENCODING = /^set client_encoding *(?:=|to) *'?([\w-]+)'?;/gim;
 const GUESS = 'windows-1252';
@@ -32,7 +32,7 @@ function unzipped(bytes: Buffer, name: string): Buffer {
   try {
     return bytes.toString('hex', 0, 2) === '1f8b' ? gunzipSync(bytes) : bytes;
   } catch (error) {
-    throw new UsageError(`${name} of postgres() cannot be decompressed: ${messageOf(error)}; dump it again`);
+    throw new UsageError(`${name} cannot be decompressed: ${messageOf(error)}; dump it again`);
   }
 }
 
@@ -40,7 +40,7 @@ function unzipped(bytes: Buffer, name: string): Buffer {
 export function scriptText(content: Buffer, name: string): ScriptText {
   const bytes = unzipped(content, name);
   if (/^(?:PGDMP|toc\.dat)/.test(bytes.toString('latin1', 0, 7)))
-    throw new UsageError(`${name} of postgres() is an archive of pg_dump, not SQL; convert it with 'pg_restore --file dump.sql'`);
+    throw new UsageError(`${name} is an archive of pg_dump, not SQL; convert it with 'pg_restore --file dump.sql'`);
   try {
     return { text: decodeText(bytes), isGuessed: false };
   } catch {

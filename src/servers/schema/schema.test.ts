@@ -1,8 +1,10 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { projectWith } from '../../../node/loader/fixtures/projects.js';
+import { projectWith } from '../../node/loader/fixtures/projects.js';
 import { withQueries } from './queries.js';
-import { scriptsOf } from './schema.js';
+import { scriptsOf as scriptsOfOwner } from './schema.js';
+
+const scriptsOf = (schema, directory, onCaveat) => scriptsOfOwner(schema, { maker: 'postgres', directory }, onCaveat);
 
 test('a file that undoes a migration is left out, and one whose name only ends with down is not', () => {
   const forward = [

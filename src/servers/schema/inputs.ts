@@ -1,7 +1,7 @@
 /** What a migration program has read of its project. It is kept with the data that the program made, which is reused only while all is unchanged. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import type { FileTree } from '../engine/files.js';
+import type { FileTree } from './data-cache.js';
 
 const ENTRY = 'kelpie-dst-inputs.json';
 

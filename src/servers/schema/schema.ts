@@ -1,33 +1,33 @@
-/** The option `schema` of `postgres()`. */
+/** The option `schema` of the database servers. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
-import { type Ignored, ignoredField } from '../../../core/ignored-input.js';
-import { type OptionNames, unknownOptions } from '../../../core/options.js';
-import type { Caveat } from '../../../core/run.js';
-import { UsageError } from '../../../core/usage-error.js';
-import { SHAPES } from '../../../simulation/host-options.js';
-import type { ServerError } from '../messages.js';
+import { type Ignored, ignoredField } from '../../core/ignored-input.js';
+import { type OptionNames, unknownOptions } from '../../core/options.js';
+import type { Caveat } from '../../core/run.js';
+import { UsageError } from '../../core/usage-error.js';
+import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
+import { SHAPES } from '../../simulation/host-options.js';
 import { scriptText } from './script-text.js';
 
 export interface SchemaFiles {
   /**
    * SQL files, or directories whose `.sql` files run in the order of their paths, with numbers compared by value. Relative to the file
-   * that calls `postgres()`. Down migrations are skipped, and Flyway's `R__` files run last.
+   * that calls `postgres()` or `mysql()`. Down migrations are skipped, and Flyway's `R__` files run last.
    */
   readonly files: string | readonly string[];
 }
 
 export interface SchemaProgram {
   /**
-   * The entry module of the application's migrations, relative to the file that calls `postgres()`. It runs as a simulated host, with
-   * `DATABASE_URL`, `PGHOST`, `PGPORT`, `PGUSER` and `PGDATABASE` set, and must exit with 0.
+   * The entry module of the application's migrations, relative to the file that makes the server. It runs as a simulated host, with
+   * `DATABASE_URL` set, and must exit with 0. For PostgreSQL, `PGHOST`, `PGPORT`, `PGUSER` and `PGDATABASE` are set too.
    */
   readonly program: string;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** Files or directories that are copied to the same places on its disk. It can read the project without this. */
   readonly files?: string | readonly string[];
-  /** Replacements for its modules, as for a host. Paths are relative to the file that calls `postgres()`. */
+  /** Replacements for its modules, as for a host. Paths are relative to the file that makes the server. */
   readonly modules?: Readonly<Record<string, string>>;
   /** Packages whose native addon it may load, as for a host. */
   readonly addons?: readonly string[];
@@ -44,33 +44,29 @@ export interface Script {
   readonly sql: string;
 }
 
-/** A part of a script that is sent as one message. */
-export interface Query {
-  readonly sql: string;
-  /** Its position in the script. */
-  readonly start: number;
-  /** The data of `COPY ... FROM stdin`. */
-  readonly rows?: string;
+/** The call that was given a schema. */
+export interface SchemaOwner {
+  /** The name of the function, such as `postgres`. */
+  readonly maker: string;
+  /** Of the file that has called it. */
+  readonly directory: string;
 }
 
 type OnCaveat = (caveat: Caveat) => void;
 
-const OWNER = "the option 'schema' of postgres()";
+const DAY_MICROS = 86_400_000_000;
+/** What the setup has stamped with the time lies in the past of every host. */
+export const SETUP_MICROS = WALL_EPOCH_MICROS - DAY_MICROS;
+
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true, modules: true, addons: true };
 /** It has no way back, but its rows may look like the mark of one. */
-const DUMP = /^--\s+-- PostgreSQL database dump/;
+const DUMP = /^--\s+-- PostgreSQL database dump|^-- MySQL dump/;
 const MARK_START = String.raw`^[ \t]*--[- \t]*`;
 const OF_NODE_PG_MIGRATE = new RegExp(String.raw`${MARK_START}up[ \t]+migration`, 'im');
 /** Those of Flyway and Postgrator. */
 const UNDO_FILE = /(?:^|[/\\])(?:U\d[\d._]*__|\d+\.undo\.)[^/\\]*$/;
 /** Flyway runs these after all versioned migrations. */
 const REPEATABLE_FILE = /(?:^|[/\\])R__[^/\\]*$/;
-/** For what works in psql or a migration tool, by a pattern of the error. */
-const REMEDIES: readonly (readonly [RegExp, string])[] = [
-  [/^role .* does not exist/, 'create the role first, or dump with --no-owner --no-privileges'],
-  [/cannot run inside a transaction block|^unsafe use of new value/, 'put that statement into a file of its own'],
-  [/pg_database_datname_index/, 'put CREATE DATABASE into the file that has the \\connect'],
-];
 /** Code, SQL with another extension, and numbered change sets. */
 const OTHER_MIGRATION =
   /\.(?:[cm]?[jt]s|py|rb|go|java|kt|php|exs|cs|rs|sh|p?g?sql|ddl|sql\.\w+)$|^v?\d(?!.*snapshot).*\.(?:xml|ya?ml|json)$/i;
@@ -78,33 +74,33 @@ const OTHER_MIGRATION =
 const TOOLING = /^(?:\.|(?:index|migrate|migrations|schema|relations)\.[cm]?[jt]s$)|\.(?:d|config|test|spec|sim|races)\.\w+$/;
 const NAMED_MAX = 10;
 
-function unusedOptions(schema: Partial<SchemaProgram>): readonly Ignored[] {
+function unusedOptions(schema: Partial<SchemaProgram>, owner: string): readonly Ignored[] {
   return (['modules', 'addons'] as const).flatMap((option) => {
     const hasProgram = schema.program !== undefined;
     if (schema[option] === undefined || (hasProgram && SHAPES[option]?.fits(schema[option]) === true)) return [];
     const expected = hasProgram ? `must look like ${SHAPES[option]?.example}` : "needs a 'program'";
-    return ignoredField(OWNER, option, `${OWNER}: ${option} ${expected}, so it has no effect`);
+    return ignoredField(owner, option, `${owner}: ${option} ${expected}, so it has no effect`);
   });
 }
 
 /** Returns its unknown fields. Throws UsageError if it names no schema. */
-export function checkSchema(schema: unknown): readonly Ignored[] {
+export function checkSchema(schema: unknown, maker: string): readonly Ignored[] {
   if (schema === undefined || typeof schema === 'string') return [];
-  const ignored = unknownOptions(OWNER, schema, OPTIONS);
+  const owner = `the option 'schema' of ${maker}()`;
+  const ignored = unknownOptions(owner, schema, OPTIONS);
   const { program, files, args, env } = schema as Partial<SchemaProgram>;
   const paths = program === undefined ? [files].flat() : [program, files ?? []].flat();
   if (paths.every((path) => typeof path === 'string') && (program !== undefined || (args ?? env) === undefined))
-    return [...ignored, ...unusedOptions(schema as Partial<SchemaProgram>)];
+    return [...ignored, ...unusedOptions(schema as Partial<SchemaProgram>, owner)];
   throw new UsageError(
-    ignored[0]?.text ??
-      "the option 'schema' of postgres() must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }",
+    ignored[0]?.text ?? `${owner} must be SQL, { files: './migrations' }, or { program: './migrate.js', args, env, files }`,
   );
 }
 
 /** Throws UsageError if there is nothing at the path. */
-export function existingPath(given: string, directory: string): string {
+export function existingPath(given: string, { maker, directory }: SchemaOwner): string {
   const path = resolve(directory, given);
-  if (!existsSync(path)) throw new UsageError(`the schema '${given}' of postgres() does not exist: there is no ${path}`);
+  if (!existsSync(path)) throw new UsageError(`the schema '${given}' of ${maker}() does not exist: there is no ${path}`);
   return path;
 }
 
@@ -124,21 +120,21 @@ function otherMigrations(all: readonly string[], run: readonly string[]): readon
   return others.filter((name) => OTHER_MIGRATION.test(basename(name)) && !TOOLING.test(basename(name))).sort();
 }
 
-function notRun(given: string, names: readonly string[]): Caveat {
+function notRun(given: string, names: readonly string[], maker: string): Caveat {
   const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
   return {
-    id: `postgres/migrations-not-run/${given}`,
+    id: `${maker}/migrations-not-run/${given}`,
     text: `Only the .sql files of '${given}' were run, so the schema lacks what these do: ${names.slice(0, NAMED_MAX).join(', ')}${more}. Run your migration tool with schema: { program }, or list the files that make the schema.`,
   };
 }
 
-const guessedEncoding = (file: string): Caveat => ({
-  id: `postgres/schema-encoding/${file}`,
+const guessedEncoding = (file: string, maker: string): Caveat => ({
+  id: `${maker}/schema-encoding/${file}`,
   text: `The schema file ${file} is not in UTF-8, and was read as Windows-1252 (Latin-1). In another encoding, its letters are wrong. Save it as UTF-8.`,
 });
 
-function filesAt(given: string, directory: string, onCaveat: OnCaveat): readonly string[] {
-  const path = existingPath(given, directory);
+function filesAt(given: string, owner: SchemaOwner, onCaveat: OnCaveat): readonly string[] {
+  const path = existingPath(given, owner);
   if (!statSync(path).isDirectory()) return [path];
   // macOS keeps the attributes of `a.sql` in `._a.sql`.
   const all = readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) => !basename(name).startsWith('._'));
@@ -146,9 +142,9 @@ function filesAt(given: string, directory: string, onCaveat: OnCaveat): readonly
   const others = otherMigrations(all, names);
   if (names.length === 0) {
     const remedy = others.length === 0 ? '' : `; for migrations such as ${others[0]}, run your migration tool with schema: { program }`;
-    throw new UsageError(`the schema '${given}' of postgres() is a directory without .sql files: ${path}${remedy}`);
+    throw new UsageError(`the schema '${given}' of ${owner.maker}() is a directory without .sql files: ${path}${remedy}`);
   }
-  if (others.length > 0) onCaveat(notRun(given, others));
+  if (others.length > 0) onCaveat(notRun(given, others, owner.maker));
   // So that V2 comes before V10, and V2__a before V2.1__b.
   const key = (name: string): string => name.replace(/(\bV\d[\d._]*?)__/, '$1 ').replace(/\d+/g, (digits) => digits.padStart(20, '0'));
   const rank = (name: string): number => Number(REPEATABLE_FILE.test(name));
@@ -167,30 +163,22 @@ function downSectionIn(text: string): RegExp {
 /** Keeps the line numbers. */
 const forwardSql = (text: string): string => text.replace(downSectionIn(text), (section) => section.replace(/[^\n]/g, ''));
 
-function scriptAt(path: string, directory: string, onCaveat: OnCaveat): Script {
+function scriptAt(path: string, { maker, directory }: SchemaOwner, onCaveat: OnCaveat): Script {
   const file = relative(directory, path);
   const name = `the schema file ${file}`;
-  const { text, isGuessed } = scriptText(readFileSync(path), name);
-  if (isGuessed) onCaveat(guessedEncoding(file));
+  const { text, isGuessed } = scriptText(readFileSync(path), `${name} of ${maker}()`);
+  if (isGuessed) onCaveat(guessedEncoding(file, maker));
   return { name, sql: DUMP.test(text) ? text : forwardSql(text) };
 }
 
-/** Reads real files. @param directory that of the file that called `postgres()`. */
-export function scriptsOf(schema: string | SchemaFiles | undefined, directory: string, onCaveat: OnCaveat): readonly Script[] {
+/** Reads real files. */
+export function scriptsOf(schema: string | SchemaFiles | undefined, owner: SchemaOwner, onCaveat: OnCaveat): readonly Script[] {
   if (schema === undefined) return [];
   if (typeof schema === 'string') return [{ name: 'the schema', sql: schema }];
   return [schema.files]
     .flat()
-    .flatMap((given) => filesAt(given, directory, onCaveat))
-    .map((path) => scriptAt(path, directory, onCaveat));
+    .flatMap((given) => filesAt(given, owner, onCaveat))
+    .map((path) => scriptAt(path, owner, onCaveat));
 }
 
 export const lineAt = ({ sql }: Script, position: number): number => sql.slice(0, position).split('\n').length;
-
-export function scriptError(script: Script, { start, rows }: Query, { code, message, position }: ServerError): UsageError {
-  const line = position === undefined && rows === undefined ? '' : ` in line ${lineAt(script, start + (position ?? 0))}`;
-  const remedy = REMEDIES.find(([error]) => error.test(message))?.[1];
-  return new UsageError(
-    `${script.name} of postgres() fails${line}: ${message} (SQLSTATE ${code})${remedy === undefined ? '' : `; ${remedy}`}`,
-  );
-}

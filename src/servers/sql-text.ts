@@ -1,6 +1,6 @@
 /** A statement as reports show it, and what it reads and writes. */
-import type { Access } from '../../core/observed.js';
-import { plainName, queriedTables, writtenTables } from '../../wire/sql.js';
+import type { Access } from '../core/observed.js';
+import { plainName, queriedTables, writtenTables } from '../wire/sql.js';
 
 const LENGTH_MAX = 160;
 const COLUMNS_LENGTH_MAX = 50;

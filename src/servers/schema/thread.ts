@@ -6,7 +6,7 @@ export async function resultOfThread<Result>(code: URL | string, workerData: unk
   try {
     return await new Promise<Result>((resolve, reject) => {
       thread.once('message', resolve).once('error', reject);
-      thread.once('exit', (exitCode) => reject(new Error(`the setup of PostgreSQL ended with code ${exitCode} and without a result`)));
+      thread.once('exit', (exitCode) => reject(new Error(`the setup of a server ended with code ${exitCode} and without a result`)));
     });
   } finally {
     await thread.terminate();
