@@ -59,7 +59,7 @@ const IDENTIFIERS: ReadonlySet<string> = new Set(['scenario', 'invariant', 'seed
 
 const isCase = (name: string, value: object): value is Case => name === 'case' && 'workload' in value;
 
-/** A masked copy of a document. A case in it stays replayable. */
+/** A masked copy of a document. A case in it stays replayable. The answers of real servers are left out, since only case files need them. */
 export function maskedData<T>(value: T, name = ''): T {
   if (typeof value === 'string' && IDENTIFIERS.has(name)) return value;
   // The patterns were applied when the signature was made, and would now take its `#` for a value.
@@ -67,5 +67,6 @@ export function maskedData<T>(value: T, name = ''): T {
   if (!isObject(value)) return value;
   if (Array.isArray(value)) return value.map((item: unknown) => maskedData(item)) as T;
   if (isCase(name, value)) return withReferences(value) as T;
-  return Object.fromEntries(Object.entries(value).map(([field, one]) => [withoutSecrets(field), maskedData(one, field)])) as T;
+  const fields = Object.entries(value).filter(([field]) => field !== 'serverAnswers');
+  return Object.fromEntries(fields.map(([field, one]) => [withoutSecrets(field), maskedData(one, field)])) as T;
 }

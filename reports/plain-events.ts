@@ -1,4 +1,5 @@
 /** Events in plain words, one sentence each. The sentence of a type stands beside the type. */
+import { isLockWait } from '../src/core/observed.js';
 import { describing, meaningOf } from '../src/core/event-descriptions.js';
 import { type TraceEvent, WORLD_SENTENCES } from '../src/core/trace.js';
 import { maskedInEvent } from './credentials.js';
@@ -17,7 +18,7 @@ function protocolWords({ body, observed, meaning }: TraceEvent): string | undefi
   const { request, result = '' } = observed;
   const exchange = result === '' ? request : `${request} -> ${result}`;
   if (body.type === 'send' && 'to' in body) return `responds to ${String(body.to)}: ${exchange}`;
-  if (body.type === 'postgres.wait') return meaning?.sentence?.replace(/: .*/s, () => `: ${request}`);
+  if (isLockWait(body.type)) return meaning?.sentence?.replace(/: .*/s, () => `: ${request}`);
   if (body.type === 'request' && 'to' in body) return `sends to ${String(body.to)}: ${request}`;
   if (body.type === 'answer' && 'from' in body) return `gets the response of ${String(body.from)}: ${exchange}`;
   if (body.type !== 'handle' || !('from' in body) || request === '') return undefined;

@@ -4,7 +4,7 @@ import { amount, callers, hits, LONG_EPISODE, parameters, rate } from '../parame
 
 export const slowStatement = judging('sql', {
   id: 'database/slow-statement',
-  summary: 'Statements of PostgreSQL are slow',
+  summary: 'Statements of PostgreSQL, MySQL or MongoDB are slow',
   needs: ['postgres'],
   core: false,
   ...parameters({ nodes: callers(), rate: rate(20, 500), micros: amount(1_000, 10_000_000) }, LONG_EPISODE),

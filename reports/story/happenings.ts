@@ -1,4 +1,5 @@
 /** A trace as the things that a user's system does: requests, statements, commands, files, output, and what faults do to hosts. */
+import { isLockWait } from '../../src/core/observed.js';
 import type { Note } from '../../src/core/observed.js';
 import type { Micros, NodeId } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -89,7 +90,7 @@ function kindOf(event: TraceEvent): Kind | undefined {
   if (type === 'fault') return fieldOf(event, 'action') === 'begins' ? 'fault' : undefined;
   if (type === 'disk')
     return event.node === '' ? 'aftermath' : ['ok', 'ENOENT', 'EEXIST'].includes(textOf(event, 'outcome')) ? undefined : 'error';
-  if (type === 'postgres.wait') return 'lock-wait';
+  if (isLockWait(type)) return 'lock-wait';
   return Object.hasOwn(KINDS, type) ? KINDS[type] : 'other';
 }
 

@@ -1,4 +1,5 @@
 /** What a host was in the middle of at one moment: requests, transactions, unsynced writes, and the lines at which it waited. */
+import { isAbandoned } from '../../src/core/observed.js';
 import type { NodeId } from '../../src/core/ports.js';
 import { counted } from '../text.js';
 import { doerOf, fieldOf, type Happening, type Happenings } from './happenings.js';
@@ -29,20 +30,24 @@ export function barsOf({ all }: Happenings): readonly Transaction[] {
     if (one.note === undefined && isEnd(one))
       for (const [key, bar] of open) if ([bar.host, bar.database].includes(database)) close(key, index);
     if (one.note !== undefined || !('pid' in event.body)) continue;
-    const [session, number] = [`${database} ${String(event.body.pid)}`, Number(fieldOf(event, 'transaction'))];
+    const session = `${database} ${String(event.body.pid)}`;
+    const number = Number(fieldOf(event, 'transaction'));
+    // A transaction of MongoDB may use several connections.
+    const transaction = `transaction ${database} ${number}`;
     const begun = { host: doerOf(one), database, from: index, to: -1, statements: [one] };
     if (one.kind === 'lock-wait') {
       if (!open.has(`wait ${session}`)) open.set(`wait ${session}`, { ...begun, kind: 'lock-wait', title: one.words });
       continue;
     }
     close(`wait ${session}`, index);
-    if (event.body.type === 'postgres.abandoned') close(session, index);
-    if (number === 0 || event.body.type === 'postgres.abandoned') continue;
-    const known = open.get(session);
-    if (known === undefined) open.set(session, { ...begun, kind: 'transaction', title: `transaction ${number}` });
+    if (isAbandoned(event.body.type)) close(transaction, index);
+    if (number === 0 || isAbandoned(event.body.type)) continue;
+    const known = open.get(transaction);
+    if (known === undefined) open.set(transaction, { ...begun, kind: 'transaction', title: `transaction ${number}` });
     else known.statements.push(one);
     const [sql, result] = [String(fieldOf(event, 'body')), String(fieldOf(event, 'result'))];
-    if (IS_COMMIT.test(sql) || (ENDS_TRANSACTION.test(result) && !/\bto\b/i.test(sql))) close(session, index);
+    const showsEnd = IS_COMMIT.test(sql) || (ENDS_TRANSACTION.test(result) && !/\bto\b/i.test(sql));
+    if (showsEnd || fieldOf(event, 'endsTransaction') === true) close(transaction, index);
   }
   return [...bars, ...open.values()].sort((a, b) => a.from - b.from);
 }

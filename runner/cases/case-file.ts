@@ -2,12 +2,13 @@
 import { z } from 'zod';
 import { maskedData } from '../../reports/credentials.js';
 import { printable } from '../../reports/text.js';
-import { PROFILES, USES, VERDICTS } from '../../src/core/run.js';
+import { PROFILES, type Run, USES, VERDICTS } from '../../src/core/run.js';
 import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
 import { withoutReferences } from '../../src/core/secrets/case-references.js';
 import { canonical, type TraceEvent } from '../../src/core/trace.js';
 import { parseJson, readText } from '../../src/real/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
 import type { CaseFile } from './case.js';
 import { SEED_SCHEMA } from '../campaigns/storm/plan.js';
@@ -98,6 +99,7 @@ const CASE_FILE = z.strictObject({
   moduleInProject: z.string().optional(),
   log: z.array(z.string()).optional(),
   files: z.record(z.string(), z.string()).optional(),
+  serverAnswers: z.record(z.string(), z.string()).optional(),
 });
 
 /** Keeps the file small. A run that differs only after these lines is found by its trace hash. */
@@ -110,13 +112,23 @@ export const logOf = (trace: readonly TraceEvent[]): readonly string[] =>
     .slice(0, LOG_LINES_MAX)
     .map(({ at, node, incarnation, body }) => `${at} ${node} ${incarnation} ${canonical(body)}`);
 
+/** What a case file keeps of a recorded run. */
+export const recordedPartsOf = (
+  { files, serverAnswers }: Run,
+  log: readonly string[],
+): Pick<CaseFile, 'log' | 'files' | 'serverAnswers'> => ({
+  log,
+  files,
+  serverAnswers,
+});
+
 /** Writes the file whole or not at all. Throws UsageError when it cannot be written. */
 export async function writeCaseFile(path: string, saved: Omit<CaseFile, 'format' | 'version'>): Promise<void> {
-  const file: CaseFile = { format: FORMAT, version: VERSION, ...maskedData(saved) };
+  const file: CaseFile = { format: FORMAT, version: VERSION, ...maskedData(saved), serverAnswers: saved.serverAnswers };
   await writeResult(path, 'case', `${JSON.stringify(file, undefined, 2)}\n`);
 }
 
-/** Reads a case file. Throws UsageError, which names the field, when the file is missing or invalid. */
+/** Reads a case file. Later runs can use its answers of real servers. Throws UsageError, which names the field, when the file is missing or invalid. */
 export async function readCaseFile(path: string): Promise<CaseFile> {
   const wrong = (why: string): UsageError =>
     new UsageError(`'${path}' ${printable(why)}; 'kelpie-dst storm --out DIR' writes case files to DIR/failures`);
@@ -142,5 +154,6 @@ export async function readCaseFile(path: string): Promise<CaseFile> {
   }
   // The schema accepts what the type describes. They differ in `undefined`, which JSON does not have.
   const file = parsed.data as CaseFile;
+  if (file.serverAnswers !== undefined) useSavedAnswers(file.serverAnswers);
   return { ...file, case: withoutReferences(file.case, `'${path}'`) };
 }

@@ -67,4 +67,6 @@ export interface CaseFile {
   readonly log?: readonly string[];
   /** Digests of the project's files that the programs read; absent where they were not recorded. */
   readonly files?: Run['files'];
+  /** With these, the case needs no real server while its programs are unchanged. */
+  readonly serverAnswers?: Run['serverAnswers'];
 }

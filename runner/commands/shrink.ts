@@ -22,7 +22,7 @@ import { NECESSITY_SEEDS, necessities, type Necessity } from '../campaigns/shrin
 import { shrink } from '../campaigns/shrink/shrink.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
 import { shrunkText } from '../campaigns/shrink/shrunk-text.js';
-import { logOf, writeCaseFile } from '../cases/case-file.js';
+import { logOf, recordedPartsOf, writeCaseFile } from '../cases/case-file.js';
 import { readSavedCase } from '../cases/saved-case.js';
 import { formerPartKind } from '../../src/core/former-fields.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -102,8 +102,7 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
         expected: expectedOf(shrunk.verdict),
         reproduce,
         ...moduleFor(path, project, shrunk.case.scenario),
-        log: logOf(outcome.trace),
-        files: outcome.run.files,
+        ...recordedPartsOf(outcome.run, logOf(outcome.trace)),
       }),
     );
     const style = { colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose };

@@ -42,6 +42,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   startsHosts: true,
   isOpenEnded: true,
   auditBaseline: true,
+  preparedAnswers: true,
   keepsLogs: true,
   strict: true,
   endsWithClients: true,

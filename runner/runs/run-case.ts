@@ -3,6 +3,7 @@
  * gets the verdict `hang`, and a worker that dies gives `crash`. Neither ends the tool.
  */
 import { Worker } from 'node:worker_threads';
+import { isServerError, serverError } from '../../src/core/real-servers.js';
 import type { Case, Run, Verdict } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import type { AskedCase } from '../cases/asked-case.js';
@@ -43,8 +44,8 @@ export interface CaseOutcome {
 export const HEAP_MB_MAX = 2_048;
 
 /**
- * Errors of the program under test never reject the promise. It rejects when aborted, and if the catalogue cannot be loaded or lacks the
- * parts of the case.
+ * Errors of the program under test never reject the promise. It rejects when aborted, if a real server fails, and if the catalogue cannot
+ * be loaded or lacks the parts of the case.
  */
 export async function runCase(run: Case, options: RunCaseOptions): Promise<CaseOutcome> {
   const catalogueUrl = options.catalogueUrl.href;
@@ -119,7 +120,8 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
     });
     worker.on('error', (error: Error & { readonly code?: string }) => {
       const position = where(progress.read());
-      if (error.code === 'ERR_WORKER_OUT_OF_MEMORY') fail('crash', `the run used more than ${heapMbMax} MB of memory ${position}`);
+      if (isServerError(error)) settle(() => reject(serverError(error.message)));
+      else if (error.code === 'ERR_WORKER_OUT_OF_MEMORY') fail('crash', `the run used more than ${heapMbMax} MB of memory ${position}`);
       else
         fail('crash', `the run's worker thread died of ${error.name}: ${error.message} ${position}\n${withSourceFiles(error.stack ?? '')}`);
     });

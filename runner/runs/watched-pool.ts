@@ -4,6 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { Tinypool } from 'tinypool';
+import { isServerError, serverError } from '../../src/core/real-servers.js';
 import { HEAP_MB_MAX } from './run-case.js';
 import { HANG_TIMEOUT_MS, LOADING_MS_MAX } from './stall.js';
 import { tuneEngine, YOUNG_MB } from './engine-flags.js';
@@ -58,7 +59,7 @@ export class WatchedPool {
   }
 
   /**
-   * Rejects when aborted, and if an order never began.
+   * Rejects when aborted, if a real server fails, and if an order never began.
    * @param worker The module whose default export takes the order. A thread keeps its loaded modules, so later orders find the program
    *   under test already compiled.
    * @param onBegin is called when a thread is free. If it throws, the order does not begin.
@@ -102,6 +103,7 @@ export class WatchedPool {
       };
     } catch (error) {
       signal?.throwIfAborted();
+      if (isServerError(error)) throw serverError(error.message);
       const { nth, exited, events } = batchProgress.read();
       // The simulation did not get through the run that prepares it.
       if (nth < 0 && events > 0) return { kind: 'died', nth: 0 };

@@ -10,7 +10,7 @@ import type { Scenario } from '../../src/core/scenario.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { checkCase } from '../cases/case-check.js';
-import { logOf, readCaseFile, writeCaseFile } from '../cases/case-file.js';
+import { logOf, readCaseFile, recordedPartsOf, writeCaseFile } from '../cases/case-file.js';
 import { workloadOf } from '../cases/draw.js';
 import { moduleFor, replayCommandOf } from '../cases/case-module.js';
 import { expectedOf, verdictOf } from '../runs/case-verdict.js';
@@ -84,7 +84,7 @@ export async function offerCase({ run, trace }: Simulated, { file, module, again
       expected: expectedOf(verdictOf(run)),
       reproduce: replay ?? again,
       ...moduleFor(path, { moduleOf: () => module }, run.scenario),
-      ...(trace.length === 0 ? {} : { log: logOf(trace), files: run.files }),
+      ...(trace.length === 0 ? {} : recordedPartsOf(run, logOf(trace))),
     });
   } catch (error) {
     return [`The case could not be saved: ${messageOf(error)}`];

@@ -7,6 +7,7 @@ import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
+import type { RealServers } from './real-servers.js';
 import type { ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
 import type { WorkLog } from './workload-audit.js';
 
@@ -47,6 +48,7 @@ export interface RunningProcess {
   readonly ambient: Ambient;
   readonly tcp: TcpStack;
   readonly names: Names;
+  readonly realServers: RealServers;
   /** Only where the workload is audited. */
   readonly work?: WorkLog | undefined;
   /** Only in recorded runs. */
@@ -99,7 +101,7 @@ export interface RunningProcess {
   failRunOnError(): void;
   /** While bytes of a connection are handed to the program: the index of the trace event that sent them. */
   sentBy(): number;
-  /** What a fault does to an operation of the PostgreSQL server in this process. */
+  /** What a fault does to an operation of the database server in this process. */
   judgeSql(operation: SqlOperation): SqlVerdict | undefined;
   /** Whether a fault fails this lookup of the name of another host. */
   lookupFails(host: NodeId): boolean;

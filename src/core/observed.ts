@@ -44,3 +44,11 @@ export interface Observed extends Access {
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */
   readonly awaiting?: readonly Awaiting[];
 }
+
+/** The events of database hosts, such as `postgres.wait`. Their types begin with the function that has made the host. */
+const SESSION_EVENT = /^(?:postgres|mysql|mongodb)\.(\w+)$/;
+
+export const isLockWait = (type: string): boolean => SESSION_EVENT.exec(type)?.[1] === 'wait';
+
+/** Whether the event says that a transaction was rolled back because its session has ended. */
+export const isAbandoned = (type: string): boolean => SESSION_EVENT.exec(type)?.[1] === 'abandoned';

@@ -1,6 +1,7 @@
 /** A run takes a `Case` and returns a `Run`. Both are plain data that can be stored, sent, shrunk and judged again. */
 import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
+import type { ServerAnswers } from './real-servers.js';
 import type { StepAddress } from './steps.js';
 
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
@@ -262,6 +263,8 @@ export interface Run {
   readonly caveats?: readonly Caveat[];
   /** A digest of each file of the project that programs have read, by its path in the project. Present if recorded, and if there are any. */
   readonly files?: Readonly<Record<string, string>>;
+  /** What `mysql()` and `mongodb()` have answered, for a case file. Present if a run with such a host is recorded and fails. */
+  readonly serverAnswers?: ServerAnswers;
   /** The decision at each step where several events were ready. Present if recorded. */
   readonly decisions?: readonly number[];
 }

@@ -7,6 +7,7 @@ import type { Budget, Capability } from './seams.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
 import type { GuardMode } from './ambient.js';
 import type { Hosts, RestartPolicy } from './hosts.js';
+import type { ServerAnswers } from './real-servers.js';
 import type { Peer } from './peer.js';
 import type { Watching } from './watching.js';
 import type { EventDescriptions } from './event-descriptions.js';
@@ -105,6 +106,8 @@ export interface RunnableScenario<Parts = unknown> {
   readonly isOpenEnded?: boolean;
   /** Set by `simulation()`. With it, a run that reaches its end is checked for work that was left undone. */
   readonly auditBaseline?: (() => AuditBaseline) | undefined;
+  /** What real servers have answered in the runs that prepare a case. Undefined if those have used none. */
+  readonly preparedAnswers?: () => ServerAnswers | undefined;
   /** Keeps what programs print for the report. Otherwise it is printed, except where `startsHosts` is set. */
   readonly keepsLogs?: boolean;
   /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */

@@ -152,7 +152,7 @@ export type ServiceVerdict =
 /** `connect`: a client begins a session. `statement`: one is about to run. `commit`: changes were committed, and the response is about to be sent. */
 export type SqlOperation = 'connect' | 'statement' | 'commit';
 
-/** A host that runs `postgres()` serves a client. */
+/** A host that runs `postgres()`, `mysql()` or `mongodb()` serves a client. */
 export interface SqlEvent {
   readonly seam: 'sql';
   readonly node: NodeId;

@@ -4,6 +4,7 @@ import type { Environment } from '../core/environment.js';
 import { describing } from '../core/event-descriptions.js';
 import { keepIgnored } from '../core/ignored-input.js';
 import type { Platform } from '../core/ports.js';
+import { isServerError, type ServerAnswers } from '../core/real-servers.js';
 import type { Case, Caveat, FaultDraw, Run, Workload } from '../core/run.js';
 import type { Scenario, Stage } from '../core/scenario.js';
 import type { Step } from '../core/steps.js';
@@ -14,7 +15,8 @@ import type { Watching } from '../core/watching.js';
 import { nodeEnvironment } from '../node/environment.js';
 import { currentProcess } from '../node/process/current-process.js';
 import { simulation } from '../node/simulation.js';
-import { loading } from '../sim/guard/gate.js';
+import { keyOf as keyOfAnswer, savedAnswer, sealed } from '../servers/lockstep/saved-answers.js';
+import { loading, unguarded } from '../sim/guard/gate.js';
 import type { Simulated, SimulateOptions } from '../sim/simulate-options.js';
 import { simulate } from '../sim/simulate.js';
 import { plainCase } from '../simulation/discovery.js';
@@ -73,9 +75,19 @@ export interface WarmPlayed extends Played {
 /** Takes the result of a warm trial, and returns the next plan, or undefined to end the run. */
 export type NextPlan = (played: WarmPlayed) => Plan | undefined;
 
+const NO_PLANS: NextPlan = () => undefined;
+
 /** Taken from the module again for each run, so that the fakes in it have no state from the run before. */
 interface Parts {
   readonly program: () => RacesDefinition | Promise<RacesDefinition>;
+}
+
+/** What the last run with `SETUP_SEED` has left for the others. */
+interface Prepared {
+  readonly key: string;
+  snapshot?: Snapshot | undefined;
+  /** Undefined without a real server. `warm` after a run that went on with trials, which a replay does not make. */
+  answers?: ServerAnswers | 'warm' | undefined;
 }
 
 export interface RacesScenario extends Scenario<Parts> {
@@ -138,8 +150,9 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   let current: { playing?: Playing; mistake?: string } = {};
   let nextPlan: NextPlan | undefined;
   let known: { readonly key: string; readonly baselines: readonly Baseline[] } | undefined;
-  /** What the last run with `SETUP_SEED` has left for the others. */
-  let prepared: { readonly key: string; snapshot?: Snapshot | undefined } | undefined;
+  let prepared: Prepared | undefined;
+  /** Why the serial runs of this case could not be made. */
+  let withoutServer: Error | undefined;
   const remembered = new Map<string, unknown>();
   const environment: Environment = {
     ...nodeEnvironment,
@@ -178,16 +191,45 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     });
     if (plan.rules === undefined || observation === undefined) return;
     if (current.playing?.stage.hasMissed === true) currentProcess('races').caveat(MISSED);
-    if (known === undefined) throw new Error('the serial runs of this case are missing; it must be run by a command');
-    const objection = objectionTo(plan, plan.rules, observation, known.baselines);
+    const objection = objectionNow(plan, plan.rules, observation);
     if (objection !== undefined) new Checks(platform, stage).assert(false, objection);
+  }
+
+  /** A case file has no answers of a real server for its serial runs. It has their verdict on the one outcome that it was saved with. */
+  function objectionNow(plan: Plan, rules: Rules, observation: Observation): string | undefined {
+    const { realServers } = currentProcess('races');
+    const key = (): string => keyOfAnswer(JSON.stringify([plan, observation]));
+    if (withoutServer !== undefined) {
+      const saved = unguarded(() => savedAnswer(key()));
+      if (saved === undefined) realServers.abort(withoutServer);
+      return saved && (JSON.parse(saved) as string);
+    }
+    if (known === undefined) throw new Error('the serial runs of this case are missing; it must be run by a command');
+    const objection = objectionTo(plan, rules, observation, known.baselines);
+    if (objection !== undefined && prepared?.answers !== undefined)
+      realServers.keep(() => Object.fromEntries([sealed(key(), JSON.stringify(objection))]));
+    return objection;
   }
 
   /** Learns the layouts and takes the snapshot in a run of its own, so that no other trace depends on which run came first in the thread. */
   async function prepare(habits: Habits, watching: Watching): Promise<void> {
     if (prepared !== undefined && (!habits.usesSnapshot || prepared.key === setupKeyOf(habits))) return;
     const run = caseOf({ trial: serialOf([]), habits: { ...habits, usesSnapshot: false } }, SETUP_SEED);
-    await scenario.observe(run, { ...watching, faults: [] }, () => undefined);
+    await scenario.observe(run, { ...watching, faults: [] }, NO_PLANS);
+  }
+
+  async function baselinesOf(run: Case, watching: Watching): Promise<readonly Baseline[]> {
+    const { trial, habits } = planOf(run.workload);
+    const baselines: Baseline[] = [];
+    for (const [serial, samples] of samplesOfCase(trial, habits)) {
+      const runs: Observed[] = [];
+      for (let nth = 0; nth < samples; nth++)
+        runs.push(
+          await scenario.observe(caseOf(sampleOf({ trial: serial, habits }, nth), Number(run.seed) + nth), { ...watching, faults: [] }),
+        );
+      baselines.push({ serial, outcomes: runs.flatMap(({ observation }) => observation ?? []) });
+    }
+    return baselines;
   }
 
   const scenario: RacesScenario = {
@@ -202,6 +244,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     // Trials leave requests unanswered on purpose, and judge the responses themselves.
     auditBaseline: undefined,
     prepare: () => Promise.resolve(),
+    preparedAnswers: () => (prepared?.answers === 'warm' ? undefined : prepared?.answers),
     draw() {
       throw new UsageError("the file describes races and has no seeds; run it with 'kelpie-dst races FILE'");
     },
@@ -222,7 +265,11 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       nextPlan = next;
       const onStep = (step: Step): void => current.playing?.onStep(step);
       const simulating = simulate(prepares ? { ...run, seed: SETUP_SEED } : run, { ...options, scenario, onStep });
-      return scenario.observedIn(await simulating.finally(() => (nextPlan = undefined)));
+      const simulated = await simulating.finally(() => (nextPlan = undefined));
+      const { serverAnswers } = simulated;
+      if (prepares && prepared !== undefined && serverAnswers !== undefined)
+        prepared.answers = next === NO_PLANS ? serverAnswers() : 'warm';
+      return scenario.observedIn(simulated);
     },
     observedIn({ run, badInput }) {
       const { playing, mistake } = current;
@@ -234,19 +281,17 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
       known = { key: keyOf(run), baselines };
     },
     async prepareCase(run, watching) {
-      const { trial, habits, rules } = planOf(run.workload);
+      const { habits, rules } = planOf(run.workload);
+      if (prepared?.answers === 'warm') prepared = undefined;
       await prepare(habits, watching);
+      withoutServer = undefined;
       if (rules === undefined || known?.key === keyOf(run)) return;
-      const baselines: Baseline[] = [];
-      for (const [serial, samples] of samplesOfCase(trial, habits)) {
-        const runs: Observed[] = [];
-        for (let nth = 0; nth < samples; nth++)
-          runs.push(
-            await scenario.observe(caseOf(sampleOf({ trial: serial, habits }, nth), Number(run.seed) + nth), { ...watching, faults: [] }),
-          );
-        baselines.push({ serial, outcomes: runs.flatMap(({ observation }) => observation ?? []) });
+      try {
+        scenario.assume(run, await baselinesOf(run, watching));
+      } catch (error) {
+        if (!isServerError(error)) throw error;
+        withoutServer = error;
       }
-      scenario.assume(run, baselines);
     },
   };
   return scenario;

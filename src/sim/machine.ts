@@ -64,6 +64,7 @@ export interface MachineOptions {
   count(name: string, amount: number): void;
   readonly caveat: RunningProcess['caveat'];
   readonly reads: RunningProcess['reads'];
+  readonly realServers: RunningProcess['realServers'];
   crashed(process: Process, error: unknown): void;
   /** A program has ended itself. Returns false if it starts again. */
   exited(process: Process, code: number): boolean;
@@ -313,6 +314,7 @@ export class Machine {
       ambient: this.ambient(process),
       tcp: tcp.attach(process),
       names,
+      realServers: this.#options.realServers,
       work: this.#options.ledger?.attach(process),
       calls: kernel.calls,
       hold: (resource) => process.hold(resource),

@@ -4,6 +4,7 @@ import type { RunnableFault } from '../core/fault.js';
 import type { RunnableScenario } from '../core/scenario.js';
 import type { HeldLink } from '../core/hosts.js';
 import type { Micros } from '../core/ports.js';
+import type { ServerAnswers } from '../core/real-servers.js';
 import type { Run, SpecReport, Violation } from '../core/run.js';
 import type { Step } from '../core/steps.js';
 import type { TraceEvent, TraceListener } from '../core/trace.js';
@@ -89,4 +90,6 @@ export interface Simulated {
   readonly timeouts?: readonly Micros[];
   /** The message of the UsageError with which a server such as `postgres()` has ended the run, or of a refused `import()`. */
   readonly badInput?: string;
+  /** Only if the run has used a real server, such as `mysql()`. */
+  readonly serverAnswers?: () => ServerAnswers;
 }

@@ -4,7 +4,10 @@ import { Simulation } from './simulation.js';
 import type { SimulateOptions, Simulated, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
 
-/** Runs a case. Errors of the program under test are not thrown, they become the verdict. An invalid case throws a RangeError. */
+/**
+ * Runs a case. Errors of the program under test are not thrown, they become the verdict. An invalid case throws a RangeError, and a real
+ * server that fails a UsageError.
+ */
 export async function simulate<Parts>(run: Case, options: SimulateOptions<Parts> & Watching & Tracking): Promise<Simulated> {
   const simulation = new Simulation(run, options);
   options.keepAlive?.(simulation);

@@ -3,6 +3,7 @@
  */
 import type { GoalPredicate, RunnableScenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
+import { ServersOfRun } from '../core/real-servers.js';
 import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { Audit } from './audit/audit.js';
@@ -73,6 +74,7 @@ export class Simulation<Parts> {
   readonly #endsAt: GoalPredicate | undefined;
   readonly #caveats = new Map<string, Caveat>();
   readonly #output = new OutputHash();
+  readonly #realServers = new ServersOfRun(() => this.#kernel.stop());
   readonly #counts = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
   readonly #busyClients = new Set<NodeId>();
@@ -215,13 +217,22 @@ export class Simulation<Parts> {
       this.#options.calls?.end();
       this.#rejections.uninstall();
     }
+    const servers = this.#realServers;
+    if (servers.error !== undefined) throw servers.error;
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
     return {
-      run: this.#result(ending),
+      run: this.#withAnswers(this.#result(ending)),
+      ...(servers.isUsed && { serverAnswers: () => servers.answers() }),
       trace: correctCauses(this.#recording?.trace ?? []),
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
     };
+  }
+
+  #withAnswers(run: Run): Run {
+    if (this.#options.record !== true || run.verdict === 'pass') return run;
+    const serverAnswers = { ...this.#scenario.preparedAnswers?.(), ...this.#realServers.answers() };
+    return Object.keys(serverAnswers).length === 0 ? run : { ...run, serverAnswers };
   }
 
   async #auditWorkload(audit: Audit): Promise<void> {
@@ -442,6 +453,7 @@ export class Simulation<Parts> {
       count: (name, amount) => this.#counts.set(name, (this.#counts.get(name) ?? 0) + amount),
       caveat: (caveat) => this.#stage.caveat(caveat),
       reads: (path, digest) => this.#recording?.read(path, digest()),
+      realServers: this.#realServers,
       crashed: (process, error) => this.#failures.crashed(process, error),
       exited: (process, code) => this.#failures.exited(process, machine, code),
       ended: (process, how) => this.#hosts.ended(process, machine, how),

@@ -3,6 +3,7 @@
  * takes. Seeds aim their faults at that. Whatever appears only in other runs gets dormant faults (see `Dormancy`).
  */
 import type { Micros, NodeId } from '../core/ports.js';
+import type { ServerAnswers } from '../core/real-servers.js';
 import type { Case } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { simulate } from '../sim/simulate.js';
@@ -27,6 +28,7 @@ export interface Discovery {
   readonly micros: Micros;
   readonly pace: Pace;
   readonly baseline: AuditBaseline;
+  readonly serverAnswers?: ServerAnswers | undefined;
 }
 
 const TEST_HOST: NodeId = 'test';
@@ -99,7 +101,7 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
   // A client may end only when its connection times out.
   const { tcpTimeoutMicros } = simulation.network ?? {};
   const run = tcpTimeoutMicros === undefined ? plain : { ...plain, network: { ...plain.network, tcpTimeoutMicros } };
-  const { badInput } = await simulate(run, {
+  const { badInput, serverAnswers } = await simulate(run, {
     scenario: simulation,
     faults: [],
     recorder,
@@ -120,5 +122,6 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
     micros: endAt - chaosAt,
     pace: meter.paceOf(hosts),
     baseline,
+    serverAnswers: serverAnswers?.(),
   };
 }

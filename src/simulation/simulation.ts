@@ -127,6 +127,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     startsHosts: true,
     isOpenEnded: true,
     auditBaseline: () => discovery.baseline,
+    preparedAnswers: () => discovery.serverAnswers,
     endsWithClients: true,
     convergenceMicros: micros(TIMEOUT_MS),
     async prepare(watching) {

@@ -1,5 +1,6 @@
 /** Explains a recorded failure: the events that led there, which faults it needs, and on request when it became inevitable. */
 import { availableParallelism } from 'node:os';
+import { isServerError } from '../../../src/core/real-servers.js';
 import type { Case } from '../../../src/core/run.js';
 import { BUILT_IN_URL } from '../../cases/built-in.js';
 import { explain } from '../../../reports/explain.js';
@@ -80,6 +81,10 @@ export class Explainer {
   async explain(outcome: CaseOutcome): Promise<Explanation> {
     try {
       return await explainRun(outcome, this.#pool, this.#options);
+    } catch (error) {
+      // A case file has the answers of a real server only for its own run.
+      if (isServerError(error)) return explain(outcome.run, outcome.trace);
+      throw error;
     } finally {
       await this.end();
     }

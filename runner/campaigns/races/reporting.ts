@@ -7,7 +7,7 @@ import type { RaceFinding, RacesReport } from '../../../reports/races-report.js'
 import { racesJunit } from '../../../reports/races-text.js';
 import { counted } from '../../../reports/text.js';
 import { UsageError } from '../../../src/core/usage-error.js';
-import { writeCaseFile } from '../../cases/case-file.js';
+import { recordedPartsOf, writeCaseFile } from '../../cases/case-file.js';
 import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import type { Project } from '../../cases/project.js';
 import { unwritten, writeResult } from '../../files/write-whole.js';
@@ -29,14 +29,12 @@ export interface ReportingOptions extends Pick<Searched, 'file' | 'seed' | 'isPa
 async function saveCase({ finding, recorded }: Found, path: string, project: Project): Promise<Pick<RaceFinding, 'saved' | 'reproduce'>> {
   const { run, recording } = recorded;
   const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
-  const files = run.files === undefined ? {} : { files: run.files };
   await writeCaseFile(path, {
     case: run.case,
     expected: expectedOf(verdictOf(run)),
     reproduce,
     ...moduleFor(path, project, run.scenario),
-    log: recording?.log ?? [],
-    ...files,
+    ...recordedPartsOf(run, recording?.log ?? []),
   });
   if (run.verdict !== 'pass') return { saved: path, reproduce };
   throw new UsageError(

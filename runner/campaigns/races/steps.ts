@@ -1,6 +1,7 @@
 /** What the racing requests did, in its order: read from the trace of a recorded run. */
 import { plainWords, shownText } from '../../../reports/plain-events.js';
 import type { RaceStep } from '../../../reports/races-report.js';
+import { isLockWait } from '../../../src/core/observed.js';
 import type { TraceEvent } from '../../../src/core/trace.js';
 import type { RacesEvent } from '../../../src/races/service/stage.js';
 import { isCall } from '../../../src/races/sources.js';
@@ -18,7 +19,7 @@ function textOf(event: TraceEvent): string | undefined {
     return shownText(`calls ${String(body.to)}: ${request?.startsWith(own) === true ? request : own}`);
   }
   if (request === undefined || request === '') return undefined;
-  if (body.type === 'postgres.wait') return shownText(`waits for a lock: ${request}`);
+  if (isLockWait(body.type)) return shownText(`waits for a lock: ${request}`);
   const isEcho = result === '' || result.toLowerCase() === request.toLowerCase().split(' ')[0];
   return body.type === 'handle' && headers === undefined ? shownText(isEcho ? request : `${request} -> ${result}`) : undefined;
 }
@@ -26,7 +27,7 @@ function textOf(event: TraceEvent): string | undefined {
 type Origin = { readonly within?: number | undefined; readonly source?: string | undefined };
 
 /** What polling gets while there is no work. */
-const FINDS_NOTHING = / -> (?:(?:SELECT|UPDATE|DELETE) 0|nil|\[\])$/;
+const FINDS_NOTHING = / -> (?:(?:SELECT|UPDATE|DELETE) 0|0 (?:rows|documents)(?: \w+)?|nil|\[\])$/;
 
 /** Whether the text of a step names this table, key or called host. */
 function concerns(text: string, source: string): boolean {

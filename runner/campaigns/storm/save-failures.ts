@@ -11,7 +11,7 @@ import type { Seed } from '../../../src/core/run.js';
 import { withoutReferences } from '../../../src/core/secrets/case-references.js';
 import { withoutSecrets } from '../../../src/core/secrets/known-secrets.js';
 import { CasePool } from '../../runs/case-pool.js';
-import { expectedOf } from '../../runs/case-verdict.js';
+import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
 import { find } from '../../cases/catalogue.js';
 import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import { type CaseOutcome, runCase } from '../../runs/run-case.js';
@@ -23,7 +23,7 @@ import { specStateOf } from '../../spec-checking/spec-state.js';
 import { shrunkText } from '../shrink/shrunk-text.js';
 import type { CaseFile } from '../../cases/case.js';
 import { writeResult } from '../../files/write-whole.js';
-import { logOf, readCaseFile, writeCaseFile } from '../../cases/case-file.js';
+import { logOf, readCaseFile, recordedPartsOf, writeCaseFile } from '../../cases/case-file.js';
 import { caseAt, type Plan } from './plan.js';
 import type { SeedResult } from './seed-result.js';
 import { reproduceOf } from './tally.js';
@@ -141,6 +141,7 @@ async function saveMinimised(stem: string, saved: SavedCase, workers: number, op
       await saveRun(stem, smallest, saved, options);
       return smallest;
     }
+    if (scenario.preparedAnswers?.() !== undefined) await saveRecorded(smallest, saved, await pool.recordHere(run));
     const bounds = { runs: SHRINK_RUNS, wallMs: Number.POSITIVE_INFINITY };
     const shrunk = await shrink(run, verdict, { pool, scenario, faults: catalogue.faults, bounds, signal });
     const reproduce = replayCommandOf(path, options.moduleOf?.(run.scenario));
@@ -165,6 +166,17 @@ async function explained(outcome: CaseOutcome, pool: CasePool | undefined, optio
   return new Explainer(outcome.run.case, runOptions(options)).explain(outcome);
 }
 
+const isSame = ({ run }: CaseOutcome, { expected }: SavedCase): boolean =>
+  run.traceHash === expected.traceHash && run.verdict === expected.verdict;
+
+/** A real server may have chosen otherwise than in the storm. The file then expects the failure for which it has the answers. */
+async function saveRecorded(path: string, saved: SavedCase, outcome: CaseOutcome): Promise<void> {
+  const { run, trace, completed } = outcome;
+  if (!completed || (!isSame(outcome, saved) && run.serverAnswers === undefined)) return;
+  const expected = isSame(outcome, saved) ? saved.expected : expectedOf(verdictOf(run));
+  await writeCaseFile(path, { ...saved, expected, ...recordedPartsOf(run, logOf(trace)) });
+}
+
 /** Runs the case again with a trace. Adds its log to the case file, and writes its report. */
 async function saveRun(stem: string, path: string, saved: SavedCase, options: Saving, more = '', pool?: CasePool): Promise<void> {
   const { signal } = options;
@@ -180,11 +192,10 @@ async function saveRun(stem: string, path: string, saved: SavedCase, options: Sa
     throw error;
   }
   const reporter = terminalReporter({ colour: false, verbose: true });
-  const same = outcome.run.traceHash === expected.traceHash && outcome.run.verdict === expected.verdict;
-  const warning = same
+  const warning = isSame(outcome, saved)
     ? ''
     : `This run differs from the one in the storm, which had verdict ${expected.verdict} and trace hash ${expected.traceHash || 'none'}. The program probably reads time, randomness or order from outside the simulation; '--check-determinism' shows where.\n\n`;
-  if (same && outcome.completed) await writeCaseFile(path, { ...saved, log: logOf(outcome.trace), files: outcome.run.files });
+  await saveRecorded(path, saved, outcome);
   await writeFailurePage(
     `${stem}.html`,
     { outcome, reproduce, explanation },

@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { inPlaceDrain } from '../../../src/sim/drain.js';
 import { API_VERSION } from '../../../src/real/fdb-database.js';
 import { findClusterFile, loadFdbModule } from '../../../src/real/fdb-module.js';
+import { findProgram, installAdvice, MONGOD, MYSQLD, type ServerBinary } from '../../../src/servers/lockstep/programs.js';
 import { embeddedChecker } from '../../spec-checking/model-checkers/embedded.js';
 import { findTlc, tlcVersion } from '../../spec-checking/model-checkers/tlc.js';
 import { messageOf } from '../../../src/core/values.js';
@@ -90,6 +91,14 @@ async function firstOf(host: Host, programs: readonly string[]): Promise<string>
   throw new Error(`none of ${programs.join(', ')} can be started`);
 }
 
+const serverCheck = (binary: ServerBinary, maker: string): Check => ({
+  id: binary.name,
+  required: false,
+  purpose: `hosts that run ${maker}()`,
+  remedy: installAdvice(binary),
+  look: async ({ environment, run }) => (await findProgram(binary, environment, run)).version,
+});
+
 const CHECKS: readonly Check[] = [
   {
     id: 'node',
@@ -165,6 +174,8 @@ const CHECKS: readonly Check[] = [
       return `cluster file ${findClusterFile(undefined, host.environment)}`;
     },
   },
+  serverCheck(MYSQLD, 'mysql'),
+  serverCheck(MONGOD, 'mongodb'),
   {
     id: 'git',
     required: false,

@@ -1,0 +1,25 @@
+/** Contract: what the simulated side of lockstep knows about a server. `relay.ts` has the real side. */
+import type { Caveat } from '../../core/run.js';
+import type { Protocol } from '../../wire/protocol.js';
+import type { SchemaFiles, SchemaOwner, Script } from '../schema/schema.js';
+
+export interface Product {
+  /** Such as `MySQL`. */
+  readonly name: string;
+  /** The function that users call, such as `mysql`. */
+  readonly maker: string;
+  readonly port: number;
+  /** Of the module that exports this as `product`, for other threads. */
+  readonly moduleUrl: URL;
+  /** Of its `RelayModule`. */
+  readonly relayUrl: URL;
+  readonly protocol: Protocol;
+  /** What a client gets before it is turned away, when the server has no connection left. */
+  readonly tooManyConnections: Buffer;
+  /** Of the first message of a client. Undefined until all of it has arrived. */
+  messageLength(bytes: Buffer): number | undefined;
+  /** `DATABASE_URL` of a schema program. */
+  urlOf(address: string): string;
+  /** Reads real files. Throws UsageError. */
+  scriptsOf(schema: string | SchemaFiles | undefined, owner: SchemaOwner, onCaveat: (caveat: Caveat) => void): readonly Script[];
+}
