@@ -49,6 +49,7 @@ export type { CheckRacesOptions } from '../testing/check-races.js';
 export { defineRaces, type RaceHost, type RaceRequest, type RaceResponse, type RacesDefinition } from '../../src/races/definition.js';
 export type { RaceFinding, RacesReport } from '../../reports/races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
+export { mysql, type MysqlMethods, type MysqlOptions } from '../../src/servers/mysql/server.js';
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export type { RedisMethods, RedisValue } from '../../src/servers/redis/handle.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';

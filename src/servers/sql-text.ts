@@ -1,10 +1,15 @@
 /** A statement as reports show it, and what it reads and writes. */
 import type { Access } from '../core/observed.js';
+import type { Caveat } from '../core/run.js';
 import { plainName, queriedTables, writtenTables } from '../wire/sql.js';
 
 const LENGTH_MAX = 160;
 const COLUMNS_LENGTH_MAX = 50;
 const CHANNEL = /^\s*(listen|notify)\s+("[^"]+"|\w+)/i;
+
+const USES_DATA = /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(?:select|insert|update|delete|merge|with|call)\b/i;
+/** Migration tools and job queues read their own table to learn whether it exists. */
+const PROBE = /\bfrom\s+\S*(?:migrat|(?:\b|schema_?|db_)version)/i;
 
 const asResource = (table: string): string => `table ${table}`;
 
@@ -30,3 +35,11 @@ export function shortSql(sql: string, values: readonly (string | null)[]): strin
   );
   return short.length <= LENGTH_MAX ? short : `${short.slice(0, LENGTH_MAX)}...`;
 }
+
+/** Whether the service would not work if the statement were invalid. */
+export const usesOwnData = (sql: string): boolean => USES_DATA.test(sql) && !PROBE.test(sql);
+
+export const invalidSql = (maker: string, product: string, reason: string): Caveat => ({
+  id: `${maker}/invalid-sql/${reason}`,
+  text: `${product} rejected a statement: ${reason}. The code that depends on it may be untested. Correct the statement, or the option 'schema'.`,
+});

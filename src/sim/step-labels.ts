@@ -13,18 +13,22 @@ const HTTP_REQUEST = /^([A-Z]{3,7} \/(?:(?:api|v\d[\w.]*)\/)*[^\s/?]*(?:\/[^\s/?
 const HTTP_RESPONSE = /^HTTP\/1\.[01] (\d{3})/;
 /** A simple query, or a parse message with the name of its statement. Four bytes of length follow the type. */
 const SQL = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)\s*([a-z]+(?: +[a-z_."]+){0,2})/is;
+/** Three bytes of length, the first sequence number, and the command to run or to prepare a statement. */
+const MYSQL_STATEMENT = /^.{2}\0\0[\x03\x16]\s*([a-z]+(?: +[a-z_.`]+){0,2})/is;
+const MYSQL_EXECUTION = /^.{2}\0\0\x17.{2}\0\0\0\x01\0\0\0/s;
 const REDIS_COMMAND = /^\*\d+\r\n\$\d+\r\n([a-z]+)\r\n/i;
 
 /** The first bytes of a message, one character for each. */
 export const headOf = (bytes: Uint8Array, length = HEAD_BYTES): string =>
   Reflect.apply(String.fromCharCode, undefined, bytes.subarray(0, length)) as string;
 
-/** What bytes on a connection say, if they begin a message of HTTP, PostgreSQL or Redis. Otherwise empty. */
+/** What bytes on a connection say, if they begin a message of HTTP or of a database. Otherwise empty. */
 export function topicOfBytes(bytes: Uint8Array): string {
   const head = headOf(bytes);
   const status = HTTP_RESPONSE.exec(head)?.[1];
   if (status !== undefined) return `response ${status}`;
-  return withoutIds((HTTP_REQUEST.exec(head) ?? SQL.exec(head) ?? REDIS_COMMAND.exec(head))?.[1] ?? '');
+  if (MYSQL_EXECUTION.test(head)) return 'execute';
+  return withoutIds((HTTP_REQUEST.exec(head) ?? SQL.exec(head) ?? MYSQL_STATEMENT.exec(head) ?? REDIS_COMMAND.exec(head))?.[1] ?? '');
 }
 
 /** Replaces each word that has a digit by `#`. */

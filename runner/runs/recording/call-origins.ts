@@ -28,6 +28,8 @@ const HANDSHAKE = /^(?:info|client|hello|auth|select)$/i;
 const [BIND, SYNC, SYNC_BYTES] = [/^B\0/, /^S\0{3}/, 5];
 /** postgres.js asks for the types of a statement's parameters with Flush, and sends the rest after the reply. */
 const FLUSH = /^H\0{3}/;
+/** A MySQL client prepares a statement, and executes it after the reply. */
+const PREPARE = /^.{2}\0\0\x16\s*[a-z]/is;
 /** What postgres.js asks on its own when it connects, and the bytes within which it does. */
 const ARRAY_TYPES = { text: 'select b.oid, b.typarray', bytes: 64 };
 
@@ -189,10 +191,12 @@ export class CallOrigins {
   }
 
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
-    const begun = isServer ? undefined : this.#unfinished.get(connection);
+    const unfinished = isServer ? undefined : this.#unfinished.get(connection);
+    const isUnrelated = unfinished !== undefined && PREPARE.test(headOf(unfinished.bytes)) && topicOfBytes(bytes) !== 'execute';
+    const begun = isUnrelated ? undefined : unfinished;
     this.lastWrite = begun === undefined ? this.#writeOf(connection, isServer, bytes) : { ...begun, bytes };
     if (isServer) return;
-    if (FLUSH.test(headOf(bytes.subarray(-SYNC_BYTES)))) this.#unfinished.set(connection, this.lastWrite);
+    if (FLUSH.test(headOf(bytes.subarray(-SYNC_BYTES))) || PREPARE.test(headOf(bytes))) this.#unfinished.set(connection, this.lastWrite);
     else this.#unfinished.delete(connection);
   }
 

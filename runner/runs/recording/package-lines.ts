@@ -9,7 +9,7 @@ import { originalOf } from '../../../src/node/loader/source-positions.js';
 import { unguarded } from '../../../src/sim/guard/gate.js';
 
 const CARRIERS = [
-  /^(?:pg|pg-.*|postgres|slonik|@slonik\/.*|ioredis|iovalkey|redis|@redis\/.*|bull|bullmq|axios|follow-redirects|got|node-fetch|undici)$/,
+  /^(?:pg|pg-.*|postgres|mysql2?|mariadb|slonik|@slonik\/.*|ioredis|iovalkey|redis|@redis\/.*|bull|bullmq|axios|follow-redirects|got|node-fetch|undici)$/,
   /^(?:knex|objection|bookshelf|kysely|drizzle-orm|typeorm|sequelize|sequelize-.*|\.prisma|@(?:sequelize|prisma|mikro-orm)\/.*)$/,
   // What those, and compiled code, call through.
   /^(?:tarn|generic-pool|retry-as-promised|standard-as-callback|bluebird|lodash|rxjs|tslib|@babel\/runtime|@swc\/helpers|@opentelemetry\/.*)$/,

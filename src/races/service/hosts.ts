@@ -100,7 +100,7 @@ export class ServiceHosts {
     const { remembered, tap } = this.#in;
     const store = kind.open(handle, {
       image,
-      nth: this.#storeKinds.filter((earlier) => earlier === kind).length,
+      nth: this.#storeKinds.filter(({ prefix }) => prefix === kind.prefix).length,
       remember<T>(make: () => T): T {
         if (!remembered.has(handle.name)) remembered.set(handle.name, make());
         return remembered.get(handle.name) as T;

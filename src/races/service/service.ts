@@ -18,13 +18,14 @@ import type { Sent } from '../trial.js';
 import { contentOf, type Exchange, send } from './client.js';
 import { ServiceHosts, type Surroundings } from './hosts.js';
 import type { Tap } from './tap.js';
-import { sleep } from './waiting.js';
+import { sleep, until } from './waiting.js';
 
 /** A service that never falls silent is read after so many times `settleMs`. */
 const SETTLES_MAX = 20;
 const UNSURVEYED_MS_MAX = 2_000;
 /** Between two requests of the setup. */
 const SETUP_SETTLE_MS = 50;
+const UNUSED_MS_MAX = 5_000;
 const RESPONSE_LENGTH_MAX = 400;
 
 /**
@@ -93,7 +94,7 @@ export class Service {
     if (this.hosts.apps.length === 0) await this.#start(instances);
     else {
       if (this.hosts.apps.length < instances) await this.#startApps(instances);
-      this.#restore();
+      await this.#restore();
     }
     this.tap.forgetCalls();
   }
@@ -133,6 +134,11 @@ export class Service {
       if (performance.now() - begunMs > limitMs) return void (this.wasCutShort = true);
       await sleep(Math.ceil(leftMs));
     }
+  }
+
+  /** Waits for the end of a transaction of background work, where a store needs that. */
+  async untilUnused(): Promise<void> {
+    await until(() => !this.stores.some((store) => store.isInUse?.() === true), UNUSED_MS_MAX);
   }
 
   /** Waits until the first instance listens again, after a kill. */
@@ -192,7 +198,7 @@ export class Service {
     const startsOnData = snapshot !== undefined && this.tap.habits.startsOnData === true;
     this.#saved = snapshot?.stores;
     await this.hosts.startOthers(startsOnData ? snapshot.images : undefined);
-    if (startsOnData) this.#restore();
+    if (startsOnData) await this.#restore();
     const messages = this.tap.begin();
     await this.#startApps(instances);
     this.writesAtStart = messages.some((message) => isToStore(message) && changesStore(message) && message.changesNothing !== true);
@@ -202,7 +208,7 @@ export class Service {
     this.#setup = snapshot === undefined ? await this.#setUp() : structuredClone(snapshot.setup);
     await this.#warmUp();
     // The start may have changed the data.
-    this.#restore();
+    await this.#restore();
     this.named = requestsOf(this.definition, this.#setup, this.#directory, this.hosts.urlOf(0));
     await this.settle();
 
@@ -223,7 +229,8 @@ export class Service {
     if (warmUpMs !== undefined) await sleep(warmUpMs);
   }
 
-  #restore(): void {
+  async #restore(): Promise<void> {
+    await this.untilUnused();
     for (const [name, saved] of this.#saved ?? []) this.hosts.stores.get(name)?.restore(saved);
   }
 

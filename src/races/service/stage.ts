@@ -66,6 +66,7 @@ export class TrialStage {
     this.hasMissed = false;
     await this.begin(instances);
 
+    await service.untilUnused();
     const firstId = FIRST_RANGE + this.#ids.int(ID_SHIFT_MAX);
     for (const store of service.stores) store.prepare?.(this.tap.habits, firstId);
     for (const name of before) {

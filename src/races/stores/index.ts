@@ -1,6 +1,7 @@
 /** Every kind of store. */
+import { mysqlKind } from './mysql/mysql.js';
 import { postgresKind } from './postgres/postgres.js';
 import { redisKind } from './redis/redis.js';
 import type { StoreKind } from './store.js';
 
-export const STORE_KINDS: readonly StoreKind[] = [postgresKind, redisKind];
+export const STORE_KINDS: readonly StoreKind[] = [postgresKind, redisKind, mysqlKind];

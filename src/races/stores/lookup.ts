@@ -15,3 +15,9 @@ export function storeKindOf(source: string): StoreKind | undefined {
   const matching = STORE_KINDS.filter(({ prefix }) => source.startsWith(prefix));
   return matching.toSorted((a, b) => b.prefix.length - a.prefix.length)[0];
 }
+
+/** The tables of PostgreSQL and MySQL have the same prefix, so either kind stands for the other. */
+export function isInStoreOf({ protocol }: Operation, source: string): boolean {
+  const kind = storeKindOf(source);
+  return kind !== undefined && kind.prefix === storeKindNamed(protocol)?.prefix;
+}

@@ -8,6 +8,8 @@ import type { Habits } from '../habits.js';
 export interface Store<Saved = unknown> {
   /** The sources that exist even without items, such as tables. */
   readonly collections?: readonly string[];
+  /** Whether an open transaction of a client would block `prepare` and `restore` now. */
+  isInUse?(): boolean;
   /** Called after the setup. @param firstId where the first range of ids begins in this run */
   prepare?(habits: Habits, firstId: number): void;
   /** The sources that an operation of its protocol uses. */
@@ -29,7 +31,7 @@ export interface Store<Saved = unknown> {
 }
 
 export interface StorePlace {
-  /** How many hosts of this kind come before it. */
+  /** How many hosts come before it whose sources have the same prefix. */
   readonly nth: number;
   /** The `image` of an earlier run, on which the server is to start. */
   readonly image?: unknown;

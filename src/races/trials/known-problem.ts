@@ -3,13 +3,15 @@ import type { Message } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { Trial } from '../trial.js';
 import type { Diagnosis, Experiment, Objection, Problem } from './experiment.js';
+import { remedyInStore } from './remedies.js';
 import type { Baselines } from './trial-kind.js';
 
 export interface KnownProblem extends Problem, Omit<Diagnosis, 'culprit'> {}
 
 export function diagnoseKnown({ profiles }: Experiment, { problem }: Objection): Diagnosis {
   const { kind, remedy, scope = 'route' } = problem as KnownProblem;
-  return { kind, remedy, scope, culprit: profiles[0] as Profile };
+  const culprit = profiles[0] as Profile;
+  return { kind, remedy: remedyInStore(kind, culprit.result.messages) ?? remedy, scope, culprit };
 }
 
 export const NO_BASELINES: Baselines = { usual: [], others: [] };

@@ -95,6 +95,7 @@ async function play({ holdAt }: Start, stage: TrialStage): Promise<Starts> {
   const areUp = await Promise.all([first, second]);
   await service.settle();
 
+  await service.untilUnused();
   for (const store of service.stores) store.prepare?.(tap.habits, FIRST_RANGE);
   const { state } = await stage.outcomeOf([], []);
   return {

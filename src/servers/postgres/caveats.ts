@@ -1,5 +1,6 @@
 /** Responses of PostgreSQL that a client may ignore or catch, so that a run passes although the service does not work. */
 import type { Caveat } from '../../core/run.js';
+import { invalidSql, usesOwnData } from '../sql-text.js';
 import { errorIn, type Message } from './messages.js';
 import type { Outcome } from './statements.js';
 
@@ -10,9 +11,6 @@ const SYNTAX_ERROR = '42601';
  * and an ON CONFLICT without its constraint.
  */
 const INVALID_SQL = [SYNTAX_ERROR, '42P01', '42703', '42883', '42702', '42725', '42P08', '42803', '42804', '42P18', '42P10'];
-const USES_DATA = /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(?:select|insert|update|delete|merge|with|call)\b/i;
-/** Migration tools and job queues read their own table to learn whether it exists. */
-const PROBE = /\bfrom\s+\S*(?:migrat|(?:\b|schema_?|db_)version)/i;
 const COMMITS = /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(?:commit|end)\b[^;]*;?\s*$/i;
 
 const NESTED_BEGIN: Caveat = {
@@ -30,11 +28,8 @@ export function caveatOf(message: Message, outcome: Outcome | undefined): Caveat
   if (outcome === undefined) return message.type === 'N' && errorIn(message).code === ACTIVE_TRANSACTION ? NESTED_BEGIN : undefined;
   const { sql, tags, error } = outcome;
   if (error === undefined) return tags[0] === 'ROLLBACK' && COMMITS.test(sql) ? FAILED_COMMIT : undefined;
-  if (!INVALID_SQL.includes(error.code) || !USES_DATA.test(sql) || PROBE.test(sql)) return undefined;
+  if (!INVALID_SQL.includes(error.code) || !usesOwnData(sql)) return undefined;
   // The message of a syntax error quotes the SQL, which may contain data.
   const reason = error.code === SYNTAX_ERROR ? 'syntax error' : error.message;
-  return {
-    id: `postgres/invalid-sql/${reason}`,
-    text: `PostgreSQL rejected a statement: ${reason}. The code that depends on it may be untested. Correct the statement, or the option 'schema'.`,
-  };
+  return invalidSql('postgres', 'PostgreSQL', reason);
 }

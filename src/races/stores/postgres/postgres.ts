@@ -4,11 +4,12 @@ import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
 import type { FileTree } from '../../../servers/postgres/engine/files.js';
 import { overlapNextStatements, type PostgresMethods, savedData, startFrom } from '../../../servers/postgres/server.js';
 import type { Operation } from '../../../wire/protocol.js';
-import { identifiersIn, readsRelation, writtenTables } from '../../../wire/sql.js';
-import { type Access, ANY } from '../../access.js';
+import { identifiersIn } from '../../../wire/sql.js';
+import type { Access } from '../../access.js';
 import type { Fact } from '../../facts.js';
 import type { Habits } from '../../habits.js';
 import { FIRST_RANGE, startOfSequence } from '../../id-ranges.js';
+import { accessOfSql, bareNameOf } from '../sql-access.js';
 import type { Store, StoreKind, StorePlace } from '../store.js';
 import { type Layout, layoutsOf, queryIn } from './layout.js';
 import { withBossJob } from './pg-boss.js';
@@ -22,9 +23,6 @@ const ID_COLUMNS = `select lower(relname) as "table", attname as "column" from p
     or exists (select from pg_constraint where conrelid = c.oid and contype = 'f' and attnum = any (conkey)))`;
 
 type Server = HostHandle<unknown> & PostgresMethods;
-
-/** Without its host, database and schema, in lower case. */
-const bareNameOf = (source: string): string => source.slice(source.lastIndexOf('/') + 1).toLowerCase();
 
 class PostgresStore implements Store<readonly SavedDatabase[]> {
   readonly #server: Server;
@@ -54,18 +52,9 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   }
 
   accessOf({ text, isWrite }: Operation): Access {
-    const identifiers = identifiersIn(text);
-    const named = this.collections.filter((source) => identifiers.has(bareNameOf(source)));
-    const isIndirect = this.#databases.some(({ layout }) => layout.indirect.some((name) => identifiers.has(name.toLowerCase())));
-    const readsAny = isIndirect || (named.length === 0 && readsRelation(text));
-
-    const targets = writtenTables(text).map((name) => name.toLowerCase());
-    const written = named.filter((source) => targets.includes(bareNameOf(source)));
-    return {
-      reads: new Set(readsAny ? [...named, ANY] : named),
-      writes: new Set(isWrite && written.length === 0 ? [ANY] : written),
-      isGuarded: this.#databases.some(({ layout }) => layout.guarded.some((name) => targets.includes(name))),
-    };
+    const indirect = this.#databases.flatMap(({ layout }) => layout.indirect);
+    const guarded = this.#databases.flatMap(({ layout }) => layout.guarded);
+    return accessOfSql(text, isWrite, { sources: this.collections, indirect, guarded });
   }
 
   facts(): readonly Fact[] {

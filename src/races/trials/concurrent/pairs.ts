@@ -2,7 +2,7 @@
 import { ANY, conflict, joined } from '../../access.js';
 import type { Message } from '../../observation.js';
 import { DATA_FILES, FILES, MEMORY, type Profile, withoutLastTimers } from '../../profile.js';
-import { isMultiplexed, isToStore, storeKindOf } from '../../stores/lookup.js';
+import { isInStoreOf, isMultiplexed, isToStore } from '../../stores/lookup.js';
 import { nameOfMessage, type Sent } from '../../trial.js';
 import type { Experiment } from '../experiment.js';
 import type { Concurrent } from './play.js';
@@ -90,7 +90,7 @@ function withGapWithin({ touches, result }: Profile): readonly Message[] {
     if (!touch.isStep || !isToStore(touch) || isMultiplexed(touch)) return false;
     const isIndirect = touch.reads.has(ANY) && touch.writes.size > 0 && touch.transaction !== 'end';
     // A trigger behind a cascade shows only by a change of a table that no statement writes.
-    const isTriggered = (source: string): boolean => source === ANY || (storeKindOf(source)?.name === touch.protocol && !named.has(source));
+    const isTriggered = (source: string): boolean => source === ANY || (isInStoreOf(touch, source) && !named.has(source));
     return touch.hasGapWithin === true || isIndirect || (touch.isWrite && [...touch.writes].some(isTriggered));
   });
 }

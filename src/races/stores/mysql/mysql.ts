@@ -1,0 +1,130 @@
+/** MySQL as a store: each row is a fact. */
+import type { HostHandle } from '../../../core/hosts.js';
+import { lockstepOf, startFrom } from '../../../servers/lockstep/host.js';
+import type { Lockstep } from '../../../servers/lockstep/lockstep.js';
+import type { Contents, Image, Layout, MysqlRelay, Row } from '../../../servers/mysql/contract.js';
+import { MYSQL, mysqlProtocol } from '../../../servers/mysql/protocol.js';
+import { standardSql } from '../../../servers/mysql/sql-text.js';
+import type { Operation } from '../../../wire/protocol.js';
+import { identifiersIn } from '../../../wire/sql.js';
+import type { Access } from '../../access.js';
+import type { Fact } from '../../facts.js';
+import type { Habits } from '../../habits.js';
+import { FIRST_RANGE, startOfSequence } from '../../id-ranges.js';
+import { patternOf } from '../../sources.js';
+import { accessOfSql, bareNameOf, type Catalog } from '../sql-access.js';
+import type { Store, StoreKind, StorePlace } from '../store.js';
+import { REMEDIES } from './remedies.js';
+
+/** Of a larger table, only the rows that were written after the setup are facts. The others are counted. */
+const ROWS_READ_MAX = 200;
+const NO_CATALOG: Catalog = { sources: [], indirect: [], guarded: [] };
+/** Such a statement may write each table that it names. */
+const WRITES_JOINED = /^(?:update\b(?:(?!\bset\b).)*(?:,|\bjoin\b)|delete\b(?:(?!\bwhere\b).)*(?:,|\bjoin\b))/i;
+
+function withOthersCounted(rows: readonly Row[], earlier: ReadonlySet<string> | undefined): readonly Row[] {
+  if (earlier === undefined) return rows;
+  const written = rows.filter((row) => !earlier.has(JSON.stringify(row)));
+  return [...written, { 'other rows': rows.length - written.length }];
+}
+
+class MysqlStore implements Store<Image> {
+  readonly #host: HostHandle<unknown>;
+  readonly #place: StorePlace;
+  /** Of its tables, where a service has several servers. */
+  readonly #prefix: string;
+  /** As last read, by the path of the table. */
+  #contents: Readonly<Record<string, Required<Contents>>> = {};
+  /** The rows of the large tables after the setup, as JSON. */
+  #earlier = new Map<string, ReadonlySet<string>>();
+  #catalog = NO_CATALOG;
+
+  constructor(host: HostHandle<unknown>, place: StorePlace) {
+    this.#host = host;
+    this.#place = place;
+    this.#prefix = place.nth === 0 ? '' : `${host.name}/`;
+    if (place.image !== undefined) startFrom(host, place.image);
+  }
+
+  get collections(): readonly string[] {
+    return this.#catalog.sources;
+  }
+
+  get #server(): Lockstep<MysqlRelay> {
+    return lockstepOf<MysqlRelay>(this.#host);
+  }
+
+  isInUse(): boolean {
+    return this.#server.ask('hasOpenTransaction');
+  }
+
+  prepare(_habits: Habits, firstId: number): void {
+    const { tables, indirect } = this.#layout();
+    const starts = Object.fromEntries(tables.map(({ path }, at) => [path, startOfSequence(firstId, at + 1)]));
+    this.#server.ask('spreadIds', { starts, shift: firstId - FIRST_RANGE });
+
+    const guarded = tables.filter(({ isGuarded }) => isGuarded).map(({ path }) => bareNameOf(path));
+    this.#catalog = { sources: tables.map(({ path }) => this.#prefix + path), indirect, guarded };
+    const large = Object.entries(this.#read()).filter(([, { rows }]) => rows.length > ROWS_READ_MAX);
+    this.#earlier = new Map(large.map(([path, { rows }]) => [path, new Set(rows.map((row) => JSON.stringify(row)))]));
+  }
+
+  accessOf({ text, isWrite }: Operation): Access {
+    const sql = standardSql(text);
+    const access = accessOfSql(sql, isWrite, this.#catalog);
+    return WRITES_JOINED.test(sql) ? { ...access, writes: access.reads } : access;
+  }
+
+  facts(): readonly Fact[] {
+    return Object.entries(this.#read()).flatMap(([path, { rows }]) => {
+      // The name of a table that a request has created, as for a new tenant, may have an id.
+      const source = this.#prefix + (this.collections.includes(this.#prefix + path) ? path : patternOf(path));
+      return withOthersCounted(rows, this.#earlier.get(path)).map((row): Fact => [source, row]);
+    });
+  }
+
+  save(): Image {
+    // Only the run that saves may read it, or the questions of another would depend on which came first.
+    this.#layout();
+    return this.#server.ask('image');
+  }
+
+  restore(image: Image): void {
+    this.#server.ask('restore', image);
+  }
+
+  image(): Image {
+    return this.#server.ask('image');
+  }
+
+  idPaths(): readonly string[] {
+    return this.#layout().tables.flatMap(({ path, idColumns }) => idColumns.map((column) => `${this.#prefix}${path}.${column}`));
+  }
+
+  overlap(): void {
+    this.#server.ask('overlap');
+  }
+
+  #layout(): Layout {
+    return this.#place.remember(() => this.#server.ask('layout'));
+  }
+
+  #read(): Readonly<Record<string, Required<Contents>>> {
+    const before = this.#contents;
+    const digests = Object.fromEntries(Object.entries(before).map(([path, { digest }]) => [path, digest]));
+    const now = Object.entries(this.#server.ask('contents', digests));
+    this.#contents = Object.fromEntries(now.map(([path, { digest, rows }]) => [path, { digest, rows: rows ?? before[path]?.rows ?? [] }]));
+    return this.#contents;
+  }
+}
+
+export const mysqlKind: StoreKind = {
+  name: MYSQL,
+  item: 'row',
+  prefix: '',
+  isMultiplexed: false,
+  protocol: mysqlProtocol,
+  remedies: REMEDIES,
+  isNamedIn: (text, source) => identifiersIn(text).has(bareNameOf(source)),
+  open: (host, place) => new MysqlStore(host, place),
+};

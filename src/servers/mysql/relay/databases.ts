@@ -1,0 +1,222 @@
+/**
+ * All data of the server. The first unknown database that a client names is the main one, with the schema, and each further one gets a copy.
+ * MySQL cannot rename a database. So the main one keeps the name from the previous run for as long as nobody can see it.
+ */
+import type { Contents, DatabaseImage, IdRanges, Image, Layout } from '../contract.js';
+import { codeOf, literalOf } from '../sql-text.js';
+import type { Connection } from './connection.js';
+import { Database } from './database.js';
+import { OWN_DATABASE } from './functions.js';
+import { layoutOf } from './layout.js';
+
+const SYSTEM_DATABASES = ['mysql', 'information_schema', 'performance_schema', 'sys', OWN_DATABASE];
+const WRITES = 'performance_schema.table_io_waits_summary_by_table';
+const WRITTEN_TABLES = `select object_schema \`database\`, object_name name from ${WRITES} where count_write > 0`;
+const GLOBALS = `select variable_name name, variable_value value from performance_schema.global_variables
+  where variable_name not like 'gtid%'`;
+const CHANGES_STRUCTURE = /\b(?:create|alter|drop|rename|truncate|analyze|optimize)\b(?!\s*\(|\s+temporary)|^(?:prepare|execute)\b/i;
+const CHANGES_GLOBALS = /\bset\b[^;]*\b(?:global|persist)\b/i;
+
+export class Databases {
+  readonly #admin: Connection;
+  /** Its old snapshot stops the purge of deleted rows, whose timing would decide how far a gap lock reaches. */
+  readonly #purgeStopper: Connection;
+  readonly #real = new Map<string, Database>();
+  #main: Database | undefined;
+  /** The name that the main database has in this run until a client names it. Then undefined. */
+  #unclaimedName: string | undefined;
+  #template: DatabaseImage | undefined;
+  #isListKnown = true;
+  #defaultGlobals: ReadonlyMap<string, string> | undefined;
+  /** Undefined after a statement that may have changed them. */
+  #globals: Image['globals'] | undefined = {};
+
+  constructor(admin: Connection, purgeStopper: Connection) {
+    this.#admin = admin;
+    this.#purgeStopper = purgeStopper;
+  }
+
+  /** The real name of the main database. */
+  get mainName(): string {
+    return this.#main?.name ?? '';
+  }
+
+  /** Puts the name that the run knows in place of the real one. */
+  shown(message: string): string {
+    return this.#unclaimedName === undefined ? message : message.replaceAll(`'${this.mainName}.`, `'${this.#unclaimedName}.`);
+  }
+
+  /** Call it before a statement of a client runs, and when it has ended. */
+  async notice(code: string): Promise<void> {
+    if (CHANGES_GLOBALS.test(code)) {
+      this.#defaultGlobals ??= await this.#readGlobals();
+      this.#globals = undefined;
+    }
+    if (!CHANGES_STRUCTURE.test(code) && !(/\bcall\b/i.test(code) && (await this.#mayProcedureChangeStructure()))) return;
+    this.#isListKnown = false;
+    for (const database of this.#real.values()) database.forget();
+  }
+
+  /** For a new run. */
+  async begin(image: Image): Promise<void> {
+    const mayKeepName = this.#main !== undefined && !Object.hasOwn(image.databases, this.#main.name);
+    this.#unclaimedName = image.main;
+    this.#template = image.databases[image.main];
+    await this.#load(image, mayKeepName ? this.mainName : image.main, false);
+  }
+
+  restore(image: Image): Promise<void> {
+    return this.#load(image, this.mainName, true);
+  }
+
+  async image(): Promise<Image> {
+    const databases: Record<string, DatabaseImage> = {};
+    const main = this.#unclaimedName ?? this.mainName;
+    for (const database of await this.#current()) databases[database === this.#main ? main : database.name] = await database.image();
+    return { main, databases, globals: await this.#changedGlobals() };
+  }
+
+  /** A client names a database, or with the empty string none. */
+  async provide(name: string): Promise<void> {
+    if (this.#unclaimedName === undefined && this.#isListKnown && this.#real.has(name)) return;
+    const others = (await this.#current()).filter((database) => database !== this.#main).map((database) => database.name);
+    if (name === '' || [...SYSTEM_DATABASES, ...others].includes(name)) return this.reveal();
+
+    if (this.#unclaimedName !== undefined) await this.#moveMain(name);
+    else if (!this.#real.has(name) && this.#template !== undefined) await this.#named(name).load(this.#template);
+    this.#unclaimedName = undefined;
+    await this.#loaded();
+  }
+
+  /** Somebody may see the name of the main database. */
+  async reveal(): Promise<void> {
+    if (this.#unclaimedName === undefined || this.#unclaimedName === this.mainName) return;
+    await this.#current();
+    await this.#moveMain(this.#unclaimedName);
+    await this.#loaded();
+  }
+
+  /** While it is empty, a database that a client has made is the main one. */
+  async adopt(name: string): Promise<void> {
+    const made = (await this.#current()).find((database) => database.name === name && database !== this.#main);
+    if (made === undefined || this.#unclaimedName === undefined || ((await this.#main?.structure())?.tables.length ?? 0) > 0) return;
+    await this.#remove(this.#main);
+    this.#main = made;
+    this.#unclaimedName = undefined;
+  }
+
+  async layout(): Promise<Layout> {
+    const layouts: Layout[] = [];
+    for (const database of await this.#current()) layouts.push(layoutOf(await database.structure(), this.#prefixOf(database)));
+    return { tables: layouts.flatMap(({ tables }) => tables), indirect: layouts.flatMap(({ indirect }) => indirect) };
+  }
+
+  async spreadIds({ starts, shift }: IdRanges): Promise<void> {
+    for (const database of await this.#current()) await database.spreadIds((table) => starts[this.#prefixOf(database) + table], shift);
+  }
+
+  async contents(known: Readonly<Record<string, string>>): Promise<Readonly<Record<string, Contents>>> {
+    const all: [string, Contents][] = [];
+    for (const database of await this.#current()) {
+      for (const { name } of (await database.structure()).tables) {
+        const path = this.#prefixOf(database) + name;
+        const contents = await database.contentsOf(name);
+        all.push([path, known[path] === contents.digest ? { digest: contents.digest } : contents]);
+      }
+    }
+    return Object.fromEntries(all);
+  }
+
+  async pauseProcedures(): Promise<void> {
+    for (const database of await this.#current()) await database.pauseProcedures();
+  }
+
+  #prefixOf(database: Database): string {
+    return database === this.#main ? '' : `${database.name}/`;
+  }
+
+  #named(name: string): Database {
+    const database = this.#real.get(name) ?? new Database(this.#admin, name);
+    this.#real.set(name, database);
+    return database;
+  }
+
+  async #mayProcedureChangeStructure(): Promise<boolean> {
+    if (!this.#isListKnown) return true;
+    for (const database of this.#real.values()) {
+      const bodies = (await database.structure()).definitions.map(({ sql }) => codeOf(sql).replace(/^create/i, ''));
+      if (bodies.some((body) => CHANGES_STRUCTURE.test(body) || /\bprepare\b/i.test(body))) return true;
+    }
+    return false;
+  }
+
+  /** Learns which databases exist, and which tables were written. The main one comes first, and the others in the order of their names. */
+  async #current(): Promise<readonly Database[]> {
+    if (!this.#isListKnown) {
+      const rows = await this.#admin.run<{ name: string }>('select schema_name name from information_schema.schemata');
+      const names = rows.map(({ name }) => name).filter((name) => !SYSTEM_DATABASES.includes(name));
+      for (const name of this.#real.keys()) if (!names.includes(name)) this.#real.delete(name);
+      for (const name of names) this.#named(name);
+      // A client may have dropped it, and made it again.
+      this.#main = this.#real.get(this.mainName) ?? this.#main;
+      this.#isListKnown = true;
+    }
+    const all = [...this.#real.values()].sort((a, b) => (this.#prefixOf(a) < this.#prefixOf(b) ? -1 : 1));
+    let written = await this.#admin.run<{ database: string; name: string }>(WRITTEN_TABLES);
+    while (written.length > 0) {
+      const before = written;
+      written = all.flatMap((database) => database.forgetRows(before).map((name) => ({ database: database.name, name })));
+    }
+    return all;
+  }
+
+  async #moveMain(name: string): Promise<void> {
+    const previous = this.#main;
+    if (previous === undefined) return;
+    const image = await previous.image();
+    this.#main = this.#named(name);
+    await this.#main.load(image, true);
+    if (previous !== this.#main) await this.#remove(previous);
+  }
+
+  async #remove(database: Database | undefined): Promise<void> {
+    await database?.drop();
+    this.#real.delete(database?.name ?? '');
+  }
+
+  async #load({ main, databases, globals }: Image, mainName: string, keepsSpreadIds: boolean): Promise<void> {
+    const wanted = new Map(Object.entries(databases).map(([name, image]) => [name === main ? mainName : name, image]));
+    for (const database of await this.#current()) if (!wanted.has(database.name)) await this.#remove(database);
+    await this.#purgeStopper.run('rollback');
+    for (const [name, image] of wanted) await this.#named(name).load(image, keepsSpreadIds);
+    this.#main = this.#named(mainName);
+    await this.#setGlobals(globals);
+    await this.#loaded();
+    await this.#purgeStopper.run('start transaction with consistent snapshot');
+  }
+
+  /** The relay's own writes do not count. Call `#current` before them. */
+  async #loaded(): Promise<void> {
+    await this.#admin.run(`truncate ${WRITES}`);
+  }
+
+  /** As SQL. */
+  async #readGlobals(): Promise<ReadonlyMap<string, string>> {
+    const rows = await this.#admin.run<{ name: string; value: string | null }>(GLOBALS);
+    return new Map(rows.map(({ name, value }) => [name, value !== null && /^\d+(?:\.\d+)?$/.test(value) ? value : literalOf(value)]));
+  }
+
+  async #changedGlobals(): Promise<Image['globals']> {
+    const isChanged = ([name, value]: readonly [string, string]): boolean => this.#defaultGlobals?.get(name) !== value;
+    this.#globals ??= Object.fromEntries([...(await this.#readGlobals())].filter(isChanged));
+    return this.#globals;
+  }
+
+  async #setGlobals(wanted: Image['globals']): Promise<void> {
+    const current = await this.#changedGlobals();
+    const differing = Object.keys({ ...current, ...wanted }).filter((name) => current[name] !== wanted[name]);
+    if (differing.length > 0) this.#defaultGlobals ??= await this.#readGlobals();
+    for (const name of differing) await this.#admin.run(`set global ${name} = ${wanted[name] ?? this.#defaultGlobals?.get(name)}`);
+    this.#globals = wanted;
+  }
+}

@@ -1,0 +1,123 @@
+/** Takes out of a statement what the server would decide by its own clock or randomness: pinned, refused by name, or a caveat. */
+import type { Caveat } from '../../../core/run.js';
+import type { Moment } from '../../lockstep/relay.js';
+import { encodedString } from '../packets.js';
+import { codeOf, replaceInCode } from '../sql-text.js';
+import { OWN_DATABASE } from './functions.js';
+import type { Response, Table } from './results.js';
+import { atNameOf, columnIn, textValuesIn } from './values.js';
+
+const SEED_RANGE = 2 ** 30;
+/** In units of 100 ns, from the beginning of the Gregorian calendar to 1970. */
+const UUID_EPOCH = '122192928000000000';
+const UUID_TIME = `lpad(lower(hex(cast(unix_timestamp(now(6))*10000000 as unsigned)+${UUID_EPOCH})),15,0)`;
+/** Of version 1, from the pinned clock and RAND(). It calls no stored function, so it may be the default of a column. */
+const UUID = `left(regexp_replace(concat(${UUID_TIME},md5(rand())),'^(...)(....)(.{8})(...)','$3-$2-1$1-8$4-'),36)`;
+
+const calls = (names: string): string => String.raw`(?<![\w.@$]|\b(?:into|table|exists|references|key|index|function|procedure|call)\s+)(?:${names})\s*\(`;
+const UUID_CALL = new RegExp(String.raw`${calls('uuid')}\s*\)`, 'gi');
+const WAITING_CALL = new RegExp(calls('sleep|get_lock'), 'gi');
+const REFUSED_CALL = new RegExp(calls('uuid_short|random_bytes|benchmark|source_pos_wait|master_pos_wait'), 'i');
+const REFUSED_STATEMENT = /(?:^|;)\s*(shutdown|restart|xa|install|uninstall|clone|change\s+replication|alter\s+instance)\b/i;
+/** No account exists but root. */
+const DEFINER = /\bdefiner\s*=\s*\S+\s*@\s*\S+/gi;
+const ACCOUNT_STATEMENT = /(?<=(?:^|;)\s*)(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role|role))\b[^;]*/gi;
+const REPLICATION_SETTING = /\bset\s+@@global\.gtid_purged\b[^;]*/gi;
+const TIME_HINT = /(?<=\/\*\+[^*]*)\bmax_execution_time\s*\(\s*(\d+)\s*\)/gi;
+const READS_STATUS =
+  /\bshow\s+(?:\w+\s+)?(?:(?<!table\s+)status|processlist|engine\s|open\s+tables)|\b(?:performance_schema|sys)\s*\.|information_schema\W+(?:innodb_|processlist)|\bis_used_lock\s*\(|\bexplain\s+analyze\b|@@(?:\w+\.)?(?:hostname|datadir|socket|server_uuid|tmpdir|pid_file)\b/i;
+const READS_CATALOG = /\binformation_schema\b|\bshow\s+table\s+status\b/i;
+/** In the catalog, these come from the real clock and disk. */
+const UNPINNED_COLUMN = /^(?:update_time|check_time|data_free)$/i;
+
+const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
+  [
+    READS_STATUS,
+    {
+      id: 'mysql/server-status',
+      text: "A client read the status of the real MySQL server, which the seed does not decide, so the same seed may give another run. A saved case still replays.",
+    },
+  ],
+  [
+    new RegExp(ACCOUNT_STATEMENT.source, 'i'),
+    {
+      id: 'mysql/accounts',
+      text: 'Statements about users, roles or privileges had no effect, because every client of mysql() is root. A missing privilege cannot be found.',
+    },
+  ],
+  [
+    /\bcreate\s+(?:definer\s*=\S+\s+)?event\b/i,
+    { id: 'mysql/events', text: 'A scheduled event was created, but mysql() runs none. Run its statement from a timer of a host, or with query().' },
+  ],
+];
+
+export interface Rewritten {
+  readonly sql: string;
+  readonly caveats: readonly Caveat[];
+  /** From the hint MAX_EXECUTION_TIME. */
+  readonly limitMs: number | undefined;
+  /** Gives columns the names that the original has, and takes the real server out of its catalog. */
+  restore(response: Response, isText: boolean): Response;
+}
+
+/** Runs before each statement. */
+export function pinning({ wallMicros, random }: Moment, session: number): string {
+  const seeds = `rand_seed1 = ${random % SEED_RANGE}, rand_seed2 = ${Math.floor((random / 2 ** 48) * SEED_RANGE)}`;
+  return `set timestamp = ${(wallMicros / 1_000_000).toFixed(6)}, ${seeds}, pseudo_thread_id = ${session}`;
+}
+
+function refuseUnpinned(code: string): void {
+  const call = REFUSED_CALL.exec(code)?.[0].replace(/\s*\($/, '()');
+  if (call !== undefined) throw new Error(`${call.toUpperCase()} is not simulated, because no seed decides its result; use UUID(), RAND() or a value of the program`);
+  const statement = REFUSED_STATEMENT.exec(code)?.[1];
+  if (statement !== undefined) throw new Error(`${statement.toUpperCase()} is not simulated; leave the statement out under test`);
+}
+
+function renamed(column: Buffer, nameOf: (rewritten: string) => string): Buffer {
+  const fields = atNameOf(column);
+  const before = column.subarray(0, column.length - fields.rest().length);
+  const name = nameOf(fields.encodedString().toString());
+  return Buffer.concat([before, encodedString(Buffer.from(name)), fields.rest()]);
+}
+
+/** The order of the catalog depends on what earlier runs have created. */
+function pinnedCatalog(table: Table, isOrdered: boolean): Table {
+  const isUnpinned = table.columns.map((column) => UNPINNED_COLUMN.test(columnIn(column).name));
+  const rows = table.rows.map((row) => Buffer.concat(textValuesIn(row).map((value, at) => encodedString(isUnpinned[at] === true ? null : value))));
+  return { ...table, rows: isOrdered ? rows : rows.sort((a, b) => a.compare(b)) };
+}
+
+/** Throws for what cannot be pinned. */
+export function rewrite(original: string): Rewritten {
+  const code = codeOf(original);
+  refuseUnpinned(code);
+
+  let spelling = 'uuid()';
+  let limitMs: number | undefined;
+  const withoutHint = original.replace(TIME_HINT, (hint: string, ms: string, at: number) => {
+    if (code[at] !== ' ') return hint;
+    limitMs = Number(ms);
+    return 'max_execution_time(0)';
+  });
+  const edits: readonly (readonly [RegExp, (found: string) => string])[] = [
+    [UUID_CALL, (call) => ((spelling = call), UUID)],
+    [WAITING_CALL, (call) => `${OWN_DATABASE}.${call}`],
+    [DEFINER, () => ''],
+    [ACCOUNT_STATEMENT, () => 'do 0'],
+    [REPLICATION_SETTING, () => 'do 0'],
+  ];
+  const sql = edits.reduce((rest, [pattern, edit]) => (code.search(pattern) === -1 ? rest : replaceInCode(rest, pattern, edit)), withoutHint);
+
+  const nameOf = (name: string): string => name.replaceAll(UUID, spelling).replaceAll(`${OWN_DATABASE}.`, '');
+  const readsCatalog = READS_CATALOG.test(original);
+  const restored = (table: Table, isText: boolean): Table => {
+    const named = sql === original ? table : { ...table, columns: table.columns.map((column) => renamed(column, nameOf)) };
+    return readsCatalog && isText ? pinnedCatalog(named, /\border\s+by\b|^\s*show\b/i.test(code)) : named;
+  };
+  return {
+    sql,
+    limitMs,
+    caveats: CAVEATS.flatMap(([pattern, caveat]) => (pattern.test(code) ? [caveat] : [])),
+    restore: (response, isText) => ({ ...response, results: response.results.map((one) => (one.kind === 'table' ? restored(one, isText) : one)) }),
+  };
+}
