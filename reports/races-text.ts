@@ -11,10 +11,10 @@ const STEP_LENGTH_MAX = 120;
 const RESULT_LENGTH_MAX = 36;
 const LIST_MAX = 8;
 const WIDTH = 130;
-const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file )?([^\s#]*?\w)[^\w\s]*[:#]/;
+const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file |collection )?([^\s#]*?\w)[^\w\s]*[:#]/;
 /** The last rank among the steps. */
 const UNRELATED_READ = 3;
-const ONLY_READS = /^(?:select|h?get\w*|exists|reads)\b/i;
+const ONLY_READS = /^(?:select|h?get\w*|exists|reads|\S+\.(?:find|findOne|aggregate|count|distinct|getMore))\b/i;
 
 const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length - 3)}...`);
 

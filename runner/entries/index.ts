@@ -49,6 +49,13 @@ export type { CheckRacesOptions } from '../testing/check-races.js';
 export { defineRaces, type RaceHost, type RaceRequest, type RaceResponse, type RacesDefinition } from '../../src/races/definition.js';
 export type { RaceFinding, RacesReport } from '../../reports/races-report.js';
 export { type Config, defineConfig } from '../cases/config.js';
+export {
+  mongodb,
+  type MongodbCommandOptions,
+  type MongodbFindOptions,
+  type MongodbMethods,
+  type MongodbOptions,
+} from '../../src/servers/mongodb/server.js';
 export { mysql, type MysqlMethods, type MysqlOptions } from '../../src/servers/mysql/server.js';
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export type { RedisMethods, RedisValue } from '../../src/servers/redis/handle.js';

@@ -51,6 +51,8 @@ export interface TcpConnection {
   readonly remote: TcpAddress;
   /** Whether the listener of the peer responds to `greet`. */
   readonly isPeerSecure: boolean;
+  /** What reads at the other end. For the servers of this package. */
+  readonly peerHandler: TcpHandler | undefined;
   /** Bytes of writes that do not fit into the send buffer yet. */
   readonly waitingBytes: number;
   /** Sends bytes, which must not change afterwards. Calls `done` at once, or when the send buffer has taken them all, but never after `close`. */

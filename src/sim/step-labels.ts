@@ -16,6 +16,8 @@ const SQL = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)\s*([a-z]+(?: +[a-z_."]+){0,2})/is;
 /** Three bytes of length, the first sequence number, and the command to run or to prepare a statement. */
 const MYSQL_STATEMENT = /^.{2}\0\0[\x03\x16]\s*([a-z]+(?: +[a-z_.`]+){0,2})/is;
 const MYSQL_EXECUTION = /^.{2}\0\0\x17.{2}\0\0\0\x01\0\0\0/s;
+/** After length, two ids and the code of OP_MSG: flags, the start of the body, and its first field, which may name a collection. */
+const MONGODB_COMMAND = /^.{12}\xdd\x07\0\0.{4}\0.{4}(?:\x02([a-z]+)\0.{4}([\w.-]*)|[\x01\x10\x12]([a-z]+)\0)/is;
 const REDIS_COMMAND = /^\*\d+\r\n\$\d+\r\n([a-z]+)\r\n/i;
 
 /** The first bytes of a message, one character for each. */
@@ -27,6 +29,8 @@ export function topicOfBytes(bytes: Uint8Array): string {
   const head = headOf(bytes);
   const status = HTTP_RESPONSE.exec(head)?.[1];
   if (status !== undefined) return `response ${status}`;
+  const ofMongodb = MONGODB_COMMAND.exec(head)?.slice(1).filter(Boolean).join(' ');
+  if (ofMongodb !== undefined) return withoutIds(ofMongodb);
   if (MYSQL_EXECUTION.test(head)) return 'execute';
   return withoutIds((HTTP_REQUEST.exec(head) ?? SQL.exec(head) ?? MYSQL_STATEMENT.exec(head) ?? REDIS_COMMAND.exec(head))?.[1] ?? '');
 }

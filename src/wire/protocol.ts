@@ -14,10 +14,14 @@ export interface Operation {
   readonly verb: Verb;
   /** The single items that it names, such as keys. */
   readonly keys: readonly string[];
+  /** The collections that it names, where its protocol has them in fields. */
+  readonly collections?: { readonly reads: readonly string[]; readonly writes: readonly string[] };
   readonly isWrite: boolean;
   /** Whether it can be held. Handshakes and the beginning of a transaction cannot. */
   readonly isStep: boolean;
   readonly transaction?: 'begin' | 'end' | undefined;
+  /** What its transaction belongs to, if not to its connection. A transaction of MongoDB may use another one for each command. */
+  readonly session?: string | undefined;
   /** It makes its transaction read from one snapshot, without protection from write skew. */
   readonly takesSnapshot?: boolean;
   /** It creates, alters or drops something such as a table. */

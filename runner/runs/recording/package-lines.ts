@@ -11,6 +11,7 @@ import { unguarded } from '../../../src/sim/guard/gate.js';
 const CARRIERS = [
   /^(?:pg|pg-.*|postgres|mysql2?|mariadb|slonik|@slonik\/.*|ioredis|iovalkey|redis|@redis\/.*|bull|bullmq|axios|follow-redirects|got|node-fetch|undici)$/,
   /^(?:knex|objection|bookshelf|kysely|drizzle-orm|typeorm|sequelize|sequelize-.*|\.prisma|@(?:sequelize|prisma|mikro-orm)\/.*)$/,
+  /^(?:mongodb|bson|mongoose|mongoose-.*|kareem|mquery|monk|papr|@typegoose\/.*|connect-mongo)$/,
   // What those, and compiled code, call through.
   /^(?:tarn|generic-pool|retry-as-promised|standard-as-callback|bluebird|lodash|rxjs|tslib|@babel\/runtime|@swc\/helpers|@opentelemetry\/.*)$/,
 ];
@@ -59,8 +60,9 @@ export interface PackageCall {
   readonly lines: readonly string[];
 }
 
-/** The verb, and for SQL the first table. */
-const subjectOf = (text: string): string => `${/\w+/.exec(text)?.[0]} ${/\b(?:from|into|update) ([\w."]+)/i.exec(text)?.[1]}`;
+/** The verb, and for SQL the first table. For MongoDB, the collection and the method. */
+const subjectOf = (text: string): string =>
+  `${/\w+(?:\.[\w.]+(?=\())?/.exec(text)?.[0]} ${/\b(?:from|into|update) ([\w."]+)/i.exec(text)?.[1]}`;
 
 /** A line is a helper if what it sends for one caller has nothing in common with what it sends for another. */
 function helpersIn(calls: readonly PackageCall[]): ReadonlySet<string> {

@@ -2,12 +2,15 @@
  * Short random names, such as the code of a link in a key, a file name or the field of a hash. Their spelling does not show that they are
  * ids, so they are learned from equal serial runs. Otherwise each would count as state that no other run has.
  */
+import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
 import type { JsonValue } from '../../simulation/sim.js';
 import type { Fact } from '../facts.js';
 import { SPREAD_ID } from '../id-ranges.js';
 import type { GeneratedNames } from './rules.js';
 
-export const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${SPREAD_ID.source}`, 'gi');
+/** An ObjectId begins with its time in seconds. Its first byte is the same in all runs, and tells it from most constants and digests. */
+const OBJECT_ID = `(?<![0-9a-f])${(WALL_EPOCH_MICROS / 1e6).toString(16).slice(0, 2)}[0-9a-f]{22}(?![0-9a-f])`;
+export const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${OBJECT_ID}|${SPREAD_ID.source}`, 'gi');
 /** A key of an object that is data. Words with one short number, such as `address_line1` or `sha256Digest`, are a field name. */
 export const GENERATED_KEY = /^(?=.*\d)(?![a-z_]+(?:[A-Z][a-z]+)*\d{1,3}[a-z_]*(?:[A-Z][a-z]+)*$)[\w-]{12,}$/;
 const WORD = /[\w-]+/g;

@@ -32,26 +32,31 @@ interface Tapped {
   readonly send: TcpConnection['send'];
   /** Unless the peer is a store. */
   readonly conversation: Conversation | undefined;
+  last?: Message | undefined;
+  readonly session: Session;
+}
+
+/** What runs one transaction at a time: a connection, or a session that operations name. */
+interface Session {
   /** Whether its last step was background work. */
   isBackground: boolean;
   transaction: 'none' | 'reading' | 'writing';
-  last?: Message | undefined;
 }
 
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 type Followed = Omit<Message, 'occurrence' | 'atMs'>;
 
-/** Keeps track of the connection's transaction. */
-function follow(tapped: Tapped, operation: Operation): Followed {
+/** Keeps track of the session's transaction. */
+function follow(tapped: Tapped, session: Session, operation: Operation): Followed {
   const access = tapped.peer.accessOf(operation);
   // A function may write too.
   const mayWrite = changesStore(operation) || (operation.isStep && access.reads.has(ANY));
-  const isNested = operation.transaction === 'begin' && tapped.transaction !== 'none';
-  if (operation.transaction === 'begin') tapped.transaction = 'reading';
-  if (mayWrite && tapped.transaction === 'reading') tapped.transaction = 'writing';
-  const commits = operation.transaction === 'end' ? tapped.transaction === 'writing' : mayWrite && tapped.transaction === 'none';
-  if (operation.transaction === 'end') tapped.transaction = 'none';
+  const isNested = operation.transaction === 'begin' && tapped.session.transaction !== 'none';
+  if (operation.transaction === 'begin') session.transaction = 'reading';
+  if (mayWrite && session.transaction === 'reading') session.transaction = 'writing';
+  const commits = operation.transaction === 'end' ? session.transaction === 'writing' : mayWrite && session.transaction === 'none';
+  if (operation.transaction === 'end') session.transaction = 'none';
   return { ...operation, ...access, commits, isNested, connection: tapped.number };
 }
 
@@ -88,7 +93,9 @@ export class Tap {
   onOtherHost: ((message: Message) => void) | undefined;
   /** The connections that were used since `begin`, and wait for their server. */
   readonly #waiting = new Set<Tapped>();
-  readonly #inTransaction = new Set<Tapped>();
+  /** Each with the connection that it has used last. */
+  readonly #inTransaction = new Map<Session, Tapped>();
+  readonly #namedSessions = new Map<string, Session>();
   readonly #conversations: Conversation[] = [];
   #messages: Message[] = [];
   #connections = 0;
@@ -110,9 +117,9 @@ export class Tap {
     return this.#inTransaction.size > 0;
   }
 
-  /** The connections that are in a transaction, and wait for nothing from their server. */
+  /** The sessions that are in a transaction, and wait for nothing from their server. */
   get idleInTransaction(): number {
-    return [...this.#inTransaction].filter((tapped) => !this.#waiting.has(tapped)).length;
+    return [...this.#inTransaction.values()].filter((tapped) => !this.#waiting.has(tapped)).length;
   }
 
   get isWaitingForServer(): boolean {
@@ -205,8 +212,7 @@ export class Tap {
       line,
       send,
       conversation,
-      isBackground: false,
-      transaction: 'none',
+      session: { isBackground: false, transaction: 'none' },
     };
 
     connection.send = (bytes, done) => this.#sends(tapped, bytes, done);
@@ -238,7 +244,7 @@ export class Tap {
       .sent(bufferOf(bytes))
       .map((one) => this.#follow(tapped, one))
       .map((one) => (isApp ? one : { ...one, signature: `${node}: ${one.signature}` }))
-      .filter((one) => this.#isForeground(tapped, one));
+      .filter((one) => this.#isForeground(this.#sessionOf(tapped, one), one));
     if (operations.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
 
     const messages = isApp ? this.#note(operations) : this.#noteOfOtherHost(operations);
@@ -257,19 +263,27 @@ export class Tap {
 
   #follow(tapped: Tapped, operation: Operation): Followed {
     this.hasUsedStore ||= operation.isStep && tapped.conversation === undefined;
-    const followed = follow(tapped, operation);
-    if (tapped.transaction === 'none') this.#inTransaction.delete(tapped);
-    else this.#inTransaction.add(tapped);
+    const session = this.#sessionOf(tapped, operation);
+    const followed = follow(tapped, session, operation);
+    if (session.transaction === 'none') this.#inTransaction.delete(session);
+    else this.#inTransaction.set(session, tapped);
     return followed;
   }
 
-  #isForeground(tapped: Tapped, { signature, isStep, transaction }: Operation): boolean {
+  #sessionOf(tapped: Tapped, { session: name }: Operation): Session {
+    if (name === undefined) return tapped.session;
+    const session = this.#namedSessions.get(name) ?? { isBackground: false, transaction: 'none' };
+    this.#namedSessions.set(name, session);
+    return session;
+  }
+
+  #isForeground(session: Session, { signature, isStep, transaction }: Operation): boolean {
     const { background, shared = [] } = this.habits;
     if (!isStep) return !background.includes(signature) || transaction === 'begin';
     const isOfRequest = this.openRequests > 0 && shared.includes(signature);
     // The end of a transaction belongs to whatever ran in it.
-    if (transaction !== 'end') tapped.isBackground = background.includes(signature) && !isOfRequest;
-    return !tapped.isBackground;
+    if (transaction !== 'end') session.isBackground = background.includes(signature) && !isOfRequest;
+    return !session.isBackground;
   }
 
   /** Only one message of a write is a step. The others travel with it. */

@@ -1,7 +1,8 @@
 /** Every kind of store. */
+import { mongodbKind } from './mongodb/mongodb.js';
 import { mysqlKind } from './mysql/mysql.js';
 import { postgresKind } from './postgres/postgres.js';
 import { redisKind } from './redis/redis.js';
 import type { StoreKind } from './store.js';
 
-export const STORE_KINDS: readonly StoreKind[] = [postgresKind, redisKind, mysqlKind];
+export const STORE_KINDS: readonly StoreKind[] = [postgresKind, redisKind, mysqlKind, mongodbKind];

@@ -13,6 +13,7 @@ import { assessRace } from './concurrent/assess.js';
 import { heldAt, holdPoints } from './concurrent/pairs.js';
 import { type Experiment, type Planning, quoted, shownMessage } from './experiment.js';
 import { sending } from './known-problem.js';
+import { remedyInStore } from './remedies.js';
 import type { TrialKind } from './trial-kind.js';
 
 /** Covers an hourly job. Polling ends the search sooner, since each round takes CPU time. */
@@ -43,6 +44,7 @@ interface Watched extends Observation {
 }
 
 const WATCH: Job = { kind: 'job', before: [], sent: [], instances: 1, isBaseline: true };
+const KIND = 'race with a periodic job';
 const remedy =
   "Repeat the job's condition in its write (delete ... where id = $1 and expires_at < now()), or lock the rows in both the job and the request.";
 
@@ -148,7 +150,10 @@ export const jobKind: TrialKind<Job> = {
   },
 
   assess: (_trial, observation, judge) => assessRace(observation, judge),
-  diagnose: ({ profiles }) => ({ kind: 'race with a periodic job', culprit: profiles[0] as Profile, scope: 'route', remedy }),
+  diagnose({ profiles }) {
+    const culprit = profiles[0] as Profile;
+    return { kind: KIND, culprit, scope: 'route', remedy: remedyInStore(KIND, culprit.result.messages) ?? remedy };
+  },
 
   describe(experiment) {
     const {

@@ -1,4 +1,5 @@
 /** Contract: what the simulated side of lockstep knows about a server. `relay.ts` has the real side. */
+import type net from 'node:net';
 import type { Caveat } from '../../core/run.js';
 import type { Protocol } from '../../wire/protocol.js';
 import type { SchemaFiles, SchemaOwner, Script } from '../schema/schema.js';
@@ -18,6 +19,8 @@ export interface Product {
   readonly tooManyConnections: Buffer;
   /** Of the first message of a client. Undefined until all of it has arrived. */
   messageLength(bytes: Buffer): number | undefined;
+  /** What the relay must know of a client and no message says, as JSON. It goes with the first message of a connection. */
+  settingsOf?(socket: net.Socket): object;
   /** `DATABASE_URL` of a schema program. */
   urlOf(address: string): string;
   /** Reads real files. Throws UsageError. */

@@ -74,8 +74,11 @@ export interface Relay<Image = unknown> {
   begin(start: Start<Image>): Promise<void>;
   /** Replies once, with the greeting if the protocol has one. @param address of the simulated host, as `db:3306` */
   open(session: number, address: string, moment: Moment): Promise<Settled>;
-  /** Takes one whole message. The next of this session comes only after its reply, which may be part of a later step. */
-  send(session: number, message: Bytes, moment: Moment): Promise<Settled>;
+  /**
+   * Takes one whole message. The next of this session comes only after its reply, which may be part of a later step.
+   * @param settings from `Product.settingsOf`
+   */
+  send(session: number, message: Bytes, moment: Moment, settings?: object): Promise<Settled>;
   /** Only for a session that has all its replies. */
   close(session: number, moment: Moment): Promise<Settled>;
   expire(timer: string, moment: Moment): Promise<Settled>;

@@ -90,10 +90,11 @@ export class Sessions {
   }
 
   #begin(session: Session, { message, sent }: Received): void {
+    const settings = session.sent === undefined ? this.#product.settingsOf?.(session.socket) : undefined;
     session.isBusy = true;
     session.sent = sent;
     const send = (): void =>
-      this.#apply(this.#lockstep.ask('send', session.number, message.toString('latin1'), this.#lockstep.moment('clients')));
+      this.#apply(this.#lockstep.ask('send', session.number, message.toString('latin1'), this.#lockstep.moment('clients'), settings));
     const command = session.reader.sent(message).findLast(({ isStep, transaction }) => isStep || transaction !== undefined);
     if (command === undefined) return send();
 

@@ -187,6 +187,10 @@ export class End implements TcpConnection, OutboxOwner, Probed {
     this.#deliverLater();
   }
 
+  get peerHandler(): TcpHandler | undefined {
+    return this.peer?.handler;
+  }
+
   keepWritesApart(): void {
     this.#inbox.merges = false;
   }

@@ -7,7 +7,7 @@ import { changesBetween, isAppended } from '../../../../src/races/judge/changes.
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
-import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
+import { consultedBy, type RequestFacts, type Survey, type Message } from '../../../../src/races/observation.js';
 import { fileSource, isCall } from '../../../../src/races/sources.js';
 import { serialOf } from '../../../../src/races/trial.js';
 import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
@@ -79,9 +79,8 @@ async function onlyReads(studying: Studying, one: Alone, base: readonly Fact[], 
 
 /** The sources that exist only during a request, such as locks and temporary files. A count that goes up and back to zero is a lock too. */
 function transientOf(requests: readonly Alone[], base: readonly Fact[]): readonly string[] {
-  const written = requests.map(({ result }) =>
-    result.messages.filter(({ verb, keys }) => keys.length > 0 && verb !== 'expire').flatMap(({ writes }) => [...writes]),
-  );
+  const mayExpire = ({ verb, keys, collections }: Message): boolean => (keys.length > 0 || collections !== undefined) && verb !== 'expire';
+  const written = requests.map(({ result }) => result.messages.filter(mayExpire).flatMap(({ writes }) => [...writes]));
   const writtenTwice = written.flatMap((sources) => sources.filter((source, at) => sources.indexOf(source) < at));
   const isReleased = ([source, , traits]: Fact): boolean => traits?.isZero === true && writtenTwice.includes(source);
   const lasting = sourcesOf([...base, ...requests.flatMap(({ state }) => state)].filter((fact) => !isReleased(fact)));

@@ -9,8 +9,9 @@ import { type Access, ANY } from '../../access.js';
 import type { Fact } from '../../facts.js';
 import type { Habits } from '../../habits.js';
 import { startOfCounter } from '../../id-ranges.js';
-import { RETRY_WAITS_MS } from '../../service/waiting.js';
+import { PATIENCE_MS } from '../../service/waiting.js';
 import { daysAhead, partsOf } from '../../sources.js';
+import { counterNamed } from '../mongodb/counters.js';
 import type { Store, StoreKind } from '../store.js';
 import { bullFacts, bullPrefixOf } from './bull.js';
 import { Keys, keySource, type RedisWords } from './keys.js';
@@ -19,7 +20,6 @@ import { REDIS, redisProtocol } from './protocol.js';
 const LISTS_KEYS = /^(?:keys|scan) /;
 /** Between key and field in the name of a counter. */
 const FIELD = ', field ';
-const PATIENCE_MS = RETRY_WAITS_MS.reduce((sum, ms) => sum + ms);
 
 /** Runs take different times, so the value has a TTL only in days. */
 function expiryOf(ttlMs: number): boolean | string {
@@ -57,10 +57,11 @@ class RedisStore implements Store<readonly RedisWords[]> {
       const prefix = this.#queueShownBy(key);
       if (prefix !== undefined) this.#spread(`${prefix}id`, firstId);
     });
+    const own = counters.filter((name) => counterNamed(name) === undefined);
     // The commands of a request do not show which database its client has selected.
-    for (let database = 0; database < DATABASES && counters.length > 0; database++) {
+    for (let database = 0; database < DATABASES && own.length > 0; database++) {
       this.#command('SELECT', database);
-      for (const key of counters) this.#spread(key, firstId);
+      for (const key of own) this.#spread(key, firstId);
     }
     this.#command('SELECT', 0);
   }

@@ -75,5 +75,6 @@ export function diagnoseInterruption(
 ): Diagnosis {
   const culprit = profiles[0] as Profile;
   const kind = KINDS.get(objection.problem) ?? kindOfState(trial, objection, sources);
-  return { kind, culprit, remedy: kind === 'partial write' ? remedyOfPartialWrite(culprit) : REMEDIES[kind] };
+  const remedy = kind === 'partial write' ? remedyOfPartialWrite(culprit) : remedyInStore(kind, culprit.touches);
+  return { kind, culprit, remedy: remedy ?? REMEDIES[kind] };
 }

@@ -1,0 +1,32 @@
+/** MongoDB has no sequences, so apps count in a document such as `{ _id: 'invoice', seq: 7 }`. Its name is the update that sets it. */
+import type { JsonValue } from '../../../simulation/sim.js';
+import { type Document, typeOf } from '../../../servers/mongodb/bson.js';
+import { plain } from '../../../servers/mongodb/values.js';
+
+export interface Counter {
+  readonly database: string;
+  readonly collection: string;
+  readonly filter: Readonly<Record<string, JsonValue>>;
+  readonly field: string;
+}
+
+const PREFIX = 'MongoDB counter ';
+
+/** Its own id and times differ between runs, and Mongoose adds `__v`. */
+const isIncidental = ([name, value]: readonly [string, unknown]): boolean =>
+  name === '__v' || value instanceof Date || (name === '_id' && typeOf(value) === 'ObjectId');
+
+/** The name and value of the counter, if the document has one integer and only strings besides it. */
+export function counterIn(database: string, collection: string, document: Document): Readonly<Record<string, number>> {
+  const fields = Object.entries(document).filter((field) => !isIncidental(field));
+  const [count, another] = fields.filter(([, value]) => typeof value !== 'string' && value !== null);
+  if (count === undefined || another !== undefined || count[0] === '_id') return {};
+  const value = plain(count[1]);
+  const filter = Object.fromEntries(fields.filter((field) => field !== count)) as Counter['filter'];
+  const counter: Counter = { database, collection, filter, field: count[0] };
+  return Number.isInteger(value) ? { [PREFIX + JSON.stringify(counter)]: Number(value) } : {};
+}
+
+/** Undefined for that of another store. */
+export const counterNamed = (name: string): Counter | undefined =>
+  name.startsWith(PREFIX) ? (JSON.parse(name.slice(PREFIX.length)) as Counter) : undefined;

@@ -1,0 +1,58 @@
+/** Reads the documents of a collection as facts. */
+import { asDocument, type Document, unpack } from '../../../servers/mongodb/bson.js';
+import { type Definition, definitionIn, type TtlIndex, ttlIndexesOf } from '../../../servers/mongodb/definition.js';
+import type { Collection } from '../../../servers/mongodb/relay/contract.js';
+import { plain } from '../../../servers/mongodb/values.js';
+import type { JsonValue } from '../../../simulation/sim.js';
+import type { Fact } from '../../facts.js';
+import { counterIn } from './counters.js';
+
+export interface Stored {
+  readonly value: JsonValue;
+  /** The value as a string. */
+  readonly json: string;
+  /** In `Date.now()`, or Infinity. Undefined if its collection has no TTL index. */
+  readonly expiresAtMs: number | undefined;
+  readonly counters: Readonly<Record<string, number>>;
+}
+
+export interface Contents extends Pick<Collection, 'database' | 'name' | 'documents'> {
+  readonly packedDefinition: string;
+  readonly definition: Definition;
+  readonly stored: readonly Stored[];
+}
+
+/** JSON would turn NaN and Infinity into null. */
+const exactly = (_name: string, value: unknown): unknown => (typeof value === 'number' && !Number.isFinite(value) ? String(value) : value);
+
+/** Only the server knows which documents a partial index has, so those count as lasting until it deletes them. */
+function expiryOf(document: Document, indexes: readonly TtlIndex[]): number {
+  const ends = indexes.flatMap(({ field, lifetimeMs, filter }) => {
+    const value = field.split('.').reduce<unknown>((outer, name) => asDocument(outer)[name], document);
+    return [value].flat().flatMap((date) => (date instanceof Date && filter === undefined ? [date.getTime() + lifetimeMs] : []));
+  });
+  return Math.min(...ends);
+}
+
+export function contentsOf({ database, name, documents, definition: packedDefinition }: Collection): Contents {
+  const definition = definitionIn(packedDefinition);
+  const indexes = ttlIndexesOf(definition);
+  const stored = unpack(documents).map((document): Stored => {
+    const json = JSON.stringify(plain(document), exactly);
+    const expiresAtMs = indexes.length === 0 ? undefined : expiryOf(document, indexes);
+    return {
+      value: JSON.parse(json) as JsonValue,
+      json,
+      expiresAtMs,
+      counters: indexes.length === 0 ? counterIn(database, name, document) : {},
+    };
+  });
+  return { database, name, documents, packedDefinition, definition, stored };
+}
+
+/** None if its TTL has passed: whether the server has deleted it yet depends only on when the trial took place. */
+export function factsOf(source: string, { value, expiresAtMs, counters }: Stored): readonly Fact[] {
+  if (expiresAtMs === undefined) return [[source, value, { counters }]];
+  const ttlMs = expiresAtMs - Date.now();
+  return ttlMs > 0 ? [[source, value, { ttlMs }]] : [];
+}

@@ -1,0 +1,162 @@
+/** MongoDB as a store: each document is a fact. */
+import type { HostHandle } from '../../../core/hosts.js';
+import { lockstepOf, startFrom } from '../../../servers/lockstep/host.js';
+import type { Lockstep } from '../../../servers/lockstep/lockstep.js';
+import { isView, ttlIndexesOf } from '../../../servers/mongodb/definition.js';
+import { MONGODB, mongodbProtocol, withoutIds } from '../../../servers/mongodb/protocol.js';
+import type { Image, MongodbRelay } from '../../../servers/mongodb/relay/contract.js';
+import type { MongodbMethods } from '../../../servers/mongodb/server.js';
+import type { Operation } from '../../../wire/protocol.js';
+import { type Access, ANY } from '../../access.js';
+import type { Fact } from '../../facts.js';
+import type { Habits } from '../../habits.js';
+import { startOfCounter } from '../../id-ranges.js';
+import { PATIENCE_MS } from '../../service/waiting.js';
+import type { Store, StoreKind, StorePlace } from '../store.js';
+import { counterNamed } from './counters.js';
+import { type Contents, contentsOf, factsOf } from './documents.js';
+import { REMEDIES } from './remedies.js';
+
+const PREFIX = 'collection ';
+/** Of a larger collection, only the documents that were written after the setup are facts. The others are counted. */
+const DOCUMENTS_READ_MAX = 200;
+
+type Server = HostHandle<unknown> & MongodbMethods;
+
+const keyOf = ({ database, name }: Pick<Contents, 'database' | 'name'>): string => `${database}.${name}`;
+
+class MongodbStore implements Store<Image> {
+  readonly #host: Server;
+  /** Of its sources. It has the host where a service has several servers. */
+  readonly #prefix: string;
+  /** As last read. */
+  #contents: readonly Contents[] = [];
+  /** The documents of the large collections after the setup, as JSON. */
+  #earlier = new Map<string, ReadonlySet<string>>();
+  #habits: Pick<Habits, 'counters' | 'transient'> = { counters: [], transient: [] };
+  /** The image that the relay has. */
+  #given: Image | undefined;
+
+  constructor(host: Server, { nth, image }: StorePlace) {
+    this.#host = host;
+    this.#prefix = nth === 0 ? PREFIX : `${PREFIX}${host.name}/`;
+    if (image !== undefined) startFrom(host, image);
+  }
+
+  get collections(): readonly string[] {
+    return this.#contents.map(({ name }) => this.#sourceOf(name));
+  }
+
+  get #server(): Lockstep<MongodbRelay> {
+    return lockstepOf<MongodbRelay>(this.#host);
+  }
+
+  isInUse(): boolean {
+    return this.#server.ask('hasOpenTransaction');
+  }
+
+  prepare(habits: Habits, firstId: number): void {
+    this.#habits = habits;
+    for (const [nth, name] of habits.counters.entries()) this.#spread(name, startOfCounter(firstId, nth));
+    const large = this.#read().filter(({ stored }) => stored.length > DOCUMENTS_READ_MAX);
+    this.#earlier = new Map(large.map((one) => [keyOf(one), new Set(one.stored.map(({ json }) => json))]));
+  }
+
+  accessOf({ collections, isStep, transaction }: Operation): Access {
+    const { reads = [], writes = [] } = collections ?? {};
+    const definitionsOf = (names: readonly string[]): readonly Contents['definition'][] =>
+      this.#contents.filter(({ name }) => names.includes(name)).map(({ definition }) => definition);
+    const readsAny = definitionsOf(reads).some(isView) || (isStep && transaction === undefined && reads.length === 0);
+    return {
+      reads: new Set([...reads.map((name) => this.#sourceOf(name)), ...(readsAny ? [ANY] : [])]),
+      writes: new Set(writes.map((name) => this.#sourceOf(name))),
+      isGuarded: definitionsOf(writes).some(({ indexes }) => indexes.some(({ unique }) => unique === true)),
+    };
+  }
+
+  facts(): readonly Fact[] {
+    const filled = this.#read().filter(({ stored }) => stored.length > 0);
+    return filled.flatMap((contents) => {
+      const facts = this.#factsIn(contents);
+      // With a database for each tenant, a document in the wrong one must differ.
+      const isAmbiguous = this.#contents.some(({ database, name }) => name === contents.name && database !== contents.database);
+      return isAmbiguous
+        ? facts.map(([source, value, traits = {}]): Fact => [source, { ...(value as object), $db: contents.database }, traits])
+        : facts;
+    });
+  }
+
+  save(): Image {
+    return this.#server.ask('image');
+  }
+
+  restore(image: Image): void {
+    this.#server.ask('restore', image === this.#given ? null : image);
+    this.#server.steps++;
+    this.#given = image;
+  }
+
+  image(): Image {
+    return this.save();
+  }
+
+  expire(): readonly string[] {
+    this.#server.ask('abortOrphans');
+    const locks = this.#read().filter(({ name, stored }) => stored.length > 0 && this.#habits.transient.includes(this.#sourceOf(name)));
+    return this.isInUse() ? [] : locks.filter((contents) => this.#deleteSoonExpired(contents)).map(({ name }) => this.#sourceOf(name));
+  }
+
+  overlap(): void {
+    this.#server.ask('overlap');
+  }
+
+  #sourceOf(collection: string): string {
+    return this.#prefix + withoutIds(collection);
+  }
+
+  #factsIn(contents: Contents): readonly Fact[] {
+    const source = this.#sourceOf(contents.name);
+    const earlier = this.#earlier.get(keyOf(contents));
+    const stored = contents.stored.filter(({ counters }) => !Object.keys(counters).some((name) => this.#habits.counters.includes(name)));
+    const written = stored.filter(({ json }) => earlier?.has(json) !== true);
+    const facts = written.flatMap((one) => factsOf(source, one));
+    return earlier === undefined ? facts : [...facts, [source, { 'other documents': stored.length - written.length }]];
+  }
+
+  #read(): readonly Contents[] {
+    const before = new Map(this.#contents.map((contents) => [keyOf(contents), contents]));
+    this.#contents = this.#server.ask('changes').map((changed) => {
+      const known = before.get(keyOf(changed));
+      const isSame = changed.documents === undefined && known?.packedDefinition === changed.definition;
+      return isSame ? known : contentsOf({ ...changed, documents: changed.documents ?? known?.documents ?? '' });
+    });
+    return this.#contents;
+  }
+
+  #spread(name: string, start: number): void {
+    const counter = counterNamed(name);
+    if (counter === undefined) return;
+    const { database, collection, filter, field } = counter;
+    this.#host.command({ update: collection, updates: [{ q: filter, u: { $set: { [field]: start } }, upsert: true }] }, { database });
+  }
+
+  /** Returns whether there were documents whose TTL a patient client would outlast. */
+  #deleteSoonExpired({ database, name, definition }: Contents): boolean {
+    const deletes = ttlIndexesOf(definition).map(({ field, lifetimeMs, filter = {} }) => ({
+      q: { $and: [{ [field]: { $lte: new Date(Date.now() + PATIENCE_MS - lifetimeMs) } }, filter] },
+      limit: 0,
+    }));
+    return deletes.length > 0 && this.#host.command<{ n: number }>({ delete: name, deletes }, { database }).n > 0;
+  }
+}
+
+export const mongodbKind: StoreKind = {
+  name: MONGODB,
+  item: 'document',
+  prefix: PREFIX,
+  isMultiplexed: false,
+  protocol: mongodbProtocol,
+  remedies: REMEDIES,
+  isNamedIn: (text, source) => withoutIds(text).includes(`${source.slice(PREFIX.length).split('/').at(-1)}.`),
+  open: (host, place) => new MongodbStore(host as Server, place),
+};
