@@ -1,14 +1,11 @@
-/**
- * Runs what the pages show. A `console` block is a session: its commands run in a shell, and the lines below each command must be in its
- * output, whole and in their order; `...` stands for what is left out. A block that begins with its name, as `// bank.ts`, is a file of the
- * session. A `js` block is a program that prints exactly the `text` block after it.
- */
+/** Runs the commands and programs that the pages show, and compares their output. CONTRIBUTING.md describes the notation. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { allPages, writtenPages } from '../tools/reference/manual.js';
+import { blocksOf, type Step, stepsOf } from './fixtures/page-steps.js';
 
 const root = join(import.meta.dirname, '..');
 const cli = join(root, 'dist', 'runner', 'cli.js');
@@ -27,26 +24,8 @@ exec node "$NODE" "$@"
 /** A storm and its shrinking on a machine with other work. */
 const SESSION_MILLIS_MAX = 600_000;
 
-interface Shown {
-  readonly command: string;
-  readonly lines: string[];
-}
-
-/** Commands in the order of the page, since later ones use the files of earlier ones. */
-function commandsIn(page: string): readonly Shown[] {
-  const shown: Shown[] = [];
-  for (const [, block = ''] of read(page).matchAll(/^```console\n([\s\S]*?)^```$/gm)) {
-    for (const line of block.trimEnd().split('\n')) {
-      if (line.startsWith('$ ')) shown.push({ command: line.slice(2), lines: [] });
-      else shown.at(-1)?.lines.push(line);
-    }
-  }
-  return shown;
-}
-
-/** Blocks that begin with a comment which has only the name of their file. */
-const filesIn = (page: string): readonly (readonly [name: string, text: string])[] =>
-  [...read(page).matchAll(/^```\w+\n(\/\/ ([\w.-]+\.\w+)\n[\s\S]*?)^```$/gm)].map(([, text = '', name = '']) => [name, text]);
+/** What the pages tell the reader to install. */
+const INSTALLED = ['express', 'ioredis', 'pg'];
 
 /** The shown lines that are not in the output, or not in their order. */
 function missingIn(output: string, lines: readonly string[]): readonly string[] {
@@ -62,35 +41,53 @@ function missingIn(output: string, lines: readonly string[]): readonly string[] 
   });
 }
 
+/** A new project, as the reader has it after the installation. */
+function makeProject(): string {
+  const cwd = mkdtempSync(join(tmpdir(), 'kelpie-dst-docs-'));
+  // Examples may name files of the repository.
+  for (const name of ['runner', 'examples']) symlinkSync(join(root, name), join(cwd, name));
+  mkdirSync(join(cwd, 'node_modules', '.bin'), { recursive: true });
+  writeFileSync(join(cwd, 'node_modules', '.bin', 'kelpie-node'), KELPIE_NODE, { mode: 0o755 });
+  for (const name of INSTALLED) symlinkSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name));
+  symlinkSync(root, join(cwd, 'node_modules', 'kelpie-dst'));
+  const dependencies = Object.fromEntries([...INSTALLED, 'kelpie-dst', '@electric-sql/pglite'].map((name) => [name, '*']));
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', dependencies }));
+  mkdirSync(join(cwd, 'bin'));
+  writeFileSync(join(cwd, 'bin', 'npx'), NPX, { mode: 0o755 });
+  return cwd;
+}
+
+function take(step: Step, cwd: string): void {
+  if (step.kind === 'command') {
+    const { command, lines } = step;
+    const { stdout, stderr } = spawnSync('sh', ['-c', command], {
+      cwd,
+      encoding: 'utf8',
+      env: { ...process.env, CLI: cli, NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
+    });
+    const missing = missingIn(stdout, lines);
+    expect({ command, missing, ...(missing.length === 0 ? {} : { stdout, stderr }) }).toEqual({ command, missing: [] });
+    return;
+  }
+  const path = join(cwd, step.name);
+  if (step.kind === 'file') {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, step.text);
+    return;
+  }
+  const parts = readFileSync(path, 'utf8').split(step.before);
+  expect(parts, `${step.name} must have these lines once:\n${step.before}`).toHaveLength(2);
+  writeFileSync(path, parts.join(step.after));
+}
+
 describe('sessions', () => {
   for (const page of pages) {
-    const session = commandsIn(page);
-    if (session.length === 0) continue;
+    const steps = stepsOf(join(root, page));
+    if (!steps.some(({ kind }) => kind === 'command')) continue;
     test(page, { timeout: SESSION_MILLIS_MAX }, () => {
-      const cwd = mkdtempSync(join(tmpdir(), 'kelpie-dst-docs-'));
-      // Examples may name files of the repository.
-      for (const name of ['runner', 'examples']) symlinkSync(join(root, name), join(cwd, name));
-      // What the pages tell the reader to install.
-      mkdirSync(join(cwd, 'node_modules', '.bin'), { recursive: true });
-      writeFileSync(join(cwd, 'node_modules', '.bin', 'kelpie-node'), KELPIE_NODE, { mode: 0o755 });
-      for (const name of ['pg', 'express']) symlinkSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name));
-      if (page === TUTORIAL) {
-        symlinkSync(root, join(cwd, 'node_modules', 'kelpie-dst'));
-        writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
-      }
-      for (const [name, text] of filesIn(page)) writeFileSync(join(cwd, name), text);
-      mkdirSync(join(cwd, 'bin'));
-      writeFileSync(join(cwd, 'bin', 'npx'), NPX, { mode: 0o755 });
+      const cwd = makeProject();
       try {
-        for (const { command, lines } of session) {
-          const { stdout, stderr } = spawnSync('sh', ['-c', command], {
-            cwd,
-            encoding: 'utf8',
-            env: { ...process.env, CLI: cli, NODE: node, PATH: `${cwd}/bin:${process.env['PATH'] ?? ''}` },
-          });
-          const missing = missingIn(stdout, lines);
-          expect({ command, missing, ...(missing.length === 0 ? {} : { stdout, stderr }) }).toEqual({ command, missing: [] });
-        }
+        for (const step of steps) take(step, cwd);
       } finally {
         // A session that failed has left its nodes running. They need a moment to close their files.
         spawnSync('sh', ['-c', 'kill $(cat *.pid)'], { cwd });
@@ -100,15 +97,31 @@ describe('sessions', () => {
   }
 });
 
+const editing = pages.filter((page) => stepsOf(join(root, page)).some(({ kind }) => kind === 'edit'));
+
+test.each(editing)('the edits on %s fit its files', (page) => {
+  const steps = stepsOf(join(root, page)).filter(({ kind }) => kind !== 'command');
+  const cwd = mkdtempSync(join(tmpdir(), 'kelpie-dst-docs-'));
+  try {
+    for (const step of steps) take(step, cwd);
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+});
+
 test('the README shows the finding of the tutorial', () => {
   const [, shown = 'none'] = /^```text\n(error: [\s\S]*?)^```$/m.exec(read('README.md')) ?? [];
-  expect(read(TUTORIAL)).toContain(shown);
+  expect(missingIn(read(TUTORIAL), shown.trimEnd().split('\n'))).toEqual([]);
 });
 
 describe('programs', () => {
   for (const page of pages) {
-    const programs = [...read(page).matchAll(/^```js\n([\s\S]*?)^```$[^`]*^```text\n([\s\S]*?)^```$/gm)];
-    for (const [nth, [, program = '', output = '']] of programs.entries()) {
+    const blocks = blocksOf(join(root, page));
+    const programs = blocks.flatMap(({ language, name, text }, at) => {
+      const next = blocks[at + 1];
+      return language === 'js' && name === undefined && next?.language === 'text' ? [{ program: text, output: next.text }] : [];
+    });
+    for (const [nth, { program, output }] of programs.entries()) {
       test(`${page}, number ${nth + 1}`, () => {
         // Inside the package its own name means its own exports.
         const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], { cwd: root, encoding: 'utf8' });
@@ -159,4 +172,10 @@ test('links between pages lead to a file and a heading', () => {
 test('the addresses that releases print lead to a page', () => {
   const printed = ['docs/test-runners.md', 'docs/detection.md', 'docs/reports/detection.md', 'docs/simulations/test-runners.md'];
   expect(allPages(root)).toEqual(expect.arrayContaining(printed));
+});
+
+test('the index of the manual links to every guide and every page of rules', () => {
+  const index = read('docs/README.md');
+  const inSections = writtenPages(root).filter((page) => dirname(page) !== 'docs' && dirname(page) !== 'docs/reports');
+  expect(inSections.filter((page) => !index.includes(`(${page.slice('docs/'.length)})`))).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /**
  * `npm run packed:check`: installs the packed package into an empty project, as its users do, and tries there what the documents show. Every
- * `ts` block that imports the package and every example of the reference must compile in a strict project, and the first test of README.md must
- * print what the page says. The programs and stored samples of each release must still work with it.
+ * `ts` block that imports the package and every example of the reference must compile in a strict project, and the first test of the guide to
+ * test runners must print what the page says. The programs and stored samples of each release must still work with it.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,6 +15,7 @@ const root = join(import.meta.dirname, '..', '..');
 const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly devDependencies: Readonly<Record<string, string>>;
 };
+const TEST_GUIDE = 'docs/simulations/test-runners.md';
 const PACKAGES = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg', 'ioredis', '@electric-sql/pglite'];
 const TSCONFIG = {
   compilerOptions: {
@@ -60,14 +61,14 @@ try {
   if (existsSync(join(folder, 'cache', 'kelpie-dst'))) throw new Error('the first run explored a spec, whose graph must be in the package');
   run(project, 'npx', 'kelpie-dst', 'init');
 
-  const readme = readFileSync(join(root, 'README.md'), 'utf8');
-  const [first = ''] = modulesOf('README.md');
-  const [, shown = ''] = /^```text\n([\s\S]*?)^```$/m.exec(readme) ?? [];
+  const guide = readFileSync(join(root, TEST_GUIDE), 'utf8');
+  const [first = ''] = modulesOf(TEST_GUIDE);
+  const [, shown = ''] = /^```text\n([\s\S]*?)^```$/m.exec(guide) ?? [];
   writeFileSync(join(project, 'counter.test.ts'), first);
   const tested = spawnSync('npx', ['vitest', 'run', '--root', '.', 'counter.test.ts'], { cwd: project, encoding: 'utf8' });
   const printed = stripVTControlCharacters(`${tested.stdout}${tested.stderr}`);
-  if (!printed.includes(shown.trim())) throw new Error(`README.md shows another output than its first test has:\n${printed}`);
-  console.log('README.md: its first test prints what the page shows');
+  if (!printed.includes(shown.trim())) throw new Error(`${TEST_GUIDE} shows another output than its first test has:\n${printed}`);
+  console.log(`${TEST_GUIDE}: its first test prints what the page shows`);
 
   const modules = ['README.md', ...writtenPages(root)].flatMap(modulesOf);
   // Modules that import each other begin with their names.

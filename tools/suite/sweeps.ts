@@ -13,7 +13,10 @@ export interface Sweep {
 export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'bench/benches.command.test.ts': { seconds: 60, sample: /by its name/ },
   'bench/search/consensus.test.ts': { seconds: 6, sample: /raft-vote/ },
-  'docs/readme.command.test.ts': { seconds: 72, sample: /^(?!sessions docs\/start\/tutorial)/ },
+  'docs/readme.command.test.ts': {
+    seconds: 260,
+    sample: /^(?!sessions .*\/(?:tutorial|findings|production-trials|assertions|crashes|postgres|redis|foundationdb|first-run|storm)\.md)/,
+  },
   'docs/reference.command.test.ts': { seconds: 9 },
   'examples/bookings/bookings.test.ts': { seconds: 31, sample: /^(?!200 seeds)/ },
   'examples/cache/cache.test.ts': { seconds: 5, sample: /^(?!200 seeds)/ },
