@@ -18,6 +18,7 @@ const PARAMETERS = {
   disableLogicalSessionCacheRefresh: true,
   cursorTimeoutMillis: NEVER,
   internalQueryExecYieldPeriodMS: NEVER,
+  batchedDeletesTargetBatchTimeMS: 0,
   // A plan decides the order of unsorted results, so it must not depend on earlier runs. The newer engine orders sets by a random hash.
   internalQueryDisablePlanCache: true,
   internalQueryFrameworkControl: 'forceClassicEngine',

@@ -1,10 +1,10 @@
 /**
  * Runs a write. Only a write of one document is atomic, so a command that may have to pause is sent statement by statement, and a statement
- * of many documents is sent document by document. The client gets the sum of the replies.
+ * of many documents is sent in the parts that the server commits one by one. The client gets the sum of the replies.
  */
 import type { ObjectId } from 'bson';
 import type { Party } from '../../lockstep/relay.js';
-import { asDocuments, type Document, encode } from '../bson.js';
+import { asDocuments, type Document } from '../bson.js';
 import {
   batchOf,
   collectionOf,
@@ -23,11 +23,14 @@ import {
 import { type Ask, askForAll } from './mongod.js';
 import { Refusal } from './pins.js';
 import { CODES } from './replies.js';
+import { Scan } from './scan.js';
 import { insertingFilter, isRetried } from './upserts.js';
 import type { Work } from './work.js';
 
 /** Each gap is a step of the run, and a bulk write may have thousands of upserts. */
 const GAPS_MAX = 8;
+/** The default of `batchedDeletesTargetBatchDocs`. */
+const DELETED_AT_ONCE = 10;
 
 export interface WriteSetting {
   readonly ask: Ask;
@@ -126,27 +129,19 @@ export class Write {
   async *#change(command: Command): Work {
     const statement = onlyStatementOf(command);
     if (!isMany(statement) || this.#setting.writers().length === 0) return this.#setting.ask(command);
-    const one = nameOf(command) === 'update' ? { multi: false, upsert: false } : { limit: 1 };
-    const done = new Set<string>();
+    const scan = new Scan();
     let total = nothingDone(command);
-
-    // After a wait it goes on with the documents that match then.
-    searching: for (;;) {
+    for (;;) {
       const search = await this.#search(command, 0);
       if (!isOk(search)) return this.#setting.ask(command);
-      for (const id of batchOf(search)) {
-        const key = encode(id).toString('latin1');
-        if (done.has(key)) continue;
-        const part = await this.#setting.ask(changed(command, { ...one, q: { $and: [statement.q, { _id: { $eq: id['_id'] } }] } }));
-        if (isConflict(part)) {
-          yield { kind: 'wait', blockers: this.#setting.writers() };
-          continue searching;
-        }
-        done.add(key);
+      for (const _id of scan.batches(batchOf(search), nameOf(command) === 'delete' ? DELETED_AT_ONCE : 1)) {
+        const part = await this.#setting.ask(changed(command, { upsert: undefined, q: { $and: [statement.q, { _id }] } }));
+        if (isConflict(part)) break;
         total = added(total, part, 0);
-        if (failureOf(part) !== undefined) break;
+        if (failureOf(part) !== undefined) return total;
       }
-      return total;
+      if (scan.isComplete) return total;
+      yield { kind: 'wait', blockers: this.#setting.writers() };
     }
   }
 
@@ -154,7 +149,17 @@ export class Write {
   #search(command: Command, limit: number): Promise<Reply> {
     const { q: filter, collation, hint } = onlyStatementOf(command);
     const { $db, lsid, txnNumber, autocommit } = command;
-    const find = { find: collectionOf(command), filter, collation, hint, let: command['let'], projection: { _id: 1 }, limit, $db };
+    const find = {
+      find: collectionOf(command),
+      filter,
+      collation,
+      hint,
+      let: command['let'],
+      projection: { _id: 1 },
+      showRecordId: true,
+      limit,
+      $db,
+    };
     return askForAll(this.#setting.ask, isInTransaction(command) ? { ...find, lsid, txnNumber, autocommit } : find);
   }
 }
