@@ -29,6 +29,8 @@ export const HABITS = z.strictObject({
   counters: NAMES,
   /** Sources that exist only during a request, such as locks and temporary files. */
   transient: NAMES,
+  /** The collections that transactions would create, each after its database and a dot. */
+  missing: NAMES.optional(),
 });
 
 export type Habits = z.infer<typeof HABITS>;

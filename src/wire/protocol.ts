@@ -15,7 +15,7 @@ export interface Operation {
   /** The single items that it names, such as keys. */
   readonly keys: readonly string[];
   /** The collections that it names, where its protocol has them in fields. */
-  readonly collections?: { readonly reads: readonly string[]; readonly writes: readonly string[] };
+  readonly collections?: { readonly database: string; readonly reads: readonly string[]; readonly writes: readonly string[] };
   readonly isWrite: boolean;
   /** Whether it can be held. Handshakes and the beginning of a transaction cannot. */
   readonly isStep: boolean;

@@ -44,7 +44,6 @@ function verbOf(command: Command): Verb {
 }
 
 function operationOf(command: Command): Operation {
-  const hasUpsert = statementsOf(command).some(isUpsert);
   const hasOutput = outputOf(command) !== undefined;
   return {
     protocol: MONGODB,
@@ -52,14 +51,14 @@ function operationOf(command: Command): Operation {
     signature: signatureOf(command),
     verb: verbOf(command),
     keys: [],
-    collections: collectionsOf(command),
+    collections: { database: command.$db, ...collectionsOf(command) },
     isWrite: writesDocuments(command) || hasOutput,
     isStep: true,
     transaction: endsTransaction(command) ? 'end' : undefined,
     session: isInTransaction(command) ? command.lsid?.id.toString('hex') : undefined,
     changesSchema: changesSchema(command),
-    hasQuery: hasUpsert || hasOutput,
-    hasGapWithin: hasUpsert && !isInTransaction(command),
+    hasQuery: hasOutput,
+    hasGapWithin: statementsOf(command).some(isUpsert),
   };
 }
 

@@ -3,6 +3,7 @@ import type { RacesReport } from '../../../../reports/races-report.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
 import { kindOf } from '../../../../src/races/sources.js';
+import { counterNamed } from '../../../../src/races/stores/mongodb/counters.js';
 import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import { EVERY_REQUEST, type Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
@@ -18,7 +19,7 @@ function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmat
     ...ignored.filter((path) => !unmatched.includes(path)),
     ...skipped.map(({ what }) => what),
     ...messages.filter(({ leavesNoState }) => leavesNoState === true).map(({ text }) => text),
-    ...habits.counters.map((counter) => `redis ${counter}`),
+    ...habits.counters.map((counter) => (counterNamed(counter) === undefined ? `redis ${counter}` : counter)),
     ...volatile.filter((path) => !names.includes(path) && kindOf(path) !== 'response'),
     ...(times?.jittered ?? []).map((path) => `${path} (within a day)`),
     ...records.filter((path) => !ignored.includes(path)).map((path) => `${path} (after a rejection or interruption)`),

@@ -89,6 +89,13 @@ function transientOf(requests: readonly Alone[], base: readonly Fact[]): readonl
   return unique([...written.flat(), ...files]).filter((source) => !lasting.includes(source));
 }
 
+/** Two transactions that both create a collection conflict. That happens only once in production, and here it would hide their race. */
+function missingCollections(requests: readonly Alone[], { collections: present }: Survey): readonly string[] {
+  const creates = ({ session, writes }: Message): boolean => session !== undefined && [...writes].some((one) => !present.includes(one));
+  const creating = requests.flatMap(({ result }) => result.messages).filter(creates);
+  return unique(creating.flatMap(({ collections }) => collections?.writes.map((name) => `${collections.database}.${name}`) ?? []));
+}
+
 /** Throws UsageError if the service does not start, or one of the user's own requests fails alone. @param only names of requests; all if empty */
 export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (requests: number) => void): Promise<Basics> {
   const studying = new Studying(lane, FIRST_HABITS);
@@ -115,11 +122,13 @@ export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (r
   const reads = requests.filter((_one, at) => areReads[at]).map(({ request }) => request.name);
   if (reads.length > READS_MAX)
     notTried.push(`as state, the responses to ${reads.length - READS_MAX} GET requests after the first ${READS_MAX}`);
+  const missing = missingCollections(requests, survey);
   studying.learn({
     allowsPrompt: studying.habits.allowsPrompt && requests.every(({ result, steps }) => isDoneAtResponse(result, steps)),
     reads: reads.slice(0, READS_MAX),
     counters: await countersOf(studying, requests, base, idle.comparer),
     transient: transientOf(requests, base),
+    ...(missing.length > 0 && { missing }),
   });
 
   // The second part wants these from a run with the whole setup. A few cost less now than another such start later.

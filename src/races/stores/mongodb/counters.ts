@@ -1,4 +1,4 @@
-/** MongoDB has no sequences, so apps count in a document such as `{ _id: 'invoice', seq: 7 }`. Its name is the update that sets it. */
+/** MongoDB has no sequences, so apps count in a document such as `{ _id: 'invoice', seq: 7 }`. Its name has all that is needed to set it. */
 import type { JsonValue } from '../../../simulation/sim.js';
 import { type Document, typeOf } from '../../../servers/mongodb/bson.js';
 import { plain } from '../../../servers/mongodb/values.js';
@@ -10,7 +10,7 @@ export interface Counter {
   readonly field: string;
 }
 
-const PREFIX = 'MongoDB counter ';
+const NAME = /^collection (.*?)\.([^.]*?) of (\{.*\}) in (\S+)$/;
 
 /** Its own id and times differ between runs, and Mongoose adds `__v`. */
 const isIncidental = ([name, value]: readonly [string, unknown]): boolean =>
@@ -22,11 +22,12 @@ export function counterIn(database: string, collection: string, document: Docume
   const [count, another] = fields.filter(([, value]) => typeof value !== 'string' && value !== null);
   if (count === undefined || another !== undefined || count[0] === '_id') return {};
   const value = plain(count[1]);
-  const filter = Object.fromEntries(fields.filter((field) => field !== count)) as Counter['filter'];
-  const counter: Counter = { database, collection, filter, field: count[0] };
-  return Number.isInteger(value) ? { [PREFIX + JSON.stringify(counter)]: Number(value) } : {};
+  const filter = JSON.stringify(Object.fromEntries(fields.filter((field) => field !== count)));
+  return Number.isInteger(value) ? { [`collection ${collection}.${count[0]} of ${filter} in ${database}`]: Number(value) } : {};
 }
 
 /** Undefined for that of another store. */
-export const counterNamed = (name: string): Counter | undefined =>
-  name.startsWith(PREFIX) ? (JSON.parse(name.slice(PREFIX.length)) as Counter) : undefined;
+export function counterNamed(name: string): Counter | undefined {
+  const [, collection = '', field = '', filter, database = ''] = NAME.exec(name) ?? [];
+  return filter === undefined ? undefined : { database, collection, field, filter: JSON.parse(filter) as Counter['filter'] };
+}

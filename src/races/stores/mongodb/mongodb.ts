@@ -20,6 +20,8 @@ import { REMEDIES } from './remedies.js';
 const PREFIX = 'collection ';
 /** Of a larger collection, only the documents that were written after the setup are facts. The others are counted. */
 const DOCUMENTS_READ_MAX = 200;
+/** Mongoose sends these at every start, and they say nothing about the documents. */
+const OF_START = /^\S+\.create(?:Indexes)?\(/;
 
 type Server = HostHandle<unknown> & MongodbMethods;
 
@@ -57,6 +59,7 @@ class MongodbStore implements Store<Image> {
 
   prepare(habits: Habits, firstId: number): void {
     this.#habits = habits;
+    this.#create(habits.missing ?? []);
     for (const [nth, name] of habits.counters.entries()) this.#spread(name, startOfCounter(firstId, nth));
     const large = this.#read().filter(({ stored }) => stored.length > DOCUMENTS_READ_MAX);
     this.#earlier = new Map(large.map((one) => [keyOf(one), new Set(one.stored.map(({ json }) => json))]));
@@ -133,6 +136,14 @@ class MongodbStore implements Store<Image> {
     return this.#contents;
   }
 
+  #create(namespaces: readonly string[]): void {
+    const present = namespaces.length === 0 ? [] : this.#read().map(keyOf);
+    for (const namespace of namespaces.filter((one) => !present.includes(one))) {
+      const dot = namespace.indexOf('.');
+      this.#host.command({ create: namespace.slice(dot + 1) }, { database: namespace.slice(0, dot) });
+    }
+  }
+
   #spread(name: string, start: number): void {
     const counter = counterNamed(name);
     if (counter === undefined) return;
@@ -157,6 +168,6 @@ export const mongodbKind: StoreKind = {
   isMultiplexed: false,
   protocol: mongodbProtocol,
   remedies: REMEDIES,
-  isNamedIn: (text, source) => withoutIds(text).includes(`${source.slice(PREFIX.length).split('/').at(-1)}.`),
+  isNamedIn: (text, source) => !OF_START.test(text) && withoutIds(text).includes(`${source.slice(PREFIX.length).split('/').at(-1)}.`),
   open: (host, place) => new MongodbStore(host as Server, place),
 };

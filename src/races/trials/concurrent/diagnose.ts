@@ -21,6 +21,8 @@ const REMEDIES = {
     'Put the condition into the update (update ... where stock > 0) and check the row count, or lock the row when it is read (select ... for update).',
   'write skew':
     'Add a unique or exclusion constraint, lock a row that both requests need, or use serializable isolation and retry on SQLSTATE 40001.',
+  'write outside the transaction':
+    'Pass the session to every command in the transaction. A write without it stays after an abort, and runs again when the transaction is repeated.',
   'stale cache':
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
   'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
@@ -80,6 +82,19 @@ function isOnlyDuplicated({ touches }: Profile, { sources, grown }: Evidence): b
   return grown.length > 0 && sources.filter(isKept).every((source) => grown.includes(source) && inserted.has(source));
 }
 
+/** What it writes without the session of a transaction, while that is open. */
+function writtenBeside({ result: { messages } }: Profile): ReadonlySet<string> {
+  const isBeside = ({ session }: Message, at: number): boolean => {
+    const edge = messages.slice(0, at).findLast(({ transaction }) => transaction !== undefined);
+    return session === undefined && edge?.transaction === 'begin' && edge.session !== undefined;
+  };
+  return joined(messages.filter(isBeside)).writes;
+}
+
+/** An upsert in a transaction of MongoDB searches a snapshot, and its insert is not seen before the commit. */
+const isCheck = (message: Message): boolean =>
+  isPlainRead(message) || message.hasQuery === true || (message.hasGapWithin === true && message.session !== undefined);
+
 /** The kind if the gap is in `held`, which has sent `earlier` before `other` writes. `race` if it has read nothing that matters. */
 function kindOfGap(held: Profile, earlier: readonly Message[], other: Profile, { sources, grown, hasMoreSuccesses }: Evidence): Kind {
   if (grown.some(isCall)) return 'repeated call';
@@ -88,7 +103,7 @@ function kindOfGap(held: Profile, earlier: readonly Message[], other: Profile, {
     return sources.every(isRead) && mayCache ? 'stale cache' : 'race in the app';
   }
 
-  const checks = earlier.filter((message) => isPlainRead(message) || message.hasQuery === true);
+  const checks = earlier.filter(isCheck);
   const contested = [...joined(checks).reads].filter((source) => other.writes.has(source));
   if (contested.length === 0) return held.touches.length === 0 ? 'race in the app' : 'race';
 
@@ -152,6 +167,9 @@ export function diagnoseRace(race: Race, objection: Objection, sources: readonly
     return withRemedy({ kind: kindOfResponses(race.profiles, objection), culprit: held });
   if (problem === RACE_PROBLEMS.state && isUnlocked(race.trial, outcome))
     return withRemedy({ kind: 'lock released by another', culprit: other });
+
+  const forgetful = race.profiles.find((profile) => sources.some((source) => writtenBeside(profile).has(source)));
+  if (forgetful !== undefined) return withRemedy({ kind: 'write outside the transaction', culprit: forgetful });
 
   const evidence = evidenceOf(objection, sources);
   const gap = gapOf(race, evidence);
