@@ -1,0 +1,15 @@
+import { spawnSync } from 'node:child_process';
+import { simTest } from 'kelpie-dst/vitest';
+import { describe, expect, test } from 'vitest';
+import { stormWithBug } from '../storm-with-bug.js';
+import wallets from './wallets.sim.js';
+
+const hasServer = spawnSync(process.env['KELPIE_DST_MONGOD'] ?? 'mongod', ['--version']).status === 0;
+
+describe.skipIf(!hasServer)('wallets', () => {
+  simTest(wallets, { seeds: 10, timeout: 600_000 });
+
+  test('200 seeds find the bug', () => {
+    expect(stormWithBug('wallets')).toContain('the wallet still has');
+  });
+});
