@@ -1,0 +1,154 @@
+/** Seeded schedules give the same answers and waits through the simulation as directly against a server with its default settings. */
+import { join } from 'node:path';
+import { type ClientSession, type Collection, type Document, MongoClient, type MongoBulkWriteError } from 'mongodb';
+import seedrandom from 'seedrandom';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { PrivateServer, until } from '../lockstep/private-server.js';
+import { MONGOD, requireProgram } from '../lockstep/programs.js';
+import { hasServer, type Item, ITEMS, itemsOf, resultIn, sleep } from './fixtures/clients.js';
+
+const STEPS = 16;
+const KEYS = 5;
+/** A write that has met so many further conflicts still waits. */
+const CONFLICTS = 3;
+
+type Options = { readonly session: ClientSession };
+type Action = (items: Collection<Item>, a: number, b: number, options: Options) => Promise<unknown>;
+
+const READS: Readonly<Record<string, Action>> = { find: (items, _a, _b, options) => items.find({}, options).toArray() };
+const WRITES: Readonly<Record<string, Action>> = {
+  updateOne: (items, _id, _b, options) => items.updateOne({ _id }, { $inc: { n: 1 } }, options),
+  changeKey: (items, _id, k, options) => items.findOneAndUpdate({ _id }, { $set: { k } }, options),
+  insertMany: (items, a, b, options) =>
+    items.insertMany(
+      [a + KEYS, b].map((_id) => ({ _id, k: _id, n: 0 })),
+      { ...options, ordered: a > 2 },
+    ),
+  deleteOne: (items, _id, _b, options) => items.deleteOne({ _id }, options),
+  updateMany: (items, _a, b, options) => items.updateMany({ n: { $mod: [2, b % 2] } }, { $inc: { n: 2 } }, options),
+  deleteMany: (items, _a, b, options) => items.deleteMany({ n: { $gte: b % 2 } }, options),
+  upsert: (items, k, _id, options) => items.updateOne({ k }, { $inc: { n: 1 }, $setOnInsert: { _id } }, { ...options, upsert: true }),
+  bulkWrite: (items, a, b, options) =>
+    items.bulkWrite(
+      [a, b].map((_id) => ({ replaceOne: { filter: { _id }, replacement: { k: a, n: b }, upsert: true } })),
+      { ...options, ordered: b > 2 },
+    ),
+};
+const SCHEMA_CHANGES: Readonly<Record<string, Action>> = {
+  collMod: (items, _a, _b, options) => items.db.command({ collMod: 'items', validator: { k: { $gt: 0 } } }, options).then(() => 'ok'),
+  presentIndex: (items, _a, _b, options) => items.createIndex({ k: 1 }, { ...options, unique: true }),
+  newIndex: (items, a, _b, options) => items.createIndex({ [`absent${a}`]: 1 }, options),
+};
+const ENDS: Readonly<Record<string, Action>> = {
+  commit: (_items, _a, _b, { session }) => session.commitTransaction().then(() => 'ok'),
+  abort: (_items, _a, _b, { session }) => session.abortTransaction(),
+};
+const ACTIONS = { ...READS, ...WRITES, ...SCHEMA_CHANGES, ...ENDS };
+
+function failureOf({ code, result, writeErrors, errorLabels }: Partial<MongoBulkWriteError>): unknown {
+  const failed = [writeErrors ?? []].flat().map(({ index }) => index);
+  return { code, errorLabels, failed, counts: result && [result.insertedCount, result.modifiedCount, result.upsertedCount] };
+}
+
+/** Among several waiting writes the real server chooses by its timers, and one that retries may disturb a transaction. */
+function choicesOf(session: ClientSession, waiting: readonly string[]): readonly string[] {
+  const isQuiet = waiting.some((name) => name in WRITES);
+  const usual = Object.keys(isQuiet ? READS : { ...READS, ...WRITES });
+  if (session.inTransaction()) return [...usual, 'commit', 'commit', 'abort'];
+  return isQuiet ? usual : [...usual, ...(waiting.length === 0 ? Object.keys(SCHEMA_CHANGES) : []), ...Array<string>(8).fill('begin')];
+}
+
+/** @param settle resolves when so many commands are open as provably wait */
+async function play(client: MongoClient, seed: string, count: number, settle: (open: () => number) => Promise<unknown>): Promise<string[]> {
+  const random = seedrandom.alea(seed);
+  const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)] as T;
+  const key = (): number => 1 + Math.floor(random() * KEYS);
+  const sessions = Array.from({ length: count }, () => client.startSession({ causalConsistency: false }));
+  const open = new Map<ClientSession, string>();
+  const log: string[] = [];
+  const answers: string[] = [];
+
+  async function step(session: ClientSession, name: string): Promise<void> {
+    if (name === 'begin') return session.startTransaction();
+    const [a, b] = [key(), key()];
+    const label = `${sessions.indexOf(session)}${session.inTransaction() ? ' in a transaction' : ''}: ${name} ${a} ${b}`;
+    open.set(session, name);
+    void ACTIONS[name]?.(itemsOf(client), a, b, { session })
+      .catch(failureOf)
+      .then((answer) => answers.push(`${label} -> ${JSON.stringify(answer)}`) && open.delete(session));
+    await settle(() => open.size);
+    log.push(...answers.splice(0).sort(), ...(open.has(session) ? [`${label} waits`] : []));
+  }
+
+  for (let nth = 0; nth < STEPS; nth++) {
+    const session = pick(sessions.filter((one) => !open.has(one)));
+    await step(session, pick(choicesOf(session, [...open.values()])));
+  }
+  for (const session of sessions) if (session.inTransaction()) await step(session, 'commit');
+  return [...log, JSON.stringify(await itemsOf(client).find().toArray())];
+}
+
+describe.skipIf(!hasServer)('schedules', () => {
+  let server: PrivateServer;
+  let real: MongoClient;
+
+  beforeAll(async () => {
+    const socketIn = (directory: string): string => join(directory, 'mongod.sock');
+    server = new PrivateServer((await requireProgram(MONGOD)).path, (directory) => [
+      ...['--dbpath', directory, '--bind_ip', socketIn(directory), '--unixSocketPrefix', directory],
+      ...['--replSet', 'rs0', '--oplogSize', '64', '--wiredTigerCacheSizeGB', '0.25'],
+    ]);
+    server.start();
+    const path = socketIn(server.directory);
+    const url = `mongodb://${encodeURIComponent(path)}/app?directConnection=true&serverSelectionTimeoutMS=100000`;
+    const first = await MongoClient.connect(url);
+    await first.db('admin').command({ replSetInitiate: { _id: 'rs0', members: [{ _id: 0, host: `${path}:27017` }] } });
+    await until('become primary', async () => (await first.db('admin').command({ hello: 1 }))['isWritablePrimary'] === true);
+    await first.close();
+    real = await MongoClient.connect(url);
+  });
+
+  afterAll(async () => {
+    await real.close();
+    server.remove();
+  });
+
+  async function untilAllWait(open: () => number): Promise<unknown> {
+    const first = new Map<unknown, number>();
+    const waits = ({ opid, waitingForLock, writeConflicts = 0 }: Document): boolean => {
+      if (!first.has(opid)) first.set(opid, writeConflicts as number);
+      return waitingForLock === true || writeConflicts >= (first.get(opid) ?? 0) + CONFLICTS;
+    };
+    let streak = 0;
+    return until('settled', async () => {
+      if (open() === 0) return true;
+      const before = open();
+      const { inprog } = await real.db('admin').command({ currentOp: 1, active: true, ns: /^app\./ });
+      const waiting = (inprog as Document[]).filter(waits).length;
+      streak = waiting === before && before === open() ? streak + 1 : 0;
+      return streak > CONFLICTS;
+    });
+  }
+
+  async function directly(seed: string, count: number): Promise<string[]> {
+    await itemsOf(real).drop();
+    await itemsOf(real).createIndex({ k: 1 }, { unique: true });
+    await itemsOf(real).insertMany(ITEMS);
+    return play(real, seed, count, untilAllWait);
+  }
+
+  test.each([
+    ['a sample', 3, 12],
+    ['two sessions', 2, 60],
+    ['three sessions', 3, 60],
+  ])('of %s', async (name, count, seeds) => {
+    const all: string[] = [];
+    for (let nth = 0; nth < seeds; nth++) {
+      const seed = `${name} ${nth}`;
+      const expected = await directly(seed, count);
+      expect(await resultIn((client) => play(client, seed, count, () => sleep(500))), seed).toEqual(expected);
+      all.push(...expected);
+    }
+    for (const seen of [/ waits$/, /"code":112/, /"code":11000/]) expect(all).toContainEqual(expect.stringMatching(seen));
+  });
+});
