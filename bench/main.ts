@@ -17,6 +17,7 @@ import { httpRequests, processStarts } from './node-programs.js';
 import { postgresCosts } from './postgres.js';
 import { realFailover } from './real-failover.js';
 import { firstFinding, service, serviceGrowth } from './service.js';
+import { stores } from './stores/stores.js';
 import { kernelAsync, kernelSync, peersTime, pingPong, seams } from './kernel.js';
 
 const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRow[]>>> = {
@@ -37,6 +38,7 @@ const benches: Readonly<Record<string, () => Promise<BenchRow | readonly BenchRo
   'process-start': processStarts,
   'cold-start': coldStart,
   postgres: postgresCosts,
+  stores,
   conformance,
   linearizability,
   start,
@@ -53,6 +55,7 @@ const ONLY_BY_NAME: ReadonlySet<string> = new Set([
   'real-failover',
   'many-actors',
   'cold-start',
+  'stores',
   'service',
   'first-finding',
   'service-growth',

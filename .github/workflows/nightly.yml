@@ -24,6 +24,8 @@ jobs:
           cache: npm
       # Ubuntu keeps ordinary users from the namespaces that bubblewrap and Chromium need.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      # For MySQL and MongoDB.
+      - uses: mamba-org/setup-micromamba@v2
       - run: bash .ci/full
         env:
           NODE_LINE: ${{ matrix.node }}

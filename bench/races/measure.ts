@@ -1,7 +1,7 @@
 /** Watches a command through /proc, which works for any release, and even if the command has to be killed. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 
@@ -24,6 +24,7 @@ export interface Measured {
 
 export interface MeasureOptions {
   readonly cwd: string;
+  readonly env?: NodeJS.ProcessEnv;
   readonly cpuSecondsMax: number;
   readonly isWanted: (line: string) => boolean;
 }
@@ -37,12 +38,20 @@ function procFile(pid: string, name: string): string {
   }
 }
 
+function threadsOf(pid: string): readonly string[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`);
+  } catch {
+    return [];
+  }
+}
+
 function cpuSecondsOf(pid: string): number {
   const fields = procFile(pid, 'stat')
     .replace(/^.*\) /, '')
     .split(' ');
   const own = fields.slice(TIME_FIELDS.from, TIME_FIELDS.to).map((ticks) => Number(ticks) / TICKS_PER_SECOND);
-  const children = procFile(pid, `task/${pid}/children`).match(/\d+/g) ?? [];
+  const children = threadsOf(pid).flatMap((thread) => procFile(pid, `task/${thread}/children`).match(/\d+/g) ?? []);
   return [...own, ...children.map(cpuSecondsOf)].reduce((sum, seconds) => sum + seconds, 0);
 }
 
@@ -52,8 +61,8 @@ function peakBytesOf(pid: string): number {
 }
 
 /** Runs Node with these arguments. */
-export async function measure(args: readonly string[], { cwd, cpuSecondsMax, isWanted }: MeasureOptions): Promise<Measured> {
-  const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
+export async function measure(args: readonly string[], { cwd, env, cpuSecondsMax, isWanted }: MeasureOptions): Promise<Measured> {
+  const child = spawn(process.execPath, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const pid = String(child.pid);
   let cpuSeconds = 0;
   let peakBytes = 0;

@@ -10,6 +10,8 @@ test.each<[string, Files, string[]]>([
   ['an optional dependency', { [CMS]: needs('ioredis', 'optionalDependencies') }, ['redis']],
   ['a peer', { [CMS]: needs('pg', 'peerDependencies') }, ['postgres']],
   ['an optional peer', { [CMS]: needs('pg', 'peerDependencies', { peerDependenciesMeta: { pg: { optional: true } } }) }, []],
+  ['a driver of MySQL', { [CMS]: needs('mysql2') }, ['mysql']],
+  ['two databases', { [CMS]: needs('mongoose'), 'api/package.json': needs('pg') }, ['postgres', 'mongodb']],
   ['a cycle', { [CMS]: needs('cms') }, []],
   ["the entry's own package", { 'api/package.json': needs('pg') }, ['postgres']],
   ['a development tool', { 'package.json': needs('cms', 'devDependencies'), [CMS]: needs('pg') }, []],

@@ -2,10 +2,32 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, extname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
+import { MONGOD, MYSQLD, type ServerBinary } from '../../src/servers/lockstep/programs.js';
 import { servicePackages } from './service-packages.js';
 
-const POSTGRES_CLIENTS = ['pg', 'postgres', 'pg-promise', 'slonik', '@prisma/adapter-pg'];
-const REDIS_CLIENTS = ['redis', 'ioredis', 'bullmq', 'bull'];
+interface Server {
+  readonly maker: string;
+  readonly clients: readonly string[];
+  readonly port: number;
+  /** Whether a schema in SQL is for it. */
+  readonly hasSql: boolean;
+  readonly binary?: ServerBinary;
+  urlOf(host: string): string;
+}
+
+const DATABASES: readonly Server[] = [
+  {
+    maker: 'postgres',
+    clients: ['pg', 'postgres', 'pg-promise', 'slonik', '@prisma/adapter-pg'],
+    port: 5_432,
+    hasSql: true,
+    urlOf: (host) => `postgres://postgres@${host}/postgres`,
+  },
+  { maker: 'mysql', clients: ['mysql2', 'mysql', 'mariadb'], port: 3_306, hasSql: true, binary: MYSQLD, urlOf: (host) => `mysql://root@${host}/app` },
+  { maker: 'mongodb', clients: ['mongodb', 'mongoose'], port: 27_017, hasSql: false, binary: MONGOD, urlOf: (host) => `mongodb://${host}/app` },
+];
+const REDIS: Server = { maker: 'redis', clients: ['redis', 'ioredis', 'bullmq', 'bull'], port: 6_379, hasSql: false, urlOf: (host) => `redis://${host}` };
+
 const SCHEMAS = ['schema.sql', 'db/schema.sql', 'prisma/migrations', 'drizzle', 'migrations', 'db/migrations'];
 const DOCUMENTS = ['.', 'docs', 'api'].flatMap((directory) =>
   ['openapi', 'swagger'].flatMap((name) => ['yaml', 'yml', 'json'].map((ending) => join(directory, `${name}.${ending}`))),
@@ -17,6 +39,8 @@ export interface FirstRaces {
   readonly path: string;
   readonly text: string;
   readonly needsPglite: boolean;
+  /** The programs of its real servers. */
+  readonly binaries: readonly ServerBinary[];
 }
 
 /** As a literal in single quotes. */
@@ -36,39 +60,38 @@ function requestLines(source: string): readonly string[] {
   );
 }
 
+/** The first database is the host `db`, and any other server has the name of its function. */
+function partsOf(server: Server, isFirst: boolean, options: string): Readonly<Record<'host' | 'port' | 'env', string>> {
+  const isMain = isFirst && server !== REDIS;
+  const host = isMain ? 'db' : server.maker;
+  return {
+    host: `${host}: ${server.maker}(${options})`,
+    port: `${server.port}: '${host}'`,
+    env: `${isMain ? 'DATABASE' : server.maker.toUpperCase()}_URL: '${server.urlOf(host)}'`,
+  };
+}
+
 /** Throws UsageError if the entry module does not exist. */
 export function firstRaces(project: string, entry: string): FirstRaces {
   const real = [resolve(entry), resolve(project, entry)].find((path) => extname(path) !== '' && existsSync(path));
   if (real === undefined) throw new UsageError(`--races: there is no file '${entry}'; name the module that starts your service`);
   const packages = servicePackages(project, real);
-  const hasPostgres = POSTGRES_CLIENTS.some((name) => packages.has(name));
-  const hasRedis = REDIS_CLIENTS.some((name) => packages.has(name));
   const [schema, openapi] = [SCHEMAS, DOCUMENTS].map((paths) => paths.find((path) => existsSync(join(project, path))));
   const hasSql =
     schema !== undefined &&
     (schema.endsWith('.sql') || readdirSync(join(project, schema), { recursive: true }).some((name) => String(name).endsWith('.sql')));
-  const servers = [
-    ...(hasPostgres
-      ? [
-          {
-            maker: 'postgres',
-            host: `db: postgres(${hasSql ? `{ schema: { files: ${near(schema)} } }` : ''})`,
-            port: "5432: 'db'",
-            env: "DATABASE_URL: 'postgres://postgres@db/postgres'",
-          },
-        ]
-      : []),
-    ...(hasRedis ? [{ maker: 'redis', host: 'redis: redis()', port: "6379: 'redis'", env: "REDIS_URL: 'redis://redis'" }] : []),
-  ];
-  const all = (part: 'host' | 'port' | 'env'): string => `{ ${servers.map((one) => one[part]).join(', ')} }`;
+  const servers = [...DATABASES, REDIS].filter(({ clients }) => clients.some((name) => packages.has(name)));
+  const withSchema = servers.find((server) => server.hasSql);
+  const parts = servers.map((server, at) => partsOf(server, at === 0, server === withSchema && hasSql ? `{ schema: { files: ${near(schema)} } }` : ''));
+  const all = (part: 'host' | 'port' | 'env'): string => `{ ${parts.map((one) => one[part]).join(', ')} }`;
   const lines = [
     `import { ${['defineRaces', ...servers.map(({ maker }) => maker)].join(', ')} } from 'kelpie-dst';`,
     '',
     'export default defineRaces({',
     `  app: ${near(relative(project, real))},`,
     '  strict: true,',
-    ...(hasPostgres && !hasSql
-      ? ["  // Unless the service creates its tables: postgres({ schema: { files: './migrations' } }), or { program: './migrate.js' }."]
+    ...(withSchema !== undefined && !hasSql
+      ? [`  // Unless the service creates its tables: ${withSchema.maker}({ schema: { files: './migrations' } }), or { program: './migrate.js' }.`]
       : []),
     ...(servers.length === 0
       ? []
@@ -94,6 +117,7 @@ export function firstRaces(project: string, entry: string): FirstRaces {
   return {
     path: `${basename(real, extname(real))}.races.${real.endsWith('ts') ? 'ts' : 'js'}`,
     text: lines.join('\n'),
-    needsPglite: hasPostgres,
+    needsPglite: servers.some(({ maker }) => maker === 'postgres'),
+    binaries: servers.flatMap(({ binary }) => binary ?? []),
   };
 }

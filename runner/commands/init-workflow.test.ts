@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { projectWith } from '../../src/node/loader/fixtures/projects.js';
+import { MYSQLD } from '../../src/servers/lockstep/programs.js';
 import { racesJob, repositoryOf, STORM_JOB, workflowOf } from './init-workflow.js';
 
 test('packages whose paths give the same name each get a workflow, and keep it', () => {
@@ -34,4 +35,13 @@ test.each([
   ]);
   expect(restore.with.key).toBe(`${restore.with['restore-keys']}\${{ github.sha }}`);
   expect(save.with).toEqual({ path: restore.with.path, key: restore.with.key });
+});
+
+test('the workflow installs a real server before its command', () => {
+  const root = projectWith({ '.git/HEAD': '' });
+  const { steps } = parse(workflowOf(root, repositoryOf(root), racesJob('shop.races.js', [MYSQLD])).text).jobs.races;
+  expect(steps.slice(3, 5)).toEqual([
+    { uses: 'mamba-org/setup-micromamba@v2' },
+    { run: 'micromamba create -y -p ~/mysqld -c conda-forge mysql-server=8.4 && echo "KELPIE_DST_MYSQLD=$HOME/mysqld/bin/mysqld" >> "$GITHUB_ENV"' },
+  ]);
 });

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { toolCommand } from '../../reports/shell-command.js';
+import { installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
 
 interface PackageManager {
   readonly lock: string;
@@ -78,6 +79,8 @@ export interface Job {
   readonly name: string;
   readonly comment: string;
   readonly command: string;
+  /** The real servers that it needs. */
+  readonly binaries?: readonly ServerBinary[];
 }
 
 export const STORM_JOB: Job = {
@@ -88,7 +91,8 @@ export const STORM_JOB: Job = {
 };
 
 /** Each description gets a workflow of its own. @param description its file name */
-export const racesJob = (description: string): Job => ({
+export const racesJob = (description: string, binaries: readonly ServerBinary[] = []): Job => ({
+  binaries,
   workflow: `races-${description.replace(/\.races\.\w+$/, '').replace(UNSAFE_IN_NAME, '-')}`,
   name: 'races',
   comment: 'Searches the service for races and partial writes at every commit. Each finding has a case that replays it.',
@@ -102,6 +106,12 @@ function cachePaths(project: string, installIn: string, manager: PackageManager)
   if (manager.pgliteIn !== undefined) packages.push(posix.join(installIn, manager.pgliteIn));
   const paths = [...new Set(packages)].map((directory) => `${directory}/.cache/kelpie-dst*`);
   return ['|', ...paths, '~/.cache/kelpie-dst'].join('\n            ');
+}
+
+function serverSteps({ binaries = [] }: Job): string {
+  if (binaries.length === 0) return '';
+  const installs = binaries.map(installationOf).map(({ command, assignment }) => `run: ${command} && echo "${assignment}" >> "$GITHUB_ENV"`);
+  return ['uses: mamba-org/setup-micromamba@v2', ...installs].map((step) => `\n      - ${step}`).join('');
 }
 
 /** Each package of a repository gets a workflow of its own. */
@@ -132,7 +142,7 @@ jobs:
         with:
           # Programs that use fetch have other traces on another major version.
           node-version: ${NODE_MAJOR}
-      - run: ${manager.install}${workingIn(installIn)}
+      - run: ${manager.install}${workingIn(installIn)}${serverSteps(job)}
       # Prepared databases and compiled modules. This must follow the installation, which may delete node_modules.
       - uses: actions/cache/restore@v5
         with:

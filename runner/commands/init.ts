@@ -9,6 +9,7 @@ import type { Command } from './command.js';
 import { pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { CONFIG_NAMES } from '../cases/config-file.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { findProgram, installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
 import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
 import { once } from './flags.js';
 import { firstRaces } from './init-races.js';
@@ -69,23 +70,33 @@ export const initCommand: Command<{ folder: string; races: string | undefined }>
       .options(INIT_FLAGS)
       .example('$0 init', 'in the project itself')
       .example('$0 init --races ./server.ts', 'to look for races in a service'),
-  handler: ({ folder, races }) => {
-    printText(races === undefined ? init(folder) : initRaces(folder, races));
+  handler: async ({ folder, races }) => {
+    printText(races === undefined ? init(folder) : await initRaces(folder, races));
   },
 };
 
-function initRaces(directory: string, entry: string): string {
+/** Empty if the program is installed. */
+function installCommands(binary: ServerBinary): Promise<readonly string[]> {
+  const { command, assignment } = installationOf(binary);
+  return findProgram(binary).then(
+    () => [],
+    () => [command, `export ${assignment}`],
+  );
+}
+
+async function initRaces(directory: string, entry: string): Promise<string> {
   const { dependencies, devDependencies } = manifestOf(directory);
   const packages = Object.keys({ ...dependencies, ...devDependencies });
-  const { path, text, needsPglite } = firstRaces(resolve(directory), entry);
+  const { path, text, needsPglite, binaries } = firstRaces(resolve(directory), entry);
   const commands = [
     ...(resolve(directory) === process.cwd() ? [] : [shellCommand(['cd', pathWord(directory)])]),
     ...(needsPglite && !packages.includes('@electric-sql/pglite') ? [INSTALL] : []),
+    ...(await Promise.all(binaries.map(installCommands))).flat(),
     toolCommand('races', `./${path}`),
   ];
   const advice = path.endsWith('.ts') ? buildAdvice(directory, JSON.stringify(path)) : '';
   const project = resolve(directory);
-  const workflow = workflowOf(project, repositoryOf(project), racesJob(path));
+  const workflow = workflowOf(project, repositoryOf(project), racesJob(path, binaries));
   const files = [
     { path, text },
     { ...workflow, path: relative(project, workflow.path) },

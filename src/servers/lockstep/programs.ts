@@ -41,9 +41,15 @@ export const MONGOD: ServerBinary = {
   versionIn: (printed) => /\bdb version v((?:[89]|\d\d)\.\d+\.\d+)/.exec(printed)?.[1],
 };
 
-export function installAdvice({ name, variable, condaPackage, downloads }: ServerBinary): string {
-  const command = `micromamba create -y -p ~/${name} -c conda-forge ${condaPackage} && export ${variable}=~/${name}/bin/${name}`;
-  return `${command}, or put the ${name} of ${downloads} on PATH`;
+/** The shell command that installs it, and the assignment that then names it. */
+export const installationOf = ({ name, variable, condaPackage }: ServerBinary): { readonly command: string; readonly assignment: string } => ({
+  command: `micromamba create -y -p ~/${name} -c conda-forge ${condaPackage}`,
+  assignment: `${variable}=$HOME/${name}/bin/${name}`,
+});
+
+export function installAdvice(binary: ServerBinary): string {
+  const { command, assignment } = installationOf(binary);
+  return `${command} && export ${assignment}, or put the ${binary.name} of ${binary.downloads} on PATH`;
 }
 
 /** Resolves to what a program prints. */

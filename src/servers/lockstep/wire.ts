@@ -7,13 +7,26 @@ export type MessageLength = (bytes: Buffer) => number | undefined;
 export class Messages {
   readonly #lengthOf: MessageLength;
   #input: Buffer = Buffer.alloc(0);
+  /** Free bytes of our own behind the input, so that a long message is not copied for each of its parts. */
+  #room = 0;
 
   constructor(lengthOf: MessageLength) {
     this.#lengthOf = lengthOf;
   }
 
   add(bytes: Buffer): void {
-    this.#input = this.#input.length === 0 ? bytes : Buffer.concat([this.#input, bytes]);
+    const before = this.#input;
+    const length = before.length + bytes.length;
+    if (before.length === 0) {
+      this.#input = bytes;
+      this.#room = 0;
+    } else if (bytes.length <= this.#room) {
+      this.#input = Buffer.from(before.buffer, before.byteOffset, length);
+      this.#room -= bytes.copy(this.#input, before.length);
+    } else {
+      this.#input = Buffer.concat([before, bytes], 2 * length).subarray(0, length);
+      this.#room = length;
+    }
   }
 
   take(): Buffer | undefined {

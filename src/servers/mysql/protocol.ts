@@ -3,6 +3,7 @@ import type { Operation, Protocol, Reader } from '../../wire/protocol.js';
 import { sqlOperation } from '../../wire/sql.js';
 import { Messages } from '../lockstep/wire.js';
 import { COMMAND, Fields, HEADER_BYTES, MARK, messageLength, payloadOf, sequenceOf } from './packets.js';
+import { remembered } from './remembered.js';
 import { standardSql } from './sql-text.js';
 
 export const MYSQL = 'MySQL';
@@ -15,7 +16,7 @@ const SETS_AUTOCOMMIT = /^set\b.*\bautocommit\s*=\s*(?:(\?|on|true)|off|false)/i
 const TURNS_OFF = /\bautocommit\s*=\s*0/i;
 const ENDS_IMPLICITLY = /^(?:(?:create|drop)\b(?! temporary)|alter|rename|truncate|lock tables?)\b/i;
 
-export function mysqlOperation(sql: string): Operation {
+function operationOf(sql: string): Operation {
   const standard = standardSql(sql);
   const operation = { ...sqlOperation(MYSQL, standard), text: sql.replace(/\s+/g, ' ').trim() };
   const line = standard.trim();
@@ -23,6 +24,8 @@ export function mysqlOperation(sql: string): Operation {
   if (SETS_FROM_DATA.test(line)) return { ...operation, verb: 'read', isStep: true };
   return REPLACES.test(sql) ? { ...operation, verb: 'update' } : operation;
 }
+
+export const mysqlOperation = remembered(operationOf);
 
 const BEGIN = mysqlOperation('begin');
 const ROLLBACK = mysqlOperation('rollback');

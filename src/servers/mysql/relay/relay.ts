@@ -18,7 +18,7 @@ import { pinning, rewrite } from './rewriting.js';
 import { runScript } from './scripts.js';
 import type { Session } from './session.js';
 import { Sessions } from './sessions.js';
-import { Statement } from './statement.js';
+import { Statement, statementIn } from './statement.js';
 import { WITHOUT_TIMEOUTS } from './timeouts.js';
 
 /** No client moves while the relay reads or loads data, so a lock in its way stays there. */
@@ -214,9 +214,9 @@ class Relay implements MysqlRelay {
     const [command = 0] = payload;
     switch (command) {
       case COMMAND.query:
-        return session.query(await this.#admitted(await this.#statementIn(session, payload)), moment);
+        return session.query(await this.#admitted(await this.#withoutKill(session, payload)), moment);
       case COMMAND.prepare:
-        return session.prepare(new Statement(payload.toString('latin1', 1)));
+        return session.prepare(statementIn(payload));
       case COMMAND.execute: {
         const statement = session.preparedFor(payload);
         return statement === undefined ? session.pass(payload) : session.execute(payload, await this.#admitted(statement), moment);
@@ -246,19 +246,19 @@ class Relay implements MysqlRelay {
   }
 
   /** KILL names a session by its simulated id, so the relay carries it out. */
-  async #statementIn(session: Session, payload: Buffer): Promise<Statement> {
-    const statement = new Statement(payload.toString('latin1', 1));
+  async #withoutKill(session: Session, payload: Buffer): Promise<Statement> {
+    const statement = statementIn(payload);
     const [, isQuery, number] = KILLS.exec(statement.code) ?? [];
     if (number === undefined) return statement;
     const target = this.#sessions.find(Number(number));
-    if (target === undefined || target === session) return statement.runAs(`signal sqlstate 'HY000' set mysql_errno = 1094, message_text = 'Unknown thread id: ${number}'`);
+    if (target === undefined || target === session) return new Statement(statement.sql, `signal sqlstate 'HY000' set mysql_errno = 1094, message_text = 'Unknown thread id: ${number}'`);
     await (isQuery === undefined ? this.#sessions.disconnect(target) : this.#sessions.interrupt(target));
-    return statement.runAs('do 0');
+    return new Statement(statement.sql, 'do 0');
   }
 
   async #admitted(statement: Statement): Promise<Statement> {
     const { sql, code, rewritten } = statement;
-    if (/(?:^|;)\s*kill\b/i.test(codeOf(rewritten.sql))) throw new Error('KILL is simulated only as a single statement with a literal id');
+    if (/(?:^|;)\s*kill\b/i.test(code) && !KILLS.test(code)) throw new Error('KILL is simulated only as a single statement with a literal id');
     const [, database] = USES.exec(sql) ?? ENSURES_DATABASE.exec(sql) ?? [];
     if (database !== undefined) await this.#provide(unquoted(database));
     await this.#databases.notice(code);

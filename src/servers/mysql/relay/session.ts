@@ -88,6 +88,7 @@ export class Session {
   }
 
   prepare(statement: Statement): void {
+    if (/^kill\b/i.test(statement.code)) throw new Error('KILL is not simulated as a prepared statement; send it as a plain query');
     const payload = commandOf(COMMAND.prepare, statement.rewritten.sql, 'latin1');
     this.current = { payload, statement, running: this.#run(payload) };
   }

@@ -5,6 +5,7 @@ import type { Command, Outcome } from '../../lockstep/relay.js';
 import { cut, tuple } from '../../session-events.js';
 import { invalidSql, shortSql, tablesOf, usesOwnData } from '../../sql-text.js';
 import { mysqlOperation } from '../protocol.js';
+import { remembered } from '../remembered.js';
 import { codeOf, standardSql, withLiterals } from '../sql-text.js';
 import { failureOf, type Response, type Result } from './results.js';
 import { rewrite, type Rewritten } from './rewriting.js';
@@ -20,16 +21,20 @@ const INVALID_SQL = [SYNTAX_ERROR, 1_046, 1_052, 1_054, 1_055, 1_146, 1_305];
 const rowCount = (count: number): string => `${count} ${count === 1 ? 'row' : 'rows'}`;
 
 export class Statement {
-  rewritten: Rewritten;
+  readonly rewritten: Rewritten;
   /** Without what stands in strings, quoted names and comments. */
   readonly code: string;
   readonly operation: Operation;
   readonly sql: string;
   readonly #tables: Omit<Command, 'text' | 'transaction'>;
 
-  /** Throws for what cannot be simulated. @param bytes one character for each, since a string may have binary data */
-  constructor(bytes: string) {
-    this.rewritten = rewrite(bytes);
+  /**
+   * Throws for what cannot be simulated.
+   * @param bytes one character for each, since a string may have binary data
+   * @param replacement what the server gets instead, while reports show the original
+   */
+  constructor(bytes: string, replacement = bytes) {
+    this.rewritten = rewrite(replacement);
     this.sql = Buffer.from(bytes, 'latin1').toString();
     this.code = codeOf(this.sql).trim();
     this.operation = mysqlOperation(this.sql);
@@ -38,12 +43,6 @@ export class Statement {
 
   get isSingle(): boolean {
     return !/;\s*\S/.test(this.code);
-  }
-
-  /** The server gets other SQL, and reports show this. */
-  runAs(sql: string): this {
-    this.rewritten = rewrite(sql);
-    return this;
   }
 
   /** @param literals of its parameters */
@@ -75,3 +74,8 @@ export class Statement {
     return [rowCount(result.rows.length), ...rows.map((values) => tuple(values.map((value) => value && cut(value, VALUE_LENGTH_MAX))))].join(' ');
   }
 }
+
+const statementOf = remembered((bytes) => new Statement(bytes));
+
+/** @param payload of a command to run or to prepare one */
+export const statementIn = (payload: Buffer): Statement => statementOf(payload.toString('latin1', 1));

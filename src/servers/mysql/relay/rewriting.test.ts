@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { rewrite } from './rewriting.js';
+
+test.each([
+  "insert into notes values ('uuid() sleep(1) random_bytes(2); grant all; /*+ max_execution_time(5) */')",
+  'insert into sleep (hours) values (8)',
+  'create table t (uuid char(36), key uuid (uuid), `get_lock(` int)',
+  'select own.uuid(), status from orders -- show status',
+  'select `grant`, role from users',
+])('leaves alone: %s', (sql) => {
+  expect(rewrite(sql)).toMatchObject({ sql, caveats: [] });
+});
+
+test.each([
+  ['select SLEEP (1), get_lock("a", 2)', 'select kelpie_dst.SLEEP (1), kelpie_dst.get_lock("a", 2)'],
+  ['create definer = `a`@`%` view v as select 1', 'create  view v as select 1'],
+  ["create user ann identified by 'a;b'; select 1", 'do 0; select 1'],
+  ['select /*+ MAX_EXECUTION_TIME(50) */ 1', 'select /*+ max_execution_time(0) */ 1'],
+])('rewrites %s', (sql, expected) => {
+  expect(rewrite(sql).sql).toBe(expected);
+});
+
+test.each([
+  ['select random_bytes(4)', 'RANDOM_BYTES()'],
+  ['do 0; shutdown', 'SHUTDOWN'],
+  ["xa start 'a'", 'XA'],
+])('refuses %s by name', (sql, name) => {
+  expect(() => rewrite(sql)).toThrow(`${name} is not simulated`);
+});
