@@ -31,6 +31,7 @@ describe.skipIf(!hasServer)('pairs', () => {
     ['upsert', 'race-within-a-statement/act', 'Two upserts'],
     ['version', 'lost-update/act', 'optimisticConcurrency'],
     ['session', 'write-outside-the-transaction/act', 'Pass the session'],
+    ['lists', 'partial-write/act', 'one transaction'],
     ['counter', 'check-then-insert/act', 'error 11000'],
     ['lock', 'lost-update/act', '$inc'],
     ['booking', 'write-skew/act', 'the same document'],

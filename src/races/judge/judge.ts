@@ -10,7 +10,7 @@ import type { Trial } from '../trial.js';
 import type { Comparer } from './comparer.js';
 import { Excusing, type Sides } from './excuses.js';
 import { rearranged } from './order.js';
-import { type Leaf, leavesByPath, leavesIn, matcherOf } from './paths.js';
+import { isWithin, type Leaf, leavesByPath, leavesIn, matcherOf } from './paths.js';
 import { type AttemptRecord, recordsOf } from './rules.js';
 import { statusOf } from './statuses.js';
 import { responseFacts } from './volatile.js';
@@ -96,9 +96,10 @@ export class Judge {
     return sourcesOf(state).filter((source) => isKept(source) && !changed.has(source) && !writes.has(source));
   }
 
-  /** Whether no serial run has a value at this path. */
+  /** Whether no serial run has a value at this path, or in a list there. */
   isEmptyInSerial(path: string): boolean {
-    return this.#serialLeavesAt(path).every(({ value }) => value === null || value === '');
+    const leaves = [...this.#serialLeavesByPath()].flatMap(([own, some]) => (isWithin(own, path) ? some : []));
+    return leaves.every(({ value }) => value === null || value === '');
   }
 
   /** Both states without the cells that may differ. */
@@ -119,7 +120,7 @@ export class Judge {
   #declared(state: readonly Fact[]): readonly AttemptRecord[] {
     const { comparer } = this;
     const isKnown = (leaf: Leaf): boolean =>
-      this.#serialLeavesAt(leaf.path).some((serial) => comparer.shapeOf(serial) === comparer.shapeOf(leaf));
+      (this.#serialLeavesByPath().get(leaf.path) ?? []).some((serial) => comparer.shapeOf(serial) === comparer.shapeOf(leaf));
     const hasKnownValues = (pattern: string): boolean => {
       const names = matcherOf([pattern]);
       return leavesIn(comparer.compared(state)).every((leaf) => !names(leaf.path) || isKnown(leaf));
@@ -128,10 +129,10 @@ export class Judge {
     return bestEffort.filter(hasKnownValues).map((path) => ({ path, why: "it is declared in 'bestEffort'", coversReads: true }));
   }
 
-  #serialLeavesAt(path: string): readonly Leaf[] {
+  #serialLeavesByPath(): ReadonlyMap<string, readonly Leaf[]> {
     const serials = this.baselines.flatMap(({ outcomes }) => outcomes);
     this.#serialLeaves ??= leavesByPath(serials.flatMap(({ state }) => this.comparer.compared(state)));
-    return this.#serialLeaves.get(path) ?? [];
+    return this.#serialLeaves;
   }
 
   #isEqual(ownState: readonly Fact[], serialState: readonly Fact[], leniency: Leniency): boolean {
