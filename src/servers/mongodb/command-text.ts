@@ -80,9 +80,11 @@ export function textOf(command: Command): string {
   return cut(`${collection}.${methodOf(command)}(${args.map(shown).join(', ')})`);
 }
 
+/** Reports cut a result short, so the `_id` of a single document goes last. */
 function found(documents: readonly unknown[]): string {
-  const count = counted(documents.length);
-  return documents.length === 1 ? `${count} ${shown(documents[0])}` : count;
+  if (documents.length !== 1) return counted(documents.length);
+  const { _id, ...rest } = asDocument(documents[0]);
+  return shown(_id === undefined ? rest : { ...rest, _id });
 }
 
 function resultOfUpdate(reply: Reply): string {

@@ -6,7 +6,7 @@ export const REMEDIES: Readonly<Record<string, string>> = {
   'lost update':
     "Let the server compute the new value ($inc, $push, $addToSet), or put the value that was read into the update's filter and check matchedCount. In Mongoose, save() checks a version for every change only with optimisticConcurrency.",
   'check then insert':
-    'Add a unique index and handle error 11000. Neither a find before the insert, nor an upsert, nor a transaction sees a concurrent insert. With Mongoose, await Model.init() before serving.',
+    'Add a unique index and handle error 11000. Neither a find before the insert, nor an upsert, nor a transaction sees a concurrent insert. If the request uses up a document, such as a token, take it with findOneAndDelete and check the result.',
   'check then update':
     'Put the condition into the filter (updateOne({ _id, stock: { $gt: 0 } }, ...)) and check matchedCount, or use findOneAndUpdate.',
   'write skew': `Two transactions conflict only if both change the same document. Add a unique index, or let both change one that they need, as with $inc of a version. ${SESSION}`,
