@@ -124,7 +124,12 @@ function gapOf({ trial, profiles }: Race, evidence: Evidence): Gap {
 
   const reverse = kindOfGap(other, other.touches, held, evidence);
   if (reverse !== 'race') return { kind: reverse, culprit: other };
-  return { kind: isOverlapping(trial.sent) ? 'race within a statement' : 'race', culprit: held };
+  // The upserts of MongoDB overlap even without a hold.
+  const upserted = joined(
+    held.touches.filter(({ hasGapWithin, collections }) => hasGapWithin === true && collections !== undefined),
+  ).writes;
+  const isWithin = isOverlapping(trial.sent) || evidence.grown.some((source) => upserted.has(source));
+  return { kind: isWithin ? 'race within a statement' : 'race', culprit: held };
 }
 
 /** Whether a request was rejected while the first was held, and its repetition then succeeded. */
