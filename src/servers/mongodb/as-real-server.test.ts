@@ -1,17 +1,19 @@
 /** Seeded schedules give the same answers and waits through the simulation as directly against a server with its default settings. */
 import { join } from 'node:path';
-import { type ClientSession, type Collection, type Document, MongoClient, type MongoBulkWriteError } from 'mongodb';
+import { type ClientSession, type Collection, type Db, type Document, MongoClient, type MongoBulkWriteError } from 'mongodb';
 import seedrandom from 'seedrandom';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { PrivateServer, until } from '../lockstep/private-server.js';
 import { MONGOD, requireProgram } from '../lockstep/programs.js';
-import { hasServer, type Item, ITEMS, itemsOf, resultIn, sleep } from './fixtures/clients.js';
+import { codeOf, hasServer, type Item, ITEMS, itemsOf, resultIn, sleep } from './fixtures/clients.js';
 
 const STEPS = 16;
 const KEYS = 5;
 /** A write that has met so many further conflicts still waits. */
 const CONFLICTS = 3;
 
+/** Resolves when all commands that are still open provably wait. */
+type Settle = (open: () => number) => Promise<unknown>;
 type Options = { readonly session: ClientSession };
 type Action = (items: Collection<Item>, a: number, b: number, options: Options) => Promise<unknown>;
 
@@ -58,8 +60,7 @@ function choicesOf(session: ClientSession, waiting: readonly string[]): readonly
   return isQuiet ? usual : [...usual, ...(waiting.length === 0 ? Object.keys(SCHEMA_CHANGES) : []), ...Array<string>(8).fill('begin')];
 }
 
-/** @param settle resolves when so many commands are open as provably wait */
-async function play(client: MongoClient, seed: string, count: number, settle: (open: () => number) => Promise<unknown>): Promise<string[]> {
+async function play(client: MongoClient, seed: string, count: number, settle: Settle): Promise<string[]> {
   const random = seedrandom.alea(seed);
   const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)] as T;
   const key = (): number => 1 + Math.floor(random() * KEYS);
@@ -136,6 +137,25 @@ describe.skipIf(!hasServer)('schedules', () => {
     await itemsOf(real).insertMany(ITEMS);
     return play(real, seed, count, untilAllWait);
   }
+
+  test.each<[string, (db: Db) => Promise<unknown>]>([
+    ['create', (db) => db.command({ create: 'fresh' }).then(() => 'ok')],
+    ['createIndex', (db) => db.collection('fresh').createIndex({ k: 1 })],
+    ['insertOne', (db) => db.collection<Item>('fresh').insertOne({ _id: 2 })],
+    ['drop', (db) => db.collection('fresh').drop()],
+  ])('of %s beside a transaction that creates the collection', async (_name, act) => {
+    async function beside(client: MongoClient, settle: Settle): Promise<unknown> {
+      const session = client.startSession();
+      session.startTransaction();
+      await client.db().collection<Item>('fresh').insertOne({ _id: 1 }, { session });
+      let open = 1;
+      const acting = codeOf(act(client.db())).finally(() => open--);
+      await settle(() => open);
+      return [open, await codeOf(session.commitTransaction().then(() => 'ok')), await acting];
+    }
+    await real.db().collection('fresh').drop();
+    expect(await resultIn((client) => beside(client, () => sleep(500)))).toEqual(await beside(real, untilAllWait));
+  });
 
   test.each([
     ['a sample', 3, 12],

@@ -104,20 +104,22 @@ export class Execution {
   async *#changeSchema(command: Command): Work {
     const { server, data, transactions } = this.#parts;
     for (;;) {
-      const claims = transactions.open.length === 0 ? [] : claimsOf(command, await data.catalog());
-      const blockers = this.holders(claims).map(partyOf);
-      if (blockers.length === 0) break;
-      yield { kind: 'wait', blockers, claims };
+      const catalog = await data.catalog();
+      const claims = claimsOf(command, catalog);
+      if (this.holders(claims).length > 0) {
+        yield { kind: 'wait', blockers: this.holders(claims).map(partyOf), claims };
+        continue;
+      }
+      const targets = targetsOf(command, catalog);
+      await server.failOnConflict(transactions.open.length > 0);
+      const reply = await server.ask(command);
+      data.changedSchema(targets);
+      if (!isConflict(reply)) return reply;
+      // It may have written a part of its result, so it cannot be sent again.
+      if (outputOf(command) !== undefined) throw new Refusal('a $merge that waits for a transaction', 'write the result with bulkWrite()');
+      // A transaction is creating the same collection.
+      yield { kind: 'wait', blockers: this.holders(targets).map(partyOf) };
     }
-    const targets = targetsOf(command, await data.catalog());
-    await server.failOnConflict(transactions.open.length > 0);
-    const reply = await server.ask(command);
-    data.changedSchema(targets);
-    if (!isConflict(reply)) return reply;
-    throw new Refusal(
-      `${nameOf(command)} on ${targets.join()} that waits for the write of a transaction`,
-      'run it while no transaction writes there',
-    );
   }
 
   async *#inTransaction(command: Command, pins: Pins, transaction: Transaction): Work {

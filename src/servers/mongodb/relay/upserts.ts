@@ -1,6 +1,6 @@
 /** The second half of an upsert: the insert after its search has found nothing. */
 import type { ObjectId } from 'bson';
-import { asDocument, asDocuments, type Document } from '../bson.js';
+import { asDocument, asDocuments, type Document, typeOf } from '../bson.js';
 import { type Failure, isMany, nameOf, type Statement } from '../commands.js';
 import { CODES } from './replies.js';
 
@@ -10,6 +10,7 @@ const isId = (path: string): boolean => path === '_id' || path.startsWith('_id.'
 
 /** The server reads `$in` with one value as an equality. */
 function isEquality(condition: unknown): boolean {
+  if (typeOf(condition) === 'BSONRegExp') return false;
   const operators = asDocument(condition);
   const isSingle = Array.isArray(operators['$in']) && operators['$in'].length === 1;
   return !nameOf(operators).startsWith('$') || '$eq' in operators || isSingle;
@@ -24,7 +25,12 @@ const conditionsOf = (filter: unknown): readonly (readonly [path: string, condit
 function givesId({ q, u }: Statement): boolean {
   if (conditionsOf(q).some(([path, condition]) => isId(path) && isEquality(condition))) return true;
   const update = asDocument(u);
-  const stages = asDocuments(u).flatMap(({ $set, $addFields, $replaceWith }) => [$set, $addFields, $replaceWith]);
+  const stages = asDocuments(u).flatMap(({ $set, $addFields, $replaceWith, $replaceRoot }) => [
+    $set,
+    $addFields,
+    $replaceWith,
+    asDocument($replaceRoot)['newRoot'],
+  ]);
   return [update, update['$set'], update['$setOnInsert'], ...stages].some((fields) => Object.keys(asDocument(fields)).some(isId));
 }
 
