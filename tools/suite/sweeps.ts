@@ -29,7 +29,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'examples/primary-backup/primary-backup.test.ts': { seconds: 5, sample: /^(?!200 seeds)/ },
   'examples/raft/raft.test.ts': { seconds: 6, sample: /^(?!200 seeds)/ },
   'examples/tickets/tickets.test.ts': { seconds: 18, sample: /^(?!200 seeds)/ },
-  'examples/wallets/wallets.test.ts': { seconds: 15, sample: /^(?!wallets 200 seeds)/ },
+  'examples/wallets/wallets.test.ts': { seconds: 15, sample: /^(?!.*200 seeds)/ },
   'examples/write-ahead-log/write-ahead-log.test.ts': { seconds: 6, sample: /^(?!200 seeds)/ },
   'faults/fault-effects.test.ts': { seconds: 36, sample: /^(?:network\/loss|disk\/torn|crash\/kill |clock\/skew|database\/outage)/ },
   'runner/campaigns/crash-points/crash-points.command.test.ts': { seconds: 31, sample: /#idle/ },
