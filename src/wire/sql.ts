@@ -32,7 +32,7 @@ const ENDS = /^(?:commit|end|rollback)\b(?!.*\bto\b)/i;
 /** Drivers also look types up when they connect. */
 const PREPARES = /^(?:$|(?:set|show|begin|start|deallocate|discard|listen|savepoint)\b[^;]*;?$)|\bpg_type\b/i;
 /** The SET of a key-value store has another form. */
-const ROUTINE = /^(?:begin|start transaction|savepoint|release|show|set (?:local|session|transaction|time zone|\w+ ?(?==)|\w+ to))\b/i;
+const ROUTINE = /^(?:begin|start transaction|savepoint|release|show|set (?:local|session|transaction|time zone|\w+(?= ?=)|\w+ to))\b/i;
 const RAISES_ISOLATION = /\bisolation level (?:repeatable|serializable)/i;
 
 const oneLine = (sql: string): string => sql.replace(/\s+/g, ' ').trim();
