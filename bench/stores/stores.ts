@@ -32,6 +32,14 @@ export async function stores(): Promise<readonly BenchRow[]> {
   const theirs = await medianMs('postgres');
   const rows: BenchRow[] = [];
   for (const store of ['mysql', 'mongodb'])
-    rows.push({ bench: `races on ${store}`, ours: await medianMs(store), unit: 'ms', against: 'postgres()', theirs, goal: 2, lessIsBetter: true });
+    rows.push({
+      bench: `races on ${store}`,
+      ours: await medianMs(store),
+      unit: 'ms',
+      against: 'postgres()',
+      theirs,
+      goal: 2,
+      lessIsBetter: true,
+    });
   return rows;
 }

@@ -23,10 +23,30 @@ const DATABASES: readonly Server[] = [
     hasSql: true,
     urlOf: (host) => `postgres://postgres@${host}/postgres`,
   },
-  { maker: 'mysql', clients: ['mysql2', 'mysql', 'mariadb'], port: 3_306, hasSql: true, binary: MYSQLD, urlOf: (host) => `mysql://root@${host}/app` },
-  { maker: 'mongodb', clients: ['mongodb', 'mongoose'], port: 27_017, hasSql: false, binary: MONGOD, urlOf: (host) => `mongodb://${host}/app` },
+  {
+    maker: 'mysql',
+    clients: ['mysql2', 'mysql', 'mariadb'],
+    port: 3_306,
+    hasSql: true,
+    binary: MYSQLD,
+    urlOf: (host) => `mysql://root@${host}/app`,
+  },
+  {
+    maker: 'mongodb',
+    clients: ['mongodb', 'mongoose'],
+    port: 27_017,
+    hasSql: false,
+    binary: MONGOD,
+    urlOf: (host) => `mongodb://${host}/app`,
+  },
 ];
-const REDIS: Server = { maker: 'redis', clients: ['redis', 'ioredis', 'bullmq', 'bull'], port: 6_379, hasSql: false, urlOf: (host) => `redis://${host}` };
+const REDIS: Server = {
+  maker: 'redis',
+  clients: ['redis', 'ioredis', 'bullmq', 'bull'],
+  port: 6_379,
+  hasSql: false,
+  urlOf: (host) => `redis://${host}`,
+};
 
 const SCHEMAS = ['schema.sql', 'db/schema.sql', 'prisma/migrations', 'drizzle', 'migrations', 'db/migrations'];
 const DOCUMENTS = ['.', 'docs', 'api'].flatMap((directory) =>
@@ -82,7 +102,9 @@ export function firstRaces(project: string, entry: string): FirstRaces {
     (schema.endsWith('.sql') || readdirSync(join(project, schema), { recursive: true }).some((name) => String(name).endsWith('.sql')));
   const servers = [...DATABASES, REDIS].filter(({ clients }) => clients.some((name) => packages.has(name)));
   const withSchema = servers.find((server) => server.hasSql);
-  const parts = servers.map((server, at) => partsOf(server, at === 0, server === withSchema && hasSql ? `{ schema: { files: ${near(schema)} } }` : ''));
+  const parts = servers.map((server, at) =>
+    partsOf(server, at === 0, server === withSchema && hasSql ? `{ schema: { files: ${near(schema)} } }` : ''),
+  );
   const all = (part: 'host' | 'port' | 'env'): string => `{ ${parts.map((one) => one[part]).join(', ')} }`;
   const lines = [
     `import { ${['defineRaces', ...servers.map(({ maker }) => maker)].join(', ')} } from 'kelpie-dst';`,
@@ -91,7 +113,9 @@ export function firstRaces(project: string, entry: string): FirstRaces {
     `  app: ${near(relative(project, real))},`,
     '  strict: true,',
     ...(withSchema !== undefined && !hasSql
-      ? [`  // Unless the service creates its tables: ${withSchema.maker}({ schema: { files: './migrations' } }), or { program: './migrate.js' }.`]
+      ? [
+          `  // Unless the service creates its tables: ${withSchema.maker}({ schema: { files: './migrations' } }), or { program: './migrate.js' }.`,
+        ]
       : []),
     ...(servers.length === 0
       ? []

@@ -42,6 +42,8 @@ test('the workflow installs a real server before its command', () => {
   const { steps } = parse(workflowOf(root, repositoryOf(root), racesJob('shop.races.js', [MYSQLD])).text).jobs.races;
   expect(steps.slice(3, 5)).toEqual([
     { uses: 'mamba-org/setup-micromamba@v2' },
-    { run: 'micromamba create -y -p ~/mysqld -c conda-forge mysql-server=8.4 && echo "KELPIE_DST_MYSQLD=$HOME/mysqld/bin/mysqld" >> "$GITHUB_ENV"' },
+    {
+      run: 'micromamba create -y -p ~/mysqld -c conda-forge mysql-server=8.4 && echo "KELPIE_DST_MYSQLD=$HOME/mysqld/bin/mysqld" >> "$GITHUB_ENV"',
+    },
   ]);
 });

@@ -110,7 +110,9 @@ function cachePaths(project: string, installIn: string, manager: PackageManager)
 
 function serverSteps({ binaries = [] }: Job): string {
   if (binaries.length === 0) return '';
-  const installs = binaries.map(installationOf).map(({ command, assignment }) => `run: ${command} && echo "${assignment}" >> "$GITHUB_ENV"`);
+  const installs = binaries
+    .map(installationOf)
+    .map(({ command, assignment }) => `run: ${command} && echo "${assignment}" >> "$GITHUB_ENV"`);
   return ['uses: mamba-org/setup-micromamba@v2', ...installs].map((step) => `\n      - ${step}`).join('');
 }
 

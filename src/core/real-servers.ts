@@ -1,8 +1,6 @@
 /** What the simulator knows of the real servers that run beside it, such as MySQL. */
+import type { Run, ServerAnswers } from './run.js';
 import { UsageError } from './usage-error.js';
-
-/** What real servers have answered in some runs, encrypted. With these, the same runs need no server. */
-export type ServerAnswers = Readonly<Record<string, string>>;
 
 /** Of an error, only the message and the cause reach another thread. */
 const CAUSE = 'a real server';
@@ -23,7 +21,7 @@ export interface RealServers {
 
 /** The real servers of one run. */
 export class ServersOfRun implements RealServers {
-  error: Error | undefined;
+  #error: Error | undefined;
   readonly #collectors: (() => ServerAnswers)[] = [];
   readonly #stop: () => void;
 
@@ -31,12 +29,8 @@ export class ServersOfRun implements RealServers {
     this.#stop = stop;
   }
 
-  get isUsed(): boolean {
-    return this.#collectors.length > 0;
-  }
-
   abort(error: Error): void {
-    this.error ??= error;
+    this.#error ??= error;
     this.#stop();
   }
 
@@ -44,7 +38,19 @@ export class ServersOfRun implements RealServers {
     this.#collectors.push(collect);
   }
 
-  answers(): ServerAnswers {
-    return Object.fromEntries(this.#collectors.flatMap((collect) => Object.entries(collect())));
+  throwIfAborted(): void {
+    if (this.#error !== undefined) throw this.#error;
+  }
+
+  /** A recorded failure gets its own answers, and those of the runs that have prepared it. */
+  withAnswers(
+    run: Run,
+    isRecorded: boolean,
+    prepared?: ServerAnswers,
+  ): { readonly run: Run; readonly serverAnswers?: () => ServerAnswers } {
+    if (this.#collectors.length === 0 && prepared === undefined) return { run };
+    const serverAnswers = (): ServerAnswers => Object.fromEntries(this.#collectors.flatMap((collect) => Object.entries(collect())));
+    const isSaved = isRecorded && run.verdict !== 'pass';
+    return { run: isSaved ? { ...run, serverAnswers: { ...prepared, ...serverAnswers() } } : run, serverAnswers };
   }
 }

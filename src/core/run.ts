@@ -1,7 +1,6 @@
 /** A run takes a `Case` and returns a `Run`. Both are plain data that can be stored, sent, shrunk and judged again. */
 import type { FormerSpecReportFields, FormerViolationFields } from './former-fields.js';
 import type { Micros, NodeId, TraceValue } from './ports.js';
-import type { ServerAnswers } from './real-servers.js';
 import type { StepAddress } from './steps.js';
 
 /** A safe integer from 0, or 40 lower-case hex digits (a git commit). */
@@ -224,6 +223,9 @@ export interface Caveat {
   /** What was different, and which bugs the run therefore cannot find. The same for every run. */
   readonly text: string;
 }
+
+/** What real servers have answered in some runs, encrypted. With these, the same runs need no server. */
+export type ServerAnswers = Readonly<Record<string, string>>;
 
 /** Three-valued verdict of one invariant. */
 export type Judgement = 'holds' | 'violated' | 'unknown';

@@ -1,13 +1,12 @@
 /** The contract of the catalogue. A scenario says which system runs, what its clients do, and which invariants must hold. */
 import type { Invariant } from './invariant.js';
 import type { Micros, NodeId, Platform, ProgramEvent, Random, TraceValue } from './ports.js';
-import type { Caveat, Case, NetworkShape, Operation, Profile, Workload } from './run.js';
+import type { Case, Caveat, NetworkShape, Operation, Profile, ServerAnswers, Workload } from './run.js';
 import type { Environment } from './environment.js';
 import type { Budget, Capability } from './seams.js';
 import type { TraceEvent, WorldEvent } from './trace.js';
 import type { GuardMode } from './ambient.js';
 import type { Hosts, RestartPolicy } from './hosts.js';
-import type { ServerAnswers } from './real-servers.js';
 import type { Peer } from './peer.js';
 import type { Watching } from './watching.js';
 import type { EventDescriptions } from './event-descriptions.js';

@@ -217,22 +217,14 @@ export class Simulation<Parts> {
       this.#options.calls?.end();
       this.#rejections.uninstall();
     }
-    const servers = this.#realServers;
-    if (servers.error !== undefined) throw servers.error;
+    this.#realServers.throwIfAborted();
     const timeouts = this.#options.onStep && this.#kernel.steps?.timeouts();
     return {
-      run: this.#withAnswers(this.#result(ending)),
-      ...(servers.isUsed && { serverAnswers: () => servers.answers() }),
+      ...this.#realServers.withAnswers(this.#result(ending), this.#options.record === true, this.#scenario.preparedAnswers?.()),
       trace: correctCauses(this.#recording?.trace ?? []),
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
     };
-  }
-
-  #withAnswers(run: Run): Run {
-    if (this.#options.record !== true || run.verdict === 'pass') return run;
-    const serverAnswers = { ...this.#scenario.preparedAnswers?.(), ...this.#realServers.answers() };
-    return Object.keys(serverAnswers).length === 0 ? run : { ...run, serverAnswers };
   }
 
   async #auditWorkload(audit: Audit): Promise<void> {

@@ -3,8 +3,7 @@
  * takes. Seeds aim their faults at that. Whatever appears only in other runs gets dormant faults (see `Dormancy`).
  */
 import type { Micros, NodeId } from '../core/ports.js';
-import type { ServerAnswers } from '../core/real-servers.js';
-import type { Case } from '../core/run.js';
+import type { Case, ServerAnswers } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { simulate } from '../sim/simulate.js';
 import type { TraceEvent } from '../core/trace.js';

@@ -104,17 +104,26 @@ describe.skipIf(!hasServer || process.platform !== 'linux')('the private server'
   test('is an error of the tool when it dies', async () => {
     const { ended, pids } = await storming();
     for (const pid of pids) process.kill(pid, 'SIGKILL');
-    expect(await ended).toEqual({ code: 2, output: expect.stringMatching(/mysql\(\) on 'db': the (?:private server has died|server did not start)/) });
+    expect(await ended).toEqual({
+      code: 2,
+      output: expect.stringMatching(/mysql\(\) on 'db': the (?:private server has died|server did not start)/),
+    });
   });
 });
 
-test.each(['races ./app.races.js', 'run --scenario ./app.sim.js', 'storm --scenario ./app.sim.js'])('%s says how to install a missing server', (command) => {
-  const project = projectOf('lock');
-  project.write({
-    'app.sim.js': `import { mysql, simulation } from 'kelpie-dst';
+test.each(['races ./app.races.js', 'run --scenario ./app.sim.js', 'storm --scenario ./app.sim.js'])(
+  '%s says how to install a missing server',
+  (command) => {
+    const project = projectOf('lock');
+    project.write({
+      'app.sim.js': `import { mysql, simulation } from 'kelpie-dst';
       export default simulation('empty', (sim) => sim.host('db', mysql()).ready);`,
-  });
-  const { code, output } = project.shell(`${WITHOUT_SERVER} npx kelpie-dst ${command}`);
-  expect([code, output]).toEqual([2, expect.stringContaining('To install it: micromamba create -y -p ~/mysqld -c conda-forge mysql-server=8.4')]);
-  expect(output).not.toMatch(/^\s+at /m);
-});
+    });
+    const { code, output } = project.shell(`${WITHOUT_SERVER} npx kelpie-dst ${command}`);
+    expect([code, output]).toEqual([
+      2,
+      expect.stringContaining('To install it: micromamba create -y -p ~/mysqld -c conda-forge mysql-server=8.4'),
+    ]);
+    expect(output).not.toMatch(/^\s+at /m);
+  },
+);

@@ -26,7 +26,11 @@ test('the same questions get the saved answers, which are then saved again', () 
 test('an answer serves only after the same earlier questions, so nobody reads a secret without knowing it', () => {
   saved();
   const journal = new Journal();
-  expect(['["begin"]', '["insert","guess"]', '["select"]'].map((question) => journal.recall(question))).toEqual(['null', undefined, undefined]);
+  expect(['["begin"]', '["insert","guess"]', '["select"]'].map((question) => journal.recall(question))).toEqual([
+    'null',
+    undefined,
+    undefined,
+  ]);
 });
 
 test('a damaged answer is missing', () => {

@@ -1,5 +1,5 @@
 /** The questions that one run has asked of one server, with their answers, both as JSON. */
-import type { ServerAnswers } from '../../core/real-servers.js';
+import type { ServerAnswers } from '../../core/run.js';
 import { keyOf, savedAnswer, sealed } from './saved-answers.js';
 
 /** Characters. Only a run that plays many trials is longer, and those are never saved. */

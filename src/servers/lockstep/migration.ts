@@ -1,6 +1,6 @@
 /** The data that a schema program leaves in a real server. It is kept in the thread, on disk and in case files. */
 import { relative, resolve } from 'node:path';
-import type { ServerAnswers } from '../../core/real-servers.js';
+import type { ServerAnswers } from '../../core/run.js';
 import { cachedData, type FileTree } from '../schema/data-cache.js';
 import { digestOf } from '../schema/inputs.js';
 import { type Place, type PreparedProgram, prepareProgram } from '../schema/program.js';

@@ -42,7 +42,11 @@ export const MONGOD: ServerBinary = {
 };
 
 /** The shell command that installs it, and the assignment that then names it. */
-export const installationOf = ({ name, variable, condaPackage }: ServerBinary): { readonly command: string; readonly assignment: string } => ({
+export const installationOf = ({
+  name,
+  variable,
+  condaPackage,
+}: ServerBinary): { readonly command: string; readonly assignment: string } => ({
   command: `micromamba create -y -p ~/${name} -c conda-forge ${condaPackage}`,
   assignment: `${variable}=$HOME/${name}/bin/${name}`,
 });

@@ -5,7 +5,7 @@
 import { createCipheriv, createHash } from 'node:crypto';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import type { ServerAnswers } from '../../core/real-servers.js';
+import type { ServerAnswers } from '../../core/run.js';
 
 const SHARED_NAME = 'kelpie-dst.server-answers';
 const ID_LENGTH = 16;

@@ -69,7 +69,9 @@ describe.skipIf(!hasServer)('schedules', () => {
     const clients = await Promise.all(Array.from({ length: count }, () => open('own')));
     const steps = await play(seed, level, clients, async (waiting, nth) => {
       for (let tries = 0; tries < 5_000; tries++) {
-        const waiters = Number(await answer(admin, 'select count(distinct requesting_engine_transaction_id) from performance_schema.data_lock_waits'));
+        const waiters = Number(
+          await answer(admin, 'select count(distinct requesting_engine_transaction_id) from performance_schema.data_lock_waits'),
+        );
         if (waiters === waiting.size && waiters === simulated[nth]?.waiting) return;
         await realSleep(1);
       }

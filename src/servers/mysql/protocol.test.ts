@@ -25,7 +25,9 @@ test('a signature has no values', () => {
 });
 
 test('a question mark in a string, a name or a comment is no parameter', () => {
-  expect(withLiterals("select '?', `?`, ? /* ? */, ?", ["a'\\", [1, null]].map(literalOf))).toBe("select '?', `?`, 'a''\\\\' /* ? */, 1, null");
+  expect(withLiterals("select '?', `?`, ? /* ? */, ?", ["a'\\", [1, null]].map(literalOf))).toBe(
+    "select '?', `?`, 'a''\\\\' /* ? */, 1, null",
+  );
 });
 
 test('a prepared statement begins at its execution, and a write may find nothing', () => {
@@ -42,7 +44,10 @@ test('a prepared statement begins at its execution, and a write may find nothing
 test.each([
   [['begin', 'create table t (k int)', 'create table u (k int)'], 'begin end -'],
   [['begin', 'create temporary table t (k int)', 'commit'], 'begin - end'],
-  [['set autocommit = 0', 'delete from t', 'commit', 'select k from t', 'set autocommit = 1', 'delete from t'], '- begin - end begin - end -'],
+  [
+    ['set autocommit = 0', 'delete from t', 'commit', 'select k from t', 'set autocommit = 1', 'delete from t'],
+    '- begin - end begin - end -',
+  ],
 ])('follows the transactions of %j', (statements, edges) => {
   const reader = mysqlProtocol('db');
   const operations = statements.flatMap((sql) => reader.sent(packetsOf([commandOf(COMMAND.query, sql)])));

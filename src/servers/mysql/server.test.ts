@@ -49,11 +49,24 @@ describe.skipIf(!hasServer)('databases', () => {
     const read = async () => {
       const client = await connect();
       await client.query('insert into parent () values ()');
-      const queries = ['select id, f + 0, hex(b), j->>"$.a", bits + 0, twice from parent', 'table child', 'select id, text from log', 'table a'];
+      const queries = [
+        'select id, f + 0, hex(b), j->>"$.a", bits + 0, twice from parent',
+        'table child',
+        'select id, text from log',
+        'table a',
+      ];
       return Promise.all([...queries, 'select @@global.sql_mode = ""', "show databases like 'other'"].map((sql) => answer(client, sql)));
     };
     const expected = ['7,1.2345678806304932,00FF,é,5,10 9,,,,,', '1,7', "1,it's \\ ; 2,it's \\ ; 3,it's \\ ;", '7 9', '0', ''];
-    const damages = ['do 0', 'delete from parent', 'truncate child', 'alter table log add x int', 'set global sql_mode = ""', 'create database other', 'drop database shop'];
+    const damages = [
+      'do 0',
+      'delete from parent',
+      'truncate child',
+      'alter table log add x int',
+      'set global sql_mode = ""',
+      'create database other',
+      'drop database shop',
+    ];
     const hashes = new Set();
     for (const damage of damages) {
       await inApp(async () => void (await (await connect()).query(damage)), schema);
@@ -223,8 +236,11 @@ describe.skipIf(!hasServer)('waits', () => {
   test('query() reads what is committed, and never waits', async () => {
     const seen = await resultIn(async (db) => {
       await holding('update t set v = 1');
-      const errorOf = (sql) => Promise.resolve().then(() => db.query(sql)).catch((error) => [error.name, error.errno]);
-      const values = db.query('select sum(v) s, ? t, 1e0 f, 9007199254740993 big, x\'0a\' b, json_array(1) j from t', ["it's ?\\"]);
+      const errorOf = (sql) =>
+        Promise.resolve()
+          .then(() => db.query(sql))
+          .catch((error) => [error.name, error.errno]);
+      const values = db.query("select sum(v) s, ? t, 1e0 f, 9007199254740993 big, x'0a' b, json_array(1) j from t", ["it's ?\\"]);
       return [values, await errorOf('delete from t'), await errorOf('table missing')];
     });
     expect(seen).toEqual([
@@ -275,7 +291,12 @@ describe.skipIf(!hasServer)('faults', () => {
     async function increments(db) {
       const answers = [];
       for (let nth = 0; nth < 30; nth++) {
-        answers.push(await connect().then((client) => answer(client, 'update t set v = v + 1 where k = 1'), (error) => error.code));
+        answers.push(
+          await connect().then(
+            (client) => answer(client, 'update t set v = v + 1 where k = 1'),
+            (error) => error.code,
+          ),
+        );
         await sleep(100);
       }
       return { errors: answers.filter((one) => one !== 'changed 1'), applied: db.query('select v from t')[0].v };

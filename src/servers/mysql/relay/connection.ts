@@ -13,7 +13,8 @@ export class StatementError extends Error {
   readonly failure: Failure;
 
   constructor(failure: Failure, sql: string) {
-    const remedy = failure.errno === LOCK_WAIT_TIMEOUT ? '. A client keeps a transaction open or a table locked; end that after each request' : '';
+    const remedy =
+      failure.errno === LOCK_WAIT_TIMEOUT ? '. A client keeps a transaction open or a table locked; end that after each request' : '';
     super(`the server rejects \`${sql.slice(0, SQL_SHOWN_MAX)}\`: ${failure.message}${remedy}`);
     this.failure = failure;
   }

@@ -51,7 +51,8 @@ export async function readStructure(admin: Connection, database: string): Promis
   const definitions: Definition[] = [];
   const tables = new Map<string, TableStructure & { triggers: Definition[] }>();
   for (const { kind, name: own, owner } of objects) {
-    if (kind === 'table') tables.set(own, { name: own, create: (await shownTable(admin, database, own)).replace(COUNTER, ''), triggers: [] });
+    if (kind === 'table')
+      tables.set(own, { name: own, create: (await shownTable(admin, database, own)).replace(COUNTER, ''), triggers: [] });
     else (tables.get(owner)?.triggers ?? definitions).push(await definitionOf(admin, database, { kind, name: own }));
   }
   return { options, tables: [...tables.values()], definitions };
@@ -71,7 +72,9 @@ export async function readInserts(admin: Connection, database: string, table: st
   const columns = await admin.run<{ name: string; type: string }>(`select column_name name, data_type type from information_schema.columns
     where table_schema = ${literalOf(database)} and table_name = ${literalOf(table)} and generation_expression = '' order by ordinal_position`);
   // Without an index, the rows come in the order of the table itself.
-  const rows = await admin.run<{ row: string }>(`select concat_ws(', ', ${columns.map(literalIn).join(', ')}) \`row\` from ${path} use index ()`);
+  const rows = await admin.run<{ row: string }>(
+    `select concat_ws(', ', ${columns.map(literalIn).join(', ')}) \`row\` from ${path} use index ()`,
+  );
 
   const head = `insert into ${identifier(table)} (${columns.map(({ name }) => identifier(name)).join(', ')}) values `;
   const inserts: string[] = [];

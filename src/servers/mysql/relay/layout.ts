@@ -19,7 +19,11 @@ export function layoutOf({ tables, definitions }: Structure, prefix: string): La
   const callsRoutine = (sql: string): boolean => definitions.some(({ name }) => sql.includes(name));
   const triggering = tables.filter(({ triggers }) => triggers.some(({ sql }) => HAS_QUERY.test(codeOf(sql)) || callsRoutine(sql)));
   return {
-    tables: tables.map(({ name, create }) => ({ path: prefix + name, isGuarded: /^ {2}UNIQUE KEY /m.test(create), idColumns: idColumnsOf(create) })),
+    tables: tables.map(({ name, create }) => ({
+      path: prefix + name,
+      isGuarded: /^ {2}UNIQUE KEY /m.test(create),
+      idColumns: idColumnsOf(create),
+    })),
     indirect: [...definitions, ...triggering].map(({ name }) => name),
   };
 }

@@ -22,7 +22,14 @@ const CAN = {
 
 /** These change the form of packets, or reach for files. */
 const UNOFFERED =
-  CAN.compress | CAN.sendFiles | CAN.sendAttributes | CAN.omitEnds | CAN.omitColumns | CAN.compressWithZstd | CAN.sendQueryAttributes | CAN.useFactors;
+  CAN.compress |
+  CAN.sendFiles |
+  CAN.sendAttributes |
+  CAN.omitEnds |
+  CAN.omitColumns |
+  CAN.compressWithZstd |
+  CAN.sendQueryAttributes |
+  CAN.useFactors;
 
 /** Capabilities, the largest packet, the character set and padding. A request for TLS has nothing else. */
 const FIXED_BYTES = 32;
@@ -69,7 +76,11 @@ export function loginIn(payload: Buffer): Login {
   fields.terminatedString();
   if ((capabilities & (CAN.hashPassword | CAN.encodeHashLength)) === 0) fields.terminatedString();
   else fields.encodedString();
-  return { capabilities, charset: payload[CHARSET_AT] ?? 0, database: (capabilities & CAN.nameDatabase) === 0 ? '' : fields.terminatedString() };
+  return {
+    capabilities,
+    charset: payload[CHARSET_AT] ?? 0,
+    database: (capabilities & CAN.nameDatabase) === 0 ? '' : fields.terminatedString(),
+  };
 }
 
 export function databaseOfChangeUser(payload: Buffer): string {

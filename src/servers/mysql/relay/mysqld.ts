@@ -14,7 +14,12 @@ const CONNECTIONS_MAX = 151 + 4;
 const NOT_KEPT = /^#innodb_temp|^ibtmp|\.dblwr$|^ib_buffer_pool$/;
 
 /** Nothing of it has to survive a crash. */
-const STORAGE = ['--innodb-flush-method=nosync', '--innodb-doublewrite=off', '--innodb-redo-log-capacity=16M', '--innodb-use-native-aio=off'];
+const STORAGE = [
+  '--innodb-flush-method=nosync',
+  '--innodb-doublewrite=off',
+  '--innodb-redo-log-capacity=16M',
+  '--innodb-use-native-aio=off',
+];
 const PRIVATE = ['--skip-networking', '--loose-mysqlx=off', '--skip-log-bin', '--secure-file-priv=NULL', '--tls-version='];
 const QUICK = [
   '--innodb-flush-log-at-trx-commit=0',
@@ -53,14 +58,21 @@ const commonArguments = (directory: string): readonly string[] => [
 const socketIn = (directory: string): string => join(directory, 'socket');
 
 async function initialized({ path }: FoundProgram): Promise<FileTree> {
-  const server = new PrivateServer(path, (directory) => [...commonArguments(directory), '--initialize-insecure', '--auto-generate-certs=off']);
+  const server = new PrivateServer(path, (directory) => [
+    ...commonArguments(directory),
+    '--initialize-insecure',
+    '--auto-generate-certs=off',
+  ]);
   try {
     server.start();
     const output = await server.ended;
-    if (output.includes('[ERROR]') || !output.includes('empty password')) throw new Error(`'${path}' cannot make its data directory:\n${output}`);
+    if (output.includes('[ERROR]') || !output.includes('empty password'))
+      throw new Error(`'${path}' cannot make its data directory:\n${output}`);
     const data = join(server.directory, 'data');
     const names = readdirSync(data, { recursive: true, encoding: 'utf8' }).filter((name) => !NOT_KEPT.test(name));
-    return new Map(names.sort().map((name) => [name, statSync(join(data, name)).isDirectory() ? undefined : readFileSync(join(data, name))]));
+    return new Map(
+      names.sort().map((name) => [name, statSync(join(data, name)).isDirectory() ? undefined : readFileSync(join(data, name))]),
+    );
   } finally {
     server.remove();
   }

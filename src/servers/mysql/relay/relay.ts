@@ -77,7 +77,11 @@ class Relay implements MysqlRelay {
     const connection = await Connection.open(this.#own.socketPath);
     const greeting = connection.isRejected ? connection.greeting : greetingFor(number, connection.greeting);
     if (!connection.isRejected) await this.#sessions.add(number, connection);
-    this.#sessions.reply({ session: number, bytes: packetsOf([greeting]).toString('latin1'), ...(connection.isRejected && { isLast: true }) });
+    this.#sessions.reply({
+      session: number,
+      bytes: packetsOf([greeting]).toString('latin1'),
+      ...(connection.isRejected && { isLast: true }),
+    });
     return this.#settle();
   }
 
@@ -206,7 +210,10 @@ class Relay implements MysqlRelay {
     const login = loginIn(payload);
     await this.#provide(login.database);
     const response = await session.logIn(login);
-    this.#sessions.reply({ session: session.number, bytes: bytesOf({ ...response, firstSequence: sequenceOf(message) + 1 }).toString('latin1') });
+    this.#sessions.reply({
+      session: session.number,
+      bytes: bytesOf({ ...response, firstSequence: sequenceOf(message) + 1 }).toString('latin1'),
+    });
     if (failureOf(response) !== undefined) await this.#sessions.disconnect(session);
   }
 
@@ -251,14 +258,16 @@ class Relay implements MysqlRelay {
     const [, isQuery, number] = KILLS.exec(statement.code) ?? [];
     if (number === undefined) return statement;
     const target = this.#sessions.find(Number(number));
-    if (target === undefined || target === session) return new Statement(statement.sql, `signal sqlstate 'HY000' set mysql_errno = 1094, message_text = 'Unknown thread id: ${number}'`);
+    if (target === undefined || target === session)
+      return new Statement(statement.sql, `signal sqlstate 'HY000' set mysql_errno = 1094, message_text = 'Unknown thread id: ${number}'`);
     await (isQuery === undefined ? this.#sessions.disconnect(target) : this.#sessions.interrupt(target));
     return new Statement(statement.sql, 'do 0');
   }
 
   async #admitted(statement: Statement): Promise<Statement> {
     const { sql, code, rewritten } = statement;
-    if (/(?:^|;)\s*kill\b/i.test(code) && !KILLS.test(code)) throw new Error('KILL is simulated only as a single statement with a literal id');
+    if (/(?:^|;)\s*kill\b/i.test(code) && !KILLS.test(code))
+      throw new Error('KILL is simulated only as a single statement with a literal id');
     const [, database] = USES.exec(sql) ?? ENSURES_DATABASE.exec(sql) ?? [];
     if (database !== undefined) await this.#provide(unquoted(database));
     await this.#databases.notice(code);

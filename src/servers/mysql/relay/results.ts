@@ -115,7 +115,8 @@ export async function readResponse(wire: Wire, command: number): Promise<Respons
     return payloadOf(message);
   };
   const results: Result[] = [];
-  const hasMore = (last: Result | undefined): boolean => last === undefined || (last.kind !== 'failure' && (last.status & STATUS.moreResults) !== 0);
+  const hasMore = (last: Result | undefined): boolean =>
+    last === undefined || (last.kind !== 'failure' && (last.status & STATUS.moreResults) !== 0);
   while (hasMore(results.at(-1))) results.push(...(await readResult(next, command)));
   return { results, firstSequence: firstSequence ?? 1 };
 }

@@ -14,14 +14,16 @@ const UUID_TIME = `lpad(lower(hex(cast(unix_timestamp(now(6))*10000000 as unsign
 /** Of version 1, from the pinned clock and RAND(). It calls no stored function, so it may be the default of a column. */
 const UUID = `left(regexp_replace(concat(${UUID_TIME},md5(rand())),'^(...)(....)(.{8})(...)','$3-$2-1$1-8$4-'),36)`;
 
-const calls = (names: string): string => String.raw`(?<![\w.@$]|\b(?:into|table|exists|references|key|index|function|procedure|call)\s+)(?:${names})\s*\(`;
+const calls = (names: string): string =>
+  String.raw`(?<![\w.@$]|\b(?:into|table|exists|references|key|index|function|procedure|call)\s+)(?:${names})\s*\(`;
 const UUID_CALL = new RegExp(String.raw`${calls('uuid')}\s*\)`, 'gi');
 const WAITING_CALL = new RegExp(calls('sleep|get_lock'), 'gi');
 const REFUSED_CALL = new RegExp(calls('uuid_short|random_bytes|benchmark|source_pos_wait|master_pos_wait'), 'i');
 const REFUSED_STATEMENT = /(?:^|;)\s*(shutdown|restart|xa|install|uninstall|clone|change\s+replication|alter\s+instance)\b/i;
 /** No account exists but root. */
 const DEFINER = /\bdefiner\s*=\s*\S+\s*@\s*\S+/gi;
-const ACCOUNT_STATEMENT = /(?<=(?:^|;)\s*)(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role|role))\b[^;]*/gi;
+const ACCOUNT_STATEMENT =
+  /(?<=(?:^|;)\s*)(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role|role))\b[^;]*/gi;
 const REPLICATION_SETTING = /\bset\s+@@global\.gtid_purged\b[^;]*/gi;
 const TIME_HINT = /(?<=\/\*\+[^*]*)\bmax_execution_time\s*\(\s*(\d+)\s*\)/gi;
 const READS_STATUS =
@@ -35,7 +37,7 @@ const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
     READS_STATUS,
     {
       id: 'mysql/server-status',
-      text: "A client read the status of the real MySQL server, which the seed does not decide, so the same seed may give another run. A saved case still replays.",
+      text: 'A client read the status of the real MySQL server, which the seed does not decide, so the same seed may give another run. A saved case still replays.',
     },
   ],
   [
@@ -47,7 +49,10 @@ const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
   ],
   [
     /\bcreate\s+(?:definer\s*=\S+\s+)?event\b/i,
-    { id: 'mysql/events', text: 'A scheduled event was created, but mysql() runs none. Run its statement from a timer of a host, or with query().' },
+    {
+      id: 'mysql/events',
+      text: 'A scheduled event was created, but mysql() runs none. Run its statement from a timer of a host, or with query().',
+    },
   ],
 ];
 
@@ -68,7 +73,10 @@ export function pinning({ wallMicros, random }: Moment, session: number): string
 
 function refuseUnpinned(code: string): void {
   const call = REFUSED_CALL.exec(code)?.[0].replace(/\s*\($/, '()');
-  if (call !== undefined) throw new Error(`${call.toUpperCase()} is not simulated, because no seed decides its result; use UUID(), RAND() or a value of the program`);
+  if (call !== undefined)
+    throw new Error(
+      `${call.toUpperCase()} is not simulated, because no seed decides its result; use UUID(), RAND() or a value of the program`,
+    );
   const statement = REFUSED_STATEMENT.exec(code)?.[1];
   if (statement !== undefined) throw new Error(`${statement.toUpperCase()} is not simulated; leave the statement out under test`);
 }
@@ -83,7 +91,9 @@ function renamed(column: Buffer, nameOf: (rewritten: string) => string): Buffer 
 /** The order of the catalog depends on what earlier runs have created. */
 function pinnedCatalog(table: Table, isOrdered: boolean): Table {
   const isUnpinned = table.columns.map((column) => UNPINNED_COLUMN.test(columnIn(column).name));
-  const rows = table.rows.map((row) => Buffer.concat(textValuesIn(row).map((value, at) => encodedString(isUnpinned[at] === true ? null : value))));
+  const rows = table.rows.map((row) =>
+    Buffer.concat(textValuesIn(row).map((value, at) => encodedString(isUnpinned[at] === true ? null : value))),
+  );
   return { ...table, rows: isOrdered ? rows : rows.sort((a, b) => a.compare(b)) };
 }
 
@@ -106,7 +116,10 @@ export function rewrite(original: string): Rewritten {
     [ACCOUNT_STATEMENT, () => 'do 0'],
     [REPLICATION_SETTING, () => 'do 0'],
   ];
-  const sql = edits.reduce((rest, [pattern, edit]) => (code.search(pattern) === -1 ? rest : replaceInCode(rest, pattern, edit)), withoutHint);
+  const sql = edits.reduce(
+    (rest, [pattern, edit]) => (code.search(pattern) === -1 ? rest : replaceInCode(rest, pattern, edit)),
+    withoutHint,
+  );
 
   const nameOf = (name: string): string => name.replaceAll(UUID, spelling).replaceAll(`${OWN_DATABASE}.`, '');
   const readsCatalog = READS_CATALOG.test(original);
@@ -118,6 +131,9 @@ export function rewrite(original: string): Rewritten {
     sql,
     limitMs,
     caveats: CAVEATS.flatMap(([pattern, caveat]) => (pattern.test(code) ? [caveat] : [])),
-    restore: (response, isText) => ({ ...response, results: response.results.map((one) => (one.kind === 'table' ? restored(one, isText) : one)) }),
+    restore: (response, isText) => ({
+      ...response,
+      results: response.results.map((one) => (one.kind === 'table' ? restored(one, isText) : one)),
+    }),
   };
 }

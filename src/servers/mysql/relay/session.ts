@@ -13,7 +13,8 @@ import { assignmentsOf, mentionsTimeouts, takeTimeouts, type Timeouts } from './
 import { Parameters } from './values.js';
 
 /** A statement before these would change their result. */
-const READS_DIAGNOSTICS = /^show\s+(?:count\(\*\)\s+)?(?:warnings|errors)\b|^(?:select|set|get)\b[^;]*\b(?:row_count|found_rows|warning_count|error_count|diagnostics)\b/i;
+const READS_DIAGNOSTICS =
+  /^show\s+(?:count\(\*\)\s+)?(?:warnings|errors)\b|^(?:select|set|get)\b[^;]*\b(?:row_count|found_rows|warning_count|error_count|diagnostics)\b/i;
 const IS_CALL = /^call\b/i;
 
 export const TIMEOUT_ERRORS = {
@@ -166,7 +167,9 @@ export class Session {
   /** An error has no status, and may have rolled the transaction back. */
   async #statusAfter({ results }: Response): Promise<number> {
     const last = results.at(-1);
-    return last === undefined || last.kind === 'failure' ? this.#statusAfter(await this.connection.exchange(commandOf(COMMAND.ping))) : last.status;
+    return last === undefined || last.kind === 'failure'
+      ? this.#statusAfter(await this.connection.exchange(commandOf(COMMAND.ping)))
+      : last.status;
   }
 
   async #outcomeOf({ payload, literals = [], isWrapped }: Current, statement: Statement, response: Response): Promise<Outcome> {

@@ -79,7 +79,11 @@ export class Sessions implements Shared {
 
   async add(number: number, connection: Connection): Promise<void> {
     this.#open.set(number, new Session(number, connection, this));
-    await this.#gatekeeper.run(`do ${gatesOf(number).map((gate) => `get_lock('${gate}', 0)`).join(', ')}`);
+    await this.#gatekeeper.run(
+      `do ${gatesOf(number)
+        .map((gate) => `get_lock('${gate}', 0)`)
+        .join(', ')}`,
+    );
   }
 
   /** The statement gets the error that it was interrupted. */
@@ -100,7 +104,11 @@ export class Sessions implements Shared {
     this.#uncommitted.delete(session);
     if (transaction !== 0) this.#abandoned.push({ session: number, transaction });
 
-    await this.#gatekeeper.run(`do ${gatesOf(number).map((gate) => `release_lock('${gate}')`).join(', ')}`);
+    await this.#gatekeeper.run(
+      `do ${gatesOf(number)
+        .map((gate) => `release_lock('${gate}')`)
+        .join(', ')}`,
+    );
     const thread = `select 1 from performance_schema.threads where processlist_id = ${connection.thread}`;
     await until('ended a session', async () => (await this.#admin.run(thread)).length === 0);
   }
@@ -193,7 +201,13 @@ export class Sessions implements Shared {
 
     const threads = edges.filter(({ waiter }) => waiter === edge.waiter).map(({ blocker }) => blocker);
     const blockers = this.all.filter(({ connection }) => threads.includes(connection.thread));
-    return [{ ...session.command, session: session.number, blockers: blockers.map(({ number, transaction }) => ({ session: number, transaction })) }];
+    return [
+      {
+        ...session.command,
+        session: session.number,
+        blockers: blockers.map(({ number, transaction }) => ({ session: number, transaction })),
+      },
+    ];
   }
 
   /** Like the real timeouts, these undo the statement and keep its transaction. */
@@ -216,7 +230,9 @@ export class Sessions implements Shared {
       `select variable_value + 0e0 seconds from performance_schema.user_variables_by_thread join performance_schema.threads using (thread_id)
       where processlist_id = ${session.connection.thread} and variable_name = '${SECONDS_VARIABLE}'`,
     );
-    this.#setTimer(session, 1_000 * seconds, (moment) => (isGate(lock) ? this.#openGate(session, lock) : this.#endUserLock(session, moment)));
+    this.#setTimer(session, 1_000 * seconds, (moment) =>
+      isGate(lock) ? this.#openGate(session, lock) : this.#endUserLock(session, moment),
+    );
   }
 
   /** The sleeper is first in the queue, so the gatekeeper has the lock again when that has passed. */

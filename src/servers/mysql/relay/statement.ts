@@ -71,7 +71,10 @@ export class Statement {
     if (result.kind === 'failure') return result.message;
     const columns = result.columns.map(columnIn);
     const rows = result.rows.slice(0, ROWS_SHOWN_MAX).map((row) => shownRow(row, columns, isBinary).slice(0, VALUES_SHOWN_MAX));
-    return [rowCount(result.rows.length), ...rows.map((values) => tuple(values.map((value) => value && cut(value, VALUE_LENGTH_MAX))))].join(' ');
+    return [
+      rowCount(result.rows.length),
+      ...rows.map((values) => tuple(values.map((value) => value && cut(value, VALUE_LENGTH_MAX)))),
+    ].join(' ');
   }
 }
 

@@ -2,7 +2,12 @@
 import type { Connection } from './connection.js';
 
 /** The largest values that the server takes. */
-const NEVER = { innodb_lock_wait_timeout: 1_073_741_824, lock_wait_timeout: 31_536_000, wait_timeout: 31_536_000, max_execution_time: 0 } as const;
+const NEVER = {
+  innodb_lock_wait_timeout: 1_073_741_824,
+  lock_wait_timeout: 31_536_000,
+  wait_timeout: 31_536_000,
+  max_execution_time: 0,
+} as const;
 
 /** In seconds, except `max_execution_time`, which has milliseconds. */
 export type Timeouts = Readonly<Record<keyof typeof NEVER, number>>;

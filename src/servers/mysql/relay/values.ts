@@ -87,7 +87,8 @@ export function rowsOf({ columns, rows }: Table): readonly Row[] {
 }
 
 const padded = (value: number): string => String(value).padStart(2, '0');
-const timeIn = (fields: Fields, days = 0): string => [24 * days + fields.integer(1), fields.integer(1), fields.integer(1)].map(padded).join(':');
+const timeIn = (fields: Fields, days = 0): string =>
+  [24 * days + fields.integer(1), fields.integer(1), fields.integer(1)].map(padded).join(':');
 
 function binaryDate(fields: Fields): string {
   const date = [fields.integer(2), fields.integer(1), fields.integer(1)].map(padded).join('-');
@@ -142,7 +143,9 @@ export class Parameters {
     const typeIn = (): ValueType => ({ type: fields.integer(1), isUnsigned: fields.integer(1) === UNSIGNED_PARAMETER, isBinary: false });
     if (fields.integer(1) === 1) this.#types = Array.from({ length: this.#count }, typeIn);
 
-    const literals = this.#types.map((type, at) => (this.long.has(at) ? '?' : literalOf(hasBit(nulls, at) ? null : binaryValue(fields, type))));
+    const literals = this.#types.map((type, at) =>
+      this.long.has(at) ? '?' : literalOf(hasBit(nulls, at) ? null : binaryValue(fields, type)),
+    );
     this.long.clear();
     return literals;
   }

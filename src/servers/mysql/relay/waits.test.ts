@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { deadlockIn, readWaits } from './waits.js';
 
 const edgesOf = (text) =>
-  text.split(' ').map(([waiter, sign, blocker]) => ({ waiter: Number(waiter), blocker: Number(blocker), kind: sign === '>' ? 'row' : 'metadata' }));
+  text
+    .split(' ')
+    .map(([waiter, sign, blocker]) => ({ waiter: Number(waiter), blocker: Number(blocker), kind: sign === '>' ? 'row' : 'metadata' }));
 
 test.each([
   ['1>2 2>3', 'none'],
@@ -21,7 +23,13 @@ test.each([
   ['SHARED_READ GRANTED', 'SHARED_WRITE PENDING', []],
   ['EXCLUSIVE PENDING', 'EXCLUSIVE PENDING', []],
 ])('of the metadata locks %s and %s, %j wait', async (first, second, expected) => {
-  const locks = [first, second].map((lock, at) => ({ thread: at + 1, kind: 'TABLE', name: 't', type: lock.split(' ')[0], status: lock.split(' ')[1] }));
+  const locks = [first, second].map((lock, at) => ({
+    thread: at + 1,
+    kind: 'TABLE',
+    name: 't',
+    type: lock.split(' ')[0],
+    status: lock.split(' ')[1],
+  }));
   const admin = { run: (sql) => Promise.resolve(sql.includes('metadata_locks') ? locks : []) };
   expect((await readWaits(admin, [2])).map(({ waiter, blocker }) => `${waiter}>${blocker}`)).toEqual(expected);
 });

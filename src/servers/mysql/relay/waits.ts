@@ -69,7 +69,11 @@ function metadataEdges(locks: readonly MetadataLock[]): readonly Edge[] {
     .filter(({ status }) => status === 'PENDING')
     .flatMap((wish) => {
       const isUser = wish.kind === 'USER LEVEL LOCK';
-      const own = { waiter: wish.thread, kind: isUser ? 'user' : 'metadata', wanted: isUser ? wish.name : `${wish.type} ${wish.name}` } as const;
+      const own = {
+        waiter: wish.thread,
+        kind: isUser ? 'user' : 'metadata',
+        wanted: isUser ? wish.name : `${wish.type} ${wish.name}`,
+      } as const;
       return locks.filter((other) => blocks(other, wish)).map((other): Edge => ({ ...own, blocker: other.thread }));
     });
 }
@@ -84,7 +88,9 @@ export async function readWaits(admin: Connection, threads: readonly number[]): 
 
 /** The edges that are part of a cycle or lie between cycles. */
 function inCycles(edges: readonly Edge[]): readonly Edge[] {
-  const inner = edges.filter((edge) => edges.some(({ waiter }) => waiter === edge.blocker) && edges.some(({ blocker }) => blocker === edge.waiter));
+  const inner = edges.filter(
+    (edge) => edges.some(({ waiter }) => waiter === edge.blocker) && edges.some(({ blocker }) => blocker === edge.waiter),
+  );
   return inner.length === edges.length ? edges : inCycles(inner);
 }
 
