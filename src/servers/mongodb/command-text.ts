@@ -25,7 +25,7 @@ const counted = (count: number): string => `${count} ${count === 1 ? 'document' 
 function shown(value: unknown): string {
   if (Array.isArray(value))
     return `[${[...value.slice(0, ITEMS_MAX).map(shown), ...(value.length > ITEMS_MAX ? ['...'] : [])].join(', ')}]`;
-  if (value instanceof Date) return String(value.toJSON());
+  if (value instanceof Date) return JSON.stringify(value).replaceAll('"', '');
   if (typeOf(value) === 'ObjectId') return `ObjectId(..${String(value).slice(-ID_DIGITS)})`;
   const fields = isDocument(value) ? value : plain(value);
   if (!isDocument(fields)) return typeof fields === 'string' ? `'${cut(fields, STRING_LENGTH_MAX)}'` : String(fields);

@@ -14,6 +14,7 @@ export interface Command extends Document {
 
 export interface Failure extends Document {
   readonly code?: unknown;
+  readonly codeName?: string;
   readonly errmsg?: string;
 }
 

@@ -37,7 +37,7 @@ export function outcomeOf(command: Command, reply: Reply, transaction: Transacti
   return {
     ...described(command, transaction),
     result: resultOf(command, reply),
-    ...(failure !== undefined && { errorCode: String(failure['codeName'] ?? Number(failure.code)) }),
+    ...(failure !== undefined && { errorCode: failure.codeName ?? String(Number(failure.code)) }),
     ...(hasEnded && { endsTransaction: true }),
     ...(commits(command, reply, transaction) && { hasCommitted: true }),
   };

@@ -36,7 +36,7 @@ export async function imageOfScripts(scripts: readonly Script[], server: Mongod,
     try {
       for (const command of commandsOf(script, databases[at] ?? usual)) await server.must(pinCommand(command, new Pins(SETUP, ids)));
     } catch (error) {
-      throw new Error(`${script.name} has failed: ${withoutServerIds(messageOf(error))}`);
+      throw new Error(`${script.name} has failed: ${withoutServerIds(messageOf(error))}`, { cause: error });
     }
   }
   data.changedSchema([]);
