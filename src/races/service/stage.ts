@@ -12,7 +12,10 @@ import { sleep } from './waiting.js';
 
 /** Runs differ by a random wait, so that whatever depends on the time shows as volatile. */
 const SHIFT_MS_MAX = 2_000;
-/** Likewise for what is derived from an id, such as an invoice number. A killed request may use up an id. */
+const START_SHIFT_MS_MAX = 4 * SHIFT_MS_MAX;
+/** How much earlier or later a timer of the service may fire in a trial with another seed. */
+export const SHIFTS_MS_MAX = START_SHIFT_MS_MAX + SHIFT_MS_MAX;
+/** Runs also differ in what is derived from an id, such as an invoice number. A killed request may use up an id. */
 const ID_SHIFT_MAX = 1_000;
 
 export type RacesEvent =
@@ -56,7 +59,7 @@ export class TrialStage {
   async begin(instances: number): Promise<void> {
     const { hosts, snapshot } = this.service;
     if (hosts.apps.length === 0)
-      await sleep(Math.ceil(snapshot?.atMs ?? 0) + (this.tap.habits.lateMs ?? 0) + this.#random.int(4 * SHIFT_MS_MAX));
+      await sleep(Math.ceil(snapshot?.atMs ?? 0) + (this.tap.habits.lateMs ?? 0) + this.#random.int(START_SHIFT_MS_MAX));
     await this.service.begin(instances);
   }
 

@@ -5,7 +5,7 @@ import { Comparer } from '../judge/comparer.js';
 import { groupedBy } from '../judge/paths.js';
 import type { Message, Observation } from '../observation.js';
 import { isWriter, type Profile } from '../profile.js';
-import type { TrialStage } from '../service/stage.js';
+import { SHIFTS_MS_MAX, type TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
 import { isToStore } from '../stores/lookup.js';
 import { BASELINE_FIELDS, inTurn, TRIAL_FIELDS } from '../trial.js';
@@ -24,6 +24,8 @@ const LOOK_EVERY_MS = 10_000;
 const PAUSE_MS = 150;
 const MARGIN_MS = 50;
 const HOLDS_MAX = 3;
+/** Leaves time for a start that takes longer with another seed. */
+const SLACK_MS = SHIFTS_MS_MAX + 2_000;
 
 const JOB = z.strictObject({
   kind: z.literal('job'),
@@ -35,6 +37,8 @@ const JOB = z.strictObject({
   /** The request comes while the job is held before the message with this signature. Otherwise it comes before the job, or after it. */
   holdsJobAt: z.string().optional(),
   isAfter: z.literal(true).optional(),
+  /** The request keeps this distance from the job, so that their order is the same with every seed. */
+  slackMs: z.number().min(0).optional(),
 });
 type Job = z.infer<typeof JOB>;
 
@@ -78,8 +82,9 @@ function racesWith(profile: Profile, messages: readonly Message[], write: Messag
 }
 
 async function plan(search: Planning): Promise<readonly Experiment<Job>[]> {
-  const hasStore = search.profiles.some(({ touches }) => touches.some(isToStore));
-  const watched = hasStore ? ((await search.observe(WATCH)) as Watched | undefined) : undefined;
+  if (!search.profiles.some(({ touches }) => touches.some(isToStore))) return [];
+  const watched = (await search.observe(WATCH)) as Watched | undefined;
+  if (watched === undefined) search.notTried('periodic jobs, because the service fails when it runs for an hour without requests');
   if (watched === undefined || watched.ticks.length === 0) return [];
   // A heartbeat changes nothing that is compared.
   const changed = new Comparer(search.rules).differing(watched.previous ?? [], watched.state);
@@ -88,10 +93,10 @@ async function plan(search: Planning): Promise<readonly Experiment<Job>[]> {
     watched.ticks.filter((tick) => tick.some(isWork)),
     (tick) => tick.find(isWork)?.signature ?? '',
   );
+  const minutes = Math.round(watched.watchedMs / 60_000);
   if (byWrite.size === 0)
-    search.notTried(
-      `periodic jobs, which changed no data within ${Math.round(watched.watchedMs / 60_000)} min; let 'setUp' create data that they work on`,
-    );
+    search.notTried(`periodic jobs, which changed no data within ${minutes} min; let 'setUp' create data that they work on`);
+  else if (watched.watchedMs < SEARCH_MS) search.notTried(`periodic jobs that first change data after more than ${minutes} min`);
 
   return [...byWrite.values()].flatMap(([tick = []]) => {
     const meeting = search.profiles.filter((profile) => isWriter(profile) && conflict(profile, joined(tick)));
@@ -103,6 +108,7 @@ async function play(trial: Job, stage: TrialStage): Promise<Observation> {
   const {
     tick,
     requestMs = 0,
+    slackMs = 0,
     holdsJobAt,
     sent: [sent],
   } = trial;
@@ -115,15 +121,15 @@ async function play(trial: Job, stage: TrialStage): Promise<Observation> {
 
   const begunMs = tap.nowMs();
   const sleepUntil = (atMs: number): Promise<void> => sleep(Math.max(0, Math.ceil(begunMs + atMs - tap.nowMs())));
-  await sleepUntil(tick.fromMs - requestMs - MARGIN_MS);
+  await sleepUntil(tick.fromMs - requestMs - MARGIN_MS - slackMs);
   stage.emit({ type: 'races.watch', as: 'job' });
   const isHeld = holdsJobAt === undefined ? undefined : tap.holdFirst(({ signature }) => signature === holdsJobAt);
-  if (isHeld !== undefined || trial.isAfter === true) await sleepUntil(tick.toMs + MARGIN_MS);
+  if (isHeld !== undefined || trial.isAfter === true) await sleepUntil(tick.toMs + MARGIN_MS + slackMs);
   stage.hasMissed = isHeld?.() === false;
   tap.onStep = undefined;
 
   const started = sent && stage.start(sent, sent.holdAt && { at: sent.holdAt, act: (line) => line.hold() });
-  await sleepUntil(tick.toMs + requestMs + 2 * MARGIN_MS);
+  await sleepUntil(tick.toMs + requestMs + 2 * MARGIN_MS + slackMs);
   tap.release();
   tap.habits = habits;
   return stage.outcomeOf(started === undefined ? [] : [await started.result]);
@@ -141,7 +147,9 @@ export const jobKind: TrialKind<Job> = {
   baselines({ tick, requestMs, sent }) {
     const before: Job = { ...WATCH, tick, requestMs, sent: inTurn(sent).sent };
     const after: Job = { ...before, isAfter: true };
-    return { usual: [before, after], others: [{ ...before, sent: [] }] };
+    // Usual baselines are repeated with other seeds. If their order then changed, the data of the race would look random.
+    const usual = [before, after].map((one): Job => ({ ...one, slackMs: SLACK_MS }));
+    return { usual, others: [before, after, { ...before, sent: [] }] };
   },
 
   labelOf({ sent: [sent], isAfter }: Job) {
