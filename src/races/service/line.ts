@@ -6,6 +6,9 @@ import { END_OF_HEAD, httpMessagesIn } from '../../wire/http.js';
 /** A held message looks for its release by a timer of its own, so that the trace keeps its line and its request. */
 export const LOOK_MS = 2;
 
+/** Such a response may rightly be silent for any time, so it is not stalled. */
+const EVENT_STREAM = /^content-type:\s*text\/event-stream/im;
+
 export type Done = Parameters<TcpConnection['send']>[1];
 
 export interface LineControl {
@@ -82,6 +85,8 @@ export class Line {
   /** The program hears nothing more from its peer, from now on or from the end of the head of an HTTP response. */
   stallReply(afterHead: boolean): void {
     const data = this.#handler.data.bind(this.#handler);
+    const ended = this.#handler.ended.bind(this.#handler);
+    const failed = this.#handler.failed.bind(this.#handler);
     let head = afterHead ? '' : END_OF_HEAD;
     this.#handler.ended = () => undefined;
     this.#handler.failed = () => undefined;
@@ -91,6 +96,10 @@ export class Line {
       head += Buffer.from(bytes).toString('latin1');
       const endAt = head.indexOf(END_OF_HEAD);
       if (endAt === -1) return data(bytes);
+      if (EVENT_STREAM.test(head.slice(0, endAt))) {
+        Object.assign(this.#handler, { data, ended, failed });
+        return data(bytes);
+      }
       // A response without a body is complete, and its connection serves the next call.
       if (httpMessagesIn(Buffer.from(head.slice(0, endAt) + END_OF_HEAD, 'latin1'), 'RESPONSE')[0]?.isComplete === true)
         this.#handler.data = data;

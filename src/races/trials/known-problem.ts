@@ -1,4 +1,5 @@
 /** For kinds of trial in which each problem has one cause. */
+import { groupedBy, unique } from '../judge/paths.js';
 import type { Message } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { Trial } from '../trial.js';
@@ -22,6 +23,13 @@ export const sending = ({ name }: Profile): Omit<Trial, 'kind'> => ({ before: []
 /** Requests with the same route run the same code. */
 export const oneOfEachRoute = (profiles: readonly Profile[]): readonly Profile[] =>
   profiles.filter((profile) => profiles.find(({ route }) => route === profile.route) === profile);
+
+/** One route may have several handlers, as in RPC. Their messages tell them apart. */
+export function oneOfEachHandler(profiles: readonly Profile[]): readonly Profile[] {
+  const handlerOf = ({ route, result }: Profile): string =>
+    JSON.stringify([route, unique(result.messages.map(({ signature }) => signature))]);
+  return [...groupedBy(profiles, handlerOf).values()].flatMap((same) => same.slice(0, 1));
+}
 
 export const stepsBeforeResponse = ({ result }: Profile): readonly Message[] =>
   result.messages.filter(({ isStep, atMs }) => isStep && atMs < result.durationMs);

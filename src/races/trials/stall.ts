@@ -1,19 +1,27 @@
 /** An outside service falls silent before or within its response, and keeps the connection open. The app must still respond, with any status. */
 import { z } from 'zod';
 import { groupedBy } from '../judge/paths.js';
-import type { Message } from '../observation.js';
+import type { Message, Outcome } from '../observation.js';
+import type { Profile } from '../profile.js';
 import { SMTP } from '../stores/calls/protocol.js';
 import { MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '../trial.js';
 import { type Experiment, type Planning, shownMessage } from './experiment.js';
-import { diagnoseKnown, type KnownProblem, NO_BASELINES, sending, stepsBeforeResponse } from './known-problem.js';
+import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending, stepsBeforeResponse } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
 const SILENCE_MS = 900_000;
 /** Plain `fetch` gives up after 300 s. */
 const SLOW_MS = 120_000;
+/** Of one outside route. Each takes two starts of the service. */
+const CALLERS_MAX = 4;
 
 const STALL = z.strictObject({ kind: z.literal('stall'), ...TRIAL_FIELDS, at: MESSAGE_NAME, afterHead: z.boolean() });
 type Stall = z.infer<typeof STALL>;
+
+interface Caller {
+  readonly call: Message;
+  readonly profile: Profile;
+}
 
 const common = {
   label: 'silent service',
@@ -24,23 +32,41 @@ const PROBLEMS = {
   slow: { ...common, level: 'warning', kind: 'call with a long timeout', says: 'waited more than two minutes for its response' },
 } as const satisfies Record<string, KnownProblem>;
 
-/** Each outside route once, in the first request that calls it. */
-function plan({ profiles }: Planning): readonly Experiment<Stall>[] {
-  const isHttp = ({ protocol, text }: Message): boolean => protocol === 'call' && !text.startsWith(SMTP);
-  const calls = profiles.flatMap((profile) =>
+function problemOf(outcome: Outcome | undefined): KnownProblem | undefined {
+  const waitedMs = outcome?.results[0]?.durationMs ?? 0;
+  if (waitedMs <= SLOW_MS + 1_000) return undefined;
+  return waitedMs < SILENCE_MS - 1_000 ? PROBLEMS.slow : PROBLEMS.never;
+}
+
+/** Each caller may set its own deadline. The worst one stands for all, since they may also share a client. */
+async function worstOf(callers: readonly Caller[], afterHead: boolean, search: Planning): Promise<readonly Experiment<Stall>[]> {
+  const experiments = callers.map(
+    ({ call, profile }): Experiment<Stall> => ({
+      trial: { kind: 'stall', ...sending(profile), at: nameOfMessage(call), afterHead },
+      profiles: [profile],
+    }),
+  );
+  if (experiments.length === 1) return experiments;
+  const problems = await Promise.all(experiments.map(async ({ trial }) => problemOf(await search.observe(trial))));
+  const worstAt = [problems.indexOf(PROBLEMS.never), problems.indexOf(PROBLEMS.slow)].find((at) => at !== -1) ?? 0;
+  return experiments.slice(worstAt, worstAt + 1);
+}
+
+/** Each outside route, before and within its response. */
+async function plan(search: Planning): Promise<readonly Experiment<Stall>[]> {
+  const isFirstOverHttp = ({ protocol, text, occurrence }: Message): boolean =>
+    protocol === 'call' && !text.startsWith(SMTP) && occurrence === 1;
+  const all = oneOfEachHandler(search.profiles).flatMap((profile) =>
     stepsBeforeResponse(profile)
-      .filter(isHttp)
-      .map((call) => ({ call, profile })),
+      .filter(isFirstOverHttp)
+      .map((call): Caller => ({ call, profile })),
   );
-  const firsts = [...groupedBy(calls, ({ call }) => call.signature).values()].flatMap((same) => same.slice(0, 1));
-  return firsts.flatMap(({ call, profile }) =>
-    [false, true].map(
-      (afterHead): Experiment<Stall> => ({
-        trial: { kind: 'stall', ...sending(profile), at: nameOfMessage(call), afterHead },
-        profiles: [profile],
-      }),
-    ),
-  );
+  const planned = [...groupedBy(all, ({ call }) => call.signature)].flatMap(([route, callers]) => {
+    const others = callers.slice(CALLERS_MAX).map(({ profile }) => profile.name);
+    if (others.length > 0) search.notTried(`a silent ${route} during ${others.join(', ')}`);
+    return [false, true].map((afterHead) => worstOf(callers.slice(0, CALLERS_MAX), afterHead, search));
+  });
+  return (await Promise.all(planned)).flat();
 }
 
 export const stallKind: TrialKind<Stall> = {
@@ -63,9 +89,8 @@ export const stallKind: TrialKind<Stall> = {
   baselines: () => NO_BASELINES,
 
   assess(_trial, outcome) {
-    const waitedMs = outcome.results[0]?.durationMs ?? 0;
-    if (waitedMs <= SLOW_MS + 1_000) return undefined;
-    return { problem: waitedMs < SILENCE_MS - 1_000 ? PROBLEMS.slow : PROBLEMS.never, outcome, expected: [] };
+    const problem = problemOf(outcome);
+    return problem && { problem, outcome, expected: [] };
   },
 
   diagnose: diagnoseKnown,

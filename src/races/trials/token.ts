@@ -7,7 +7,7 @@ import { onTwoInstances } from './concurrent/concurrent.js';
 import { heldAt, raceOf } from './concurrent/pairs.js';
 import { playConcurrent } from './concurrent/play.js';
 import { type Experiment, levelOf, type Planning, shownMessage } from './experiment.js';
-import { diagnoseKnown, type KnownProblem, oneOfEachRoute } from './known-problem.js';
+import { diagnoseKnown, type KnownProblem, oneOfEachHandler } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
 const TOKEN = z.strictObject({ kind: z.literal('token'), ...TRIAL_FIELDS, holdMs: z.number().min(0) });
@@ -31,7 +31,7 @@ async function plan(search: Planning): Promise<readonly Experiment<Token>[]> {
     const alone = calls.length === 0 ? undefined : await search.observe(serialOf([profile.name]));
     return calls.filter(({ signature }) => alone?.logins?.includes(`call ${signature}`)).map((call) => ({ profile, call }));
   };
-  const renewals = (await Promise.all(oneOfEachRoute(search.profiles).map(renewalsOf))).flat();
+  const renewals = (await Promise.all(oneOfEachHandler(search.profiles).map(renewalsOf))).flat();
   // The first request of each meets all others, since each may have its own lock.
   return renewals.map(({ profile, call }) => {
     const first = renewals.find((one) => one.call.signature === call.signature)?.profile ?? profile;

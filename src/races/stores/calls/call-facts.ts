@@ -4,6 +4,7 @@ import type { JsonValue } from '../../../simulation/sim.js';
 import { isReadMethod } from '../../../wire/http.js';
 import { type Excuse, type Fact, sourcesOf } from '../../facts.js';
 import { groupedBy, leavesIn } from '../../judge/paths.js';
+import { isRejected } from '../../judge/statuses.js';
 import { callSource, partsOf, structured } from '../../sources.js';
 import type { Call } from './calls.js';
 
@@ -60,7 +61,9 @@ interface CallFacts {
 }
 
 function spentIn(calls: readonly Call[]): readonly string[] {
-  const isRefused = ({ status = 0 }: Call): boolean => status >= 400 && status < 500;
+  // Some providers reject a token with status 200.
+  const isRefused = ({ status = 0, reply = '' }: Call): boolean =>
+    status < 500 && isRejected({ status, body: structured(reply) as JsonValue });
   const repetitions = [...groupedBy(calls, (call) => JSON.stringify([call.peer, call.path, call.body, credentialsOf(call)])).values()];
   return sourcesOf(repetitions.filter((same) => same.some(isRefused) && !same.every(isRefused)).flatMap((same) => same.map(factOf)));
 }
