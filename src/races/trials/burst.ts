@@ -1,29 +1,54 @@
 /** More copies of a request than the pool has connections. The app must make progress, and each transaction must keep its connection. */
 import { z } from 'zod';
-import { statusOf } from '../judge/statuses.js';
-import type { Observation } from '../observation.js';
+import { isRejected, isSuccess, statusOf } from '../judge/statuses.js';
+import type { Message, Observation, Result } from '../observation.js';
 import type { Profile } from '../profile.js';
-import type { TrialStage } from '../service/stage.js';
+import type { Started, TrialStage } from '../service/stage.js';
+import type { Tap } from '../service/tap.js';
 import { sleep } from '../service/waiting.js';
 import { isMultiplexed, isToStore } from '../stores/lookup.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
-import type { Experiment } from './experiment.js';
-import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachRoute, sending } from './known-problem.js';
+import { type Experiment, levelOf } from './experiment.js';
+import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
-/** Pools have 10 connections by default. Each copy of a long request takes much time, unless it comes to a standstill. */
-const COPIES = { short: 64, long: 24, withOneConnection: 12 };
+/**
+ * Pools have 10 connections by default, and PostgreSQL allows 100. Each copy of a long request takes much time, unless it comes to a standstill.
+ */
+const COPIES = { short: 64, long: 24, withOneConnection: 12, largest: 80 };
 const SHORT_REQUEST_MESSAGES = 12;
 /** A timeout of the pool may end a standstill after a second. Without one, it outlasts the client. */
 const STANDSTILL_MS = { timedOut: 900, lasting: 60_000 };
 const LOOK_EVERY_MS = 100;
 
-const BURST = z.strictObject({ kind: z.literal('burst'), ...TRIAL_FIELDS, copies: z.int().min(1), aloneMs: z.number().min(0) });
+const BURST = z.strictObject({
+  kind: z.literal('burst'),
+  ...TRIAL_FIELDS,
+  copies: z.int().min(1),
+  aloneMs: z.number().min(0),
+  /** Whether the request uses several connections when it is sent alone. */
+  usesSeveral: z.boolean().optional(),
+});
 type Burst = z.infer<typeof BURST>;
 
+/** A time without a message while requests waited. */
+interface Silence {
+  readonly ms: number;
+  /** Since the requests were sent. */
+  readonly untilMs: number;
+  /** The connections that were then idle in a transaction. */
+  readonly idle: number;
+  readonly waitsForServer: boolean;
+}
+
 interface Crowd extends Observation {
-  /** The longest time without a message while requests waited, and the connections that were then idle in a transaction. */
-  readonly silence: { readonly ms: number; readonly idle: number };
+  /** The longest one. */
+  readonly silence: Silence;
+  /** Whether the first response after it was a failure, as after a timeout. */
+  readonly endsInFailure: boolean;
+  /** Of one more request, after the burst. */
+  readonly next: Result;
+  readonly connections: number;
   readonly sharesTransactions: boolean;
 }
 
@@ -46,38 +71,73 @@ const standstill = (idle: number): KnownProblem => ({
     'Do not take a second connection from the pool while holding one: pass the transaction on. Release the connection on every path. A larger pool only needs a larger burst.',
 });
 
+const isPooled = (message: Message): boolean => isToStore(message) && !isMultiplexed(message);
+const connectionsOf = (messages: readonly Message[]): number => new Set(messages.filter(isPooled).map(({ connection }) => connection)).size;
+
+/** GraphQL reports a failure of the server with status 200. */
+const isFailure = (result: Result): boolean => result.status >= 500 || (isSuccess(result) && isRejected(result));
+
 function burstOf(profile: Profile): readonly Experiment<Burst>[] {
   const { messages, durationMs } = profile.result;
-  const pooled = messages.filter((message) => isToStore(message) && !isMultiplexed(message));
-  const usesSeveral = new Set(pooled.map(({ connection }) => connection)).size > 1;
+  const pooled = messages.filter(isPooled);
+  const usesSeveral = connectionsOf(messages) > 1;
   if (!usesSeveral && !pooled.some(({ transaction }) => transaction === 'begin')) return [];
   if (pooled.some(({ isNested }) => isNested)) return [];
   const isShort = messages.length <= SHORT_REQUEST_MESSAGES;
   const withOne = isShort ? COPIES.long : COPIES.withOneConnection;
   const withSeveral = isShort ? COPIES.short : COPIES.long;
-  return [
-    {
-      trial: { kind: 'burst', ...sending(profile), copies: usesSeveral ? withSeveral : withOne, aloneMs: Math.ceil(durationMs) },
-      profiles: [profile],
-    },
-  ];
+  const copies = usesSeveral ? withSeveral : withOne;
+  return [{ trial: { kind: 'burst', ...sending(profile), copies, usesSeveral, aloneMs: Math.ceil(durationMs) }, profiles: [profile] }];
+}
+
+async function longestSilence(tap: Tap, all: readonly Started[]): Promise<Silence> {
+  const begunMs = tap.nowMs();
+  let silence: Silence = { ms: 0, untilMs: 0, idle: 0, waitsForServer: false };
+  while (!all.every((one) => one.isDone())) {
+    const ms = tap.nowMs() - tap.activeAtMs;
+    const untilMs = tap.nowMs() - begunMs;
+    if (ms > silence.ms) silence = { ms, untilMs, idle: tap.idleInTransaction, waitsForServer: tap.isWaitingForServer };
+    await sleep(Math.max(LOOK_EVERY_MS, Math.floor(ms / 20)));
+  }
+  return silence;
 }
 
 async function play(trial: Burst, stage: TrialStage): Promise<Crowd> {
   await stage.open(trial);
-  const { tap } = stage;
-  const all = Array.from({ length: trial.copies }, () => stage.start(trial.sent[0] as Sent));
-  let silence = { ms: 0, idle: 0 };
-  while (!all.every((one) => one.isDone())) {
-    const ms = tap.nowMs() - tap.activeAtMs;
-    if (ms > silence.ms) silence = { ms, idle: tap.idleInTransaction };
-    await sleep(Math.max(LOOK_EVERY_MS, Math.floor(ms / 20)));
-  }
+  const sent = trial.sent[0] as Sent;
+  const all = Array.from({ length: trial.copies }, () => stage.start(sent));
+  const silence = await longestSilence(stage.tap, all);
   const results = await Promise.all(all.map(({ result }) => result));
+  await stage.service.settle();
+  const next = await stage.start(sent).result;
   await stage.outcomeOf([], []);
-  const sharesTransactions = results.some(({ messages }) => messages.some(({ isNested }) => isNested));
+
+  const messages = results.flatMap((result) => result.messages);
+  const [afterSilence] = results.filter(({ durationMs }) => durationMs >= silence.untilMs).sort((a, b) => a.durationMs - b.durationMs);
   const oneOfEachStatus = new Map(results.map((result) => [statusOf(result), { ...result, messages: [] }]));
-  return { results: [...oneOfEachStatus.values()], state: [], silence, sharesTransactions };
+  return {
+    results: [...oneOfEachStatus.values()],
+    state: [],
+    silence,
+    endsInFailure: afterSilence !== undefined && isFailure(afterSilence),
+    next,
+    connections: connectionsOf(messages),
+    sharesTransactions: messages.some(({ isNested }) => isNested),
+  };
+}
+
+function hasStandstill({ aloneMs, usesSeveral }: Burst, { silence, results, endsInFailure }: Crowd): boolean {
+  if (silence.ms > aloneMs + STANDSTILL_MS.lasting && results.some(({ status }) => status === 0)) return true;
+  if (silence.ms <= aloneMs + STANDSTILL_MS.timedOut) return false;
+  if (silence.idle > 0) return results.some(isFailure);
+  // Without a transaction, no message shows that a connection is held. The pause of a slow queue ends with a success.
+  return usesSeveral === true && !silence.waitsForServer && endsInFailure;
+}
+
+/** Whether the request after the burst has waited in vain for a connection. */
+function hasLeaked({ aloneMs }: Burst, { next }: Crowd): boolean {
+  const hasFailed = next.status === 0 || isFailure(next);
+  return hasFailed && next.durationMs > aloneMs + STANDSTILL_MS.timedOut && !next.messages.some(isPooled);
 }
 
 export const burstKind: TrialKind<Burst> = {
@@ -85,16 +145,24 @@ export const burstKind: TrialKind<Burst> = {
   option: 'burst',
   schema: BURST,
   isRace: true,
-  rounds: [{ rank: 41, plan: ({ profiles }) => oneOfEachRoute(profiles).flatMap(burstOf) }],
+  rounds: [{ rank: 41, plan: ({ profiles }) => oneOfEachHandler(profiles).flatMap(burstOf) }],
   play,
   baselines: () => NO_BASELINES,
 
-  assess({ aloneMs }, outcome: Crowd) {
-    const { silence, results } = outcome;
+  assess(trial, outcome: Crowd) {
     if (outcome.sharesTransactions) return { problem: SHARED, outcome, expected: [] };
-    const lasts = silence.ms > aloneMs + STANDSTILL_MS.lasting && results.some(({ status }) => status === 0);
-    const hasTimedOut = silence.ms > aloneMs + STANDSTILL_MS.timedOut && silence.idle > 0 && results.some(({ status }) => status >= 500);
-    return lasts || hasTimedOut ? { problem: standstill(silence.idle), outcome, expected: [] } : undefined;
+    const isExhausted = hasStandstill(trial, outcome) || hasLeaked(trial, outcome);
+    return isExhausted ? { problem: standstill(outcome.silence.idle), outcome, expected: [] } : undefined;
+  },
+
+  // If each copy got a connection, the pool may be larger than the burst.
+  async followUp(attempt, search) {
+    const { experiment, observation } = attempt;
+    const { trial } = experiment;
+    const connections = (observation as Crowd | undefined)?.connections ?? 0;
+    if (levelOf(attempt) !== undefined || connections < trial.copies || trial.copies === COPIES.largest) return [attempt];
+    const larger: Burst = { ...trial, copies: COPIES.largest };
+    return search.pursue({ ...experiment, trial: larger });
   },
 
   diagnose: diagnoseKnown,
