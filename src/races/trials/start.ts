@@ -1,7 +1,9 @@
 /** Two instances start together, as in a deploy. Their migrations and seeding must leave what two starts in turn leave. */
 import { z } from 'zod';
 import { restarted } from '../../sim/failures.js';
+import type { JsonValue } from '../../simulation/sim.js';
 import { changesStore } from '../../wire/protocol.js';
+import type { Fact } from '../facts.js';
 import { FIRST_RANGE } from '../id-ranges.js';
 import type { Message, Observation } from '../observation.js';
 import type { Profile } from '../profile.js';
@@ -14,14 +16,21 @@ import { type Experiment, type Planning, shownMessage } from './experiment.js';
 import { diagnoseKnown, type KnownProblem } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
-/** The second instance waits for the held one if it sends nothing for so long. */
+/** The second instance waits for the held one if it sends nothing for so long, beyond its own pauses. */
 const SILENCE_MS = 1_000;
 /** A start with many messages takes seconds. */
 const HOLDS_MAX = { short: 8, long: 2 };
 const SHORT_START_MESSAGES = 100;
 const WATCH_MS = 60_000;
 
-const START = z.strictObject({ kind: z.literal('start'), ...TRIAL_FIELDS, ...BASELINE_FIELDS, holdAt: MESSAGE_NAME.optional() });
+const START = z.strictObject({
+  kind: z.literal('start'),
+  ...TRIAL_FIELDS,
+  ...BASELINE_FIELDS,
+  holdAt: MESSAGE_NAME.optional(),
+  /** The longest time for which a start sends nothing on its way to that message. */
+  pauseMs: z.number().min(0).optional(),
+});
 type Start = z.infer<typeof START>;
 
 interface Starts extends Observation {
@@ -42,6 +51,17 @@ const PROBLEMS = {
 } as const satisfies Record<string, KnownProblem>;
 
 const IN_TURN: Start = { kind: 'start', before: [], sent: [], instances: 2, isBaseline: true };
+
+function holdBefore(held: Message, messages: readonly Message[]): Start {
+  const earlier = messages.slice(0, messages.indexOf(held) + 1);
+  const pausesMs = earlier.map(({ atMs }, at) => atMs - (earlier[at - 1]?.atMs ?? 0));
+  return { ...IN_TURN, isBaseline: undefined, holdAt: nameOfMessage(held), pauseMs: Math.ceil(Math.max(...pausesMs)) };
+}
+
+/** It does not matter which instance has done the work, so both get one name. */
+function withOneName([source, value, traits]: Fact, [first = '', second = '']: readonly string[]): Fact {
+  return [source, JSON.parse(JSON.stringify(value).replaceAll(second, first)) as JsonValue, { ...traits }];
+}
 
 async function plan(search: Planning): Promise<readonly Experiment<Start>[]> {
   if (search.instances === 1 || !search.survey.writesAtStart) return [];
@@ -68,10 +88,10 @@ async function plan(search: Planning): Promise<readonly Experiment<Start>[]> {
       result: { name: 'start', status: 0, body: '', durationMs: 0, messages },
     },
   ];
-  return [...holds].map((message) => ({ trial: { ...IN_TURN, isBaseline: undefined, holdAt: nameOfMessage(message) }, profiles }));
+  return [...holds].map((message) => ({ trial: holdBefore(message, messages), profiles }));
 }
 
-async function play({ holdAt }: Start, stage: TrialStage): Promise<Starts> {
+async function play({ holdAt, pauseMs = 0 }: Start, stage: TrialStage): Promise<Starts> {
   const { tap, service } = stage;
   const startApp = (): Promise<boolean> =>
     service.hosts.startApp().then(
@@ -90,7 +110,7 @@ async function play({ holdAt }: Start, stage: TrialStage): Promise<Starts> {
   const messages = [...seen];
 
   const second = startApp();
-  await service.settle(SILENCE_MS);
+  await service.settle(SILENCE_MS + pauseMs);
   tap.release();
   const areUp = await Promise.all([first, second]);
   await service.settle();
@@ -100,7 +120,7 @@ async function play({ holdAt }: Start, stage: TrialStage): Promise<Starts> {
   const { state } = await stage.outcomeOf([], []);
   return {
     results: [],
-    state: state.filter(([source]) => kindOf(source) === 'stored'),
+    state: state.filter(([source]) => kindOf(source) === 'stored').map((fact) => withOneName(fact, tap.apps)),
     messages,
     hasCrashed: tap.apps.some((app) => (tap.incarnations.get(app) ?? 1) > 1),
     ownCaveats: tap.apps.map((app) => restarted(app).id),
