@@ -7,19 +7,20 @@ import { joined } from '../access.js';
 import { factsIn } from '../facts.js';
 import { NAMES } from '../habits.js';
 import type { Judge } from '../judge/judge.js';
+import { leavesIn } from '../judge/paths.js';
 import type { AttemptRecord } from '../judge/rules.js';
-import { isAccepted } from '../judge/statuses.js';
+import { isAccepted, statusOf } from '../judge/statuses.js';
 import { consultedBy, type Message, type Observation, type Outcome, type Result } from '../observation.js';
 import { isWriter, type Profile } from '../profile.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
-import { isCall } from '../sources.js';
+import { isCall, routeOf } from '../sources.js';
 import type { Call } from '../stores/calls/calls.js';
 import { inTurn, type Sent, type Serial, serialOf, TRIAL_FIELDS } from '../trial.js';
 import { heldAt } from './concurrent/pairs.js';
 import { aimOf } from './concurrent/play.js';
 import { type Experiment, type Planning, shownMessage } from './experiment.js';
-import { diagnoseKnown, type KnownProblem, sending, stepsBeforeResponse } from './known-problem.js';
+import { diagnoseKnown, type KnownProblem, sending } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
 /** A longer hold may reach a timeout of the app. */
@@ -36,6 +37,7 @@ const WEBHOOK = z.strictObject({
   events: NAMES.optional(),
 });
 type Webhook = z.infer<typeof WEBHOOK>;
+type Callback = NonNullable<Outcome['callbacks']>[number];
 
 const says = 'left a state that an undisturbed delivery does not leave';
 const REPEATED = {
@@ -66,16 +68,30 @@ const PROBLEMS: Readonly<Record<Webhook['delivery'], KnownProblem>> = {
   },
 };
 
+const EXTRA_ENTRY: KnownProblem = {
+  ...REPEATED,
+  level: 'warning',
+  kind: 'entry for each delivery',
+  says: 'left one more entry than an undisturbed delivery, in data that no request reads',
+  isDeclarable: true,
+};
+
+/** Holds at the reply to the first call and at each later step, which may follow the response. */
+function holdsUntil({ route, atMs }: Callback, { name, result }: Profile, search: Planning): readonly Sent[] {
+  const steps = result.messages.filter((message) => message.isStep && message.atMs < Math.max(result.durationMs, atMs));
+  const cause = steps.findIndex(({ protocol }) => protocol === 'call');
+  if (cause !== -1 && atMs <= EARLY_MS_MAX)
+    return steps.slice(cause).map((step, at): Sent => ({ name, ...heldAt(step), ...(at === 0 && { holdsReply: true }) }));
+  const why = cause === -1 ? `${name} does not call its sender itself` : `its fake takes more than ${EARLY_MS_MAX / 1_000} s to send it`;
+  search.notTried(`an early webhook ${route}, because ${why}`);
+  return [];
+}
+
 async function ofCallbacks(profile: Profile, search: Planning): Promise<readonly Experiment<Webhook>[]> {
-  const steps = stepsBeforeResponse(profile);
   const { callbacks = [] } = (await search.observe(serialOf([profile.name]))) ?? {};
   const trials = callbacks.flatMap(({ route, atMs }, nth): readonly Webhook[] => {
     const trial = { kind: 'webhook', ...sending(profile), callback: { nth, route, waitMs: atMs + HANDLING_MS } } as const;
-    const cause = steps.findIndex(({ protocol }) => protocol === 'call');
-    const canBeEarly = nth === 0 && cause !== -1 && atMs <= EARLY_MS_MAX;
-    const holds = canBeEarly
-      ? steps.slice(cause).map((step, at): Sent => ({ name: profile.name, ...heldAt(step), ...(at === 0 && { holdsReply: true }) }))
-      : [];
+    const holds = nth === 0 ? holdsUntil({ route, atMs }, profile, search) : [];
     const next = callbacks.slice(nth + 1, nth + 2);
     return [
       ...holds.map((held) => ({ ...trial, delivery: 'early', sent: [held] }) as const),
@@ -88,9 +104,17 @@ async function ofCallbacks(profile: Profile, search: Planning): Promise<readonly
 }
 
 /** Each event comes twice, after its successor, and again at the end. */
-function ofEvents(events: readonly string[], { profiles: all }: Planning): readonly Experiment<Webhook>[] {
-  const profiles = events.flatMap((name) => all.filter((one) => one.name === name));
-  if (profiles.length < events.length) return [];
+async function ofEvents(events: readonly string[], search: Planning): Promise<readonly Experiment<Webhook>[]> {
+  const profileOf = (name: string | undefined): Profile | undefined => search.profiles.find((one) => one.name === name);
+  const first = profileOf(events[0]);
+  if (first === undefined) return [];
+  const rejected = (await search.observe(serialOf(events)))?.results.find((result) => !isAccepted(result));
+  if (rejected !== undefined) {
+    search.notTried(`the events ${events.join(', ')}, because ${rejected.name} gets ${statusOf(rejected)} in that order`);
+    return [];
+  }
+  // An event that needs an earlier one has no profile of its own.
+  const profiles = events.map((name): Profile => profileOf(name) ?? { ...first, name });
   const deliver = (delivery: Webhook['delivery'], order: readonly string[], profile: Profile): Experiment<Webhook> => ({
     trial: { ...serialOf(order), kind: 'webhook', delivery, events },
     profiles: [profile],
@@ -104,7 +128,8 @@ function ofEvents(events: readonly string[], { profiles: all }: Planning): reado
 
 async function plan(search: Planning): Promise<readonly Experiment<Webhook>[]> {
   const caused = await Promise.all(search.profiles.filter(isWriter).map((profile) => ofCallbacks(profile, search)));
-  return [...caused.flat(), ...search.survey.options.events.flatMap((events) => ofEvents(events, search))];
+  const declared = await Promise.all(search.survey.options.events.map((events) => ofEvents(events, search)));
+  return [...caused, ...declared].flat();
 }
 
 async function deliverEvents({ sent }: Webhook, stage: TrialStage): Promise<Observation> {
@@ -159,8 +184,9 @@ function traces({ results, state }: Outcome, serial: Outcome, judge: Judge): rea
   const causeMs = serial.callbacks?.[0]?.atMs ?? 0;
   const handling = effectsIn(serial.results).filter(({ atMs }) => atMs >= causeMs);
 
+  const hasMoreIn = (source: string): boolean => factsIn(state, source).length > factsIn(serial.state, source).length;
   const isTrace = (source: string): boolean => {
-    const hasMore = factsIn(state, source).length > factsIn(serial.state, source).length;
+    const hasMore = hasMoreIn(source);
     if (isCall(source)) return !hasMore;
     const writes = writesTo(source, results);
     if (writes.length === 0 || consulted.has(source) || writes.some(({ verb }) => verb !== 'insert')) return false;
@@ -170,7 +196,25 @@ function traces({ results, state }: Outcome, serial: Outcome, judge: Judge): rea
     return !hasMore || isWorkOnce || (work.length > 0 && comesFirst);
   };
   const sources = judge.comparer.differing(state, serial.state).filter(isTrace);
-  return sources.map((path) => ({ path, why: 'it follows the deliveries of webhooks, and nothing reads it' }));
+  return sources.map((path) => ({
+    path,
+    why: 'it follows the deliveries of webhooks, and nothing reads it',
+    ...(hasMoreIn(path) && !logsPath(path, serial) && { isDoubtful: true }),
+  }));
+}
+
+/** Only the path of a webhook tells a log of deliveries from a table of payments. */
+function logsPath(source: string, { state, callbacks = [] }: Outcome): boolean {
+  const paths = leavesIn(factsIn(state, source)).flatMap(({ value }) =>
+    typeof value === 'string' && value.startsWith('/') ? [value] : [],
+  );
+  return callbacks.some(({ route }) => paths.some((path) => route.endsWith(routeOf('', path))));
+}
+
+/** Whether a timeout of the app has ended the request during its hold. That is a slow provider, and no early webhook. */
+function hasGivenUp({ delivery, callback }: Webhook, outcome: Outcome, serial: Outcome): boolean {
+  const [ownMs = 0, usualMs = 0] = [outcome, serial].map(({ results }) => results[0]?.durationMs);
+  return delivery === 'early' && ownMs > usualMs + HANDLING_MS && ownMs < (callback?.waitMs ?? 0);
 }
 
 const undisturbed = ({ sent, events }: Webhook): Serial => (events === undefined ? inTurn(sent) : serialOf(events));
@@ -188,19 +232,25 @@ export const webhookKind: TrialKind<Webhook> = {
 
   assess(trial, outcome, judge) {
     const done = undisturbed(trial).sent;
-    const notes = judge
-      .outcomesOf(done)
-      .slice(0, 1)
-      .flatMap((serial) => traces(outcome, serial, judge));
-    const allowed = trial.delivery === 'late' ? notes : notes.filter(({ path }) => !isCall(path));
-    if (judge.leaves(done, outcome.state, { hasAttempts: true, notes: allowed })) return undefined;
-    return { problem: PROBLEMS[trial.delivery], outcome, expected: judge.baselines };
+    const [serial] = judge.outcomesOf(done);
+    if (serial !== undefined && hasGivenUp(trial, outcome, serial)) {
+      judge.excuses.push({
+        what: `an early webhook ${trial.callback?.route}`,
+        why: 'the app gives up its call before the fake sends that',
+      });
+      return undefined;
+    }
+    const all = serial === undefined ? [] : traces(outcome, serial, judge);
+    const allowed = trial.delivery === 'late' ? all : all.filter(({ path }) => !isCall(path));
+    const fitsWith = (notes: readonly AttemptRecord[]): boolean => judge.leaves(done, outcome.state, { hasAttempts: true, notes });
+    if (fitsWith(allowed.filter(({ isDoubtful }) => isDoubtful !== true))) return undefined;
+    return { problem: fitsWith(allowed) ? EXTRA_ENTRY : PROBLEMS[trial.delivery], outcome, expected: judge.baselines };
   },
 
   // An early webhook also explains what the pairs find in the same data.
   diagnose: (experiment, objection) => ({
     ...diagnoseKnown(experiment, objection),
-    ...(experiment.trial.delivery === 'early' && { scope: undefined }),
+    ...(objection.problem === PROBLEMS.early && { scope: undefined }),
   }),
 
   describe(experiment) {
