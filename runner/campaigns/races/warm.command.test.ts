@@ -20,6 +20,12 @@ const project = new UserProject({
   'app.races.js': `import { redis } from 'kelpie-dst';
     const requests = Object.fromEntries(['plain', 'remembersRejection', 'skipsKnownWrite', 'storesTotal'].map((name) => [name, ['POST', '/' + name]]));
     export default { app: './app.js', instances: 1, hosts: { redis: redis() }, requests };`,
+  'timer.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    setTimeout(() => redis.incrby('n', 100), 9000);
+    http.createServer(async (request, response) => response.end(await redis.set('n', Number(await redis.get('n')) + 1))).listen(80);`,
+  'timer.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './timer.js', hosts: { redis: redis() }, requests: { add: ['POST', '/'] } };`,
   'migrates.js': `import http from 'node:http'; import pg from 'pg';
     const pool = new pg.Pool({ connectionString: 'postgres://shop@db/shop' });
     if ((await pool.query("select to_regclass('totals') as found")).rows[0].found === null) await pool.query('create table totals as select 0 n');
@@ -50,6 +56,13 @@ test('state in memory neither hides a race nor causes a false alarm, with any nu
   const cold = races('app.races.js --workers 1 --cold');
   expect(idsOf(cold)).toEqual(idsOf(warm));
   expect(cold.tried.warmRuns).toBe(0);
+});
+
+test('trials are warm after the work that the start leaves to a timer', () => {
+  const { findings, tried } = races('timer.races.js --workers 1');
+  expect(findings).toMatchObject([{ id: 'lost-update/add' }]);
+  expect(tried.warmRuns).toBeGreaterThan(tried.runs / 2);
+  expect(project.shell(findings[0].reproduce).output).toContain('reproduced');
 });
 
 test('an app migrates once, most trials share its process, and its finding replays', () => {

@@ -102,9 +102,9 @@ export class Lane {
   }
 
   isWarm({ plan: { trial, habits }, isCold = false }: Wanted): boolean {
-    if (isCold || habits.warmUpMs !== undefined || playerOf(trial).needsOwnStart?.(trial) === true) return false;
-    // The second instance would go on polling during later trials.
-    if (trial.instances === 2 && habits.background.length > 0) return false;
+    if (isCold || playerOf(trial).needsOwnStart?.(trial) === true) return false;
+    // The polling and the timers of the second instance would fall into later trials.
+    if (trial.instances === 2 && (habits.background.length > 0 || habits.warmUpMs !== undefined)) return false;
     return ![EVERY_REQUEST, ...requestsIn(trial)].some((name) => this.cold.has(name));
   }
 

@@ -8,7 +8,7 @@ import type { Observation, RequestFacts } from '../../../../src/races/observatio
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
 import { EVERY_REQUEST } from '../running/lane.js';
-import { type Idle, isDoneAtResponse, type Studying } from './studying.js';
+import { type Idle, isDoneAtResponse, Studying } from './studying.js';
 
 /** Covers a delay of 10 s, like the wait for the slowest polling. */
 const LONG_SETTLE_MS = 12_500;
@@ -47,23 +47,29 @@ function isAtRest({
   return first.every((source) => second.includes(source));
 }
 
+/** Whether a request succeeds without the warm-up, and fails after it. Only new processes can show that. */
+async function comesTooLate(waiting: Studying, prompt: Studying, { name }: RequestFacts): Promise<boolean> {
+  const succeeds = async (studying: Studying, isCold: boolean): Promise<boolean> =>
+    (await studying.run(serialOf([name]), { isCold })).observation?.results.every(isSuccess) === true;
+  return !(await succeeds(waiting, false)) && !(await succeeds(waiting, true)) && (await succeeds(prompt, true));
+}
+
 /** Surveys the service once the delayed work of its start and setup has ended, unless a request has to come before that. */
 export async function warmedUp(studying: Studying): Promise<Idle> {
-  const [usual, cold] = [studying.habits, await studying.idle()];
-  if (isAtRest(cold)) return cold;
-  studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
-  const successes = (): Promise<boolean[]> =>
-    Promise.all(
-      cold.survey.requests.map(async ({ name }) => (await studying.run(serialOf([name]))).observation?.results.every(isSuccess) === true),
-    );
-  const before = await successes();
+  const first = await studying.idle();
+  if (isAtRest(first)) return first;
   for (const warmUpMs of WARM_UPS_MS) {
-    studying.habits = { ...usual, warmUpMs };
-    const idle = await studying.idle();
-    if (isAtRest(idle) && (await successes()).every((succeeds, at) => succeeds || before[at] === false)) return idle;
+    const waiting = new Studying(studying.lane, { ...studying.habits, warmUpMs });
+    const idle = await waiting.idle();
+    if (!isAtRest(idle)) continue;
+    const areLate = await Promise.all(first.survey.requests.map((request) => comesTooLate(waiting, studying, request)));
+    if (areLate.includes(true)) break;
+    studying.learn({ warmUpMs });
+    return idle;
   }
-  studying.habits = usual;
-  return cold;
+  // It would fall into one of the warm trials.
+  studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
+  return first;
 }
 
 async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<readonly LateWork[]> {
