@@ -2,6 +2,7 @@
  * The course of a search: a first look at the likeliest races, the study, and then the rounds of all kinds of trial. Batches follow from the plan,
  * and their results are taken in its order. So the report does not depend on the number of workers.
  */
+import { conflict, joined } from '../../../../src/races/access.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import type { Profile } from '../../../../src/races/profile.js';
@@ -22,8 +23,8 @@ import { Confirming } from './confirming.js';
 import { type Explored, Tally } from './tally.js';
 import { type Knowledge, type Pursued, Trying } from './trying.js';
 
-/** The requests that are raced before the others are studied, and the trials of each. */
-const PREVIEW = { requests: 3, trials: 6 };
+/** The requests that are raced before the others are studied, the trials of each, and the GETs that show their state. */
+const PREVIEW = { requests: 3, trials: 6, reads: 2 };
 /** Experiments between two checks of the app's memory, and so before their findings are printed. */
 const BATCH_SIZE = 16;
 /** Beyond so many experiments, each such part of a round has a running service of its own, in parallel with the others. */
@@ -57,6 +58,13 @@ export function chunksOf<T>(items: readonly T[], size: number): readonly (readon
 }
 
 const pairOf = ({ profiles }: Experiment): string => JSON.stringify(unique(profiles.map(({ name }) => name)));
+
+/** Every run sends these GETs, so a first look takes few: those that fill caches, and the first that read what the request writes. */
+function readsFor({ result }: Alone, gets: readonly Alone[]): readonly string[] {
+  const shows = (get: Alone): boolean => conflict(joined(result.messages), joined(get.result.messages));
+  const closest = gets.toSorted((a, b) => Number(shows(b)) - Number(shows(a))).slice(0, PREVIEW.reads);
+  return gets.filter((get) => hasEffects(get) || closest.includes(get)).map(({ request }) => request.name);
+}
 
 export function pursueAll(lane: Lane, knowledge: Knowledge, batch: readonly Experiment[]): Promise<readonly Pursued[]> {
   const trying = new Trying(lane, knowledge);
@@ -135,10 +143,11 @@ export class Explorer {
     const isGet = ({ request }: Alone): boolean => basics.habits.reads.includes(request.name);
     const writers = basics.requests.filter((one) => !isGet(one)).map((one) => ({ ...one, route: one.request.route }));
     if (writers.length <= PREVIEW.requests) return;
-    const fillingCaches = basics.requests.filter((one) => isGet(one) && hasEffects(one));
+    const gets = basics.requests.filter(isGet);
 
     for (const likely of likeliestOfEachRoute(writers).filter(hasEffects).slice(0, PREVIEW.requests)) {
-      const known = await lane.checked(() => study(lane, basics, [likely, ...fillingCaches]));
+      const habits = { ...basics.habits, reads: readsFor(likely, gets) };
+      const known = await lane.checked(() => study(lane, { ...basics, habits }, [likely, ...gets.filter(hasEffects)]));
       const confirming = new Confirming(lane, known, this.findings, this.#options.onFinding);
       this.#previewed = known;
       this.#ofPreview.count('pairs', 1);

@@ -4,7 +4,7 @@ import { jobStateOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
-import type { Observation, RequestFacts } from '../../../../src/races/observation.js';
+import type { Observation, RequestFacts, Result } from '../../../../src/races/observation.js';
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
 import { EVERY_REQUEST } from '../running/lane.js';
@@ -18,6 +18,8 @@ const WATCH_MS = 65_000;
 const WARM_UPS_MS: readonly number[] = [LONG_SETTLE_MS, 32_000];
 /** A periodic flush may follow a request at once. Other seeds send the request at other moments of the period. */
 const PHASE_SAMPLES = 8;
+/** More queries than this are first watched in one run. */
+const SEPARATE_QUERIES_MAX = 3;
 
 interface LateWork {
   readonly name: string;
@@ -72,6 +74,21 @@ export async function warmedUp(studying: Studying): Promise<Idle> {
   return first;
 }
 
+/** Queries leave the data to each other, so one run can show that none of them has late work. */
+async function quietQueries(
+  studying: Studying,
+  requests: readonly RequestFacts[],
+  unprompted: readonly string[],
+  comparer: Comparer,
+): Promise<readonly RequestFacts[]> {
+  const queries = requests.filter(({ isQuery }) => isQuery);
+  if (queries.length <= SEPARATE_QUERIES_MAX) return [];
+  const { observation, steps } = await studying.run({ ...watching(queries.map(({ name }) => name)), isPrompt: true });
+  const isQuiet = (result: Result): boolean => isDoneAtResponse(result, steps) && !result.messages.some(({ commits }) => commits);
+  const changed = changesOf(observation, comparer).flat();
+  return observation?.results.every(isQuiet) === true && changed.every((source) => unprompted.includes(source)) ? queries : [];
+}
+
 async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<readonly LateWork[]> {
   const unprompted = changesOf((await studying.run(watching([]))).observation, comparer).flat();
   const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
@@ -85,7 +102,8 @@ async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[],
     }
     return [];
   };
-  return (await Promise.all(requests.map(ofRequest))).flat();
+  const quiet = await quietQueries(studying, requests, unprompted, comparer);
+  return (await Promise.all(requests.filter((one) => !quiet.includes(one)).map(ofRequest))).flat();
 }
 
 /** What a long wait can hide: the changes of a request that expire, and a limit that resets. */
