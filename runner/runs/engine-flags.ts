@@ -41,7 +41,16 @@ export function tuneEngine(workers: number): void {
   if (workers >= availableParallelism()) for (const flag of WITHOUT_HELPERS) setFlagsFromString(flag);
 }
 
-/** For `races`, whose trials send PostgreSQL many short statements. Optimising its code would take a gigabyte, and more time than it saves. */
+const FOR_SERVICES = [
+  // Trials send PostgreSQL many short statements. Optimising its code would take a gigabyte, and more time than it saves.
+  '--no-wasm-dynamic-tiering',
+  '--no-wasm-tier-up',
+  // Each start loads the application again, and its shapes would keep every earlier copy in memory.
+  '--retain-maps-for-n-gc=0',
+  '--heap-growing-percent=50',
+];
+
+/** For `races`. Call it after `tuneEngine`, some of whose values it replaces, and before the first run. */
 export function tuneEngineForServices(): void {
-  for (const flag of ['--no-wasm-dynamic-tiering', '--no-wasm-tier-up']) setFlagsFromString(flag);
+  for (const flag of FOR_SERVICES) setFlagsFromString(flag);
 }

@@ -19,9 +19,9 @@ export class Threads {
   readonly #pool: WatchedPool;
 
   constructor(options: ThreadsOptions) {
-    tuneEngineForServices();
     this.#options = options;
     this.#pool = new WatchedPool(options);
+    tuneEngineForServices();
   }
 
   async execute(order: Order, onBegin: () => void): Promise<Recorded> {
