@@ -30,7 +30,7 @@ const ISOLATED_TESTS = [
 const REAL_TESTS = ['{src/real,src/fixtures/database/recorded,src/kelpie/hosting,runner/real-node}/**/*.test.ts'];
 
 const NOT_QUICK = ['**/node_modules/**', 'dist/**', ...Object.keys(SWEEPS), ...RELEASE_TESTS];
-const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000 };
+const BUILT = { globalSetup: './tools/suite/build-once.ts', testTimeout: 600_000, hookTimeout: 600_000 };
 const PROJECTS = [
   { name: 'quick-built', include: BUILT_TESTS, exclude: NOT_QUICK, ...BUILT },
   { name: 'quick-isolated', include: [...ISOLATED_TESTS, ...REAL_TESTS], exclude: [...NOT_QUICK, ...BUILT_TESTS] },

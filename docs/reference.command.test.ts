@@ -7,7 +7,7 @@ import { referencePages } from '../tools/reference/pages.js';
 
 const directory = join(import.meta.dirname, 'reference');
 
-test('the generated reference is what `npm run reference` writes, and has every export', { timeout: 300_000 }, () => {
+test('the generated reference is what `npm run reference` writes, and has every export', () => {
   const pages = referencePages(join(import.meta.dirname, '..'));
   const written = readdirSync(directory)
     .map((name) => [name, readFileSync(join(directory, name), 'utf8')] as const)

@@ -20,7 +20,7 @@ function bugs(...args: readonly string[]) {
 
 const documentOf = (stdout: string): readonly Detection[] => JSON.parse(stdout) as readonly Detection[];
 
-test('known bugs are found with any number of workers, and --gate reads the page', { timeout: 120_000 }, () => {
+test('known bugs are found with any number of workers, and --gate reads the page', () => {
   const asked = ['kv-write-through', 'state-only-commit', '--storms', '2', '--json'];
   const one = bugs(...asked, '--workers', '1', '--out', 'page.md');
   expect({ code: one.code, stderr: one.stderr }).toEqual({ code: 0, stderr: '' });
@@ -50,7 +50,7 @@ test('--gate leaves out a bug that takes few runs, but more seeds than the storm
   expect(documentOf(stdout).map(({ id }) => id)).toEqual(['kv-write-through']);
 });
 
-test('a bug that is not found is exit code 1', { timeout: 60_000 }, () => {
+test('a bug that is not found is exit code 1', () => {
   // This scenario has no agents, so it does not use the write-ahead log.
   const { code, stdout } = bugs('wal-no-replay', '--storms', '1', '--seeds', '1', '--workers', '1', '--scenario', 'kv-state-atomicity');
   expect(code).toBe(1);

@@ -67,7 +67,7 @@ describe.each(WAYS)('%s', (way, end) => {
     expect(JSON.parse(read(out, 'report.json'))).toEqual(report);
     expect(read(out, 'junit.xml')).toContain('<testsuite');
     expect(readdirSync(join(folder, out, 'failures'))).toHaveLength(report.failures.length);
-  }, 120_000);
+  });
 
   test('ends a storm, which says how to continue it', async () => {
     const out = `continued ${way}`;
@@ -75,20 +75,20 @@ describe.each(WAYS)('%s', (way, end) => {
     const { code, stdout, stderr } = await endedAt(args, () => read(out, 'results.jsonl') !== '', end);
     expect(code, stderr).toBe(130);
     expect(stdout).toMatch(/^\d+ runs not done: add --resume to the same command to run them$/m);
-  }, 120_000);
+  });
 
   test('ends the hunt for known bugs, which does not count the rest as missed', async () => {
     const { code, stdout } = await endedAt(['bugs'], (_, printed) => printed.includes('seeds of each storm'), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/known bugs found; interrupted, so \d+ not tried/);
-  }, 120_000);
+  });
 
   test('ends a search, which shows its progress', async () => {
     const args = ['explore', '--scenario', 'kv-state-atomicity', '--depth', '100', '--faults', '3', '--runs', '1000000'];
     const { code, stdout } = await endedAt(args, (stderr) => stderr.includes(' runs, '), end);
     expect(code).toBe(130);
     expect(stdout).toMatch(/not exhausted, no failure found: the search was interrupted \(\d+ of [\d ]+ known routes were run/);
-  }, 120_000);
+  });
 
   test('ends shrinking, which saves the smallest case so far', async () => {
     const out = `shrunk ${way}.json`;
@@ -101,19 +101,17 @@ describe.each(WAYS)('%s', (way, end) => {
     expect(small.bug).toBe('kv-write-through');
     expect(expected.verdict).toBe('violation');
     expect(log?.length).toBeGreaterThan(0);
-  }, 120_000);
+  });
 });
 
 test.each([
   ['before', 'process.kill(process.pid, "SIGINT")'],
   ['after', 'this.once("exit", () => setImmediate(() => process.kill(process.pid, "SIGINT")))'],
-])(
-  'Ctrl-C ends a starting determinism check, and the storm sees the signal %s that',
-  (when, interrupt) => {
-    const preload = join(folder, `${when}.cjs`);
-    writeFileSync(
-      preload,
-      `const { prototype } = require('node:child_process').ChildProcess;
+])('Ctrl-C ends a starting determinism check, and the storm sees the signal %s that', (when, interrupt) => {
+  const preload = join(folder, `${when}.cjs`);
+  writeFileSync(
+    preload,
+    `const { prototype } = require('node:child_process').ChildProcess;
     const { spawn } = prototype;
     prototype.spawn = function (options) {
       const result = spawn.call(this, options);
@@ -122,14 +120,12 @@ test.each([
       ${interrupt};
       return result;
     };`,
-    );
-    const args = ['-r', preload, bin, 'storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--json'];
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
-    expect({ status, stderr }).toEqual({ status: 130, stderr: '' });
-    expect(JSON.parse(stdout)).toMatchObject({ stopped: 'interrupted', failed: 0 });
-  },
-  120_000,
-);
+  );
+  const args = ['-r', preload, bin, 'storm', '--scenario', 'wal-recovery', '--seeds', '5000', '--json'];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+  expect({ status, stderr }).toEqual({ status: 130, stderr: '' });
+  expect(JSON.parse(stdout)).toMatchObject({ stopped: 'interrupted', failed: 0 });
+});
 
 test('a storm that was killed and resumed gives the same report as an uninterrupted one', async () => {
   const args = ['storm', '--scenario', 'kv-state-atomicity', '--bug', 'kv-write-through', '--seeds', '40', '--json', '--no-shrink'];
@@ -143,20 +139,16 @@ test('a storm that was killed and resumed gives the same report as an uninterrup
   const whole = await endedAt([...args, '--workers', '1'], never, inGroup('SIGKILL'));
   expect(timeless(resumed)).toEqual(timeless(whole));
   expect(timeless(whole)).toMatchObject({ seeds: 40, notRun: 0, stopped: null });
-}, 120_000);
+});
 
 test.each([
   ['waits for a debugger', ['run', '--scenario', 'wal-recovery', '--debug', '--debug-port', '0']],
   ['loads a module with an endless loop', ['storm', '--scenario', './endless.mjs']],
-])(
-  'Ctrl-C ends a command that %s',
-  async (_, args) => {
-    writeFileSync(join(folder, 'endless.mjs'), "import { writeSync } from 'node:fs'; writeSync(2, 'Waiting'); for (;;);");
-    let running: ChildProcess | undefined;
-    onTestFinished(() => void running?.kill('SIGKILL'));
-    const interrupt = (child: ChildProcess) => (running = child).kill('SIGINT');
-    const { code } = await endedAt(args, (stderr) => stderr.includes('Waiting'), interrupt);
-    expect(code).toBeNull();
-  },
-  60_000,
-);
+])('Ctrl-C ends a command that %s', async (_, args) => {
+  writeFileSync(join(folder, 'endless.mjs'), "import { writeSync } from 'node:fs'; writeSync(2, 'Waiting'); for (;;);");
+  let running: ChildProcess | undefined;
+  onTestFinished(() => void running?.kill('SIGKILL'));
+  const interrupt = (child: ChildProcess) => (running = child).kill('SIGINT');
+  const { code } = await endedAt(args, (stderr) => stderr.includes('Waiting'), interrupt);
+  expect(code).toBeNull();
+});

@@ -144,14 +144,14 @@ test('a failed Assert is not blamed on the engine', () => {
 
 test('the bound on the depth leaves the verdict open', () => {
   expect(check('Deep.tla', '--config', 'Plain.cfg', '--engine', 'embedded').code).toBe(3);
-}, 60_000);
+});
 
 describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test('TLC gets what the embedded engine refuses', () => {
     const { code, stdout } = check('Counter.tla', '--config', 'Replaced.cfg');
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Replaced +tlc +violated /m);
-  }, 60_000);
+  });
 
   test('modules beside it, a constraint and symmetry are given to TLC, whose jar may have a relative path', () => {
     copyFileSync(tlcPlace?.jar ?? '', join(folder, 'tlc.jar'));
@@ -159,7 +159,7 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Tickets +tlc +violated Free /m);
     expect(stdout).toMatch(/3 Take\n +held = \{a, b\}\n +last = 2\n/);
-  }, 60_000);
+  });
 
   test('TLC gets a model with which the embedded engine reaches a bound', () => {
     expect(check('Counter.tla', '--timeout', '1ms').stdout).toMatch(/^ ✗ Counter +tlc +error .*TLC did not finish/m);
@@ -172,18 +172,14 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
   test('a jar keeps its Java classes when those of another one do not fit', () => {
     const { stdout } = check('Both.tla', '--config', 'Plain.cfg', '--library', 'same.jar', '--library', 'newer.jar');
     expect(stdout).toMatch(/^ ✓ Plain +tlc +holds +3 /m);
-  }, 60_000);
+  });
 
   test.each([
     ['Rising', /violated Rising [^]*5 Reset\n +x = 1\n/],
     ['Begun', /violated [^]*1 initial state\n +x = 0\n/],
-  ])(
-    'the safety property %s is violated, with its states',
-    (name, states) => {
-      expect(check('Counter.tla', '--config', `${name}.cfg`)).toMatchObject({ code: 1, stdout: expect.stringMatching(states) });
-    },
-    60_000,
-  );
+  ])('the safety property %s is violated, with its states', (name, states) => {
+    expect(check('Counter.tla', '--config', `${name}.cfg`)).toMatchObject({ code: 1, stdout: expect.stringMatching(states) });
+  });
 
   test('a missing module is named, with a remedy', () => {
     expect(check('Uses.tla')).toMatchObject({ code: 2, stdout: expect.stringMatching(/uses the module Doubles.*--library/) });
@@ -194,5 +190,5 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(code).toBe(1);
     expect(stdout).toMatch(/^ ✗ Done +tlc +liveness .* a temporal property does not hold$/m);
     expect(stdout).toMatch(/4 Up\n +x = 3\n +and back to state 2 by Reset, again and again\n/);
-  }, 60_000);
+  });
 });

@@ -33,7 +33,7 @@ const closing: (() => Promise<void>)[] = [];
 beforeAll(async () => {
   compiled = await compile(['runner/kelpie-node.ts']);
   folder = await mkdtemp(join(tmpdir(), 'kelpie-node-'));
-}, 60_000);
+});
 
 afterEach(async () => {
   await Promise.all(closing.splice(0).map((close) => close()));
@@ -89,7 +89,7 @@ async function connect({ addresses }: Cluster): Promise<KelpieClient> {
 }
 
 describe('kelpie-node', () => {
-  test('two nodes serve a client, one is killed, and no acknowledged write is lost', { timeout: 60_000 }, async () => {
+  test('two nodes serve a client, one is killed, and no acknowledged write is lost', async () => {
     const change = { kelpie: { ...kelpie, placement: 'round-robin' }, log: { level: 'debug' } };
     const both = await cluster('kill', ['n1', 'n2'], change);
     const [first, second] = await Promise.all([both.start('n1'), both.start('n2')]);
@@ -131,7 +131,7 @@ describe('kelpie-node', () => {
     expect(total()).toBeGreaterThanOrEqual(80);
   });
 
-  test('after SIGTERM a node stops gracefully, and another node serves its actors at once', { timeout: 60_000 }, async () => {
+  test('after SIGTERM a node stops gracefully, and another node serves its actors at once', async () => {
     const both = await cluster('stop', ['n1', 'n2'], { kelpie: { ...kelpie, leaseMicros: 30_000_000, leaseRenewMicros: 10_000_000 } });
     const [first, second] = await Promise.all([both.start('n1'), both.start('n2')]);
     const client = await connect(both);
@@ -155,7 +155,7 @@ describe('kelpie-node', () => {
     for (const line of again.lines) expect(() => JSON.parse(line) as unknown).not.toThrow();
   });
 
-  test('actors come from a configured module; a module without actors is refused', { timeout: 60_000 }, async () => {
+  test('actors come from a configured module; a module without actors is refused', async () => {
     const own = join(folder, 'own-actors.mjs');
     await writeFile(
       own,
@@ -207,7 +207,7 @@ describe('kelpie-node', () => {
     expect(await child.ended).toBe(0);
   });
 
-  test('at the default level, a node tells of a peer that died and came back', { timeout: 60_000 }, async () => {
+  test('at the default level, a node tells of a peer that died and came back', async () => {
     const both = await cluster('peers', ['n1', 'n2']);
     const [first, second] = await Promise.all([both.start('n1'), both.start('n2')]);
     // A node that is no member yet watches nobody.
@@ -224,7 +224,7 @@ describe('kelpie-node', () => {
     expect(first.lines.filter((one) => one.includes('peer n2 cannot be reached')).length).toBeLessThanOrEqual(2);
   });
 
-  test('at the default level, a node tells of a full store', { timeout: 60_000 }, async () => {
+  test('at the default level, a node tells of a full store', async () => {
     const database = { kind: 'embedded', directory: 'full-store', bytesMax: 1_000_000 };
     const one = await cluster('full', ['n1'], { database });
     const node = await one.start('n1');
@@ -236,7 +236,7 @@ describe('kelpie-node', () => {
     expect(isTold()).toBe(true);
   });
 
-  test('a data directory that another node uses is refused', { timeout: 60_000 }, async () => {
+  test('a data directory that another node uses is refused', async () => {
     const one = await cluster('shared', ['n1']);
     await one.start('n1');
     const child = run('--config', await configFile({ node: 'n2', listen: await freeAddress(), dataDirectory: 'shared-n1' }));
@@ -325,7 +325,7 @@ describe('kelpie-node', () => {
     expect(child.errors()).toContain(`${file}: ${message}`);
   });
 
-  test('a stop that exceeds its time limit ends with exit code 1, and logs nothing else', { timeout: 60_000 }, async () => {
+  test('a stop that exceeds its time limit ends with exit code 1, and logs nothing else', async () => {
     const node = await (await cluster('hasty', ['n1'], { stopMicrosMax: 1 })).start('n1');
     await node.line('n1 is a member', (line) => line.includes('"msg":"member.join"'));
     node.kill('SIGTERM');
@@ -333,7 +333,7 @@ describe('kelpie-node', () => {
     expect(node.lines.filter((line) => line.includes('"level":50'))).toEqual([expect.stringContaining('too-slow')]);
   });
 
-  test('a node that no member admits ends with exit code 1 and the reason', { timeout: 60_000 }, async () => {
+  test('a node that no member admits ends with exit code 1 and the reason', async () => {
     const change = { kelpie: { ...kelpie, joinTries: 2 }, log: { level: 'debug' } };
     const first = await (await cluster('outside', ['n1', 'n2'], change)).start('n1');
     await first.line('n1 is a member', (line) => line.includes('"msg":"member.join"'));
@@ -343,7 +343,7 @@ describe('kelpie-node', () => {
     expect(second.lines.join('\n')).toContain('no member admitted this node to the cluster');
   });
 
-  test('a node whose only peer died before it was admitted takes the cluster over', { timeout: 60_000 }, async () => {
+  test('a node whose only peer died before it was admitted takes the cluster over', async () => {
     const both = await cluster('deserted', ['n1', 'n2']);
     const first = await both.start('n1');
     await first.line('n1 is a member', (line) => line.includes('"msg":"member.join"'));

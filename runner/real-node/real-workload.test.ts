@@ -93,7 +93,7 @@ const open: { close(): Promise<void> }[] = [];
 
 beforeAll(async () => {
   compiled = await compile(['runner/kelpie-node.ts', 'scenarios/workloads/bank.ts']);
-}, 60_000);
+});
 
 afterEach(() => Promise.all(open.splice(0).map((one) => one.close())));
 

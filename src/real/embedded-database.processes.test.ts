@@ -248,7 +248,7 @@ describe('the embedded store with several processes', () => {
     expect(text(await database.transaction().get(bytes('after')))).toBe('the kill');
   });
 
-  test('a full disk fails whole commits, ends no process, and loses nothing acknowledged', { timeout: 30_000 }, async () => {
+  test('a full disk fails whole commits, ends no process, and loses nothing acknowledged', async () => {
     const full = await mkdtemp(join(tmpdir(), 'kelpie-full-'));
     const program = `
       let refused = 0;

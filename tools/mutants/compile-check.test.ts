@@ -20,7 +20,7 @@ function mutation(replacement: string): Mutation {
   return { file, mutator: 'Test', span: { start: { line, column }, end: { line, column } }, replacement };
 }
 
-test('mutants that do not compile are found, and the sources stay unchanged', { timeout: 120_000 }, () => {
+test('mutants that do not compile are found, and the sources stay unchanged', () => {
   const before = readFileSync(join(root, file), 'utf8');
   const check = new CompileCheck(root, folder);
   const [wrong, right, alsoWrong, elsewhere] = check.refusals([

@@ -18,7 +18,7 @@ function mutation(replacement: string): Mutation {
   return { file, mutator: 'Test', span: { start, end: start }, replacement };
 }
 
-test('the test file that finds a mutant is returned, and the sources stay unchanged', { timeout: 180_000 }, async () => {
+test('the test file that finds a mutant is returned, and the sources stay unchanged', async () => {
   const before = readFileSync(join(root, file), 'utf8');
   const tests = new TestsBeside(root, folder, () => ['src/kelpie/deadlines.test.ts']);
   expect(await tests.killer(mutation("throw new Error('planted');\n"))).toBe('src/kelpie/deadlines.test.ts');
@@ -29,7 +29,7 @@ test('the test file that finds a mutant is returned, and the sources stay unchan
   expect(readFileSync(join(root, file), 'utf8')).toBe(before);
 });
 
-test('tests that fail without a mutant are rejected', { timeout: 60_000 }, async () => {
+test('tests that fail without a mutant are rejected', async () => {
   const tests = new TestsBeside(root, folder, (mutated) => [`${mutated}.no-such-test`]);
   await expect(tests.killer(mutation(''))).rejects.toThrow('src/kelpie/deadlines.ts.no-such-test fail without a mutant');
   tests.remove();

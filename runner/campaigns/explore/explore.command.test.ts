@@ -82,11 +82,9 @@ test('rejects a scenario without a small case, and lists those that have one', (
 test.each([
   ['old + 1', 1, 'counted 2'],
   ['1', 0, 'exhausted'],
-])(
-  'varies the commits of a host that ends by itself and writes %s',
-  (next, code, text) => {
-    const project = new UserProject({
-      'job.sim.js': `import { simulation, transact } from 'kelpie-dst';
+])('varies the commits of a host that ends by itself and writes %s', (next, code, text) => {
+  const project = new UserProject({
+    'job.sim.js': `import { simulation, transact } from 'kelpie-dst';
       export default simulation('job', async (sim) => {
         const key = Uint8Array.of(1);
         const count = await sim.host('job', (host) => transact(host.database, async (transaction) => {
@@ -96,32 +94,26 @@ test.each([
         })).finished;
         sim.assert(count === 1, 'counted ' + count);
       });`,
-    });
-    onTestFinished(() => project.remove());
-    expect(project.shell('npx kelpie-dst explore --workers 1')).toMatchObject({ code, output: expect.stringContaining(text) });
-  },
-  120_000,
-);
+  });
+  onTestFinished(() => project.remove());
+  expect(project.shell('npx kelpie-dst explore --workers 1')).toMatchObject({ code, output: expect.stringContaining(text) });
+});
 
 test.each([
   [500, ['never-checked/forgotten']],
   [1_500, ['explore/timeout', 'never-checked/forgotten']],
-])(
-  'lists the caveats of its runs, and says if a run of %i ms outlasts timeoutMs',
-  (ms, ids) => {
-    const project = new UserProject({
-      'slow.sim.js': `import { simulation } from 'kelpie-dst';
+])('lists the caveats of its runs, and says if a run of %i ms outlasts timeoutMs', (ms, ids) => {
+  const project = new UserProject({
+    'slow.sim.js': `import { simulation } from 'kelpie-dst';
       export default simulation('slow', { timeoutMs: 1_000 }, async (sim) => {
         void sim.eventually('forgotten', () => false, { withinMs: 9_000 });
         await sim.sleep(${ms});
       });`,
-    });
-    onTestFinished(() => project.remove());
-    expect(project.shell('npx kelpie-dst explore --workers 1').output).toMatch(
-      /caveat in \d+ runs?: The check 'forgotten' was never decided/,
-    );
-    const { output } = project.shell('npx kelpie-dst explore --workers 1 --json');
-    expect(JSON.parse(output)).toMatchObject({ caveats: ids.map((id) => ({ id })) });
-  },
-  120_000,
-);
+  });
+  onTestFinished(() => project.remove());
+  expect(project.shell('npx kelpie-dst explore --workers 1').output).toMatch(
+    /caveat in \d+ runs?: The check 'forgotten' was never decided/,
+  );
+  const { output } = project.shell('npx kelpie-dst explore --workers 1 --json');
+  expect(JSON.parse(output)).toMatchObject({ caveats: ids.map((id) => ({ id })) });
+});

@@ -45,7 +45,7 @@ describe('shrink', () => {
     const { stdout } = kelpie('storm', '--scenario', scenario, '--bug', bug, '--fail-fast', '--json');
     seed = String((JSON.parse(stdout) as StormReport).failures[0]?.smallest.seed);
     small = `${scenario}-${bug}-${seed}.min.json`;
-  }, 120_000);
+  });
 
   test('shrinks a failing seed, saves the case, and shows that each part is necessary', () => {
     const { code, stdout } = kelpie('shrink', seed, '--scenario', scenario, '--bug', bug, '--json');

@@ -29,12 +29,12 @@ test("a storm replaces the failures that it saved earlier, and leaves the user's
   expect(savedIn('own')).toContain('01-assert-wrong.min.json');
   expect(kelpie(`${storm} --resume --no-shrink`).code).toBe(1);
   expect(savedIn('own')).toEqual(['01-assert-wrong.html', '01-assert-wrong.json', '01-assert-wrong.txt', '07-outage.json', 'notes.md']);
-}, 120_000);
+});
 
 test('a storm saves a case that hangs its thread without shrinking it', () => {
   expect(kelpie('storm --scenario ./hangs.js --seeds 1 --out hung').code).toBe(1);
   expect(savedIn('hung').map((name) => name.replace(/^01-hang[^.]*/, ''))).toEqual(['.html', '.json', '.txt']);
-}, 180_000);
+});
 
 test('replay and shrink do not blame changed code for a saved nondeterminism', () => {
   expect(kelpie('storm --scenario ./leaks.js --seeds 45 --workers 1 --out leaked').code).toBe(1);
@@ -42,12 +42,12 @@ test('replay and shrink do not blame changed code for a saved nondeterminism', (
   expect(replayed.code).toBe(1);
   expect(replayed.output).not.toContain('has changed');
   expect(kelpie('shrink leaked/failures/01-*.json')).toEqual({ code: 2, output: expect.stringContaining('two runs are compared') });
-}, 120_000);
+});
 
 test('state that survives a run is found even if the second process repeats every seed in the same order', () => {
   const { code, output } = kelpie('storm --scenario ./leaks.js --seeds 3 --workers 1 --check-determinism');
   expect([code, output]).toEqual([1, expect.stringContaining('nondeterminism')]);
-}, 120_000);
+});
 
 test('an interrupted storm names no report that it did not write', () => {
   const { code, output } = project.shell(
@@ -55,7 +55,7 @@ test('an interrupted storm names no report that it did not write', () => {
   );
   expect([code, savedIn('stopped')]).toEqual([130, ['01-assert-wrong.json']]);
   expect(output).not.toContain('.txt');
-}, 120_000);
+});
 
 test('report rejects shards that ran different sources', () => {
   const shard = (index: number) => kelpie(`storm --scenario ./fails.js --seeds 3 --shard ${index}/3 --no-shrink --out shard-${index}`);
@@ -65,4 +65,4 @@ test('report rejects shards that ran different sources', () => {
   shard(3);
   expect(kelpie('report shard-1 shard-2').code).toBe(1);
   expect(kelpie('report shard-1 shard-2 shard-3')).toEqual({ code: 2, output: expect.stringContaining("'shard-3' ran different source") });
-}, 120_000);
+});

@@ -214,7 +214,7 @@ describe('the command', () => {
     writeFileSync(join(folder, 'torn.json'), '{');
     expect(kelpie('replay', 'torn.json').stderr).toContain("'torn.json' is not JSON");
     expect(kelpie('replay', 'nowhere.json').code).toBe(2);
-  }, 180_000);
+  });
 
   test('replays a seed twice', () => {
     const { code, stdout } = kelpie('replay', '3');
@@ -265,7 +265,7 @@ describe('the command', () => {
     const bare = (results: SeedResult[]) =>
       results.map((result) => ({ ...result, position: 0, twin: null })).sort((a, b) => Number(a.seed) - Number(b.seed));
     expect(bare(['shard-1', 'shard-2', 'shard-3'].flatMap(stored))).toEqual(bare(stored('whole')));
-  }, 120_000);
+  });
 
   test('report gives the same report again, also without the saved one, and combines shards', () => {
     const before = readFileSync(join(folder, 'whole', 'report.json'), 'utf8');
@@ -300,13 +300,13 @@ describe('the command', () => {
       [['shard-1', '--out', join('shard-1', 'storm.json')], 'the reports cannot be written to'],
     ] as const)
       expect(kelpie('report', ...folders)).toMatchObject({ code: 2, stderr: expect.stringContaining(text) as string });
-  }, 120_000);
+  });
 
   test('--check-determinism repeats every run', () => {
     const quiet = ['storm', '--scenario', 'kv-state-atomicity', '--seeds', '5', '--json'];
     expect(reportOf(kelpie(...quiet).stdout).determinismChecks).toEqual({ checked: 1, differed: 0 });
     expect(reportOf(kelpie(...quiet, '--check-determinism').stdout).determinismChecks).toEqual({ checked: 5, differed: 0 });
-  }, 60_000);
+  });
 
   test('--fail-fast ends the storm at the first failure, --budget after its time, and the rest is counted', () => {
     const fast = kelpie(...QUICK, '--seeds', '500', '--fail-fast', '--workers', '1');
@@ -316,7 +316,7 @@ describe('the command', () => {
     expect(short.stopped).toBe('budget');
     expect(short.seeds).toBeGreaterThan(0);
     expect(short.seeds + short.notRun).toBe(100_000);
-  }, 120_000);
+  });
 
   test('--from-git begins with the current commit', () => {
     const repository = join(folder, 'repository');
@@ -327,14 +327,14 @@ describe('the command', () => {
     const { stdout } = spawnSync(process.execPath, [bin, ...QUICK, '--seeds', '2', '--from-git'], { cwd: repository, encoding: 'utf8' });
     expect(head).toMatch(/^[0-9a-f]{40}$/);
     expect(reportOf(stdout)).toMatchObject({ from: head, seeds: 2 });
-  }, 60_000);
+  });
 
   test('rejects --from-git outside a Git repository', () => {
     expect(kelpie('storm', '--from-git')).toMatchObject({ code: 2, stderr: expect.stringContaining('git finds no commit here') as string });
   });
 });
 
-test('--runs spreads a storm by weight, and `report` reads it', { timeout: 120_000 }, () => {
+test('--runs spreads a storm by weight, and `report` reads it', () => {
   const asked = ['storm', '--scenario', 'checkpoint-restore', '--scenario', 'phantom-list', '--runs', '11', '--workers', '1'];
   const seedsIn = ({ stdout }: { stdout: string }) => (JSON.parse(stdout) as StormReport).scenarios.map(({ seeds }) => seeds);
   expect(seedsIn(kelpie(...asked, '--out', 'spread', '--json'))).toEqual([9, 2]);

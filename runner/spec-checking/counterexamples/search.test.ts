@@ -23,7 +23,7 @@ test('a bug of every module can be replayed, step by step or by a search in scen
   }
 });
 
-describe('a search', { timeout: 60_000 }, () => {
+describe('a search', () => {
   const capacity = { module: 'KelpieRegistry', invariant: 'CapacityBounds' };
 
   test('finds a run with the same violation', async () => {

@@ -262,7 +262,7 @@ describe('a client', () => {
     await expect(add({})).rejects.toThrow('perhaps because it uses TLS');
   });
 
-  test('stops retrying when it is closed', { timeout: 15_000 }, async () => {
+  test('stops retrying when it is closed', async () => {
     const client = await connect({ nodes: { n1: { host: '127.0.0.1', port: ports[0] } } });
     const outcomes = (): Promise<unknown> =>
       Promise.allSettled([client.actor(Counter, 'a').add(1), client.migrate(actorRef('counter', 'a'), 'n1')]);

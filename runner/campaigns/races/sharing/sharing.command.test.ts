@@ -125,7 +125,7 @@ describe.skipIf(!hasRedis)('a queue', () => {
 
     expect(await kelpie(`${shared('one')} --cold`)).toMatchObject(refusal(/has --cold false, and this command/));
     expect(await kelpie(shared('one'), { TILLS_KEY: 'other' })).toMatchObject(refusal(/behaves differently/));
-  }, 300_000);
+  });
 
   test('that is lost leaves a report without a result', async () => {
     const { ended } = start(project, `${shared('two')} --only tip --out lost`);
