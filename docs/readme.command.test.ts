@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { findProgram, MONGOD, MYSQLD } from '../src/servers/lockstep/programs.js';
 import { allPages, writtenPages } from '../tools/reference/manual.js';
 import { blocksOf, type Step, stepsOf } from './fixtures/page-steps.js';
 
@@ -26,6 +27,10 @@ const SESSION_MILLIS_MAX = 600_000;
 
 /** What the pages tell the reader to install. */
 const INSTALLED = ['express', 'ioredis', 'pg'];
+
+const NEEDS_SERVER = { 'docs/stores/mysql.md': MYSQLD, 'docs/stores/mongodb.md': MONGOD };
+const lacksServer = new Set<string>();
+for (const [page, binary] of Object.entries(NEEDS_SERVER)) await findProgram(binary).catch(() => lacksServer.add(page));
 
 /** The shown lines that are not in the output, or not in their order. */
 function missingIn(output: string, lines: readonly string[]): readonly string[] {
@@ -84,7 +89,7 @@ describe('sessions', () => {
   for (const page of pages) {
     const steps = stepsOf(join(root, page));
     if (!steps.some(({ kind }) => kind === 'command')) continue;
-    test(page, { timeout: SESSION_MILLIS_MAX }, () => {
+    test.skipIf(lacksServer.has(page))(page, { timeout: SESSION_MILLIS_MAX }, () => {
       const cwd = makeProject();
       try {
         for (const step of steps) take(step, cwd);

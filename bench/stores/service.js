@@ -66,9 +66,9 @@ const ROUTES = {
 
 const routes = await ROUTES[url.split(':')[0]]();
 
-http
-  .createServer(async (request, response) => {
-    const result = await routes[request.url.slice(1)]();
-    response.end(request.method === 'GET' ? JSON.stringify(result) : '');
-  })
-  .listen(3000);
+async function respond(request, response) {
+  const result = await routes[request.url.slice(1)]();
+  response.end(request.method === 'GET' ? JSON.stringify(result) : '');
+}
+
+http.createServer((request, response) => void respond(request, response)).listen(3000);

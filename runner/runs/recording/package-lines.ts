@@ -62,7 +62,7 @@ export interface PackageCall {
 
 /** The verb, and for SQL the first table. For MongoDB, the collection and the method. */
 const subjectOf = (text: string): string =>
-  `${/\w+(?:\.[\w.]+(?=\())?/.exec(text)?.[0]} ${/\b(?:from|into|update) ([\w."]+)/i.exec(text)?.[1]}`;
+  `${/\w+(?:\.[\w.]+(?=\())?/.exec(text)?.[0]} ${/\b(?:from|into|update) ([\w."`]+)/i.exec(text)?.[1]}`;
 
 /** A line is a helper if what it sends for one caller has nothing in common with what it sends for another. */
 function helpersIn(calls: readonly PackageCall[]): ReadonlySet<string> {

@@ -46,7 +46,7 @@ export class Messages {
   }
 }
 
-export class WireClosed extends Error {
+class WireClosed extends Error {
   constructor() {
     super('the private server has died or closed a connection, perhaps for lack of memory or disk space; run the command again');
   }

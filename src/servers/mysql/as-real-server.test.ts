@@ -45,7 +45,7 @@ async function play(seed, level, clients, comeToRest) {
       steps.at(-1).ended.push(`${session}: ${result}`);
     });
     await comeToRest(waiting, steps.length - 1);
-    ended.sort();
+    ended.sort((a, b) => (a < b ? -1 : 1));
     steps.at(-1).waiting = waiting.size;
   }
   return structuredClone(steps);

@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { projectWith } from '../../node/loader/fixtures/projects.js';
-import { withQueries } from './queries.js';
+import { withQueries } from '../postgres/setup/queries.js';
 import { scriptsOf as scriptsOfOwner } from './schema.js';
 
 const scriptsOf = (schema, directory, onCaveat) => scriptsOfOwner(schema, { maker: 'postgres', directory }, onCaveat);

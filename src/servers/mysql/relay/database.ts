@@ -13,7 +13,7 @@ import { PAUSE } from './functions.js';
 export const LOADING_MODE = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
 const DIGEST_LENGTH = 16;
 const CASCADE = /REFERENCES (?:`(?:[^`]|``)+`\.)?(`(?:[^`]|``)+`) .*\b(?:CASCADE|SET NULL)/g;
-const COUNTER_TYPE = /^ {2}`.*` (\w+).* AUTO_INCREMENT\b/m;
+const COUNTER_COLUMN = /^ {2}(`(?:[^`]|``)+`) (\w+).* AUTO_INCREMENT\b/m;
 const WRITE_IN_PROCEDURE = /(?<=(?:;|\b(?:begin|then|else|do|loop|repeat))\s+)(?:insert|update|delete|replace)\b(?!\s*\()/gi;
 
 interface Known {
@@ -89,13 +89,15 @@ export class Database {
   }
 
   async spreadIds(startOf: (table: string) => number | undefined, shift: number): Promise<void> {
-    for (const { name, create } of (await this.structure()).tables) {
-      const type = COUNTER_TYPE.exec(create)?.[1];
+    for (const { name, create, triggers } of (await this.structure()).tables) {
+      const [, column = '', type] = COUNTER_COLUMN.exec(create) ?? [];
       const start = startOf(name);
       if (type === undefined || type === 'tinyint' || start === undefined || this.#known.get(name)?.isSpread === true) continue;
       const isSmall = type === 'smallint' || type === 'mediumint';
       const nextId = isSmall ? Number((await nextIdOf(this.#admin, this.name, name)) ?? 1) + shift : start;
-      await this.#setCounter(name, String(nextId), true);
+      const mayInsert = triggers.length === 0 && create.includes('\n) ENGINE=InnoDB');
+      if (!mayInsert || !(await this.#insertAndUndo(name, column, nextId - 1))) await this.#setCounter(name, String(nextId));
+      Object.assign(this.#known.get(name) ?? {}, { nextId: String(nextId), isSpread: true });
     }
   }
 
@@ -146,7 +148,11 @@ export class Database {
 
   async #define({ sql, sqlMode }: Definition): Promise<void> {
     await this.#admin.run(`set sql_mode = '${sqlMode}'`);
-    await this.#admin.run(sql).finally(() => this.#admin.run(`set sql_mode = '${LOADING_MODE}'`));
+    try {
+      await this.#admin.run(sql);
+    } finally {
+      await this.#admin.run(`set sql_mode = '${LOADING_MODE}'`);
+    }
   }
 
   /** @param isUsed false for a table that was just created, and has no triggers yet */
@@ -163,8 +169,20 @@ export class Database {
     if (this.#known.get(name)?.nextId !== nextId) await this.#setCounter(name, nextId);
   }
 
-  async #setCounter(table: string, nextId: string | undefined, isSpread = false): Promise<void> {
+  /** That raises the counter too, and is much quicker than ALTER TABLE. False if a constraint rejects the row. */
+  async #insertAndUndo(table: string, column: string, id: number): Promise<boolean> {
+    const insert = `insert ignore into ${pathOf(this.name, table)} (${column}) values (${id})`;
+    const [row] = await this.#admin
+      .run<{ count: number }>(`begin; ${insert}; select row_count() count; rollback`)
+      .catch(async (error: unknown) => {
+        if (!(error instanceof StatementError)) throw error;
+        return this.#admin.run<{ count: number }>('rollback');
+      });
+    return row?.count === 1;
+  }
+
+  async #setCounter(table: string, nextId: string | undefined): Promise<void> {
     await this.#admin.run(`alter table ${pathOf(this.name, table)} auto_increment = ${nextId ?? 1}`);
-    Object.assign(this.#known.get(table) ?? {}, { nextId, isSpread });
+    Object.assign(this.#known.get(table) ?? {}, { nextId, isSpread: false });
   }
 }

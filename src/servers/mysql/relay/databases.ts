@@ -113,6 +113,7 @@ export class Databases {
 
   async spreadIds({ starts, shift }: IdRanges): Promise<void> {
     for (const database of await this.#current()) await database.spreadIds((table) => starts[this.#prefixOf(database) + table], shift);
+    await this.#loaded();
   }
 
   async contents(known: Readonly<Record<string, string>>): Promise<Readonly<Record<string, Contents>>> {

@@ -12,7 +12,7 @@ const DELIMITER = /^[ \t]*delimiter[ \t]+(\S+).*$/gim;
 const BATCH_LENGTH_MAX = 4_000_000;
 
 /** Statements that are sent together, since only the server knows where one with a body ends. */
-export interface Batch {
+interface Batch {
   readonly start: number;
   readonly end: number;
 }
@@ -29,7 +29,7 @@ function split(code: string, { start, end }: Batch, delimiter: string): readonly
   return batches;
 }
 
-export function batchesOf(sql: string): readonly Batch[] {
+function batchesOf(sql: string): readonly Batch[] {
   const code = codeOf(sql);
   const batches: Batch[] = [];
   let delimiter = ';';
