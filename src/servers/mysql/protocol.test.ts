@@ -20,6 +20,10 @@ test.each([
   expect([mysqlOperation(sql).verb, writtenTables(standardSql(sql))]).toEqual([verb, tables]);
 });
 
+test('a comment does not swallow the next lines', () => {
+  expect(mysqlOperation("-- why\nselect '#' # what\nfrom t").text).toBe("select '#' from t");
+});
+
 test('a signature has no values', () => {
   expect(mysqlOperation("update `t` set v = 'a\\'b', w = 12 where k = ?").signature).toBe('update "t" set v = ?, w = ? where k = ?');
 });

@@ -4,7 +4,7 @@ import { sqlOperation } from '../../wire/sql.js';
 import { Messages } from '../lockstep/wire.js';
 import { COMMAND, Fields, HEADER_BYTES, MARK, messageLength, payloadOf, sequenceOf } from './packets.js';
 import { remembered } from './remembered.js';
-import { standardSql } from './sql-text.js';
+import { standardSql, withoutComments } from './sql-text.js';
 
 export const MYSQL = 'MySQL';
 
@@ -18,11 +18,11 @@ const ENDS_IMPLICITLY = /^(?:(?:create|drop)\b(?! temporary)|alter|rename|trunca
 
 function operationOf(sql: string): Operation {
   const standard = standardSql(sql);
-  const operation = { ...sqlOperation(MYSQL, standard), text: sql.replace(/\s+/g, ' ').trim() };
+  const operation = { ...sqlOperation(MYSQL, standard), text: withoutComments(sql).replace(/\s+/g, ' ').trim() };
   const line = standard.trim();
   if (USES_NO_DATA.test(line)) return { ...operation, verb: 'none', isWrite: false, isStep: false };
   if (SETS_FROM_DATA.test(line)) return { ...operation, verb: 'read', isStep: true };
-  return REPLACES.test(sql) ? { ...operation, verb: 'update' } : operation;
+  return REPLACES.test(operation.text) ? { ...operation, verb: 'update' } : operation;
 }
 
 export const mysqlOperation = remembered(operationOf);

@@ -19,6 +19,9 @@ export function codeOf(sql: string): string {
   });
 }
 
+export const withoutComments = (sql: string): string =>
+  sql.replace(TOKEN, (_token: string, string?: string, name?: string) => string ?? name ?? ' ');
+
 /** Replaces the matches of a global pattern that are code. @param replacement gets the matched part of `sql` */
 export function replaceInCode(sql: string, pattern: RegExp, replacement: (found: string) => string): string {
   let result = '';

@@ -60,19 +60,22 @@ export class Databases {
   /** For a new run. */
   async begin(image: Image): Promise<void> {
     const mayKeepName = this.#main !== undefined && !Object.hasOwn(image.databases, this.#main.name);
+    this.#unclaimedName = undefined;
+    await this.#load(image, mayKeepName ? this.mainName : image.main, false);
     this.#unclaimedName = image.main;
     this.#template = image.databases[image.main];
-    await this.#load(image, mayKeepName ? this.mainName : image.main, false);
   }
 
-  restore(image: Image): Promise<void> {
-    return this.#load(image, this.mainName, true);
+  async restore(image: Image): Promise<void> {
+    if (!this.#isListKnown) await this.#current();
+    await this.#load(image, this.mainName, true);
   }
 
   async image(): Promise<Image> {
     const databases: Record<string, DatabaseImage> = {};
+    const all = await this.#current();
     const main = this.#unclaimedName ?? this.mainName;
-    for (const database of await this.#current()) databases[database === this.#main ? main : database.name] = await database.image();
+    for (const database of all) databases[database === this.#main ? main : database.name] = await database.image();
     return { main, databases, globals: await this.#changedGlobals() };
   }
 
@@ -90,19 +93,11 @@ export class Databases {
 
   /** Somebody may see the name of the main database. */
   async reveal(): Promise<void> {
-    if (this.#unclaimedName === undefined || this.#unclaimedName === this.mainName) return;
+    if (this.#unclaimedName === undefined) return;
     await this.#current();
+    if (this.#unclaimedName === undefined || this.#unclaimedName === this.mainName) return;
     await this.#moveMain(this.#unclaimedName);
     await this.#loaded();
-  }
-
-  /** While it is empty, a database that a client has made is the main one. */
-  async adopt(name: string): Promise<void> {
-    const made = (await this.#current()).find((database) => database.name === name && database !== this.#main);
-    if (made === undefined || this.#unclaimedName === undefined || ((await this.#main?.structure())?.tables.length ?? 0) > 0) return;
-    await this.#remove(this.#main);
-    this.#main = made;
-    this.#unclaimedName = undefined;
   }
 
   async layout(): Promise<Layout> {
@@ -161,6 +156,7 @@ export class Databases {
       // A client may have dropped it, and made it again.
       this.#main = this.#real.get(this.mainName) ?? this.#main;
       this.#isListKnown = true;
+      await this.#adoptMade();
     }
     const all = [...this.#real.values()].sort((a, b) => (this.#prefixOf(a) < this.#prefixOf(b) ? -1 : 1));
     let written = await this.#admin.run<{ database: string; name: string }>(WRITTEN_TABLES);
@@ -169,6 +165,16 @@ export class Databases {
       written = all.flatMap((database) => database.forgetRows(before).map((name) => ({ database: database.name, name })));
     }
     return all;
+  }
+
+  /** While the main database is empty and unnamed, one that a schema or a client has made takes its place. */
+  async #adoptMade(): Promise<void> {
+    const [name] = [...this.#real.keys()].filter((one) => one !== this.mainName).sort();
+    if (name === undefined || this.#unclaimedName === undefined) return;
+    if (this.#real.has(this.mainName) && (await this.#main?.structure())?.tables.length !== 0) return;
+    await this.#remove(this.#main);
+    this.#main = this.#named(name);
+    this.#unclaimedName = undefined;
   }
 
   async #moveMain(name: string): Promise<void> {

@@ -112,7 +112,7 @@ class Relay implements MysqlRelay {
   }
 
   async query(sql: string, database: string | null, moment: Moment): Promise<Queried> {
-    if (database !== null) await this.#provide(database);
+    if (database !== null) await this.#databases.provide(database);
     else if (MAY_SEE_NAME.test(sql)) await this.#databases.reveal();
     const connection = await this.#directIn(database ?? this.#databases.mainName);
 
@@ -185,16 +185,7 @@ class Relay implements MysqlRelay {
       connection.close();
     }
     await this.#databases.notice('create');
-
-    // A dump may create its database itself.
-    const [other, another] = Object.keys((await this.#databases.image()).databases).filter((name) => name !== MAIN_DATABASE);
-    if (other !== undefined && another === undefined) await this.#databases.adopt(other);
     return { image: await this.#databases.image(), caveats };
-  }
-
-  async #provide(database: string): Promise<void> {
-    await this.#databases.provide(database);
-    await this.#databases.adopt(database);
   }
 
   async #directIn(database: string): Promise<Connection> {
@@ -208,7 +199,7 @@ class Relay implements MysqlRelay {
     const payload = payloadOf(message);
     if (asksForTls(payload)) return this.#sessions.reply({ session: session.number, bytes: '' });
     const login = loginIn(payload);
-    await this.#provide(login.database);
+    await this.#databases.provide(login.database);
     const response = await session.logIn(login);
     this.#sessions.reply({
       session: session.number,
@@ -233,7 +224,7 @@ class Relay implements MysqlRelay {
         session.post(payload);
         return this.#sessions.reply({ session: session.number, bytes: '' });
       case COMMAND.initDatabase:
-        await this.#provide(payload.toString('utf8', 1));
+        await this.#databases.provide(payload.toString('utf8', 1));
         return session.pass(payload);
       case COMMAND.changeUser:
         return this.#changeUser(session, databaseOfChangeUser(payload));
@@ -247,7 +238,7 @@ class Relay implements MysqlRelay {
 
   /** The user stays root. */
   async #changeUser(session: Session, database: string): Promise<void> {
-    await this.#provide(database);
+    await this.#databases.provide(database);
     if (database !== '') await session.connection.exchange(commandOf(COMMAND.initDatabase, database));
     session.pass(commandOf(COMMAND.resetConnection));
   }
@@ -269,7 +260,7 @@ class Relay implements MysqlRelay {
     if (/(?:^|;)\s*kill\b/i.test(code) && !KILLS.test(code))
       throw new Error('KILL is simulated only as a single statement with a literal id');
     const [, database] = USES.exec(sql) ?? ENSURES_DATABASE.exec(sql) ?? [];
-    if (database !== undefined) await this.#provide(unquoted(database));
+    if (database !== undefined) await this.#databases.provide(unquoted(database));
     await this.#databases.notice(code);
     for (const caveat of rewritten.caveats) this.#sessions.caveat(caveat);
     return statement;

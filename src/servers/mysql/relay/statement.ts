@@ -48,7 +48,7 @@ export class Statement {
   /** @param literals of its parameters */
   commandWith(literals: readonly string[], transaction: number): Command {
     const shown = literals.map((literal) => (literal.length <= VALUE_LENGTH_MAX ? literal : `${cut(literal, VALUE_LENGTH_MAX)}'`));
-    return { text: shortSql(withLiterals(this.sql, shown), []), transaction, ...this.#tables };
+    return { text: shortSql(withLiterals(this.operation.text, shown), []), transaction, ...this.#tables };
   }
 
   resultOf(response: Response, isBinary: boolean): Pick<Outcome, 'result' | 'errorCode'> {
