@@ -54,6 +54,7 @@ async function startOf(
   if (!isProgram(schema)) return { scripts: product.scriptsOf(schema, place, running.caveat) };
   const migration = await migrated(product, schema, place);
   running.realServers.keep(migration.answers);
+  for (const caveat of migration.caveats) running.caveat(caveat);
   return { image: migration.image };
 }
 

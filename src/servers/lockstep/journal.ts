@@ -42,7 +42,8 @@ export class Journal {
   }
 
   add(question: string, answer: string): void {
-    this.#length += question.length + answer.length;
+    // The first question has the schema, which the run holds anyway.
+    this.#length += (this.#length === 0 ? 0 : question.length) + answer.length;
     if (this.#length <= LENGTH_MAX) this.#exchanges.push([question, answer]);
     else this.#exchanges = [];
   }

@@ -8,6 +8,8 @@ import type { MigrationData } from './migration.js';
 import type { Product } from './product.js';
 import { Sessions } from './sessions.js';
 
+const LASTING_CAVEATS = /\/(?:events|accounts|inner-timeout)$/;
+
 const order = workerData as ProgramOrder & { readonly productUrl: string };
 
 await runProgram<MigrationData>(order, async () => {
@@ -20,6 +22,11 @@ await runProgram<MigrationData>(order, async () => {
       lockstep.ask('begin', { scripts: [] });
       new Sessions(product, lockstep, running).listen(order.port);
     },
-    data: (inputs) => ({ image: lockstep?.ask('image'), inputs }),
+    data: (inputs, caveats) => ({
+      image: lockstep?.ask('image'),
+      inputs,
+      // The others are about the run of the program, and not about what it leaves.
+      caveats: caveats.filter(({ id }) => LASTING_CAVEATS.test(id)),
+    }),
   };
 });

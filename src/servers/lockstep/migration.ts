@@ -1,6 +1,6 @@
 /** The data that a schema program leaves in a real server. It is kept in the thread, on disk and in case files. */
 import { relative, resolve } from 'node:path';
-import type { ServerAnswers } from '../../core/run.js';
+import type { Caveat, ServerAnswers } from '../../core/run.js';
 import { cachedData, type FileTree } from '../schema/data-cache.js';
 import { digestOf } from '../schema/inputs.js';
 import { type Place, type PreparedProgram, prepareProgram } from '../schema/program.js';
@@ -15,16 +15,15 @@ const ENTRY = 'migrated.json';
 export interface MigrationData {
   readonly image: unknown;
   readonly inputs: readonly string[];
+  readonly caveats: readonly Caveat[];
 }
 
 /** With paths that are the same on another machine. */
-interface Kept {
-  readonly image: unknown;
+interface Kept extends Omit<MigrationData, 'inputs'> {
   readonly digests: readonly (readonly [path: string, digest: string])[];
 }
 
-export interface Migrated {
-  readonly image: unknown;
+export interface Migrated extends Kept {
   readonly answers: () => ServerAnswers;
 }
 
@@ -42,8 +41,8 @@ async function keptJson(product: Product, program: PreparedProgram, { directory 
 
   const migrate = async (): Promise<FileTree> => {
     const thread = new URL('./migration-thread.js', import.meta.url);
-    const { image, inputs } = await program.run<MigrationData>(thread, { productUrl: product.moduleUrl.href });
-    const kept: Kept = { image, digests: inputs.map((path) => [relative(directory, path), digestOf(path)]) };
+    const { inputs, ...data } = await program.run<MigrationData>(thread, { productUrl: product.moduleUrl.href });
+    const kept: Kept = { ...data, digests: inputs.map((path) => [relative(directory, path), digestOf(path)]) };
     return new Map([[ENTRY, Buffer.from(JSON.stringify(kept))]]);
   };
   return jsonIn(await cachedData(cacheDirectory(), [directory, program.key], migrate, (tree) => isCurrent(jsonIn(tree))));
@@ -57,7 +56,7 @@ export async function migrated(product: Product, schema: SchemaProgram, place: P
 
   const program = prepareProgram(schema, place, { DATABASE_URL: product.urlOf(`${place.host}:${place.port}`) });
   const json = await keptJson(product, program, place);
-  const result: Migrated = { image: keptIn(json).image, answers: () => Object.fromEntries([sealed(program.key, json)]) };
+  const result: Migrated = { ...keptIn(json), answers: () => Object.fromEntries([sealed(program.key, json)]) };
   known.set(options, result);
   return result;
 }

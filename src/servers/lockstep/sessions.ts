@@ -101,7 +101,7 @@ export class Sessions {
     if (!this.#process.step('statement', command.signature.split(' ', LABEL_WORDS).join(' '))) return;
     const verdict = this.#process.judgeSql('statement');
     if (verdict?.kind === 'terminate') this.#close(session);
-    else if (verdict?.kind === 'delay') this.#process.ambient.after(verdict.micros, send);
+    else if (verdict?.kind === 'delay') this.#process.ambient.after(verdict.micros, () => void (this.#open.has(session.number) && send()));
     else send();
   }
 

@@ -38,7 +38,8 @@ export interface Image {
 }
 
 export type Queried =
-  | { readonly rows: readonly Row[] }
+  /** `isIndirect`: it has named a view or a routine, which may read the clock. */
+  | { readonly rows: readonly Row[]; readonly isIndirect: boolean }
   | { readonly error: { readonly message: string; readonly errno: number; readonly sqlState: string } }
   /** It would wait for a lock. */
   | { readonly isBlocked: true };

@@ -55,9 +55,11 @@ describe.skipIf(!hasServer)('databases', () => {
         'select id, text from log',
         'table a',
       ];
-      return Promise.all([...queries, 'select @@global.sql_mode = ""', "show databases like 'other'"].map((sql) => answer(client, sql)));
+      return Promise.all(
+        [...queries, 'select @@global.sql_mode = ""', "show databases like 'other'", 'show events'].map((sql) => answer(client, sql)),
+      );
     };
-    const expected = ['7,1.2345678806304932,00FF,é,5,10 9,,,,,', '1,7', "1,it's \\ ; 2,it's \\ ; 3,it's \\ ;", '7 9', '0', ''];
+    const expected = ['7,1.2345678806304932,00FF,é,5,10 9,,,,,', '1,7', "1,it's \\ ; 2,it's \\ ; 3,it's \\ ;", '7 9', '0', '', ''];
     const damages = [
       'do 0',
       'delete from parent',
@@ -65,6 +67,7 @@ describe.skipIf(!hasServer)('databases', () => {
       'alter table log add x int',
       'set global sql_mode = ""',
       'create database other',
+      'create event e on schedule every 1 day do do 0',
       'drop database shop',
     ];
     const hashes = new Set();
@@ -125,6 +128,17 @@ describe.skipIf(!hasServer)('time and randomness', () => {
     for (const field of ['UUID()', 'r', 'ids']) expect(other[field]).not.toBe(first[field]);
   });
 
+  test('a column called error_count and a view see the simulated clock', async () => {
+    const seen = await resultIn(async (db) => {
+      const secondsNow = () => db.query('select s from clock')[0].s;
+      const client = await connect();
+      const before = secondsNow();
+      await sleep(30_000);
+      return [secondsNow() - before, Number(await answer(client, 'select unix_timestamp() error_count')) - before];
+    }, 'create view clock as select unix_timestamp() s');
+    expect(seen).toEqual([30, 30]);
+  });
+
   test('what cannot be pinned ends the run, even if the client catches errors', async () => {
     const run = inApp(async () => answer(await connect(), 'select uuid_short()'));
     await expect(run).rejects.toThrow('UUID_SHORT() is not simulated');
@@ -132,6 +146,7 @@ describe.skipIf(!hasServer)('time and randomness', () => {
 
   test.each([
     ['show global status like "Uptime"', 'mysql/server-status'],
+    ['select id from `information_schema`.`processlist`', 'mysql/server-status'],
     ['grant all on *.* to ben', 'mysql/accounts'],
     ['create event e on schedule every 1 second do do 0', 'mysql/events'],
     ['select missing from t', "mysql/invalid-sql/Unknown column 'missing' in 'field list'"],

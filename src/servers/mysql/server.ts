@@ -56,8 +56,9 @@ function methodsOf(handle: HostHandle<unknown>): Pick<MysqlMethods, 'query'> {
 
     const key = JSON.stringify([sql, database]);
     const answer = answers.get(key) ?? JSON.stringify(lockstep.ask('query', sql, database, lockstep.moment('checks')));
-    if (isRepeatable) answers.set(key, answer);
-    return JSON.parse(answer) as Queried;
+    const queried = JSON.parse(answer) as Queried;
+    if (isRepeatable && !('rows' in queried && queried.isIndirect)) answers.set(key, answer);
+    return queried;
   }
 
   return {

@@ -1,6 +1,7 @@
 /** The thread of a schema program: a simulation without faults, with the server and the program as its hosts. */
 import { parentPort } from 'node:worker_threads';
 import { isServerError } from '../../core/real-servers.js';
+import type { Caveat } from '../../core/run.js';
 import { withoutSecrets } from '../../core/secrets/known-secrets.js';
 import { messageOf } from '../../core/values.js';
 import { noteProbedPaths, projectFilesRead } from '../../node/loader/project-files.js';
@@ -23,7 +24,7 @@ export interface MigratedServer<Data> {
   /** The program of its host. */
   readonly serve: () => void;
   /** Called after the run. @param inputs the files of the project that the program has read or looked for */
-  data(inputs: readonly string[]): Data;
+  data(inputs: readonly string[], caveats: readonly Caveat[]): Data;
 }
 
 async function migrate<Data>(
@@ -45,10 +46,17 @@ async function migrate<Data>(
   const { run } = await simulate(plainCase(scenario), { scenario, faults: [] });
   if (run.verdict === 'pass' && code === 0) {
     // The lock file stands for the packages.
-    return { data: migrated.data([...projectFilesRead(), ...probed].filter((one) => !isPackaged(one))) };
+    return {
+      data: migrated.data(
+        [...projectFilesRead(), ...probed].filter((one) => !isPackaged(one)),
+        run.caveats ?? [],
+      ),
+    };
   }
   const reason = run.violations[0]?.seen ?? run.reason ?? `exit code ${code}`;
-  return { problem: withoutSecrets([`has not exited with 0: ${reason}`, ...printed.slice(-LINES_MAX)].join('\n')) };
+  const output = withoutSecrets([`has not exited with 0: ${reason}`, ...printed.slice(-LINES_MAX)].join('\n'));
+  const advice = `\nIt gets DATABASE_URL, but not the 'env' or 'ports' of the app. Give it its own, as in schema: { program, env: { DB_HOST: '${host}' } }`;
+  return { problem: /ECONNREFUSED|ENOTFOUND/.test(output) ? output + advice : output };
 }
 
 function failureOf(error: unknown): ProgramResult<never> {

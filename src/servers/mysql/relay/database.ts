@@ -46,7 +46,9 @@ export class Database {
     return this.#structure;
   }
 
-  forget(): void {
+  /** @param isHidden whether the change may be one that an image does not show, as an event is */
+  forget(isHidden: boolean): void {
+    if (isHidden) this.#built = undefined;
     this.#structure = undefined;
     this.#known.clear();
   }

@@ -54,7 +54,7 @@ export class Databases {
     }
     if (!CHANGES_STRUCTURE.test(code) && !(/\bcall\b/i.test(code) && (await this.#mayProcedureChangeStructure()))) return;
     this.#isListKnown = false;
-    for (const database of this.#real.values()) database.forget();
+    for (const database of this.#real.values()) database.forget(/\bevent\b/i.test(code));
   }
 
   /** For a new run. */
@@ -98,6 +98,15 @@ export class Databases {
     if (this.#unclaimedName === undefined || this.#unclaimedName === this.mainName) return;
     await this.#moveMain(this.#unclaimedName);
     await this.#loaded();
+  }
+
+  /** Whether the SQL may name a view or a routine. */
+  async namesDefinition(sql: string): Promise<boolean> {
+    const text = sql.toLowerCase();
+    for (const database of this.#isListKnown ? this.#real.values() : await this.#current()) {
+      if ((await database.structure()).definitions.some(({ name }) => text.includes(name.toLowerCase()))) return true;
+    }
+    return false;
   }
 
   async layout(): Promise<Layout> {

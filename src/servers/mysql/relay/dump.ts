@@ -34,8 +34,7 @@ export const nextIdOf = async (admin: Connection, database: string, name: string
 async function definitionOf(admin: Connection, database: string, { kind, name }: Pick<Definition, 'kind' | 'name'>): Promise<Definition> {
   const [row = {}] = await admin.run<Record<string, string>>(`show create ${kind} ${pathOf(database, name)}`);
   const sql = Object.entries(row).find(([column]) => /^Create |^SQL Original/.test(column))?.[1] ?? '';
-  // The database may get another name.
-  return { kind, name, sql: sql.replaceAll(`${identifier(database)}.`, ''), sqlMode: row['sql_mode'] ?? '' };
+  return { kind, name, sql, sqlMode: row['sql_mode'] ?? '' };
 }
 
 export async function readStructure(admin: Connection, database: string): Promise<Structure> {
@@ -55,7 +54,15 @@ export async function readStructure(admin: Connection, database: string): Promis
       tables.set(own, { name: own, create: (await shownTable(admin, database, own)).replace(COUNTER, ''), triggers: [] });
     else (tables.get(owner)?.triggers ?? definitions).push(await definitionOf(admin, database, { kind, name: own }));
   }
-  return { options, tables: [...tables.values()], definitions };
+
+  // The database may get another name. If a table has the same, the qualifier may be that of a column.
+  const unqualified = (one: Definition): Definition =>
+    tables.has(database) ? one : { ...one, sql: one.sql.replaceAll(`${identifier(database)}.`, '') };
+  return {
+    options,
+    tables: [...tables.values()].map((table) => ({ ...table, triggers: table.triggers.map(unqualified) })),
+    definitions: definitions.map(unqualified),
+  };
 }
 
 /** SQL that gives the value of a column as a literal. FLOAT would be rounded in its own text. */

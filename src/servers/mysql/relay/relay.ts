@@ -127,7 +127,7 @@ class Relay implements MysqlRelay {
 
     const failure = failureOf(response);
     if (isBlocked) return { isBlocked };
-    if (failure === undefined) return { rows: lastRowsOf(response) };
+    if (failure === undefined) return { rows: lastRowsOf(response), isIndirect: await this.#databases.namesDefinition(sql) };
     return { error: { message: this.#databases.shown(failure.message), errno: failure.errno, sqlState: failure.sqlState } };
   }
 

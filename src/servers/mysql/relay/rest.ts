@@ -17,8 +17,6 @@ export class Running {
   response: Response | undefined;
   /** What it waited for when the server was last at rest. */
   wait: Edge | undefined;
-  /** Later waits have higher numbers. */
-  waitNumber = 0;
 
   constructor(thread: number, responding: Promise<Response>) {
     this.thread = thread;
@@ -26,9 +24,8 @@ export class Running {
     this.ended.catch(() => undefined);
   }
 
-  beganWait(wait: Edge, waitNumber: number): void {
+  beganWait(wait: Edge): void {
     this.wait = wait;
-    this.waitNumber = waitNumber;
   }
 
   /** The relay has ended its wait. */

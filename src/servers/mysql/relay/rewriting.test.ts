@@ -7,12 +7,16 @@ test.each([
   'create table t (uuid char(36), key uuid (uuid), `get_lock(` int)',
   'select own.uuid(), status from orders -- show status',
   'select `grant`, role from users',
+  'create index i on sleep (hours)',
+  "create procedure p() begin declare role text; set role = 'a'; end",
+  'set innodb_lock_wait_timeout = 1; set names utf8mb4',
 ])('leaves alone: %s', (sql) => {
   expect(rewrite(sql)).toMatchObject({ sql, caveats: [] });
 });
 
 test.each([
   ['select SLEEP (1), get_lock("a", 2)', 'select kelpie_dst.SLEEP (1), kelpie_dst.get_lock("a", 2)'],
+  ['set session lock_wait_timeout = 1; delete from t', 'set @kelpie_dst_ignored = 1; delete from t'],
   ['create definer = `a`@`%` view v as select 1', 'create  view v as select 1'],
   ["create user ann identified by 'a;b'; select 1", 'do 0; select 1'],
   ['select /*+ MAX_EXECUTION_TIME(50) */ 1', 'select /*+ max_execution_time(0) */ 1'],

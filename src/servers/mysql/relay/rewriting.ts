@@ -2,7 +2,7 @@
 import type { Caveat } from '../../../core/run.js';
 import type { Moment } from '../../lockstep/relay.js';
 import { encodedString } from '../packets.js';
-import { codeOf, replaceInCode } from '../sql-text.js';
+import { codeOf, replaceInCode, standardSql } from '../sql-text.js';
 import { OWN_DATABASE } from './functions.js';
 import type { Response, Table } from './results.js';
 import { atNameOf, columnIn, textValuesIn } from './values.js';
@@ -15,19 +15,24 @@ const UUID_TIME = `lpad(lower(hex(cast(unix_timestamp(now(6))*10000000 as unsign
 const UUID = `left(regexp_replace(concat(${UUID_TIME},md5(rand())),'^(...)(....)(.{8})(...)','$3-$2-1$1-8$4-'),36)`;
 
 const calls = (names: string): string =>
-  String.raw`(?<![\w.@$]|\b(?:into|table|exists|references|key|index|function|procedure|call)\s+)(?:${names})\s*\(`;
+  String.raw`(?<![\w.@$]|\b(?:into|table|exists|references|key|index|function|procedure|call|index\s+\S+\s+on)\s+)(?:${names})\s*\(`;
 const UUID_CALL = new RegExp(String.raw`${calls('uuid')}\s*\)`, 'gi');
 const WAITING_CALL = new RegExp(calls('sleep|get_lock'), 'gi');
 const REFUSED_CALL = new RegExp(calls('uuid_short|random_bytes|benchmark|source_pos_wait|master_pos_wait'), 'i');
-const REFUSED_STATEMENT = /(?:^|;)\s*(shutdown|restart|xa|install|uninstall|clone|change\s+replication|alter\s+instance)\b/i;
+const REFUSED_STATEMENT =
+  /(?:^|;)\s*(shutdown|restart|xa|install|uninstall|clone|change\s+replication|alter\s+instance|set\s+global\s+innodb_deadlock_detect)\b/i;
 /** No account exists but root. */
 const DEFINER = /\bdefiner\s*=\s*\S+\s*@\s*\S+/gi;
 const ACCOUNT_STATEMENT =
-  /(?<=(?:^|;)\s*)(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role|role))\b[^;]*/gi;
+  /(?<=(?:^|;)\s*)(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role|role(?!\s*:?=)))\b[^;]*/gi;
 const REPLICATION_SETTING = /\bset\s+@@global\.gtid_purged\b[^;]*/gi;
+/** The relay reads these after a statement. In a stored program or before other statements, they would run in real time. */
+const SETS_TIMEOUT =
+  /(?<=(?:^|;|\b(?:begin|then|else))\s*set\s+)(?:session\s+|@@(?:session\.)?)?(?:(?:innodb_)?lock_wait_timeout|max_execution_time)\b/gi;
+const ONLY_SETS = /^(?:\s*set\b[^;]*(?:;|$))+\s*$/i;
 const TIME_HINT = /(?<=\/\*\+[^*]*)\bmax_execution_time\s*\(\s*(\d+)\s*\)/gi;
 const READS_STATUS =
-  /\bshow\s+(?:\w+\s+)?(?:(?<!table\s+)status|processlist|engine\s|open\s+tables)|\b(?:performance_schema|sys)\s*\.|information_schema\W+(?:innodb_|processlist)|\bis_used_lock\s*\(|\bexplain\s+analyze\b|@@(?:\w+\.)?(?:hostname|datadir|socket|server_uuid|tmpdir|pid_file)\b/i;
+  /\bshow\s+(?:\w+\s+)?(?:(?<!table\s+)status|processlist|engine\s|open\s+tables|variables\s*;?\s*$)|\b(?:performance_schema|sys)\s*\.|information_schema\W+(?:innodb_|processlist)|\bis_used_lock\s*\(|\bexplain\s+analyze\b|@@(?:\w+\.)?(?:hostname|datadir|socket|server_uuid|tmpdir|pid_file)\b/i;
 const READS_CATALOG = /\binformation_schema\b|\bshow\s+table\s+status\b/i;
 /** In the catalog, these come from the real clock and disk. */
 const UNPINNED_COLUMN = /^(?:update_time|check_time|data_free)$/i;
@@ -55,6 +60,11 @@ const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
     },
   ],
 ];
+
+const INNER_TIMEOUT: Caveat = {
+  id: 'mysql/inner-timeout',
+  text: 'A timeout was set in a stored program or together with other statements, and had no effect. Set it in a statement of its own.',
+};
 
 export interface Rewritten {
   readonly sql: string;
@@ -102,6 +112,9 @@ export function rewrite(original: string): Rewritten {
   const code = codeOf(original);
   refuseUnpinned(code);
 
+  const hasInnerTimeout = code.search(SETS_TIMEOUT) !== -1 && !ONLY_SETS.test(code);
+  // The status may be read under quoted names.
+  const words = /_schema|sys`/i.test(original) ? standardSql(original).replaceAll('"', '') : code;
   let spelling = 'uuid()';
   let limitMs: number | undefined;
   const withoutHint = original.replace(TIME_HINT, (hint: string, ms: string, at: number) => {
@@ -115,6 +128,7 @@ export function rewrite(original: string): Rewritten {
     [DEFINER, () => ''],
     [ACCOUNT_STATEMENT, () => 'do 0'],
     [REPLICATION_SETTING, () => 'do 0'],
+    ...(hasInnerTimeout ? [[SETS_TIMEOUT, () => '@kelpie_dst_ignored'] as const] : []),
   ];
   const sql = edits.reduce(
     (rest, [pattern, edit]) => (code.search(pattern) === -1 ? rest : replaceInCode(rest, pattern, edit)),
@@ -130,7 +144,10 @@ export function rewrite(original: string): Rewritten {
   return {
     sql,
     limitMs,
-    caveats: CAVEATS.flatMap(([pattern, caveat]) => (pattern.test(code) ? [caveat] : [])),
+    caveats: [
+      ...CAVEATS.flatMap(([pattern, caveat]) => (pattern.test(words) ? [caveat] : [])),
+      ...(hasInnerTimeout ? [INNER_TIMEOUT] : []),
+    ],
     restore: (response, isText) => ({
       ...response,
       results: response.results.map((one) => (one.kind === 'table' ? restored(one, isText) : one)),

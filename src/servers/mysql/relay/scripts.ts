@@ -7,7 +7,7 @@ import type { Connection } from './connection.js';
 import { failureOf } from './results.js';
 import { pinning, rewrite } from './rewriting.js';
 
-const DELIMITER = /^[ \t]*delimiter[ \t]+(\S+).*$/gim;
+const DELIMITER = /^[ \t]*delimiter[ \t]+([^\w\s]\S*)[ \t\r]*$/gim;
 /** A message must fit into `max_allowed_packet`. Only a dump is longer, and that has DELIMITER around its routines. */
 const BATCH_LENGTH_MAX = 4_000_000;
 

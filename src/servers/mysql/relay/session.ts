@@ -14,7 +14,9 @@ import { Parameters } from './values.js';
 
 /** A statement before these would change their result. */
 const READS_DIAGNOSTICS =
-  /^show\s+(?:count\(\*\)\s+)?(?:warnings|errors)\b|^(?:select|set|get)\b[^;]*\b(?:row_count|found_rows|warning_count|error_count|diagnostics)\b/i;
+  /^show\s+(?:count\(\*\)\s+)?(?:warnings|errors)\b|^get\b|^(?:select|set)\b[^;]*(?:\b(?:row_count|found_rows)\s*\(|@@(?:session\.)?(?:warning|error)_count\b)/i;
+/** BEGIN would release these. */
+const TABLE_LOCKS = /\b(un)?lock\s+tables?\b/gi;
 const IS_CALL = /^call\b/i;
 
 export const TIMEOUT_ERRORS = {
@@ -55,6 +57,7 @@ export class Session {
   readonly #shared: Shared;
   readonly #prepared = new Map<number, { readonly statement: Statement; readonly parameters: Parameters }>();
   #commitsAutomatically = true;
+  #hasTableLocks = false;
 
   constructor(number: number, connection: Connection, shared: Shared) {
     this.number = number;
@@ -155,8 +158,10 @@ export class Session {
     if (overlaps) this.overlapsNext = false;
     // A procedure commits by itself, so it pauses before its writes instead.
     const commitsAtOnce = this.transaction === 0 && this.#commitsAutomatically && isSingle && !IS_CALL.test(code);
-    const isWrapped = overlaps && commitsAtOnce && operation.transaction === undefined && operation.changesSchema !== true;
+    const isWrapped =
+      overlaps && commitsAtOnce && !this.#hasTableLocks && operation.transaction === undefined && operation.changesSchema !== true;
     if (isWrapped) await this.connection.run('begin');
+    for (const [, isUnlock] of code.matchAll(TABLE_LOCKS)) this.#hasTableLocks = isUnlock === undefined;
 
     const settings = [pinning(moment, this.number), `${EXPIRED_VARIABLE} = 0`, `${OVERLAP_VARIABLE} = ${Number(overlaps && !isWrapped)}`];
     if (this.timeouts !== undefined && mentionsTimeouts(code)) settings.push(assignmentsOf(this.timeouts));

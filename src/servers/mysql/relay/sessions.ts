@@ -40,6 +40,8 @@ export class Sessions implements Shared {
   readonly #timers = new Map<Session, Timer>();
   /** Those whose statement has run, and whose commit is delayed. */
   readonly #uncommitted = new Set<Session>();
+  /** When the server was last at rest. */
+  #edges: readonly Edge[] = [];
   #transactions = 0;
   #timerCount = 0;
   /** What the next step reports. */
@@ -90,6 +92,7 @@ export class Sessions implements Shared {
   async interrupt(session: Session): Promise<void> {
     const running = session.current?.running;
     if (running === undefined || running.response !== undefined) return;
+    running.goesOn();
     await this.#admin.run(`kill query ${running.thread}`);
     await running.ended;
   }
@@ -122,8 +125,9 @@ export class Sessions implements Shared {
   /** No waiting statement may get its lock and commit after the crash, so each ends before those that it waits for. */
   async removeAll(): Promise<void> {
     for (let waiting = this.#waiting(); waiting.length > 0; waiting = this.#waiting()) {
-      const last = waiting.reduce((a, b) => (this.#waitOrder(a) > this.#waitOrder(b) ? a : b));
-      await this.interrupt(last);
+      const edges = this.#edges.filter(({ waiter }) => waiting.some(({ connection }) => connection.thread === waiter));
+      const isInTheWay = ({ connection }: Session): boolean => edges.some(({ blocker }) => blocker === connection.thread);
+      await this.interrupt(waiting.find((session) => !isInTheWay(session)) ?? (waiting[0] as Session));
     }
     for (const session of this.all) await this.remove(session);
     this.#abandoned = [];
@@ -141,10 +145,13 @@ export class Sessions implements Shared {
     const commands = busy.flatMap(({ current }) => current?.running ?? []);
     const mayWait = busy.length > 1 || this.all.some((session) => session.transaction !== 0 && !busy.includes(session));
     const { edges, hasOverlookedCycle } = await atRest(this.#admin, commands, mayWait);
+    this.#edges = edges;
     const waitOf = (thread: number): Edge | undefined => edges.find(({ waiter }) => waiter === thread);
 
     const woken = commands.filter(({ thread, wait }) => wait !== undefined && wait.wanted !== waitOf(thread)?.wanted);
-    if (woken.filter(({ response }) => response?.results.at(-1)?.kind !== 'failure').length > 1) this.caveat(WOKE_SEVERAL);
+    // A procedure or a list of statements goes on after it has released a lock.
+    const goingOn = busy.filter(({ current }) => current?.running.wait === undefined && current?.statement?.hasSeveralParts === true);
+    if (woken.length > 0 && woken.length + goingOn.length > 1) this.caveat(WOKE_SEVERAL);
     if (hasOverlookedCycle) this.caveat(OVERLOOKED_CYCLE);
 
     const waits: Wait[] = [];
@@ -163,10 +170,6 @@ export class Sessions implements Shared {
 
   #waiting(): readonly Session[] {
     return this.all.filter(({ current }) => current !== undefined && current.running.response === undefined);
-  }
-
-  #waitOrder(session: Session): number {
-    return session.current?.running.waitNumber ?? 0;
   }
 
   /** It replaces the one that the session has. */
@@ -194,7 +197,7 @@ export class Sessions implements Shared {
 
   /** Empty for a sleep, which waits for nobody. */
   async #beganWait(session: Session, edge: Edge, edges: readonly Edge[]): Promise<readonly Wait[]> {
-    session.current?.running.beganWait(edge, ++this.#timerCount);
+    session.current?.running.beganWait(edge);
     if (edge.kind === 'user') await this.#timeUserLock(session, edge.wanted);
     else this.#timeLock(session, edge);
     if (edge.kind === 'user' && isGate(edge.wanted)) return [];

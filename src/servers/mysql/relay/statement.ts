@@ -45,6 +45,10 @@ export class Statement {
     return !/;\s*\S/.test(this.code);
   }
 
+  get hasSeveralParts(): boolean {
+    return !this.isSingle || /^call\b/i.test(this.code);
+  }
+
   /** @param literals of its parameters */
   commandWith(literals: readonly string[], transaction: number): Command {
     const shown = literals.map((literal) => (literal.length <= VALUE_LENGTH_MAX ? literal : `${cut(literal, VALUE_LENGTH_MAX)}'`));
