@@ -3,6 +3,9 @@ import express from 'express';
 import mysql from 'mysql2/promise';
 
 const pool = mysql.createPool(process.env.DATABASE_URL);
+// If this machine loses power, the server would otherwise keep its locks for eight hours.
+pool.pool.on('connection', (db) => db.query('set wait_timeout = 10'));
+
 const FIND_STUDENT = 'select id from students where name = ?';
 
 async function enrol(db, name) {
