@@ -17,7 +17,6 @@ const SQL = /^(?:Q\0.{3}|P\0.{3}[^\0]*\0)\s*([a-z]+(?: +[a-z_."]+){0,2})/is;
 const MYSQL_STATEMENT = /^.{2}\0\0[\x03\x16]\s*([a-z]+(?: +[a-z_.`]+){0,2})/is;
 const MYSQL_EXECUTION = /^.{2}\0\0\x17.{2}\0\0\0\x01\0\0\0/s;
 /** After length, two ids and the code of OP_MSG: flags, the start of the body, and its first field, which may name a collection. */
-// oxlint-disable-next-line no-control-regex -- the protocol is binary
 const MONGODB_COMMAND = /^.{12}\xdd\x07\0\0.{4}\0.{4}(?:\x02([a-z]+)\0.{4}([\w.-]*)|[\x01\x10\x12]([a-z]+)\0)/is;
 const REDIS_COMMAND = /^\*\d+\r\n\$\d+\r\n([a-z]+)\r\n/i;
 
