@@ -32,7 +32,7 @@ describe.skipIf(!hasServer)('pairs', () => {
     ['version', 'lost-update/act', 'optimisticConcurrency'],
     ['session', 'write-outside-the-transaction/act', 'Pass the session'],
     ['lists', 'partial-write/act', 'one transaction'],
-    ['counter', 'check-then-insert/act', 'error 11000'],
+    ['counter', 'lost-update/act', '$inc'],
     ['lock', 'lost-update/act', '$inc'],
     ['booking', 'write-skew/act', 'the same document'],
   ])('the service %s has the finding %s only with its bug', (service, id, remedy) => {
