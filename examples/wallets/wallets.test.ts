@@ -7,7 +7,7 @@ import wallets from './wallets.sim.js';
 const hasServer = spawnSync(process.env['KELPIE_DST_MONGOD'] ?? 'mongod', ['--version']).status === 0;
 
 describe.skipIf(!hasServer)('with MongoDB', () => {
-  simTest(wallets, { seeds: 3, timeout: 600_000 });
+  simTest(wallets, { keep: [61], seeds: 3, timeout: 600_000 });
 
   test('200 seeds find the bug', () => {
     expect(stormWithBug('wallets')).toContain('the wallet still has');

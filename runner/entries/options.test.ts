@@ -413,12 +413,14 @@ const namesIn = (message: unknown): string[] =>
 
 /** Their options show only in a whole search, and have their cases in `runner/campaigns/races/options.command.test.ts`. */
 const OF_RACES = ['defineRaces', 'checkRaces'];
+/** Their options need a real server, and have their cases in `server.test.ts` of their directories. */
+const REAL_SERVERS = ['mysql', 'mongodb'];
 
 test('every exported function is covered here', () => {
   const exported = Object.entries({ ...library, ...actorSimulation, ...kelpie, ...real, ...vitest });
   const functions = exported.filter(([name, value]) => typeof value === 'function' && /^[a-z]/.test(name)).map(([name]) => name);
   const covered = [...Object.keys(SUBJECTS), ...DEFINITIONS.map(([name]) => name), ...WITH_NODE_SETTINGS, 'simTest', ...OF_RACES];
-  expect(functions.filter((name) => ![...covered, ...WITHOUT_OPTIONS].includes(name))).toEqual([]);
+  expect(functions.filter((name) => ![...covered, ...REAL_SERVERS, ...WITHOUT_OPTIONS].includes(name))).toEqual([]);
 });
 
 test.each(Object.entries(SUBJECTS))(

@@ -75,7 +75,7 @@ export interface Relay<Image = unknown> {
   /** Replies once, with the greeting if the protocol has one. @param address of the simulated host, as `db:3306` */
   open(session: number, address: string, moment: Moment): Promise<Settled>;
   /**
-   * Takes one whole message. The next of this session comes only after its reply, which may be part of a later step.
+   * Takes one whole message. The next of this session comes only after its reply, which may be part of a later step. A stream has several.
    * @param settings from `Product.settingsOf`
    */
   send(session: number, message: Bytes, moment: Moment, settings?: object): Promise<Settled>;

@@ -13,6 +13,7 @@ const SKIP_AND_LIMIT_BYTES = 8;
 const CHECKSUM_BYTES = 4;
 const HAS_CHECKSUM = 1;
 const MORE_TO_COME = 2;
+const ALLOWS_STREAM = 1 << 16;
 const BODY_SECTION = 0;
 
 export interface Request {
@@ -21,6 +22,8 @@ export interface Request {
   readonly isLegacy: boolean;
   /** False with `w: 0`. */
   readonly wantsReply: boolean;
+  /** Whether the client takes several replies to it. */
+  readonly allowsStream: boolean;
 }
 
 const isKnown = (bytes: Buffer): boolean =>
@@ -65,6 +68,7 @@ export function requestIn(message: Buffer): Request | undefined {
       command: isLegacy ? legacyCommand(message) : (bodyOf(message) as Command),
       isLegacy,
       wantsReply: isLegacy || (message.readInt32LE(AT.flags) & MORE_TO_COME) === 0,
+      allowsStream: !isLegacy && (message.readInt32LE(AT.flags) & ALLOWS_STREAM) !== 0,
     };
   } catch {
     return undefined;
@@ -83,3 +87,10 @@ function frame(opCode: keyof typeof BEFORE_BODY, responseTo: number, body: Docum
 export const commandMessage = (command: Command): Buffer => frame(OP_MSG, 0, command);
 
 export const replyMessage = ({ id, isLegacy }: Request, reply: Reply): Buffer => frame(isLegacy ? OP_REPLY : OP_MSG, id, reply);
+
+/** A reply that another will follow. */
+export function streamedMessage(request: Request, reply: Reply): Buffer {
+  const message = replyMessage(request, reply);
+  message.writeInt32LE(MORE_TO_COME, AT.flags);
+  return message;
+}

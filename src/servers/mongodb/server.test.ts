@@ -26,6 +26,20 @@ const printedBy = (program: string, seed: number, args: readonly string[] = []) 
   }, seed);
 
 describe.skipIf(!hasServer)('a client', () => {
+  test('gets a stream of heartbeats, as in production', async () => {
+    const beats = await resultIn(async (client) => {
+      const seen: boolean[] = [];
+      client.on('serverHeartbeatSucceeded', ({ awaited }) => seen.push(awaited)).on('serverHeartbeatFailed', () => seen.push(false));
+      await sleep(45_000);
+      return seen;
+    });
+    expect(beats).toEqual([true, true, true, true]);
+  });
+
+  test('reaches another port', async () => {
+    expect(await resultIn((client) => itemsOf(client).countDocuments(), { schema: SCHEMA, port: 7_000 }, 'mongodb://db:7000/app')).toBe(3);
+  });
+
   test.each([
     'mongodb://localhost/app',
     'mongodb://db/app?replicaSet=production&w=majority&readPreference=secondaryPreferred&readConcernLevel=majority',

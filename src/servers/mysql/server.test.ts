@@ -1,4 +1,5 @@
 /** mysql() with an unmodified client and a real server. */
+import { mysql } from 'kelpie-dst';
 import { describe, expect, test } from 'vitest';
 import { answer, connect, database, hasServer, inApp, resultIn, runOf, SCHEMA, sleep } from './fixtures/clients.js';
 
@@ -100,6 +101,14 @@ DELIMITER ;
       return answer(client, 'table t');
     }, dump);
     expect(seen).toBe('1,0 2,5');
+  });
+
+  test('it listens on the port of its options, and names one that is misspelled', async () => {
+    const { result, run } = await runOf(async (sim) => {
+      await sim.host('db', mysql({ port: 7_000, shema: SCHEMA })).ready;
+      return sim.host('app', async () => answer(await connect({ port: 7_000 }), 'select 1')).finished;
+    });
+    expect([result, run.caveats]).toMatchObject(['1', [{ text: expect.stringContaining("did you mean 'schema'") }]]);
   });
 
   test('an error in the schema names its line', async () => {

@@ -7,7 +7,7 @@ import { type Command, nameOf, type Reply } from '../commands.js';
 import { Scram } from './scram.js';
 
 const MECHANISMS = ['SCRAM-SHA-1', 'SCRAM-SHA-256'];
-/** What the real server says about itself. Without `topologyVersion`, drivers poll on their simulated timers and open no stream. */
+/** What the real server says about itself. */
 const LIMITS = [
   'maxBsonObjectSize',
   'maxMessageSizeBytes',
@@ -16,6 +16,8 @@ const LIMITS = [
   'minWireVersion',
   'maxWireVersion',
 ];
+/** A driver that is given a version of the topology waits for its changes, as in production. It never changes. */
+const PROCESS_ID = '000000000000000000000001';
 const UNKNOWN_PASSWORD =
   "a client logs in with a password that the server cannot learn from it. Use version 6.4 or later of the driver, put the whole URL into a variable of the client's env, or remove the credentials";
 
@@ -48,7 +50,7 @@ export class Handshake {
     switch (nameOf(command)) {
       case 'hello':
       case 'isMaster':
-        return this.#hello(command, moment);
+        return this.hello(command, moment);
       case 'saslStart':
         return this.#challenge(command);
       case 'saslContinue':
@@ -64,7 +66,7 @@ export class Handshake {
     }
   }
 
-  #hello(command: Command, { wallMicros }: Moment): Reply {
+  hello(command: Command, { wallMicros }: Moment): Reply {
     return {
       ...(command['helloOk'] === true && { helloOk: true }),
       ...('saslSupportedMechs' in command && { saslSupportedMechs: MECHANISMS }),
@@ -72,6 +74,7 @@ export class Handshake {
       secondary: false,
       setName: this.settings.replicaSet ?? 'rs0',
       setVersion: 1,
+      topologyVersion: { processId: new (bson().ObjectId)(PROCESS_ID), counter: bson().Long.ZERO },
       hosts: [this.#address],
       primary: this.#address,
       me: this.#address,

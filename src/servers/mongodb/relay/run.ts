@@ -14,6 +14,7 @@ import { Databases } from './databases.js';
 import { Execution, targetsOf } from './execution.js';
 import { Handshake } from './handshake.js';
 import { askForAll, type Mongod } from './mongod.js';
+import { awaitsChange, Monitors } from './monitors.js';
 import { described, outcomeOf } from './outcomes.js';
 import { pinCommand } from './pinning.js';
 import { IdSource, Pins } from './pins.js';
@@ -38,6 +39,7 @@ export class Run {
   readonly #cursors: Cursors;
   readonly #execution: Execution;
   readonly #tasks = new Tasks();
+  readonly #monitors = new Monitors();
   readonly #handshakes = new Map<number, Handshake>();
   /** Checks must not change a run, so they have ids of their own. */
   readonly #ids = { clients: new IdSource(), checks: new IdSource() };
@@ -72,18 +74,22 @@ export class Run {
     handshake.settings = settings ?? handshake.settings;
     const reply = handshake.replyTo(request.command, moment);
     if (reply === undefined) await this.#start(session, request, new Pins(moment, this.#ids.clients));
+    else if (awaitsChange(request)) this.#news.replies.push(this.#monitors.add({ session, request, handshake }));
     else this.#news.replies.push({ session, bytes: bytesOf(request, reply) });
     return this.#settle();
   }
 
   close(session: number): Promise<Settled> {
     this.#handshakes.delete(session);
+    this.#monitors.remove(session);
     return this.#settle();
   }
 
   async expire(timer: string, moment: Moment): Promise<Settled> {
     const transaction = this.#transactions.open.find((one) => timerOf(one) === timer);
-    if (transaction !== undefined) await this.#transactions.abandon(transaction);
+    const hello = this.#monitors.expire(timer, moment);
+    if (hello !== undefined) this.#news.replies.push(hello);
+    else if (transaction !== undefined) await this.#transactions.abandon(transaction);
     else if (timer === TTL_TIMER) await this.#deleteExpired(new Pins(moment, this.#ids.clients));
     else await this.#tasks.expire(timer);
     return this.#settle();
@@ -93,6 +99,7 @@ export class Run {
   async endSessions(): Promise<void> {
     this.#tasks.clear();
     this.#handshakes.clear();
+    this.#monitors.clear();
     this.#transactions.abandoned.length = 0;
     await this.#transactions.abortAll();
     await this.#cursors.killAll();
@@ -180,6 +187,7 @@ export class Run {
     this.#transactions.hasReleased = false;
     const timers = {
       ...this.#tasks.timers,
+      ...this.#monitors.timers,
       ...Object.fromEntries(this.#transactions.open.map((transaction) => [timerOf(transaction), TRANSACTION_MS])),
       ...(hasTtlIndex(await this.#data.catalog()) && { [TTL_TIMER]: TTL_PERIOD_MS }),
     };
