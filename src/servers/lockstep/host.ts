@@ -35,7 +35,7 @@ export function lockstepOf<Own extends Relay>(handle: HostHandle<unknown>): Lock
   const host = hostsByHandle.get(handle);
   if (host?.lockstep === undefined)
     throw new NotReadyError(`${host?.product.name} on '${handle.name}' has not started yet; await its 'ready' first`);
-  return host.lockstep as Lockstep<Own>;
+  return host.lockstep;
 }
 
 /** Call it before the host has started. */
