@@ -121,3 +121,11 @@ test('in a case of 0.3.0, a log file is skipped, but not a field named log in a 
   const differs = (source: string) => !comparer.isEqual([[source, { content: { log: 1 } }]], [[source, { content: { log: 2 } }]]);
   expect(['file /app/server.log', 'file /app/logs/today', 'file /app/db.json'].filter(differs)).toEqual(['file /app/db.json']);
 });
+
+test.each([
+  ['ObjectIds of a run', { by: '6955b90a0000000000000001' }, { by: '6955b90b0000000000000002' }, true],
+  ['older ObjectIds', { by: '690100000000000000000001' }, { by: '690100000000000000000002' }, false],
+  ["Mongoose's versions", { likes: ['ann'], __v: 1 }, { likes: ['ann'], __v: 2 }, true],
+])('documents that differ in %s are equal or not', (_name, one, other, isEqual) => {
+  expect(plain.isEqual([['collection posts', one]], [['collection posts', other]])).toBe(isEqual);
+});

@@ -6,10 +6,14 @@ import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
 import type { JsonValue } from '../../simulation/sim.js';
 import type { Fact } from '../facts.js';
 import { SPREAD_ID } from '../id-ranges.js';
+import { DAY_MS } from '../sources.js';
 import type { GeneratedNames } from './rules.js';
 
-/** An ObjectId begins with its time in seconds. Its first byte is the same in all runs, and tells it from most constants and digests. */
-const OBJECT_ID = `(?<![0-9a-f])${(WALL_EPOCH_MICROS / 1e6).toString(16).slice(0, 2)}[0-9a-f]{22}(?![0-9a-f])`;
+/** An ObjectId begins with its time in seconds. Its first two bytes span 18 hours, and tell those of a run or its schema from constants. */
+const OBJECT_ID_STARTS = [WALL_EPOCH_MICROS / 1e6, (WALL_EPOCH_MICROS / 1_000 - DAY_MS) / 1_000].map((seconds) =>
+  seconds.toString(16).slice(0, 4),
+);
+const OBJECT_ID = `(?<![0-9a-f])(?:${OBJECT_ID_STARTS.join('|')})[0-9a-f]{20}(?![0-9a-f])`;
 export const ID = new RegExp(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|${OBJECT_ID}|${SPREAD_ID.source}`, 'gi');
 /** A key of an object that is data. Words with one short number, such as `address_line1` or `sha256Digest`, are a field name. */
 export const GENERATED_KEY = /^(?=.*\d)(?![a-z_]+(?:[A-Z][a-z]+)*\d{1,3}[a-z_]*(?:[A-Z][a-z]+)*$)[\w-]{12,}$/;

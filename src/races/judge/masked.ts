@@ -92,6 +92,8 @@ interface Collected {
 
 /** The cases of 0.3.0 ignore files by this pattern, which the path of a field named `log` would match too. */
 const LOG_FILE = 'file *.log';
+/** Mongoose counts there how often an array was saved, even with a value that another request has just added. */
+const VERSION_KEY = '.__v';
 
 export class Masker {
   readonly #rules: Rules;
@@ -122,7 +124,7 @@ export class Masker {
 
   #mask(node: Leaf, collected: Collected): Masked {
     const { path, value, item } = node;
-    if (this.#isIgnored(path)) return MASKED;
+    if (this.#isIgnored(path) || path.endsWith(VERSION_KEY)) return MASKED;
     if (isList(value)) {
       const items = value.map((inner) => this.#mask({ path: `${path}[]`, value: inner, item: inner }, collected));
       collected.lists.push({ path, items });

@@ -21,6 +21,8 @@ export interface Product {
   messageLength(bytes: Buffer): number | undefined;
   /** What the relay must know of a client and no message says, as JSON. It goes with the first message of a connection. */
   settingsOf?(socket: net.Socket): object;
+  /** The first message of a client without what differs between machines, so that saved answers fit it everywhere. */
+  withoutMachine?(message: Buffer): Buffer;
   /** `DATABASE_URL` of a schema program. */
   urlOf(address: string): string;
   /** Reads real files. Throws UsageError. */

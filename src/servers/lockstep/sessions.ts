@@ -90,11 +90,13 @@ export class Sessions {
   }
 
   #begin(session: Session, { message, sent }: Received): void {
-    const settings = session.sent === undefined ? this.#product.settingsOf?.(session.socket) : undefined;
+    const isFirst = session.sent === undefined;
+    const settings = isFirst ? this.#product.settingsOf?.(session.socket) : undefined;
+    const bytes = (isFirst ? this.#product.withoutMachine?.(message) : undefined) ?? message;
     session.isBusy = true;
     session.sent = sent;
     const send = (): void =>
-      this.#apply(this.#lockstep.ask('send', session.number, message.toString('latin1'), this.#lockstep.moment('clients'), settings));
+      this.#apply(this.#lockstep.ask('send', session.number, bytes.toString('latin1'), this.#lockstep.moment('clients'), settings));
     const command = session.reader.sent(message).findLast(({ isStep, transaction }) => isStep || transaction !== undefined);
     if (command === undefined) return send();
 

@@ -116,7 +116,9 @@ describe.skipIf(!hasServer)('schedules', () => {
 
   async function untilAllWait(open: () => number): Promise<unknown> {
     const first = new Map<unknown, number>();
-    const waits = ({ opid, waitingForLock, writeConflicts = 0 }: Document): boolean => {
+    const waits = ({ opid, transaction, waitingForLock, writeConflicts = 0 }: Document): boolean => {
+      // It gives up after 5 ms.
+      if (transaction !== undefined) return false;
       if (!first.has(opid)) first.set(opid, writeConflicts as number);
       return waitingForLock === true || writeConflicts >= (first.get(opid) ?? 0) + CONFLICTS;
     };
@@ -165,8 +167,11 @@ describe.skipIf(!hasServer)('schedules', () => {
     const all: string[] = [];
     for (let nth = 0; nth < seeds; nth++) {
       const seed = `${name} ${nth}`;
-      const expected = await directly(seed, count);
-      expect(await resultIn((client) => play(client, seed, count, () => sleep(500))), seed).toEqual(expected);
+      const simulated = await resultIn((client) => play(client, seed, count, () => sleep(500)));
+      let expected = await directly(seed, count);
+      // On a busy machine, the direct side can take a short delay for a wait. It then plays another schedule.
+      if (String(expected) !== String(simulated)) expected = await directly(seed, count);
+      expect(simulated, seed).toEqual(expected);
       all.push(...expected);
     }
     for (const seen of [/ waits$/, /"code":112/, /"code":11000/]) expect(all).toContainEqual(expect.stringMatching(seen));

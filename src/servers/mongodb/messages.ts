@@ -94,3 +94,14 @@ export function streamedMessage(request: Request, reply: Reply): Buffer {
   message.writeInt32LE(MORE_TO_COME, AT.flags);
   return message;
 }
+
+/** The first hello of a driver describes the real machine, and no reply depends on that. */
+export function withoutClient(message: Buffer): Buffer {
+  const request = requestIn(message);
+  if (request === undefined || !('client' in request.command)) return message;
+  const start = request.isLegacy ? message.indexOf(0, AT.sections) + 1 + SKIP_AND_LIMIT_BYTES : BEFORE_BODY[OP_MSG];
+  const { client: _client, ...command } = decodeAt(message, start);
+  const shorter = Buffer.concat([message.subarray(0, start), encode(command)]);
+  shorter.writeInt32LE(shorter.length, 0);
+  return shorter;
+}

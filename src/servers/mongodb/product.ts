@@ -1,7 +1,7 @@
 /** MongoDB as the simulated side of lockstep knows it. */
 import type { Product } from '../lockstep/product.js';
 import { settingsOf } from './client-settings.js';
-import { messageLength } from './messages.js';
+import { messageLength, withoutClient } from './messages.js';
 import { MONGODB, mongodbProtocol } from './protocol.js';
 import { DEFAULT_DATABASE, scriptsOf } from './schema.js';
 
@@ -16,6 +16,7 @@ export const product: Product = {
   tooManyConnections: Buffer.alloc(0),
   messageLength,
   settingsOf,
+  withoutMachine: withoutClient,
   urlOf: (address) => `mongodb://${address}/${DEFAULT_DATABASE}`,
   scriptsOf,
 };

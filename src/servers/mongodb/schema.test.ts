@@ -27,3 +27,9 @@ test.each([
 ])('%j is refused', (files, message) => {
   expect(() => read(files)).toThrow(message);
 });
+
+test('a 64-bit integer keeps its digits', () => {
+  const documents = '[{ "id": 1234567890123456789, "text": "1234567890123456789", "ratio": 0.12345678901234567 }]';
+  const [script] = scriptsOf(`{ "collections": { "users": { "documents": ${documents} } } }`, { maker: 'mongodb', directory: '.' });
+  expect(script?.sql).toContain('{"id":{"$numberLong":"1234567890123456789"},"text":"1234567890123456789","ratio":0.1234567890123456');
+});

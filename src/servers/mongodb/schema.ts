@@ -28,9 +28,17 @@ const NOT_READ: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/\.(?:sql|csv|tsv|ya?ml)$/, 'is not JSON; convert it to Extended JSON'],
 ];
 
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi;
+
+/** mongoexport writes a 64-bit integer as a plain number, which JavaScript would round. */
+function exactly(token: string): string {
+  const isLong = /^-?\d{16,19}$/.test(token) && !Number.isSafeInteger(Number(token));
+  return isLong ? `{"$numberLong":"${token}"}` : token;
+}
+
 function parsed(text: string, name: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(text.replace(STRING_OR_NUMBER, exactly));
   } catch (error) {
     throw new UsageError(
       `${name} of mongodb() is not JSON (${messageOf(error)}). It must look like ${EXAMPLE}, or be { files } or { program }`,

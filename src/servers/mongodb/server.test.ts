@@ -36,6 +36,12 @@ describe.skipIf(!hasServer)('a client', () => {
     expect(beats).toEqual([true, true, true, true]);
   });
 
+  test('can look for one database', async () => {
+    const found = (client: MongoClient, name: string) => client.db().admin().listDatabases({ filter: { name } });
+    const lists = await resultIn((client) => Promise.all(['app', 'other'].map((name) => found(client, name))));
+    expect(lists.map(({ databases }) => databases.length)).toEqual([1, 0]);
+  });
+
   test('reaches another port', async () => {
     expect(await resultIn((client) => itemsOf(client).countDocuments(), { schema: SCHEMA, port: 7_000 }, 'mongodb://db:7000/app')).toBe(3);
   });
@@ -152,15 +158,21 @@ describe.skipIf(!hasServer)('two upserts that overlap', () => {
 
 describe.skipIf(!hasServer)('a crash', () => {
   test('keeps what was committed, and the driver retries a write only once', async () => {
-    const seen = await resultIn(async (client, db) => {
-      await holding(client, 2);
-      const updates = [1, 2].map((_id) => ({ updateOne: { filter: { _id }, update: { $inc: { n: 1 } } } }));
-      const writing = itemsOf(client).bulkWrite(updates);
-      await sleep(1_000);
-      db.crash();
-      db.restart();
-      return [(await writing).modifiedCount, db.find('items').map(({ n }) => n)];
-    });
+    // The driver retries only if the write fails before its monitor does, and one that streams notices a crash at once.
+    const url = 'mongodb://db/app?serverMonitoringMode=poll';
+    const seen = await resultIn(
+      async (client, db) => {
+        await holding(client, 2);
+        const updates = [1, 2].map((_id) => ({ updateOne: { filter: { _id }, update: { $inc: { n: 1 } } } }));
+        const writing = itemsOf(client).bulkWrite(updates);
+        await sleep(1_000);
+        db.crash();
+        db.restart();
+        return [(await writing).modifiedCount, db.find('items').map(({ n }) => n)];
+      },
+      { schema: SCHEMA },
+      url,
+    );
     expect(seen).toEqual([2, [1, 1, 0]]);
   });
 });

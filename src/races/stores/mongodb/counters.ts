@@ -16,13 +16,16 @@ const NAME = /^collection (.*?)\.([^.]*?) of (\{.*\}) in (\S+)$/;
 const isIncidental = ([name, value]: readonly [string, unknown]): boolean =>
   name === '__v' || value instanceof Date || (name === '_id' && typeOf(value) === 'ObjectId');
 
-/** The name and value of the counter, if the document has one integer and only strings besides it. */
+/** The name and value of the counter, if the document has one integer and only strings and ObjectIds besides it. */
 export function counterIn(database: string, collection: string, document: Document): Readonly<Record<string, number>> {
   const fields = Object.entries(document).filter((field) => !isIncidental(field));
-  const [count, another] = fields.filter(([, value]) => typeof value !== 'string' && value !== null);
+  const [count, another] = fields.filter(([, value]) => typeof value !== 'string' && value !== null && typeOf(value) !== 'ObjectId');
   if (count === undefined || another !== undefined || count[0] === '_id') return {};
   const value = plain(count[1]);
-  const filter = JSON.stringify(Object.fromEntries(fields.filter((field) => field !== count)));
+  const scope = fields.filter((field) => field !== count);
+  const filter = JSON.stringify(
+    Object.fromEntries(scope.map(([name, own]) => [name, typeOf(own) === 'ObjectId' ? { $oid: plain(own) } : own])),
+  );
   return Number.isInteger(value) ? { [`collection ${collection}.${count[0]} of ${filter} in ${database}`]: Number(value) } : {};
 }
 

@@ -50,9 +50,6 @@ export function contentsOf({ database, name, documents, definition: packedDefini
   return { database, name, documents, packedDefinition, definition, stored };
 }
 
-/** None if its TTL has passed: whether the server has deleted it yet depends only on when the trial took place. */
-export function factsOf(source: string, { value, expiresAtMs, counters }: Stored): readonly Fact[] {
-  if (expiresAtMs === undefined) return [[source, value, { counters }]];
-  const ttlMs = expiresAtMs - Date.now();
-  return ttlMs > 0 ? [[source, value, { ttlMs }]] : [];
+export function factOf(source: string, { value, expiresAtMs, counters }: Stored): Fact {
+  return [source, value, expiresAtMs === undefined ? { counters } : { ttlMs: expiresAtMs - Date.now() }];
 }

@@ -14,7 +14,7 @@ import { startOfCounter } from '../../id-ranges.js';
 import { PATIENCE_MS } from '../../service/waiting.js';
 import type { Store, StoreKind, StorePlace } from '../store.js';
 import { counterNamed } from './counters.js';
-import { type Contents, contentsOf, factsOf } from './documents.js';
+import { type Contents, contentsOf, factOf } from './documents.js';
 import { REMEDIES } from './remedies.js';
 
 const PREFIX = 'collection ';
@@ -120,9 +120,11 @@ class MongodbStore implements Store<Image> {
   #factsIn(contents: Contents): readonly Fact[] {
     const source = this.#sourceOf(contents.name);
     const earlier = this.#earlier.get(keyOf(contents));
-    const stored = contents.stored.filter(({ counters }) => !Object.keys(counters).some((name) => this.#habits.counters.includes(name)));
+    // Whether the server has deleted the others yet depends only on when the trial took place.
+    const lasting = contents.stored.filter(({ expiresAtMs = Infinity }) => expiresAtMs > Date.now());
+    const stored = lasting.filter(({ counters }) => !Object.keys(counters).some((name) => this.#habits.counters.includes(name)));
     const written = stored.filter(({ json }) => earlier?.has(json) !== true);
-    const facts = written.flatMap((one) => factsOf(source, one));
+    const facts = written.map((one) => factOf(source, one));
     return earlier === undefined ? facts : [...facts, [source, { 'other documents': stored.length - written.length }]];
   }
 

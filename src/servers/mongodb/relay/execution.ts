@@ -2,7 +2,7 @@
  * Runs pinned commands. The real server must never wait for a lock, so this decides who would: a change of the schema waits for the
  * transactions that have used its collection, later writes queue behind it, and a transaction fails rather than queue.
  */
-import { asDocuments, without } from '../bson.js';
+import { asDocument, asDocuments, without } from '../bson.js';
 import {
   changesIn,
   changesSchema,
@@ -49,9 +49,13 @@ function claimsOf(command: Command, catalog: Catalog): readonly string[] {
   return targetsOf(command, catalog).filter((namespace) => name === 'renameCollection' || catalog.has(namespace));
 }
 
-function databasesIn(catalog: Catalog): Reply {
+function databasesIn(catalog: Catalog, { filter }: Command): Reply {
+  const { name: wanted, ...others } = asDocument(filter);
+  if (Object.keys(others).length > 0 || (wanted !== undefined && typeof wanted !== 'string'))
+    throw new Error('listDatabases is simulated only with a filter like { name: "shop" }; filter its result instead');
   const names = new Set(['admin', 'config', 'local', ...[...catalog.values()].map(({ database }) => database)]);
-  return { databases: [...names].sort().map((name) => ({ name, sizeOnDisk: 0, empty: false })), totalSize: 0, ok: 1 };
+  const listed = [...names].filter((name) => wanted === undefined || name === wanted);
+  return { databases: listed.sort().map((name) => ({ name, sizeOnDisk: 0, empty: false })), totalSize: 0, ok: 1 };
 }
 
 export interface Parts {
@@ -76,7 +80,7 @@ export class Execution {
     if (isInTransaction(command)) return server.ask(command);
     if (writesDocuments(command)) return yield* this.#write(command, pins);
     if (changesSchema(command) || outputOf(command) !== undefined) return yield* this.#changeSchema(command);
-    if (nameOf(command) === 'listDatabases') return databasesIn(await data.catalog());
+    if (nameOf(command) === 'listDatabases') return databasesIn(await data.catalog(), command);
     // One batch, so that all of it can be sorted.
     return server.ask(nameOf(command) === 'listCollections' ? without(command, ['cursor']) : command);
   }

@@ -108,6 +108,9 @@ export class Run {
   async restore(image: Image): Promise<void> {
     this.#tasks.isOverlapping = false;
     await this.#transactions.abortAll();
+    // What has waited for them belongs to the previous trial.
+    await this.#tasks.resume('wait');
+    await this.#tasks.resume('gap');
     await this.#data.restore(image);
   }
 

@@ -1,4 +1,4 @@
-/** The handshake. Whoever a client says it is, it becomes root of the private server. */
+/** The handshake. With any user and password, a client becomes root of the private server. */
 import { Fields } from '../packets.js';
 
 const CAN = {
