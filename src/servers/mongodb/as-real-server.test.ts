@@ -117,8 +117,8 @@ describe.skipIf(!hasServer)('schedules', () => {
   async function untilAllWait(open: () => number): Promise<unknown> {
     const first = new Map<unknown, number>();
     const waits = ({ opid, transaction, waitingForLock, writeConflicts = 0 }: Document): boolean => {
-      // It gives up after 5 ms.
-      if (transaction !== undefined) return false;
+      // A command in a transaction gives up after 5 ms. A retryable write has this field too.
+      if (transaction?.parameters?.autocommit === false) return false;
       if (!first.has(opid)) first.set(opid, writeConflicts as number);
       return waitingForLock === true || writeConflicts >= (first.get(opid) ?? 0) + CONFLICTS;
     };
