@@ -71,7 +71,8 @@ async function play(client: MongoClient, seed: string, count: number, settle: Se
 
   async function step(session: ClientSession, name: string): Promise<void> {
     if (name === 'begin') return session.startTransaction();
-    const [a, b] = [key(), key()];
+    const a = key();
+    const b = key();
     const label = `${sessions.indexOf(session)}${session.inTransaction() ? ' in a transaction' : ''}: ${name} ${a} ${b}`;
     open.set(session, name);
     void ACTIONS[name]?.(itemsOf(client), a, b, { session })

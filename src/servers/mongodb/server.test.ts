@@ -192,7 +192,8 @@ describe.skipIf(!hasServer)('checks', () => {
 
   test('convert values, follow cursors, and throw the errors of the server', async () => {
     await inApp(async (_client, db) => {
-      const [id, at] = [new ObjectId(), new Date(5)];
+      const id = new ObjectId();
+      const at = new Date(5);
       const others = Array.from({ length: 300 }, (_, _id) => ({ _id }));
       db.command({ insert: 'a', documents: [{ _id: id, at, large: 2n ** 60n, price: { $numberDecimal: '0.10' } }, ...others] });
       expect(db.find('a', { _id: { $oid: id.toHexString() } })).toEqual([
