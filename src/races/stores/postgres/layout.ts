@@ -3,6 +3,7 @@ import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
 import { identifier } from '../../../servers/postgres/direct-session.js';
 import type { PostgresMethods } from '../../../servers/postgres/server.js';
 import { END_OF_RANGES, FIRST_RANGE } from '../../id-ranges.js';
+import { type Query, runPrepared } from './prepared.js';
 
 /** Of a larger table, only the rows that were written after the setup are read. The others are counted. */
 const ROWS_READ_MAX = 200;
@@ -26,8 +27,6 @@ const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal fro
   where seqincrement > 0 and seqmax >= ${END_OF_RANGES} and seqmin < ${FIRST_RANGE} order by 1`;
 const SMALL_SEQUENCES =
   'select quote_literal(seqrelid::regclass::text) as literal from pg_sequence where seqincrement > 0 and seqmax = 32767 order by 1';
-
-export type Query = <Row>(sql: string, values?: readonly unknown[]) => Row[];
 
 export interface Table {
   readonly source: string;
@@ -53,11 +52,8 @@ export function queryIn(server: PostgresMethods, database: string): Query {
   return (sql, values = []) => server.query(sql, values, { database });
 }
 
-/** The condition for the rows of `t` that are younger than a transaction. */
-export const writtenAfter = (transaction: number): string => `t.xmin::text::bigint > ${transaction}`;
-
 export function tablesIn(query: Query): readonly { readonly name: string; readonly path: string }[] {
-  return query<{ schema: string; name: string }>(TABLES).map(({ schema, name }) => ({
+  return runPrepared<{ schema: string; name: string }>(query, { name: 'tables', sql: TABLES }).map(({ schema, name }) => ({
     name: schema === 'public' ? name : `${schema}/${name}`,
     path: `${identifier(schema)}.${identifier(name)}`,
   }));

@@ -43,7 +43,8 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   prepare(_habits: Habits, firstId: number): void {
     let ranges = 0;
     this.#databases = this.#layouts().map((layout) => {
-      const spread = layout.sequences.map((name) => `select setval(${name}, ${startOfSequence(firstId, ++ranges)});`);
+      const starts = layout.sequences.map((name) => `(${name}::regclass, ${startOfSequence(firstId, ++ranges)})`);
+      const spread = starts.length === 0 ? [] : [`select count(setval(s, n)) from (values ${starts.join()}) as starts (s, n);`];
       // These only differ between seeds, so that their ids are masked.
       const shifted = layout.smallSequences.map((name) => `select setval(${name}, nextval(${name}) + ${firstId - FIRST_RANGE});`);
       return { layout, since: this.#transactionAfter([...spread, ...shifted], layout.database) };

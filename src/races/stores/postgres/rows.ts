@@ -3,9 +3,12 @@ import type { PostgresMethods } from '../../../servers/postgres/server.js';
 import type { JsonValue } from '../../../simulation/sim.js';
 import type { Fact } from '../../facts.js';
 import { patternOf } from '../../sources.js';
-import { type Layout, queryIn, type Table, tablesIn, writtenAfter } from './layout.js';
+import { type Layout, queryIn, type Table, tablesIn } from './layout.js';
+import { runPrepared } from './prepared.js';
 
 const STRING_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?[\d.]{16,}(?:e[+-]?\d+)?/gi;
+/** The condition for the rows of `t` that are younger than the transaction `$1`. */
+const IS_WRITTEN = 't.xmin::text::bigint > $1';
 
 /** A `numeric` or `bigint` that JavaScript would round becomes a string, or amounts with 18 decimals could differ unseen. */
 function parseExactly(json: string): JsonValue {
@@ -18,17 +21,18 @@ function parseExactly(json: string): JsonValue {
   return JSON.parse(exact) as JsonValue;
 }
 
-function rowsAsJson({ path, isLarge }: Table, since: number): string {
+function rowsAsJson({ path, isLarge }: Table): string {
   if (!isLarge) return `(select json_agg(t.*) from ${path} t)`;
-  const written = `select to_json(t.*) as r from ${path} t where ${writtenAfter(since)}`;
-  const others = `select json_build_object('other rows', count(*)) from ${path} t where not ${writtenAfter(since)}`;
+  const written = `select to_json(t.*) as r from ${path} t where ${IS_WRITTEN}`;
+  const others = `select json_build_object('other rows', count(*)) from ${path} t where not ${IS_WRITTEN}`;
   return `(select json_agg(r) from (${written} union all ${others}) u)`;
 }
 
 /** @param since a transaction that ends the setup */
 export function rowsOf(server: PostgresMethods, { database, tables }: Layout, since: number): readonly Fact[] {
-  const sql = `select to_json(array[${tables.map((table) => rowsAsJson(table, since)).join()}])::text as rows`;
-  const [dump] = queryIn(server, database)<{ rows: string }>(sql);
+  const sql = `select to_json(array[${tables.map(rowsAsJson).join()}])::text as rows`;
+  const value = tables.some(({ isLarge }) => isLarge) ? since : undefined;
+  const [dump] = runPrepared<{ rows: string }>(queryIn(server, database), { name: 'rows', sql, value });
   const rows = parseExactly(dump?.rows ?? '[]') as readonly (readonly JsonValue[] | null)[];
   return tables.flatMap(({ source }, at) => (rows[at] ?? []).map((row): Fact => [source, row]));
 }

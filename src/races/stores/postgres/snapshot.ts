@@ -1,9 +1,11 @@
 /** Saves the rows and sequences of a database, and puts back the tables whose content has changed. */
 import type { PostgresMethods } from '../../../servers/postgres/server.js';
-import { type Layout, type Query, queryIn } from './layout.js';
+import { type Layout, queryIn } from './layout.js';
+import { type Query, runPrepared } from './prepared.js';
 
-const SEQUENCES = `select string_agg(format('select setval(%L, %s, %L);', format('%I.%I', schemaname, sequencename),
-  coalesce(last_value, start_value), last_value is not null), '') as sql from pg_sequences`;
+const SEQUENCES = `select format('select count(setval(s, n, c)) from unnest(%L::regclass[], %L::bigint[], %L::boolean[]) as saved (s, n, c);',
+  array_agg(format('%I.%I', schemaname, sequencename)), array_agg(coalesce(last_value, start_value)), array_agg(last_value is not null)) as sql
+  from pg_sequences`;
 const COLUMNS = `select string_agg(quote_ident(attname), ', ' order by attnum) as names
   from pg_attribute where attrelid = $1::regclass and attnum > 0 and not attisdropped and attgenerated = ''`;
 /** Triggers and foreign keys have acted already. */
@@ -19,7 +21,8 @@ export interface SavedDatabase {
 /** Null for an empty table. */
 function hashesOf(query: Query, { tables }: Layout): readonly (string | null)[] {
   const hashes = tables.map(({ path }) => `(select sum(hashtextextended((t.*)::text, 0))::text from ${path} t)`);
-  return query<{ hashes: (string | null)[] }>(`select to_json(array[${hashes.join()}]) as hashes`)[0]?.hashes ?? [];
+  const sql = `select to_json(array[${hashes.join()}]) as hashes`;
+  return runPrepared<{ hashes: (string | null)[] }>(query, { name: 'hashes', sql })[0]?.hashes ?? [];
 }
 
 function inserting(query: Query, path: string): string {
