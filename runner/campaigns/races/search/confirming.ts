@@ -85,10 +85,13 @@ export class Confirming {
 
   /** Repeats the serial orders, to learn what rarely varies. */
   async #afterSamples(suspicion: Attempt): Promise<Attempt> {
-    const other = { ...suspicion.experiment, nth: 1 };
-    const [repetition] = await Promise.all([this.#trying.play(other), this.#sample(suspicion, SAMPLES.repeated)]);
+    await this.#sample(suspicion, SAMPLES.repeated);
     const sampled = await this.#trying.assess(suspicion);
-    if (levelOf(sampled) === undefined || levelOf(await this.#trying.assess(unassessed(other, repetition))) !== undefined) return sampled;
+    if (levelOf(sampled) === undefined) return sampled;
+
+    const other = { ...suspicion.experiment, nth: 1 };
+    const repetition = unassessed(other, await this.#trying.play(other));
+    if (levelOf(await this.#trying.assess(repetition)) !== undefined) return sampled;
     // A value that is rarer than the samples would hardly come again.
     await this.#sample(suspicion, SAMPLES.rare);
     return this.#trying.assess(suspicion);
