@@ -8,3 +8,22 @@ test('the steps of a finding have the SET of Redis, and not that of SQL', () => 
   const shown = findingText(finding as never, false);
   expect(texts.filter((text) => shown.includes(text))).toEqual(['set likes 1 -> OK']);
 });
+
+test('of many steps, the check and the write of each request stay, even among other writes', () => {
+  const others = Array.from({ length: 8 }, (_, nth) => `insert into part${nth} values (1)`);
+  const reads = ['select 1 from users', 'select 2 from users', 'select from prices'];
+  const steps = [
+    ...reads.map((text) => ({ request: 'a', text })),
+    ...[...reads, 'insert into users values (1)', ...others].map((text) => ({ request: 'b', text })),
+    ...['insert into users values (1)', ...others].map((text) => ({ request: 'a', text })),
+  ];
+  const facts = [...others.map((_, nth) => `2 times part${nth}: n=1`), '2 times users: n=1'];
+  const outcomes = [{ label: 'at the same time', statuses: [], facts }];
+  const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
+  expect(shown.match(/[ab] {2}.*(?:users|prices).*/g)).toEqual([
+    'a  select 2 from users',
+    'b  select 2 from users',
+    'b  insert into users values (1)',
+    'a  insert into users values (1)',
+  ]);
+});

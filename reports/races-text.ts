@@ -1,57 +1,13 @@
 /** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
 import { Chalk } from 'chalk';
-import { isRoutineSql, queriedTables, writtenTables } from '../src/wire/sql.js';
 import { junitSuite } from './junit.js';
-import type { RaceFinding, RaceStep, RacesReport } from './races-report.js';
+import type { RaceFinding, RacesReport } from './races-report.js';
+import { shownSteps } from './races-steps.js';
 import { counted, folded, printable, printableLines } from './text.js';
 import { shownText } from './plain-events.js';
 
-const STEPS_MAX = 14;
-const STEP_LENGTH_MAX = 120;
-const RESULT_LENGTH_MAX = 36;
 const LIST_MAX = 8;
 const WIDTH = 130;
-const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file |collection )?([^\s#]*?\w)[^\w\s]*[:#]/;
-/** The last rank among the steps. */
-const UNRELATED_READ = 3;
-const ONLY_READS = /^(?:select|h?get\w*|exists|reads|\S+\.(?:find|findOne|aggregate|count|distinct|getMore))\b/i;
-
-const cut = (text: string, length: number): string => (text.length <= length ? text : `${text.slice(0, length - 3)}...`);
-
-/** Keeps some of the statement and of its result. The rows that an insert returns say little. */
-function shortened(text: string): string {
-  if (text.length <= STEP_LENGTH_MAX) return text;
-  const [, statement = text, result = ''] = /^(.*?)( -> .*)?$/.exec(text) ?? [];
-  const end = cut(result.replace(/^( -> (?:INSERT 0|DELETE) \d+).*/, '$1'), RESULT_LENGTH_MAX);
-  return cut(statement.replace(/\s+returning\s.*/i, ''), STEP_LENGTH_MAX - end.length) + end;
-}
-
-/** Of many steps, keeps those about the data that differs, and then the writes. */
-function shownSteps({ steps: all, outcomes }: RaceFinding): readonly RaceStep[] {
-  const steps = all.filter(({ text }) => !isRoutineSql(text));
-  const differing = outcomes.flatMap(({ facts }) => facts.flatMap((fact) => NAME_OF_FACT.exec(fact)?.[1] ?? []));
-  const names = [...differing, ...steps.flatMap(({ text }) => writtenTables(text))];
-  const rank = ({ request, text }: RaceStep): number => {
-    if (request === '') return 0;
-    // An ORM joins many tables, and names its columns after them.
-    const [table] = [...writtenTables(text), ...queriedTables(text)];
-    const isRelated = names.some((name) => (table === undefined ? text.includes(name) : name.split('/').at(-1) === table));
-    return (isRelated ? 0 : 2) + (ONLY_READS.test(text) ? 1 : 0);
-  };
-  const kept = new Set(
-    steps
-      .map((step) => ({ step, rank: rank(step) }))
-      .filter(({ rank: own }) => steps.length <= STEPS_MAX || own < UNRELATED_READ)
-      .sort((a, b) => a.rank - b.rank)
-      .slice(0, STEPS_MAX)
-      .map(({ step }) => step),
-  );
-  const left = steps.length - kept.size;
-  return [
-    ...steps.filter((step) => kept.has(step)),
-    ...(left === 0 ? [] : [{ request: '', text: `(${counted(left, 'more step')} in the replay)` }]),
-  ];
-}
 
 const titleOf = ({ kind, requests }: RaceFinding): string => `${kind} in ${[...new Set(requests)].join(' with ')}`;
 
@@ -73,7 +29,7 @@ export function findingText(finding: RaceFinding, colour: boolean): string {
   ];
   const stepLines = steps.map(
     ({ request, text, source }) =>
-      `    ${printable(request).padEnd(nameWidth)}  ${printable(shortened(text))}${source === undefined ? '' : paint.dim(`  (${printable(source)})`)}`,
+      `    ${printable(request).padEnd(nameWidth)}  ${printable(text)}${source === undefined ? '' : paint.dim(`  (${printable(source)})`)}`,
   );
   const outcomeLines = outcomes.flatMap(({ label, isWrong, statuses, facts }) => {
     const head = `${printable(label).padEnd(labelWidth)}  ${statuses.join(', ').padEnd(statusWidth)}`;

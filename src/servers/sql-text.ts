@@ -1,6 +1,7 @@
 /** A statement as reports show it, and what it reads and writes. */
 import type { Access } from '../core/observed.js';
 import type { Caveat } from '../core/run.js';
+import { cutSql } from '../wire/cut-sql.js';
 import { plainName, queriedTables, writtenTables } from '../wire/sql.js';
 
 const LENGTH_MAX = 160;
@@ -33,7 +34,7 @@ export function shortSql(sql: string, values: readonly (string | null)[]): strin
   const short = line.replace(/\b(select|returning) (.*?)(?= from |$)/gi, (whole, verb: string, columns: string) =>
     columns.length <= COLUMNS_LENGTH_MAX ? whole : `${verb} ...`,
   );
-  return short.length <= LENGTH_MAX ? short : `${short.slice(0, LENGTH_MAX)}...`;
+  return cutSql(short, LENGTH_MAX);
 }
 
 /** Whether the service would not work if the statement were invalid. */

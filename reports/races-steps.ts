@@ -1,0 +1,77 @@
+/** Chooses and shortens the steps that the text of a finding shows. A request through an ORM has dozens. */
+import { cutSql } from '../src/wire/cut-sql.js';
+import { isRoutineSql, queriedTables, writtenTables } from '../src/wire/sql.js';
+import type { RaceFinding, RaceStep } from './races-report.js';
+import { counted } from './text.js';
+
+const STEPS_MAX = 14;
+const STEP_LENGTH_MAX = 120;
+const RESULT_LENGTH_MAX = 36;
+const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file |collection )?([^\s#]*?\w)[^\w\s]*[:#]/;
+const ONLY_READS = /^(?:select|h?get\w*|exists|reads|\S+\.(?:find|findOne|aggregate|count|distinct|getMore))\b/i;
+
+/** In the order in which steps are kept. A *decisive* step is a request's first write to some data, or its last read before that. */
+const RANK = { event: 0, decisive: 1, ofDiffering: 2, write: 3, readOfWritten: 4, unrelatedRead: 5 } as const;
+
+interface Use {
+  readonly step: RaceStep;
+  readonly isRead: boolean;
+  /** The differing or written data that it is about. */
+  readonly name: string | undefined;
+}
+
+/** Keeps some of the statement and of its result. The rows that an insert returns say little. */
+function shortened(text: string): string {
+  if (text.length <= STEP_LENGTH_MAX) return text;
+  const [, statement = text, result = ''] = /^(.*?)( -> .*)?$/.exec(text) ?? [];
+  const brief = result.replace(/^( -> (?:INSERT 0|DELETE) \d+).*/, '$1');
+  const end = brief.length <= RESULT_LENGTH_MAX ? brief : `${brief.slice(0, RESULT_LENGTH_MAX - 3)}...`;
+  return cutSql(statement.replace(/\s+returning\s.*/i, ''), STEP_LENGTH_MAX - end.length) + end;
+}
+
+function useOf(step: RaceStep, names: readonly string[]): Use {
+  const { text } = step;
+  // An ORM joins many tables, and names its columns after them.
+  const [table] = [...writtenTables(text), ...queriedTables(text)];
+  const name = names.find((one) => (table === undefined ? text.includes(one) : one.split('/').at(-1) === table));
+  return { step, isRead: ONLY_READS.test(text), name };
+}
+
+function isDecisive(use: Use, all: readonly Use[]): boolean {
+  const own = all.filter(({ step, name }) => step.request === use.step.request && name === use.name);
+  const writeAt = own.findIndex(({ isRead }) => !isRead);
+  return writeAt === -1 ? use === own[0] : use === own[writeAt] || use === own[writeAt - 1];
+}
+
+function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): ReadonlySet<RaceStep> {
+  const differing = outcomes.flatMap(({ facts }) => facts.flatMap((fact) => NAME_OF_FACT.exec(fact)?.[1] ?? []));
+  const names = [...differing, ...steps.flatMap(({ text }) => writtenTables(text))];
+  const uses = steps.map((step) => useOf(step, names));
+  const rankOf = (use: Use): number => {
+    const { step, isRead, name } = use;
+    if (step.request === '') return RANK.event;
+    if (name !== undefined && differing.includes(name)) return isDecisive(use, uses) ? RANK.decisive : RANK.ofDiffering;
+    if (!isRead) return RANK.write;
+    return name === undefined ? RANK.unrelatedRead : RANK.readOfWritten;
+  };
+  // If not all decisive steps fit, the data that is written first gets all of its own.
+  const placeOf = ({ name }: Use): number => {
+    const at = uses.findIndex((other) => other.name === name && !other.isRead);
+    return at === -1 ? uses.length : at;
+  };
+  const ranked = uses
+    .map((use) => ({ step: use.step, rank: rankOf(use), place: placeOf(use) }))
+    .filter(({ rank }) => rank !== RANK.unrelatedRead)
+    .sort((a, b) => a.rank - b.rank || (a.rank === RANK.decisive ? a.place - b.place : 0));
+  return new Set(ranked.slice(0, STEPS_MAX).map(({ step }) => step));
+}
+
+export function shownSteps(finding: RaceFinding): readonly RaceStep[] {
+  const steps = finding.steps.filter(({ text }) => !isRoutineSql(text));
+  const kept = steps.length <= STEPS_MAX ? new Set(steps) : mostRelevant(steps, finding);
+  const left = steps.length - kept.size;
+  return [
+    ...steps.filter((step) => kept.has(step)).map((step) => ({ ...step, text: shortened(step.text) })),
+    ...(left === 0 ? [] : [{ request: '', text: `(${counted(left, 'more step')} in the replay)` }]),
+  ];
+}
