@@ -16,6 +16,12 @@ test('a statement that joins a table with a view may read any table', () => {
   expect(conflict(profileSending(['select from users join in_stock on true']), profileSending(['update stock set n = 1']))).toBe(true);
 });
 
+test('only a write reaches other tables through the trigger of a table', () => {
+  const restock = profileSending(['update stock set n = 1']);
+  expect(conflict(profileSending(['insert into entries values (1)']), restock)).toBe(true);
+  expect(conflict(profileSending(['select from entries']), restock)).toBe(false);
+});
+
 test('a request with a store may also read the file that another one writes, at any of its steps', () => {
   const order = profileSending(['select from users', 'update stock set n = 1']);
   const upload = profileSending([], ['file /app/prices.json']);

@@ -10,6 +10,9 @@ test.each([
   ['insert into t values (1) on conflict do nothing', { verb: 'insert', hasGapWithin: false }],
   ['insert into t values (1) on conflict (k) do update set n = 2', { verb: 'update' }],
   ['insert into t select 1 where not exists (select from t)', { hasQuery: true, hasGapWithin: true }],
+  ['select reserve($1)', { hasGapWithin: true }],
+  ['select counted($1)', { hasGapWithin: true }],
+  ['SELECT COUNT(1) AS "cnt" FROM "channel"', { hasGapWithin: false }],
   ["update t set n = 5, s = 'a' where id = $1", { signature: 'update t set n = ?, s = ? where id = $1' }],
 ])('%j is %j', (sql, expected) => expect(sqlOperation('any', sql)).toMatchObject(expected));
 

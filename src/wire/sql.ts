@@ -15,6 +15,8 @@ const UPDATE = String.raw`(?<!\b(?:for|do|on|key|or|after|before)\s+)update`;
 const CHANGES_ROWS = String.raw`insert\s+into|merge\s+into|delete\s+from|${UPDATE}|truncate(?:\s+table)?`;
 const CHANGES_TABLE = String.raw`(?:create|alter|drop)\s+table(?:\s+if(?:\s+not)?\s+exists)?`;
 const CALLS_FUNCTION = String.raw`call\b|select\s+[\w."]+\s*\(`;
+/** These only look like the call of a function that could write. */
+const AGGREGATES = String.raw`select\s+(?:count|sum|min|max|avg|exists|distinct)\s*\(`;
 
 const WRITTEN_TABLE = new RegExp(String.raw`\b(?:${CHANGES_ROWS}|${CHANGES_TABLE})\s+${NAME}`, 'gi');
 const READ_TABLE = new RegExp(String.raw`\b(?:from|join)\s+${NAME}`, 'gi');
@@ -24,7 +26,7 @@ const READS_WHILE_WRITING = [
   new RegExp(String.raw`\b(?:select|with)\b.*\b(?:insert|${UPDATE}|delete)\b`, 'i'),
   /\b(?:insert|update|delete)\b.*\bselect\b/i,
   /^(?:update\b.*\bfrom|delete\b.*\busing)\b/i,
-  new RegExp(String.raw`^(?:do\b|merge\b|${CALLS_FUNCTION})`, 'i'),
+  new RegExp(String.raw`^(?!${AGGREGATES})(?:do\b|merge\b|${CALLS_FUNCTION})`, 'i'),
 ];
 const LOCKS = /\bfor (?:no key )?update\b/i;
 const BEGINS = /^(?:begin|start)\b(?!.*\bcommit\b)/i;

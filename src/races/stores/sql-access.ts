@@ -7,6 +7,8 @@ export interface Catalog {
   readonly sources: readonly string[];
   /** Names through which a statement can reach any table. */
   readonly indirect: readonly string[];
+  /** Tables through which only a write can, by a trigger, a default or a constraint. */
+  readonly triggering: readonly string[];
   /** Tables with a unique index besides their primary key, as `bareNameOf` has them. */
   readonly guarded: readonly string[];
 }
@@ -14,10 +16,11 @@ export interface Catalog {
 /** Without its host, database and schema, in lower case. */
 export const bareNameOf = (source: string): string => source.slice(source.lastIndexOf('/') + 1).toLowerCase();
 
-export function accessOfSql(sql: string, isWrite: boolean, { sources, indirect, guarded }: Catalog): Access {
+export function accessOfSql(sql: string, isWrite: boolean, { sources, indirect, triggering, guarded }: Catalog): Access {
   const identifiers = identifiersIn(sql);
   const named = sources.filter((source) => identifiers.has(bareNameOf(source)));
-  const isIndirect = indirect.some((name) => identifiers.has(name.toLowerCase()));
+  const isNamed = (name: string): boolean => identifiers.has(name.toLowerCase());
+  const isIndirect = indirect.some(isNamed) || (isWrite && triggering.some(isNamed));
   const readsAny = isIndirect || (named.length === 0 && readsRelation(sql));
 
   const targets = writtenTables(sql).map((name) => name.toLowerCase());

@@ -55,8 +55,10 @@ export interface TableLayout {
 
 export interface Layout {
   readonly tables: readonly TableLayout[];
-  /** Names through which a statement can reach any table: views, routines, and tables whose triggers have queries. */
+  /** Names through which a statement can reach any table: views and routines. */
   readonly indirect: readonly string[];
+  /** Tables whose triggers have queries. */
+  readonly triggering: readonly string[];
 }
 
 /** Where the AUTO_INCREMENT columns are to go on. */

@@ -18,7 +18,7 @@ import { REMEDIES } from './remedies.js';
 
 /** Of a larger table, only the rows that were written after the setup are facts. The others are counted. */
 const ROWS_READ_MAX = 200;
-const NO_CATALOG: Catalog = { sources: [], indirect: [], guarded: [] };
+const NO_CATALOG: Catalog = { sources: [], indirect: [], triggering: [], guarded: [] };
 /** Such a statement may write each table that it names. */
 const WRITES_JOINED = /^(?:update\b(?:(?!\bset\b).)*(?:,|\bjoin\b)|delete\b(?:(?!\bwhere\b).)*(?:,|\bjoin\b))/i;
 
@@ -59,12 +59,12 @@ class MysqlStore implements Store<Image> {
   }
 
   prepare(_habits: Habits, firstId: number): void {
-    const { tables, indirect } = this.#layout();
+    const { tables, indirect, triggering } = this.#layout();
     const starts = Object.fromEntries(tables.map(({ path }, at) => [path, startOfSequence(firstId, at + 1)]));
     this.#server.ask('spreadIds', { starts, shift: firstId - FIRST_RANGE });
 
     const guarded = tables.filter(({ isGuarded }) => isGuarded).map(({ path }) => bareNameOf(path));
-    this.#catalog = { sources: tables.map(({ path }) => this.#prefix + path), indirect, guarded };
+    this.#catalog = { sources: tables.map(({ path }) => this.#prefix + path), indirect, triggering, guarded };
     const large = Object.entries(this.#read()).filter(([, { rows }]) => rows.length > ROWS_READ_MAX);
     this.#earlier = new Map(large.map(([path, { rows }]) => [path, new Set(rows.map((row) => JSON.stringify(row)))]));
   }

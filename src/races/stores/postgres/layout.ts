@@ -15,12 +15,12 @@ const INDIRECT = String.raw`with own as (select p.oid, proname, prosrc from pg_p
     where pronamespace::regnamespace::text !~ '^(pg_|information_schema$)' and lanname in ('sql', 'plpgsql')),
   querying as (select * from own f where prosrc ~* '^$|\m(from|insert|update|execute)\s'
     or exists (select from own g where strpos(lower(f.prosrc), lower(g.proname) || '(') > 0))
-  select viewname as name from pg_views where schemaname !~ '^(pg_|information_schema$)'
-  union select proname from querying
-  union select relname from pg_class where oid in (
+  select viewname as name, false as "isTable" from pg_views where schemaname !~ '^(pg_|information_schema$)'
+  union select proname, false from querying
+  union select relname, true from pg_class where oid in (
     select coalesce(tgrelid, adrelid, conrelid) from querying f join pg_depend d on refclassid = 'pg_proc'::regclass and refobjid = f.oid
     left join pg_trigger t on t.oid = objid left join pg_attrdef a on a.oid = objid left join pg_constraint c on c.oid = objid)
-  order by 1`;
+  order by 1, 2`;
 const GUARDED =
   'select distinct lower(relname) as name from pg_index join pg_class c on c.oid = indrelid where indisunique and not indisprimary';
 const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal from pg_sequence
@@ -38,8 +38,10 @@ export interface Table {
 export interface Layout {
   readonly database: string;
   readonly tables: readonly Table[];
-  /** Names, without schemas, through which a statement can reach any table: views, functions, and tables that call such functions. */
+  /** Names, without schemas, through which a statement can reach any table: views and functions. */
   readonly indirect: readonly string[];
+  /** The tables that call such functions when they are written. */
+  readonly triggering: readonly string[];
   /** Tables with a unique index besides their primary key, without schemas and in lower case. */
   readonly guarded: readonly string[];
   /** As literals of SQL. */
@@ -65,10 +67,12 @@ function layoutOf(server: PostgresMethods, database: string, prefix: string): La
   const isLarge = (path: string): boolean => query(`select from ${path} offset ${ROWS_READ_MAX} limit 1`).length > 0;
   const tables = tablesIn(query).map(({ name, path }) => ({ source: prefix + name, path, isLarge: isLarge(path) }));
   if (tables.length === 0) return undefined;
+  const reaching = query<{ name: string; isTable: boolean }>(INDIRECT);
   return {
     database,
     tables,
-    indirect: query<{ name: string }>(INDIRECT).map(({ name }) => name),
+    indirect: reaching.filter(({ isTable }) => !isTable).map(({ name }) => name),
+    triggering: reaching.filter(({ isTable }) => isTable).map(({ name }) => name),
     guarded: query<{ name: string }>(GUARDED).map(({ name }) => name),
     sequences: query<{ literal: string }>(SEQUENCES).map(({ literal }) => literal),
     smallSequences: query<{ literal: string }>(SMALL_SEQUENCES).map(({ literal }) => literal),

@@ -54,8 +54,9 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
 
   accessOf({ text, isWrite }: Operation): Access {
     const indirect = this.#databases.flatMap(({ layout }) => layout.indirect);
+    const triggering = this.#databases.flatMap(({ layout }) => layout.triggering);
     const guarded = this.#databases.flatMap(({ layout }) => layout.guarded);
-    return accessOfSql(text, isWrite, { sources: this.collections, indirect, guarded });
+    return accessOfSql(text, isWrite, { sources: this.collections, indirect, triggering, guarded });
   }
 
   facts(): readonly Fact[] {

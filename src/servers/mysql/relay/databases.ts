@@ -112,7 +112,11 @@ export class Databases {
   async layout(): Promise<Layout> {
     const layouts: Layout[] = [];
     for (const database of await this.#current()) layouts.push(layoutOf(await database.structure(), this.#prefixOf(database)));
-    return { tables: layouts.flatMap(({ tables }) => tables), indirect: layouts.flatMap(({ indirect }) => indirect) };
+    return {
+      tables: layouts.flatMap(({ tables }) => tables),
+      indirect: layouts.flatMap(({ indirect }) => indirect),
+      triggering: layouts.flatMap(({ triggering }) => triggering),
+    };
   }
 
   async spreadIds({ starts, shift }: IdRanges): Promise<void> {

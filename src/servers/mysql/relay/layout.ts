@@ -24,6 +24,7 @@ export function layoutOf({ tables, definitions }: Structure, prefix: string): La
       isGuarded: /^ {2}UNIQUE KEY /m.test(create),
       idColumns: idColumnsOf(create),
     })),
-    indirect: [...definitions, ...triggering].map(({ name }) => name),
+    indirect: definitions.map(({ name }) => name),
+    triggering: triggering.map(({ name }) => name),
   };
 }
