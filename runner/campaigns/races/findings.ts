@@ -78,12 +78,13 @@ function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
   const sources = wrongSourcesOf(suspicion, comparer);
   const diagnosis = diagnosisOf(suspicion, sources);
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
+  const { culprit, alternative = culprit } = diagnosis;
   return {
     ...diagnosis,
     sources,
     level: levelOf(suspicion) ?? 'warning',
     isRace: trialKindOf(trial).isRace,
-    routes: (isAttributed ? [diagnosis.culprit] : profiles).map(({ route }) => route),
+    routes: (isAttributed ? [...new Set([culprit, alternative])] : profiles).map(({ route }) => route),
   };
 }
 

@@ -26,6 +26,19 @@ test('a body that fits no serial order is named by who writes and who succeeds',
 });
 
 test.each([
+  ['has waited after its read', [READ, WRITE], 400, true],
+  ['has ended during the hold', [READ, WRITE], 5, false],
+  ['has waited, but read nothing', [WRITE], 400, false],
+])('which requests may have the gap of a lost update, if the other %s', (_how, texts, durationMs, isSuspect) => {
+  const profiles = [profileSending([READ, WRITE]), profileSending(texts)];
+  const own = { state: [], results: [{ status: 200 }, { status: 200, durationMs }] };
+  const objection = { problem: RACE_PROBLEMS.state, outcome: own, expected: [{ outcomes: [outcome(200, 200)] }] };
+  const { culprit, alternative } = diagnoseRace({ trial: { sent: [{}, {}], holdMs: 300 }, profiles } as never, objection as never, []);
+  expect(culprit).toBe(profiles[0]);
+  expect(alternative).toBe(isSuspect ? profiles[1] : undefined);
+});
+
+test.each([
   [['GET coupon', 'DEL coupon', WRITE], 'GETDEL'],
   [[READ, 'DEL coupon', WRITE], 'for update'],
 ])('the remedy for a race of %j fits the store that has the gap', (texts, remedy) =>

@@ -73,6 +73,8 @@ export interface Diagnosis {
   readonly formerKind?: string;
   /** The request whose code has the gap. */
   readonly culprit: Profile;
+  /** Another request whose gap would explain it as well. */
+  readonly alternative?: Profile | undefined;
   readonly remedy: string;
   /** Only a finding of the same kind explains it: one of its route, or any. Otherwise those about the same data do too. */
   readonly scope?: 'route' | 'service' | undefined;

@@ -132,6 +132,13 @@ function gapOf({ trial, profiles }: Race, evidence: Evidence): Gap {
   return { kind: isWithin ? 'race within a statement' : 'race', culprit: held };
 }
 
+/** A request that has waited for a lock of the held one writes last. If it has read before that wait, the gap may be its own. */
+function waitingWithGap({ trial, profiles }: Race, { results }: Outcome, evidence: Evidence): Profile | undefined {
+  const [held, other] = profiles as readonly [Profile, Profile];
+  const hasWaited = (results[1]?.durationMs ?? 0) >= trial.holdMs;
+  return hasWaited && kindOfGap(other, other.touches, held, evidence) === 'lost update' ? other : undefined;
+}
+
 /** Whether a request was rejected while the first was held, and its repetition then succeeded. */
 function isUnlocked({ sent }: Trial, { results: [first, second, third] }: Outcome): boolean {
   if (first === undefined || second === undefined || second.name !== third?.name) return false;
@@ -182,5 +189,6 @@ export function diagnoseRace(race: Race, objection: Objection, sources: readonly
     return { ...withRemedy({ ...gap, kind: 'check then insert' }), formerKind: gap.kind };
   // If all requests but one got a conflict, the difference comes from a rejected one.
   const isLeftByRejected = withoutRejected.some(({ serial }) => serial.sent.length < 2);
-  return isLeftByRejected ? { ...gap, remedy: AFTER_REJECTION } : withRemedy(gap);
+  if (isLeftByRejected) return { ...gap, remedy: AFTER_REJECTION };
+  return { ...withRemedy(gap), alternative: waitingWithGap(race, outcome, evidence) };
 }
