@@ -8,6 +8,8 @@ export const HABITS = z.strictObject({
   background: NAMES,
   /** Those of them that requests send too. They are no background while a request waits for its response. */
   shared: NAMES.optional(),
+  /** Signatures that the app has sent only once without any request, as a rare job does. In a trial they are background between requests. */
+  occasional: NAMES.optional(),
   isBeforeSurvey: z.boolean().optional(),
   settleMs: z.number().min(0),
   /** A wait for work that follows the start or the setup once, after a delay. */

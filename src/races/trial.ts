@@ -49,6 +49,8 @@ export const SERIAL = z.strictObject({
   readsBeforeLast: z.literal(true).optional(),
   /** The state is read again at these times after the last response. */
   readsAtMs: z.array(z.number().min(0)).readonly().optional(),
+  /** Once the app has sent all these signatures, its work is known to be done, and those readings are left out. */
+  endsWith: NAMES.optional(),
 });
 
 export type Serial = z.infer<typeof SERIAL>;

@@ -26,6 +26,23 @@ const project = new UserProject({
     http.createServer(async (request, response) => response.end(await redis.set('n', Number(await redis.get('n')) + 1))).listen(80);`,
   'timer.races.js': `import { redis } from 'kelpie-dst';
     export default { app: './timer.js', hosts: { redis: redis() }, requests: { add: ['POST', '/'] } };`,
+  'polls.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const [redis, poller] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    setInterval(() => poller.get('settings'), 1000);
+    let last = Promise.resolve();
+    const add = async (key) => redis.set(key, Number(await redis.get(key)) + 1);
+    http.createServer(({ url }, response) => (last = last.then(() => add(url)).then(() => response.end()))).listen(80);`,
+  'polls.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './polls.js', hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
+  'jobs.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const [redis, jobs] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    for (let nth = 0; nth < 20; nth++) {
+      const name = 'expired-' + 'abcdefghijklmnopqrst'[nth];
+      setTimeout(() => jobs.del(name).then(() => setInterval(() => jobs.del(name), 70_000)), 2000 + nth * 3000 + Math.random() * 3000);
+    }
+    http.createServer(async ({ url }, response) => response.end(await redis.set(url, Number(await redis.get(url)) + 1))).listen(80);`,
+  'jobs.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './jobs.js', instances: 1, hosts: { redis: redis() }, setUp: [['POST', '/a']], requests: { a: ['POST', '/a'], b: ['POST', '/b'] } };`,
   'migrates.js': `import http from 'node:http'; import pg from 'pg';
     const pool = new pg.Pool({ connectionString: 'postgres://shop@db/shop' });
     if ((await pool.query("select to_regclass('totals') as found")).rows[0].found === null) await pool.query('create table totals as select 0 n');
@@ -63,6 +80,21 @@ test('trials are warm after the work that the start leaves to a timer', () => {
   expect(findings).toMatchObject([{ id: 'lost-update/add' }]);
   expect(tried.warmRuns).toBeGreaterThan(tried.runs / 2);
   expect(project.shell(findings[0].reproduce).output).toContain('reproduced');
+});
+
+test('trials on two instances of an app that polls are warm, and find what cold ones find', () => {
+  const warm = races('polls.races.js --workers 1');
+  expect(idsOf(warm)).toEqual(['lost-update/a', 'lost-update/b', 'lost-update/c']);
+  expect(warm.findings[0].how).toContain('on a second instance');
+  expect(warm.tried.runs - warm.tried.warmRuns).toBeLessThan(25);
+  expect(idsOf(races('polls.races.js --workers 1 --cold'))).toEqual(idsOf(warm));
+});
+
+test('a rare job that falls into a trial is no part of its request', () => {
+  const { findings, notes, tried } = races('jobs.races.js --workers 1');
+  expect(idsOf({ findings })).toEqual(['lost-update/a', 'lost-update/b']);
+  expect(notes.filter((note) => /start/.test(note))).toEqual([]);
+  expect(tried).toMatchObject({ pairs: 2, crashPoints: 2 });
 });
 
 test('an app migrates once, most trials share its process, and its finding replays', () => {

@@ -40,6 +40,7 @@ export class ServiceHosts {
   /** Undefined if the first port of the app is meant. */
   readonly #port: number | undefined;
   readonly #storeKinds: StoreKind[] = [];
+  #isSecondStopped = false;
 
   constructor(definition: RacesDefinition, surroundings: Surroundings) {
     this.#definition = definition;
@@ -56,6 +57,11 @@ export class ServiceHosts {
     return [
       `Requests go to port ${first}, but the app also listens on ${others.join(', ')}. To choose, set url: 'http://app:${others[0]}'.`,
     ];
+  }
+
+  /** The number of instances. */
+  get running(): number {
+    return this.apps.length - Number(this.#isSecondStopped);
   }
 
   /** @param instance from 0 */
@@ -82,6 +88,12 @@ export class ServiceHosts {
 
   /** Starts one more instance. Throws UsageError if it does not listen. */
   startApp(): Promise<void> {
+    const [, second] = this.apps;
+    if (second !== undefined && this.#isSecondStopped) {
+      this.#isSecondStopped = false;
+      second.restart();
+      return this.#listening(second, this.#port ?? this.#in.tap.port);
+    }
     const first = LOCAL.test(this.#url.hostname) ? 'app' : this.#url.hostname;
     const name = this.apps.length === 0 ? first : `${first}-${this.apps.length + 1}`;
     const options = Object.fromEntries(Object.entries(this.#definition).filter(([option]) => Object.hasOwn(PROGRAM_OPTIONS, option)));
@@ -89,6 +101,13 @@ export class ServiceHosts {
     const handle = this.#startProgram(name, this.#definition.app, this.isSupervised ? { ...options, restart: 'on-failure' } : options);
     this.apps.push(handle);
     return this.#listening(handle, this.#port);
+  }
+
+  async stopSecond(): Promise<void> {
+    const [, second] = this.apps;
+    if (second === undefined || this.#isSecondStopped) return;
+    this.#isSecondStopped = true;
+    await second.stop();
   }
 
   /** Waits until the first instance listens again. */

@@ -93,7 +93,7 @@ export class Service {
     this.#sinceMs = Date.now();
     if (this.hosts.apps.length === 0) await this.#start(instances);
     else {
-      if (this.hosts.apps.length < instances) await this.#startApps(instances);
+      await this.#scaleTo(instances);
       await this.#restore();
     }
     this.tap.forgetCalls();
@@ -220,8 +220,17 @@ export class Service {
 
   async #startApps(instances: number): Promise<void> {
     // In turn, because an app may migrate its database when it starts.
-    while (this.hosts.apps.length < instances) await this.hosts.startApp();
+    while (this.hosts.running < instances) await this.hosts.startApp();
     await this.settle();
+  }
+
+  /** Between warm trials. A second instance that works by itself must not run during a trial on one. */
+  async #scaleTo(instances: number): Promise<void> {
+    const { background, warmUpMs } = this.tap.habits;
+    if (instances === 1 && (background.length > 0 || warmUpMs !== undefined)) await this.hosts.stopSecond();
+    if (instances <= this.hosts.running) return;
+    await this.#startApps(instances);
+    await this.#warmUp();
   }
 
   async #warmUp(): Promise<void> {

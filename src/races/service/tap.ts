@@ -102,6 +102,7 @@ export class Tap {
   #begunMs = 0;
   #aim: Aim | undefined;
   #isReleased = false;
+  #hasTrialBegun = false;
 
   constructor(habits: Habits, nowMs: () => number) {
     this.habits = habits;
@@ -140,6 +141,7 @@ export class Tap {
 
   /** A trial begins, which may hold messages again. */
   reset(): void {
+    this.#hasTrialBegun = true;
     this.#isReleased = false;
     this.onStep = undefined;
     this.callbacks.forget();
@@ -278,11 +280,14 @@ export class Tap {
   }
 
   #isForeground(session: Session, { signature, isStep, transaction }: Operation): boolean {
-    const { background, shared = [] } = this.habits;
+    const { background, shared = [], occasional = [] } = this.habits;
     if (!isStep) return !background.includes(signature) || transaction === 'begin';
     const isOfRequest = this.openRequests > 0 && shared.includes(signature);
+    const isPolling = background.includes(signature) && !isOfRequest;
+    // Not during the setup, whose data must be the same before and after these are known.
+    const isOfRareJob = this.#hasTrialBegun && this.openRequests === 0 && occasional.includes(signature);
     // The end of a transaction belongs to whatever ran in it.
-    if (transaction !== 'end') session.isBackground = background.includes(signature) && !isOfRequest;
+    if (transaction !== 'end') session.isBackground = isPolling || isOfRareJob;
     return !session.isBackground;
   }
 

@@ -116,7 +116,7 @@ async function play(trial: Job, stage: TrialStage): Promise<Observation> {
   await stage.open(trial);
   // The job is the subject here.
   const { habits } = tap;
-  tap.habits = { ...habits, background: [] };
+  tap.habits = { ...habits, background: [], occasional: [] };
   if (tick === undefined) return watch(stage);
 
   const begunMs = tap.nowMs();

@@ -53,7 +53,9 @@ export const serialKind: TrialKind<Serial> = {
     const outcome = await stage.outcomeOf(results);
 
     const later: (readonly Fact[])[] = [];
-    for (const atMs of trial.readsAtMs ?? []) {
+    const sent = new Set(results.flatMap(({ messages }) => messages.map(({ signature }) => signature)));
+    const isDone = trial.endsWith?.every((signature) => sent.has(signature)) === true;
+    for (const atMs of isDone ? [] : (trial.readsAtMs ?? [])) {
       await sleep(Math.max(0, Math.ceil(respondedMs + atMs - performance.now())));
       later.push(await stage.service.state());
     }

@@ -101,10 +101,8 @@ export class Lane {
     return this.#known.get(this.#keyOf(wanted));
   }
 
-  isWarm({ plan: { trial, habits }, isCold = false }: Wanted): boolean {
+  isWarm({ plan: { trial }, isCold = false }: Wanted): boolean {
     if (isCold || playerOf(trial).needsOwnStart?.(trial) === true) return false;
-    // The polling and the timers of the second instance would fall into later trials.
-    if (trial.instances === 2 && (habits.background.length > 0 || habits.warmUpMs !== undefined)) return false;
     return ![EVERY_REQUEST, ...requestsIn(trial)].some((name) => this.cold.has(name));
   }
 

@@ -151,9 +151,9 @@ export class Explorer {
       const confirming = new Confirming(lane, known, this.findings, this.#options.onFinding);
       this.#previewed = known;
       this.#ofPreview.count('pairs', 1);
-      const suspicion = await this.#firstError(known.profiles[0] as Profile, confirming.knowledge);
+      const suspicion = await this.#firstError(known.profiles[0] as Profile, { ...confirming.knowledge, instances: 1 });
       const needsRecords = suspicion?.observation?.results.some(isRejected) === true;
-      if (suspicion?.experiment.trial.instances === 1 && !needsRecords) await confirming.consider(suspicion);
+      if (suspicion !== undefined && !needsRecords) await confirming.consider(suspicion);
       if (this.findings.all.length > 0) return;
     }
   }

@@ -104,7 +104,7 @@ export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (r
   const wanted = wantedOf(survey, only);
   onSurvey(wanted.length);
   studying.learn({ ...backgroundOf(survey, idle.steps), isBeforeSurvey: false, hasSetup: survey.options.hasSetup });
-  await studying.learnShared(wanted, survey);
+  await studying.learnShared(wanted, idle);
 
   const caveats = await awaitLateWork(studying, wanted, idle.comparer, survey.options.settleMs !== undefined);
   const { state: base } = await studying.serial([]);

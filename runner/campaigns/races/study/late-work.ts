@@ -3,19 +3,21 @@ import type { Caveat } from '../../../../src/core/run.js';
 import { jobStateOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
+import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
-import type { Observation, RequestFacts, Result } from '../../../../src/races/observation.js';
+import type { AppStep, Message, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
 import { EVERY_REQUEST } from '../running/lane.js';
-import { type Idle, isDoneAtResponse, Studying } from './studying.js';
+import { occasionalIn } from './polling.js';
+import { type Idle, isDoneAtResponse, Studying, writesFileAfterResponse } from './studying.js';
 
 /** Covers a delay of 10 s, like the wait for the slowest polling. */
 const LONG_SETTLE_MS = 12_500;
 /** Work within a minute is still named. */
 const WATCH_MS = 65_000;
-/** The longer one is half of a survey. */
-const WARM_UPS_MS: readonly number[] = [LONG_SETTLE_MS, 32_000];
+/** Half of a survey. */
+const LONG_WARM_UP_MS = 32_000;
 /** A periodic flush may follow a request at once. Other seeds send the request at other moments of the period. */
 const PHASE_SAMPLES = 8;
 /** More queries than this are first watched in one run. */
@@ -56,18 +58,25 @@ async function comesTooLate(waiting: Studying, prompt: Studying, { name }: Reque
   return !(await succeeds(waiting, false)) && !(await succeeds(waiting, true)) && (await succeeds(prompt, true));
 }
 
+/** In the order in which they are tried. Jobs often begin after a random delay, so one that has written nothing late may do so with another seed. */
+function warmUpsFor({ messages }: Survey): readonly number[] {
+  const isBetween = ({ atMs }: Message): boolean => atMs > LONG_SETTLE_MS && atMs < LONG_WARM_UP_MS;
+  const writesLate = occasionalIn(messages).some((message) => message.isWrite && isBetween(message));
+  return writesLate ? [LONG_WARM_UP_MS, LONG_SETTLE_MS] : [LONG_SETTLE_MS, LONG_WARM_UP_MS];
+}
+
 /** Surveys the service once the delayed work of its start and setup has ended, unless a request has to come before that. */
 export async function warmedUp(studying: Studying): Promise<Idle> {
   const first = await studying.idle();
   if (isAtRest(first)) return first;
-  for (const warmUpMs of WARM_UPS_MS) {
+  for (const warmUpMs of warmUpsFor(first.survey)) {
     const waiting = new Studying(studying.lane, { ...studying.habits, warmUpMs });
     const idle = await waiting.idle();
     if (!isAtRest(idle)) continue;
     const areLate = await Promise.all(first.survey.requests.map((request) => comesTooLate(waiting, studying, request)));
-    if (areLate.includes(true)) break;
+    if (areLate.includes(true)) continue;
     studying.learn({ warmUpMs });
-    return idle;
+    return { ...idle, unprompted: [...first.unprompted, ...idle.unprompted] };
   }
   // It would fall into one of the warm trials.
   studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
@@ -89,16 +98,26 @@ async function quietQueries(
   return observation?.results.every(isQuiet) === true && changed.every((source) => unprompted.includes(source)) ? queries : [];
 }
 
+/** What the request writes after its response. A file has no message. */
+function trailingWritesOf(result: Result | undefined, steps: readonly AppStep[]): { signatures: readonly string[]; hasFiles: boolean } {
+  const { messages = [], durationMs = 0 } = result ?? {};
+  const writes = messages.filter(({ isStep, atMs, isWrite, commits }) => isStep && atMs > durationMs && (isWrite || commits));
+  return { signatures: unique(writes.map(({ signature }) => signature)), hasFiles: writesFileAfterResponse(steps) };
+}
+
 async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<readonly LateWork[]> {
   const unprompted = changesOf((await studying.run(watching([]))).observation, comparer).flat();
   const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
+    let trial = watching([name]);
     for (let nth = 0; nth < PHASE_SAMPLES; nth++) {
-      const { observation, steps } = await studying.run(watching([name]), { nth });
+      const { observation, steps } = await studying.run(trial, { nth });
       const found = changesOf(observation, comparer).flatMap((changed, at) => {
         const sources = changed.filter((source) => !unprompted.includes(source));
         return sources.length === 0 ? [] : [{ name, sources, settleMs: at === 0 ? LONG_SETTLE_MS : WATCH_MS }];
       });
-      if (found.length > 0 || observation?.results.every((result) => isDoneAtResponse(result, steps)) !== false) return found;
+      const { signatures, hasFiles } = trailingWritesOf(observation?.results[0], steps);
+      if (found.length > 0 || (signatures.length === 0 && !hasFiles)) return found;
+      if (nth === 0 && !hasFiles) trial = { ...trial, endsWith: signatures };
     }
     return [];
   };

@@ -40,6 +40,11 @@ test('trials wait for polling that sends its message several times in a round', 
   expect(habitsOf({ messages: sent('lpop queue:#', times) }).settleMs).toBeGreaterThan(10_000);
 });
 
+test('a job that sends one message many times in its only run prolongs no wait', () => {
+  const times = Array.from({ length: 9 }, (_, nth) => 2_300 + nth);
+  expect(habitsOf({ messages: sent('get settings', times) })).toEqual({ background: ['get settings'], settleMs: 1_500 });
+});
+
 test('trials wait for a file that is written periodically, unless it is a log', () => {
   expect(habitsOf({ file: 'app/data.json' }).settleMs).toBeGreaterThan(5_000);
   expect(habitsOf({ file: 'app/server.log' }).settleMs).toBe(1_500);

@@ -1,6 +1,7 @@
 /** What a service repeats without requests, and so how long a trial waits for the work that follows a response. */
 import { factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
+import { groupedBy } from '../../../../src/races/judge/paths.js';
 import type { Rules } from '../../../../src/races/judge/rules.js';
 import { differingPaths, withVolatile } from '../../../../src/races/judge/volatile.js';
 import type { AppStep, Message, Survey } from '../../../../src/races/observation.js';
@@ -9,22 +10,28 @@ import { fileSource } from '../../../../src/races/sources.js';
 export const SETTLE_MS = 1_500;
 /** Polling that is rarer than this is not waited for. */
 const PERIOD_MS_MAX = 11_000;
+/** Messages within this time come from one run of a job. */
+const ROUND_MS_MAX = 1_000;
 
 type Occurrence = Pick<Message, 'signature' | 'atMs'>;
 
-/** The period of each signature that comes more than once. */
+/** The period of each signature that comes more than once. It is infinite if all come in one round. */
 function periodsOf(all: readonly Occurrence[], durationMs: number): ReadonlyMap<string, number> {
-  const seen = new Map<string, { count: number; lastMs: number; gapMs: number }>();
-  for (const { signature, atMs } of all) {
-    const { count = 0, lastMs = atMs, gapMs = 0 } = seen.get(signature) ?? {};
-    seen.set(signature, { count: count + 1, lastMs: atMs, gapMs: Math.max(gapMs, atMs - lastMs) });
-  }
-  // One round of polling may send a signature several times, and then the mean is too short.
-  return new Map(
-    [...seen].flatMap(([signature, { count, gapMs }]) =>
-      count > 1 ? [[signature, Math.max(durationMs / count, gapMs <= PERIOD_MS_MAX ? gapMs : 0)] as const] : [],
-    ),
-  );
+  const periodOf = (times: readonly number[]): number => {
+    const gapMs = times.reduce((longest, atMs, at) => Math.max(longest, atMs - (times[at - 1] ?? atMs)), 0);
+    const spanMs = (times.at(-1) ?? 0) - (times[0] ?? 0);
+    if (spanMs < ROUND_MS_MAX) return Number.POSITIVE_INFINITY;
+    // One round of polling may send a signature several times, and then the mean is too short.
+    return Math.max(durationMs / times.length, gapMs <= PERIOD_MS_MAX ? gapMs : 0);
+  };
+  const repeated = [...groupedBy(all, ({ signature }) => signature)].filter(([, same]) => same.length > 1);
+  return new Map(repeated.map(([signature, same]) => [signature, periodOf(same.map(({ atMs }) => atMs))]));
+}
+
+/** The steps that the app has sent only once. */
+export function occasionalIn(messages: readonly Message[]): readonly Message[] {
+  const steps = messages.filter(({ isStep, transaction }) => isStep && transaction !== 'end');
+  return [...groupedBy(steps, ({ signature }) => signature).values()].filter((same) => same.length === 1).flat();
 }
 
 /** @param steps those of the app during the survey */

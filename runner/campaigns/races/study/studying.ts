@@ -3,6 +3,7 @@ import { UsageError } from '../../../../src/core/usage-error.js';
 import type { Fact } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
+import { unique } from '../../../../src/races/judge/paths.js';
 import { differingPaths } from '../../../../src/races/judge/volatile.js';
 import type { AppStep, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
 import { type Plan, planFor, sampleOf } from '../../../../src/races/plan.js';
@@ -45,6 +46,8 @@ export interface Idle {
   readonly steps: readonly AppStep[];
   /** Skips what keeps changing, and what the user ignores. */
   readonly comparer: Comparer;
+  /** The signatures that the app has sent without any request, including those before its warm-up. */
+  readonly unprompted: readonly string[];
 }
 
 /** A caveat may name what the simulator has refused, and the app has turned into an error of its own. */
@@ -67,11 +70,13 @@ function observationOf(answer: Answer, during: string): Observation {
   throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, answer);
 }
 
-export function isDoneAtResponse({ messages, durationMs }: Result, steps: readonly AppStep[]): boolean {
+export function writesFileAfterResponse(steps: readonly AppStep[]): boolean {
   const response = steps.findLastIndex(({ kind }) => kind === 'response');
-  return (
-    messages.every(({ atMs, isStep }) => !isStep || atMs <= durationMs) && !steps.slice(response + 1).some(({ kind }) => kind === 'disk')
-  );
+  return steps.slice(response + 1).some(({ kind }) => kind === 'disk');
+}
+
+export function isDoneAtResponse({ messages, durationMs }: Result, steps: readonly AppStep[]): boolean {
+  return messages.every(({ atMs, isStep }) => !isStep || atMs <= durationMs) && !writesFileAfterResponse(steps);
 }
 
 export class Studying {
@@ -101,7 +106,8 @@ export class Studying {
     const survey = observationOf(answer, 'without any request').survey as Survey;
     const restless = restlessIn(survey);
     const comparer = new Comparer({ ...restless, dataFiles: [], ignored: [...restless.ignored, ...survey.options.ignore] });
-    return { survey, steps: answer.steps, comparer };
+    const unprompted = survey.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature);
+    return { survey, steps: answer.steps, comparer, unprompted };
   }
 
   async serial(names: readonly string[], how: How = {}): Promise<Observation> {
@@ -109,12 +115,12 @@ export class Studying {
     return observationOf(await this.run(serialOf(names), how), during);
   }
 
-  /** Finds the signatures of background messages that requests send too: those that come with one request in every run. */
-  async learnShared(requests: readonly RequestFacts[], survey: Survey): Promise<void> {
+  /** Finds the unprompted signatures that requests send too: those that come with one request in every run. The others are background. */
+  async learnShared(requests: readonly RequestFacts[], { survey, unprompted }: Idle): Promise<void> {
     const { background } = this.habits;
     const periodOf = (signature: string): number => survey.durationMs / survey.messages.filter((one) => one.signature === signature).length;
     const sentBy = async ({ name }: RequestFacts): Promise<readonly string[]> => {
-      let always = background;
+      let always = unique([...background, ...unprompted]);
       for (let nth = 0; nth < POLLING_SAMPLES && always.length > 0; nth++) {
         const { messages = [], durationMs = 0 } = (await this.serial([name], { nth: 2 * nth })).results[0] ?? {};
         const isSent = (signature: string): boolean => messages.some((one) => one.isStep && one.signature === signature);
@@ -123,8 +129,12 @@ export class Studying {
       return always;
     };
     this.habits = { ...this.habits, shared: background };
-    const shared = (await Promise.all(requests.map(sentBy))).flat();
-    this.habits = { ...this.habits, shared: [...new Set(shared)].sort() };
+    const sent = unique((await Promise.all(requests.map(sentBy))).flat());
+    const occasional = unique(unprompted).filter((signature) => !background.includes(signature) && !sent.includes(signature));
+    this.learn({
+      shared: sent.filter((signature) => background.includes(signature)).sort(),
+      ...(occasional.length > 0 && { occasional: occasional.sort() }),
+    });
   }
 
   /** The fields of GET responses that count time since this request, such as a remaining TTL. */
