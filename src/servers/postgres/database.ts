@@ -19,8 +19,8 @@ export class Database {
   readonly provided = new Set<string>();
   readonly #cluster: Cluster;
   readonly #shiftMicros: number;
-  /** For `query()`, by the name that it was given. */
-  readonly #sessions = new Map<string | undefined, DirectSession>();
+  /** For `query()`, by the names of the database and the session that it was given. */
+  readonly #sessions = new Map<string, DirectSession>();
   #walWriter: WalWriter | undefined;
   #connections = new Map<number, Connection>();
   /** True while a process serves it, and after that process was killed. */
@@ -101,20 +101,22 @@ export class Database {
     unwatched(() => this.#cluster.recover());
   }
 
-  query(sql: string, values: readonly unknown[], database: string | undefined): Row[] {
+  /** @param sessionName callers with different names share no settings */
+  query(sql: string, values: readonly unknown[], database: string | undefined, sessionName?: string): Row[] {
     if (this.#failure !== undefined) throw this.#failure;
     this.#walWriter?.sees(Buffer.from(sql));
     if (NEEDS_UNUSED_DATABASE.test(sql)) this.#closeSessions();
-    const known = this.#sessions.get(database);
+    const key = JSON.stringify([database, sessionName]);
+    const known = this.#sessions.get(key);
     if (known === undefined) this.#makeRoom();
     const isMain = database === undefined || database === MAIN_DATABASE;
     const session = known ?? new DirectSession(this.#cluster, isMain ? nameOfMainDatabase(this.#cluster) : database);
-    this.#sessions.set(database, session);
+    this.#sessions.set(key, session);
     const result = this.#run(session, sql, values);
     if (session.hasEnded) {
-      this.#sessions.delete(database);
+      this.#sessions.delete(key);
       // An application may terminate all other backends.
-      if (known !== undefined) return this.query(sql, values, database);
+      if (known !== undefined) return this.query(sql, values, database, sessionName);
     }
     if (result?.isInTransaction === true) session.run('rollback');
     if ([...this.#connections.values()].some((connection) => connection.needsUnusedDatabase)) this.#closeSessions();

@@ -49,6 +49,10 @@ export interface QueryOptions {
   readonly database?: string;
 }
 
+/** An option of `query()` for the framework: the name of a session of its own, whose settings do not reach the user's queries. */
+export const SESSION = Symbol('session');
+export type OwnQueryOptions = QueryOptions & { readonly [SESSION]?: string };
+
 const OPTIONS: OptionNames<PostgresOptions> = { port: true, schema: true };
 const QUERY_OPTIONS: OptionNames<QueryOptions> = { database: true };
 
@@ -158,7 +162,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
       get ready() {
         return host.server === undefined ? handle.listening(port) : Promise.resolve();
       },
-      query: <Row>(sql: string, values: readonly unknown[] = [], queryOptions: QueryOptions = {}): Row[] => {
+      query: <Row>(sql: string, values: readonly unknown[] = [], queryOptions: OwnQueryOptions = {}): Row[] => {
         checkOptions('query()', queryOptions, QUERY_OPTIONS);
         if (typeof sql !== 'string' || !Array.isArray(values))
           throw new UsageError("query() takes SQL and an array: query('select $1', [5])");
@@ -168,7 +172,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
         // A paused host is not up either, but its sessions go on.
         if (!handle.isUp && host.process?.tcp.isListening() !== true) server.recover();
         if (queryOptions.database === undefined && server.provided.size > 1) host.process?.caveat(severalDatabases(handle.name));
-        return server.query(sql, values, queryOptions.database) as Row[];
+        return server.query(sql, values, queryOptions.database, queryOptions[SESSION]) as Row[];
       },
     };
   };

@@ -1,7 +1,7 @@
 /** What the databases of a server have after the setup. To query the catalog takes a third of a run, so one run does it for all. */
 import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
 import { identifier } from '../../../servers/postgres/direct-session.js';
-import type { PostgresMethods } from '../../../servers/postgres/server.js';
+import { type OwnQueryOptions, type PostgresMethods, SESSION } from '../../../servers/postgres/server.js';
 import { END_OF_RANGES, FIRST_RANGE } from '../../id-ranges.js';
 import { type Query, runPrepared } from './prepared.js';
 
@@ -51,7 +51,8 @@ export interface Layout {
 }
 
 export function queryIn(server: PostgresMethods, database: string): Query {
-  return (sql, values = []) => server.query(sql, values, { database });
+  const options: OwnQueryOptions = { database, [SESSION]: 'races' };
+  return (sql, values = []) => server.query(sql, values, options);
 }
 
 export function tablesIn(query: Query): readonly { readonly name: string; readonly path: string }[] {

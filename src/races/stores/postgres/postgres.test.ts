@@ -22,3 +22,30 @@ test.each([
   });
   expect(facts).toEqual([...old, ['tenant_#/orders', { n: 2 }]]);
 });
+
+test('a restore fires no trigger, survives a crash of the server, and leaves triggers on for the queries of the user', async () => {
+  const schema = `create table a (id serial); create table log (id int); insert into a default values;
+    create function logs() returns trigger language plpgsql as 'begin insert into log values (new.id); return new; end';
+    create trigger logs after insert on a for each row execute function logs()`;
+  const states = await resultOf(async (sim) => {
+    const db = sim.host('db', postgres({ schema }));
+    await db.ready;
+    let layouts;
+    const store = postgresKind.open(db, { nth: 0, remember: (make) => (layouts ??= make()) });
+    store.prepare({} as never, 1);
+    db.query("select setval('a_id_seq', 1)");
+    const saved = store.save();
+    const insertAndRestore = () => {
+      db.query('insert into a default values', [], { database: 'postgres' });
+      const changed = store.facts();
+      store.restore(saved);
+      return [changed, store.facts()];
+    };
+    const beforeCrash = [insertAndRestore(), insertAndRestore()];
+    db.crash();
+    return [...beforeCrash, insertAndRestore()];
+  });
+  const old = ['a', { id: 1 }];
+  const expected = [[old, ['a', { id: 2 }], ['log', { id: 2 }]], [old]];
+  expect(states).toEqual([expected, expected, expected]);
+});

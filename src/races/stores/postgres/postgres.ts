@@ -96,7 +96,7 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   }
 
   #transactionAfter(statements: readonly string[], database: string): number {
-    const [row] = this.#server.query<{ id: number }>([...statements, CURRENT_TRANSACTION].join(''), [], { database });
+    const [row] = queryIn(this.#server, database)<{ id: number }>([...statements, CURRENT_TRANSACTION].join(''));
     return row?.id ?? 0;
   }
 }

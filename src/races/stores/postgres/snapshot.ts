@@ -8,8 +8,8 @@ const SEQUENCES = `select format('select count(setval(s, n, c)) from unnest(%L::
   from pg_sequences`;
 const COLUMNS = `select string_agg(quote_ident(attname), ', ' order by attnum) as names
   from pg_attribute where attrelid = $1::regclass and attnum > 0 and not attisdropped and attgenerated = ''`;
-/** Triggers and foreign keys have acted already. */
-const WITHOUT_TRIGGERS = 'set local session_replication_role = replica;';
+/** Triggers and foreign keys have acted already. The setting stays, because each change of it drops the session's plans. */
+const WITHOUT_TRIGGERS = 'set session_replication_role = replica;';
 
 export interface SavedDatabase {
   readonly layout: Layout;
