@@ -88,6 +88,11 @@ async function withoutReading(attempt: Attempt<Interrupted>, search: Pursuit): P
 /** An interrupted request may have left a claim that expires. Its retry is then rejected as "in progress", and a later one succeeds. */
 async function afterLease(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
   if (levelOf(attempt) !== 'error' || attempt.observation?.retry?.results.some(isConflict) !== true) return attempt;
+  // No retry makes up for work that was acknowledged.
+  const isAboutFirst = [INTERRUPTION_PROBLEMS.halfDone, INTERRUPTION_PROBLEMS.lostAfterResponse].some(
+    (one) => one === attempt.objection?.problem,
+  );
+  if (isAboutFirst && attempt.observation.results.some(isAccepted)) return attempt;
   const patient = await search.attempt(variantOf(attempt, { isPatient: true }));
   // Only the patient client shows whether a lock stays.
   const addsNothing = levelOf(patient) === 'error' && attempt.objection?.problem !== INTERRUPTION_PROBLEMS.retryBlocked;
