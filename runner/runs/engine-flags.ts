@@ -35,22 +35,39 @@ const ALWAYS = [...COLLECTOR, ...(process.versions.node.startsWith('20.') ? COMP
 /** For a process that runs while all processors are busy, such as that of the determinism checks of a storm. */
 export const BUSY_PROCESS_FLAGS: readonly string[] = [...ALWAYS, ...WITHOUT_HELPERS];
 
-/** Call it before the threads start. */
-export function tuneEngine(workers: number): void {
+/** Call it before the threads start. @param own replace the usual values */
+export function tuneEngine(workers: number, own: readonly string[] = []): void {
   for (const flag of ALWAYS) setFlagsFromString(flag);
   if (workers >= availableParallelism()) for (const flag of WITHOUT_HELPERS) setFlagsFromString(flag);
+  for (const flag of own) setFlagsFromString(flag);
 }
 
-const FOR_SERVICES = [
-  // Trials send PostgreSQL many short statements. Optimising its code would take a gigabyte, and more time than it saves.
-  '--no-wasm-dynamic-tiering',
-  '--no-wasm-tier-up',
-  // Each start loads the application again, and its shapes would keep every earlier copy in memory.
-  '--retain-maps-for-n-gc=0',
-  '--heap-growing-percent=50',
-];
+/** Since Node 24, unoptimised WebAssembly counts its calls for later inlining, which takes a fifth of PostgreSQL's time. */
+const WITHOUT_CALL_COUNTS = ['--no-wasm-inlining', '--no-wasm-inlining-call-indirect'];
 
-/** For `races`. Call it after `tuneEngine`, some of whose values it replaces, and before the first run. */
-export function tuneEngineForServices(): void {
-  for (const flag of FOR_SERVICES) setFlagsFromString(flag);
+/** What a pool sets up otherwise than that of a storm. */
+export interface Tuning {
+  readonly youngMb: number;
+  /** They replace the usual values. */
+  readonly flags: readonly string[];
 }
+
+/** An application outlives any space for young objects, so a larger one saves no time. V8 divides it into three parts. */
+const SEMI_SPACE_MB = 32;
+
+/** For `races`. */
+export const FOR_SERVICES: Tuning = {
+  youngMb: 3 * SEMI_SPACE_MB,
+  flags: [
+    // Trials send PostgreSQL many short statements. Optimising its code would take a gigabyte, and more time than it saves.
+    '--no-wasm-dynamic-tiering',
+    '--no-wasm-tier-up',
+    ...(Number.parseInt(process.versions.node, 10) >= 24 ? WITHOUT_CALL_COUNTS : []),
+    // Each start loads the application again, and its shapes would keep every earlier copy in memory.
+    '--retain-maps-for-n-gc=0',
+    '--heap-growing-percent=50',
+    // Workers start with all their space for young objects. That of the main thread, which only compares outcomes, stays small.
+    `--min-semi-space-size=${SEMI_SPACE_MB}`,
+    '--semi-space-growth-factor=1',
+  ],
+};

@@ -7,7 +7,7 @@ import { Tinypool } from 'tinypool';
 import { isServerError, serverError } from '../../src/core/real-servers.js';
 import { HEAP_MB_MAX } from './run-case.js';
 import { HANG_TIMEOUT_MS, LOADING_MS_MAX } from './stall.js';
-import { tuneEngine, YOUNG_MB } from './engine-flags.js';
+import { tuneEngine, type Tuning, YOUNG_MB } from './engine-flags.js';
 import { watchBatch } from './batch-watchdog.js';
 import { BatchProgress, type BatchProgressBuffers } from './batch-progress.js';
 import { printError } from '../output/print.js';
@@ -38,13 +38,13 @@ export class WatchedPool {
   #free: number;
   readonly #waiting: (() => void)[] = [];
 
-  constructor({ workers, hangTimeoutMs = HANG_TIMEOUT_MS, heapMbMax = HEAP_MB_MAX, signal }: WatchedPoolOptions) {
+  constructor({ workers, hangTimeoutMs = HANG_TIMEOUT_MS, heapMbMax = HEAP_MB_MAX, signal }: WatchedPoolOptions, tuning?: Tuning) {
     this.workers = workers;
     this.#free = workers;
     this.hangTimeoutMs = hangTimeoutMs;
     this.heapMbMax = heapMbMax;
     this.#signal = signal;
-    tuneEngine(workers);
+    tuneEngine(workers, tuning?.flags);
     // Each waiting order adds a listener.
     if (signal !== undefined) setMaxListeners(0, signal);
     this.#pool = new Tinypool({
@@ -52,7 +52,7 @@ export class WatchedPool {
       maxThreads: workers,
       // A worker in an atomic wait cannot forward the output of its programs.
       useAtomics: false,
-      resourceLimits: { maxOldGenerationSizeMb: heapMbMax, maxYoungGenerationSizeMb: YOUNG_MB },
+      resourceLimits: { maxOldGenerationSizeMb: heapMbMax, maxYoungGenerationSizeMb: tuning?.youngMb ?? YOUNG_MB },
     });
     // A worker that dies between two orders is replaced. No order is lost.
     this.#pool.on('error', (error: Error) => printError(`an idle worker died and was replaced: ${error.message}`));

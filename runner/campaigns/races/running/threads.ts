@@ -1,6 +1,6 @@
 /** Makes the runs of a search on worker threads. */
 import { NOT_PLAYED } from '../../../../src/races/service/playing.js';
-import { tuneEngineForServices } from '../../../runs/engine-flags.js';
+import { FOR_SERVICES } from '../../../runs/engine-flags.js';
 import { runCase } from '../../../runs/run-case.js';
 import type { Refusal } from '../../../runs/simulate-case.js';
 import { WatchedPool, type WatchedPoolOptions } from '../../../runs/watched-pool.js';
@@ -20,8 +20,7 @@ export class Threads {
 
   constructor(options: ThreadsOptions) {
     this.#options = options;
-    this.#pool = new WatchedPool(options);
-    tuneEngineForServices();
+    this.#pool = new WatchedPool(options, FOR_SERVICES);
   }
 
   async execute(order: Order, onBegin: () => void): Promise<Recorded> {
