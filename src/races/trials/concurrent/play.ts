@@ -26,10 +26,10 @@ export function aimOf({ holdAt, holdsReply }: Sent): Aim | undefined {
 }
 
 /** Lets a request run until it is held, has ended, or waits for a held one. Returns whether it is held. */
-async function advance(stage: TrialStage, { name, holdAt, holdsReply }: Sent, started: Started, holdMs: number): Promise<boolean> {
+async function advance(stage: TrialStage, { name, holdAt, holdsReply }: Sent, started: Started, limitMs: number): Promise<boolean> {
   const { tap } = stage;
   // The message may follow the response.
-  await until(() => tap.isHit || (holdAt === undefined && started.isDone()), holdMs);
+  await until(() => tap.isHit || (holdAt === undefined && started.isDone()), limitMs);
   if (tap.isHit)
     stage.emit({ type: 'races.hold', name, message: `${holdsReply === true ? 'the reply to ' : ''}${holdAt?.signature ?? ''}` });
   else if (started.isDone()) await sleep(AFTERMATH_MS);
@@ -47,7 +47,9 @@ export async function playConcurrent(trial: Concurrent, stage: TrialStage): Prom
     const started = stage.start(sent, aimOf(sent));
     all.push(started);
     if (holdAt === undefined && !isHolding) continue;
-    if (await advance(stage, sent, started, trial.holdMs)) isHolding = true;
+    // Work that polling picks up may come a whole period later than in the study.
+    const limitMs = trial.holdMs + (isHolding ? 0 : tap.habits.settleMs);
+    if (await advance(stage, sent, started, limitMs)) isHolding = true;
     // A later request may wait for a held one instead.
     stage.hasMissed ||= !isHolding;
   }
