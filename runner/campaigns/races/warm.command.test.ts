@@ -43,6 +43,17 @@ const project = new UserProject({
     http.createServer(async ({ url }, response) => response.end(await redis.set(url, Number(await redis.get(url)) + 1))).listen(80);`,
   'jobs.races.js': `import { redis } from 'kelpie-dst';
     export default { app: './jobs.js', instances: 1, hosts: { redis: redis() }, setUp: [['POST', '/a']], requests: { a: ['POST', '/a'], b: ['POST', '/b'] } };`,
+  'statistics.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    for (const name of 'abcdefghijklmnopqrst') {
+      if (process.env.SEEDS) await redis.hsetnx('statistics', name, 0);
+      setTimeout(async () => redis.hset('statistics', name, await redis.scard('users')), Math.random() * 10_000);
+    }
+    http.createServer(async (request, response) => response.end(String(await redis.sadd('users', 'ann')))).listen(80);`,
+  'statistics.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './statistics.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { join: ['POST', '/'] } };`,
+  'seeded.races.js': `import description from './statistics.races.js';
+    export default { ...description, env: { SEEDS: 'yes' } };`,
   'migrates.js': `import http from 'node:http'; import pg from 'pg';
     const pool = new pg.Pool({ connectionString: 'postgres://shop@db/shop' });
     if ((await pool.query("select to_regclass('totals') as found")).rows[0].found === null) await pool.query('create table totals as select 0 n');
@@ -95,6 +106,12 @@ test('a rare job that falls into a trial is no part of its request', () => {
   expect(idsOf({ findings })).toEqual(['lost-update/a', 'lost-update/b']);
   expect(notes.filter((note) => /start/.test(note))).toEqual([]);
   expect(tried).toMatchObject({ pairs: 2, crashPoints: 2 });
+});
+
+test.each(['statistics', 'seeded'])('the jobs that a restarted app begins after random delays are no partial write: %s', (name) => {
+  const { findings, tried } = races(`${name}.races.js --workers 1`);
+  expect(findings).toEqual([]);
+  expect(tried.crashPoints).toBeGreaterThan(0);
 });
 
 test('an app migrates once, most trials share its process, and its finding replays', () => {

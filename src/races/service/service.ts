@@ -141,9 +141,10 @@ export class Service {
     await until(() => !this.stores.some((store) => store.isInUse?.() === true), UNUSED_MS_MAX);
   }
 
-  /** Waits until the first instance listens again, after a kill. */
+  /** Waits until the first instance listens again after a kill, and has done the delayed work of its start. */
   async recover(): Promise<void> {
     await this.hosts.restarted();
+    await this.#warmUp();
     await this.settle();
     const expired = this.stores.flatMap((store) => store.expire?.() ?? []);
     this.excuses.push(...expired.map((what) => ({ what, why: 'it exists only during a request, and expires after a kill' })));

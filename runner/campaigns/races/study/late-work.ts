@@ -5,7 +5,7 @@ import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
-import type { AppStep, Message, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
+import type { AppStep, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
 import { EVERY_REQUEST } from '../running/lane.js';
@@ -58,18 +58,17 @@ async function comesTooLate(waiting: Studying, prompt: Studying, { name }: Reque
   return !(await succeeds(waiting, false)) && !(await succeeds(waiting, true)) && (await succeeds(prompt, true));
 }
 
-/** In the order in which they are tried. Jobs often begin after a random delay, so one that has written nothing late may do so with another seed. */
-function warmUpsFor({ messages }: Survey): readonly number[] {
-  const isBetween = ({ atMs }: Message): boolean => atMs > LONG_SETTLE_MS && atMs < LONG_WARM_UP_MS;
-  const writesLate = occasionalIn(messages).some((message) => message.isWrite && isBetween(message));
-  return writesLate ? [LONG_WARM_UP_MS, LONG_SETTLE_MS] : [LONG_SETTLE_MS, LONG_WARM_UP_MS];
+/** A job of the start may write the values that are there already. After a kill, it would write others. */
+function writesAfterStart({ messages }: Survey): boolean {
+  return occasionalIn(messages).some(({ isWrite, changesNothing, atMs }) => isWrite && changesNothing !== true && atMs < LONG_WARM_UP_MS);
 }
 
 /** Surveys the service once the delayed work of its start and setup has ended, unless a request has to come before that. */
 export async function warmedUp(studying: Studying): Promise<Idle> {
   const first = await studying.idle();
-  if (isAtRest(first)) return first;
-  for (const warmUpMs of warmUpsFor(first.survey)) {
+  if (isAtRest(first) && !writesAfterStart(first.survey)) return first;
+  // Jobs often begin after a random delay, which may be longer with another seed.
+  for (const warmUpMs of [LONG_WARM_UP_MS, LONG_SETTLE_MS]) {
     const waiting = new Studying(studying.lane, { ...studying.habits, warmUpMs });
     const idle = await waiting.idle();
     if (!isAtRest(idle)) continue;
@@ -79,7 +78,7 @@ export async function warmedUp(studying: Studying): Promise<Idle> {
     return { ...idle, unprompted: [...first.unprompted, ...idle.unprompted] };
   }
   // It would fall into one of the warm trials.
-  studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
+  if (!isAtRest(first)) studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
   return first;
 }
 
