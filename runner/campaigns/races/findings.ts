@@ -32,10 +32,12 @@ interface Cause extends Diagnosis {
   readonly isRace: boolean;
   /** The routes that may have the bug. */
   readonly routes: readonly string[];
+  /** A finding of this route about the same data explains it too. It explains none of that route. */
+  readonly otherRoute?: string | undefined;
 }
 
 /** What decides whether one cause explains another. */
-export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'scope' | 'level' | 'sources' | 'isRace' | 'routes'>;
+export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'scope' | 'level' | 'sources' | 'isRace' | 'routes' | 'otherRoute'>;
 
 /** Learns what becomes of each suspicion. */
 export interface FindingsObserver {
@@ -78,19 +80,21 @@ function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
   const sources = wrongSourcesOf(suspicion, comparer);
   const diagnosis = diagnosisOf(suspicion, sources);
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
-  const { culprit, alternative = culprit } = diagnosis;
   return {
     ...diagnosis,
     sources,
     level: levelOf(suspicion) ?? 'warning',
     isRace: trialKindOf(trial).isRace,
-    routes: (isAttributed ? [...new Set([culprit, alternative])] : profiles).map(({ route }) => route),
+    routes: (isAttributed ? [diagnosis.culprit] : profiles).map(({ route }) => route),
+    ...(diagnosis.alternative && { otherRoute: diagnosis.alternative.route }),
   };
 }
 
 export function explains(known: Likeness, cause: Likeness): boolean {
   const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
-  if (cause.scope !== 'service' && !known.routes.some((route) => cause.routes.includes(route))) return false;
+  const sharesData = known.sources.some((source) => cause.sources.includes(source));
+  const sharesRoute = known.routes.some((route) => cause.routes.includes(route) || (sharesData && route === cause.otherRoute));
+  if (cause.scope !== 'service' && !sharesRoute) return false;
   if ((known.scope ?? cause.scope) !== undefined) return isAlike && (known.level === 'error' || cause.level === 'warning');
   if ([known, cause].some(({ kind }) => SEPARATE.includes(kind))) return isAlike;
   // Writes without a transaction also show as races.
@@ -99,9 +103,7 @@ export function explains(known: Likeness, cause: Likeness): boolean {
   if (cause.level === 'warning')
     return isAlike || known.level === 'error' || ![known, cause].some(({ kind }) => OF_REJECTIONS.includes(kind));
   if (known.level === 'warning' || (!isAlike && [known.kind, cause.kind].includes('crash'))) return false;
-  return (
-    isAlike || known.sources.length === 0 || cause.sources.length === 0 || known.sources.some((source) => cause.sources.includes(source))
-  );
+  return isAlike || known.sources.length === 0 || cause.sources.length === 0 || sharesData;
 }
 
 function howOf({ experiment, objection, failure }: Attempt): string {

@@ -25,6 +25,16 @@ test('a trial of two shards counts once, and one that was not confirmed is no fi
   expect(merged(shardOf(sighting(1, ['a']), ...both), shardOf(sighting(1, ['a'], 'race/a'), ...both))).toEqual(['race/a 2 b']);
 });
 
+test('a finding of the request that waited explains a trial about the same data, but not the other way round', () => {
+  const lost = (place: number, name: string, source: string, otherRoute?: string) => {
+    const plain = sighting(place, [name], `race/${name}`);
+    return { ...plain, cause: { ...plain.cause, sources: [source], otherRoute } };
+  };
+  expect(merged(shardOf(lost(1, 'b', 'stock')), shardOf(lost(2, 'a', 'stock', 'b')))).toEqual(['race/b 2 a']);
+  expect(merged(shardOf(lost(1, 'b', 'users')), shardOf(lost(2, 'a', 'stock', 'b')))).toEqual(['race/b 1', 'race/a 1']);
+  expect(merged(shardOf(lost(1, 'a', 'stock', 'b')), shardOf(lost(2, 'b', 'stock')))).toEqual(['race/a 1', 'race/b 1']);
+});
+
 test('ids are numbered again', () => {
   expect(merged(shardOf(sighting(1, ['a'], 'race/a#2')), shardOf(sighting(2, ['b'], 'race/a')))).toEqual(['race/a 1', 'race/a#2 1']);
 });

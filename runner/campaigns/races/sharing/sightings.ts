@@ -20,7 +20,7 @@ interface Noted extends Omit<Sighting, 'cause' | 'confirmed'> {
   suspicion?: Attempt;
 }
 
-const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, routes }: Likeness): Likeness => ({
+const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, routes, otherRoute }: Likeness): Likeness => ({
   kind,
   formerKind,
   scope,
@@ -28,6 +28,7 @@ const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, ro
   sources,
   isRace,
   routes,
+  ...(otherRoute !== undefined && { otherRoute }),
 });
 
 /** Whether everything that explains the earlier one explains the later one too. */
@@ -66,7 +67,8 @@ export class Sightings implements FindingsObserver {
 
   onAdded(suspicion: Attempt, found: Found): void {
     this.#note(suspicion, found.cause).found = found;
-    if (!found.cause.routes.some((route) => this.foreignRoutes.has(route))) this.#certain.add(found);
+    const { routes, otherRoute = [] } = found.cause;
+    if (![routes, otherRoute].flat().some((route) => this.foreignRoutes.has(route))) this.#certain.add(found);
   }
 
   async confirmSpares(state: SearchState, save: (spare: Found) => Promise<void>): Promise<void> {
