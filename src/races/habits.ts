@@ -8,8 +8,10 @@ export const HABITS = z.strictObject({
   background: NAMES,
   /** Those of them that requests send too. They are no background while a request waits for its response. */
   shared: NAMES.optional(),
-  /** Signatures that the app has sent only once without any request, as a rare job does. In a trial they are background between requests. */
+  /** Signatures of rare jobs: the app sends them without any request, but does not poll with them. In a trial they are background between requests. */
   occasional: NAMES.optional(),
+  /** The sources that those jobs write even if they find no work. */
+  rewritten: NAMES.optional(),
   isBeforeSurvey: z.boolean().optional(),
   settleMs: z.number().min(0),
   /** A wait for work that follows the start or the setup once, after a delay. */

@@ -49,7 +49,7 @@ export const SERIAL = z.strictObject({
   readsBeforeLast: z.literal(true).optional(),
   /** The state is read again at these times after the last response. */
   readsAtMs: z.array(z.number().min(0)).readonly().optional(),
-  /** Once the app has sent all these signatures, its work is known to be done, and those readings are left out. */
+  /** Once the app has sent all these signatures after its response, its work is known to be done, and those readings are left out. */
   endsWith: NAMES.optional(),
 });
 

@@ -26,34 +26,6 @@ const project = new UserProject({
     http.createServer(async (request, response) => response.end(await redis.set('n', Number(await redis.get('n')) + 1))).listen(80);`,
   'timer.races.js': `import { redis } from 'kelpie-dst';
     export default { app: './timer.js', hosts: { redis: redis() }, requests: { add: ['POST', '/'] } };`,
-  'polls.js': `import http from 'node:http'; import { Redis } from 'ioredis';
-    const [redis, poller] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
-    setInterval(() => poller.get('settings'), 1000);
-    let last = Promise.resolve();
-    const add = async (key) => redis.set(key, Number(await redis.get(key)) + 1);
-    http.createServer(({ url }, response) => (last = last.then(() => add(url)).then(() => response.end()))).listen(80);`,
-  'polls.races.js': `import { redis } from 'kelpie-dst';
-    export default { app: './polls.js', hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
-  'jobs.js': `import http from 'node:http'; import { Redis } from 'ioredis';
-    const [redis, jobs] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
-    for (let nth = 0; nth < 20; nth++) {
-      const name = 'expired-' + 'abcdefghijklmnopqrst'[nth];
-      setTimeout(() => jobs.del(name).then(() => setInterval(() => jobs.del(name), 70_000)), 2000 + nth * 3000 + Math.random() * 3000);
-    }
-    http.createServer(async ({ url }, response) => response.end(await redis.set(url, Number(await redis.get(url)) + 1))).listen(80);`,
-  'jobs.races.js': `import { redis } from 'kelpie-dst';
-    export default { app: './jobs.js', instances: 1, hosts: { redis: redis() }, setUp: [['POST', '/a']], requests: { a: ['POST', '/a'], b: ['POST', '/b'] } };`,
-  'statistics.js': `import http from 'node:http'; import { Redis } from 'ioredis';
-    const redis = new Redis({ host: 'redis' });
-    for (const name of 'abcdefghijklmnopqrst') {
-      if (process.env.SEEDS) await redis.hsetnx('statistics', name, 0);
-      setTimeout(async () => redis.hset('statistics', name, await redis.scard('users')), Math.random() * 10_000);
-    }
-    http.createServer(async (request, response) => response.end(String(await redis.sadd('users', 'ann')))).listen(80);`,
-  'statistics.races.js': `import { redis } from 'kelpie-dst';
-    export default { app: './statistics.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { join: ['POST', '/'] } };`,
-  'seeded.races.js': `import description from './statistics.races.js';
-    export default { ...description, env: { SEEDS: 'yes' } };`,
   'migrates.js': `import http from 'node:http'; import pg from 'pg';
     const pool = new pg.Pool({ connectionString: 'postgres://shop@db/shop' });
     if ((await pool.query("select to_regclass('totals') as found")).rows[0].found === null) await pool.query('create table totals as select 0 n');
@@ -91,27 +63,6 @@ test('trials are warm after the work that the start leaves to a timer', () => {
   expect(findings).toMatchObject([{ id: 'lost-update/add' }]);
   expect(tried.warmRuns).toBeGreaterThan(tried.runs / 2);
   expect(project.shell(findings[0].reproduce).output).toContain('reproduced');
-});
-
-test('trials on two instances of an app that polls are warm, and find what cold ones find', () => {
-  const warm = races('polls.races.js --workers 1');
-  expect(idsOf(warm)).toEqual(['lost-update/a', 'lost-update/b', 'lost-update/c']);
-  expect(warm.findings[0].how).toContain('on a second instance');
-  expect(warm.tried.runs - warm.tried.warmRuns).toBeLessThan(25);
-  expect(idsOf(races('polls.races.js --workers 1 --cold'))).toEqual(idsOf(warm));
-});
-
-test('a rare job that falls into a trial is no part of its request', () => {
-  const { findings, notes, tried } = races('jobs.races.js --workers 1');
-  expect(idsOf({ findings })).toEqual(['lost-update/a', 'lost-update/b']);
-  expect(notes.filter((note) => /start/.test(note))).toEqual([]);
-  expect(tried).toMatchObject({ pairs: 2, crashPoints: 2 });
-});
-
-test.each(['statistics', 'seeded'])('the jobs that a restarted app begins after random delays are no partial write: %s', (name) => {
-  const { findings, tried } = races(`${name}.races.js --workers 1`);
-  expect(findings).toEqual([]);
-  expect(tried.crashPoints).toBeGreaterThan(0);
 });
 
 test('an app migrates once, most trials share its process, and its finding replays', () => {

@@ -141,10 +141,9 @@ export class Service {
     await until(() => !this.stores.some((store) => store.isInUse?.() === true), UNUSED_MS_MAX);
   }
 
-  /** Waits until the first instance listens again after a kill, and has done the delayed work of its start. */
+  /** Waits until the first instance listens again, after a kill. */
   async recover(): Promise<void> {
     await this.hosts.restarted();
-    await this.#warmUp();
     await this.settle();
     const expired = this.stores.flatMap((store) => store.expire?.() ?? []);
     this.excuses.push(...expired.map((what) => ({ what, why: 'it exists only during a request, and expires after a kill' })));
@@ -230,6 +229,8 @@ export class Service {
     const { background, warmUpMs } = this.tap.habits;
     if (instances === 1 && (background.length > 0 || warmUpMs !== undefined)) await this.hosts.stopSecond();
     if (instances <= this.hosts.running) return;
+    // A start may read the data into memory.
+    await this.#restore();
     await this.#startApps(instances);
     await this.#warmUp();
   }

@@ -115,12 +115,17 @@ export class Tap {
   }
 
   get hasOpenTransaction(): boolean {
-    return this.#inTransaction.size > 0;
+    return this.#withTransaction.length > 0;
   }
 
   /** The sessions that are in a transaction, and wait for nothing from their server. */
   get idleInTransaction(): number {
-    return [...this.#inTransaction.values()].filter((tapped) => !this.#waiting.has(tapped)).length;
+    return this.#withTransaction.filter((tapped) => !this.#waiting.has(tapped)).length;
+  }
+
+  /** The transactions of a process end with it. */
+  get #withTransaction(): readonly Tapped[] {
+    return [...this.#inTransaction.values()].filter(({ process }) => process.isAlive());
   }
 
   get isWaitingForServer(): boolean {

@@ -53,8 +53,8 @@ export const serialKind: TrialKind<Serial> = {
     const outcome = await stage.outcomeOf(results);
 
     const later: (readonly Fact[])[] = [];
-    const sent = new Set(results.flatMap(({ messages }) => messages.map(({ signature }) => signature)));
-    const isDone = trial.endsWith?.every((signature) => sent.has(signature)) === true;
+    const trailing = results.flatMap(({ messages, durationMs }) => messages.filter(({ atMs }) => atMs > durationMs));
+    const isDone = trial.endsWith?.every((wanted) => trailing.some(({ signature }) => signature === wanted)) === true;
     for (const atMs of isDone ? [] : (trial.readsAtMs ?? [])) {
       await sleep(Math.max(0, Math.ceil(respondedMs + atMs - performance.now())));
       later.push(await stage.service.state());

@@ -104,9 +104,9 @@ export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (r
   const wanted = wantedOf(survey, only);
   onSurvey(wanted.length);
   studying.learn({ ...backgroundOf(survey, idle.steps), isBeforeSurvey: false, hasSetup: survey.options.hasSetup });
-  await studying.learnShared(wanted, idle);
+  const occasional = await studying.learnShared(wanted, idle);
 
-  const caveats = await awaitLateWork(studying, wanted, idle.comparer, survey.options.settleMs !== undefined);
+  const caveats = await awaitLateWork(studying, wanted, idle, occasional);
   const { state: base } = await studying.serial([]);
   const all = await Promise.all(wanted.map((request) => firstAlone(studying, request)));
   const notTried = [

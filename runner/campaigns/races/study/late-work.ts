@@ -5,11 +5,11 @@ import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
-import type { AppStep, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
+import type { AppStep, Message, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
 import { EVERY_REQUEST } from '../running/lane.js';
-import { occasionalIn } from './polling.js';
+import { rareJobsOf, sentOnce } from './polling.js';
 import { type Idle, isDoneAtResponse, Studying, writesFileAfterResponse } from './studying.js';
 
 /** Covers a delay of 10 s, like the wait for the slowest polling. */
@@ -17,7 +17,7 @@ const LONG_SETTLE_MS = 12_500;
 /** Work within a minute is still named. */
 const WATCH_MS = 65_000;
 /** Half of a survey. */
-const LONG_WARM_UP_MS = 32_000;
+const WARM_UP_MS_MAX = 32_000;
 /** A periodic flush may follow a request at once. Other seeds send the request at other moments of the period. */
 const PHASE_SAMPLES = 8;
 /** More queries than this are first watched in one run. */
@@ -58,17 +58,22 @@ async function comesTooLate(waiting: Studying, prompt: Studying, { name }: Reque
   return !(await succeeds(waiting, false)) && !(await succeeds(waiting, true)) && (await succeeds(prompt, true));
 }
 
-/** A job of the start may write the values that are there already. After a kill, it would write others. */
-function writesAfterStart({ messages }: Survey): boolean {
-  return occasionalIn(messages).some(({ isWrite, changesNothing, atMs }) => isWrite && changesNothing !== true && atMs < LONG_WARM_UP_MS);
+/**
+ * In the order in which they are tried. Jobs often begin after a random delay, so if one writes late, others may do so with another seed. But data
+ * of the setup must not expire during the wait.
+ */
+function warmUpsFor({ messages, states: [first = []] }: Survey): readonly number[] {
+  const isLate = (ms: number): boolean => ms > LONG_SETTLE_MS && ms <= WARM_UP_MS_MAX;
+  const writesLate = sentOnce(messages).some(({ isWrite, atMs }) => isWrite && isLate(atMs));
+  const wouldExpire = first.some(([, , traits]) => (traits?.ttlMs ?? Number.POSITIVE_INFINITY) <= WARM_UP_MS_MAX + LONG_SETTLE_MS);
+  return writesLate && !wouldExpire ? [WARM_UP_MS_MAX, LONG_SETTLE_MS] : [LONG_SETTLE_MS, WARM_UP_MS_MAX];
 }
 
 /** Surveys the service once the delayed work of its start and setup has ended, unless a request has to come before that. */
 export async function warmedUp(studying: Studying): Promise<Idle> {
   const first = await studying.idle();
-  if (isAtRest(first) && !writesAfterStart(first.survey)) return first;
-  // Jobs often begin after a random delay, which may be longer with another seed.
-  for (const warmUpMs of [LONG_WARM_UP_MS, LONG_SETTLE_MS]) {
+  if (isAtRest(first)) return first;
+  for (const warmUpMs of warmUpsFor(first.survey)) {
     const waiting = new Studying(studying.lane, { ...studying.habits, warmUpMs });
     const idle = await waiting.idle();
     if (!isAtRest(idle)) continue;
@@ -78,7 +83,7 @@ export async function warmedUp(studying: Studying): Promise<Idle> {
     return { ...idle, unprompted: [...first.unprompted, ...idle.unprompted] };
   }
   // It would fall into one of the warm trials.
-  if (!isAtRest(first)) studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
+  studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
   return first;
 }
 
@@ -104,7 +109,12 @@ function trailingWritesOf(result: Result | undefined, steps: readonly AppStep[])
   return { signatures: unique(writes.map(({ signature }) => signature)), hasFiles: writesFileAfterResponse(steps) };
 }
 
-async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[], comparer: Comparer): Promise<readonly LateWork[]> {
+async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[], idle: Idle): Promise<readonly LateWork[]> {
+  const { comparer } = idle;
+  // Only a service that does something by itself has got requests so far.
+  const hasSentRequests = idle.unprompted.length > 0 || studying.habits.background.length > 0 || studying.habits.warmUpMs !== undefined;
+  // Their late work would seem to come by itself, so a first watch lets it pass.
+  if (hasSentRequests) await studying.run(watching([]), { nth: 2 });
   const unprompted = changesOf((await studying.run(watching([]))).observation, comparer).flat();
   const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
     let trial = watching([name]);
@@ -154,18 +164,22 @@ async function tryLongWait(studying: Studying, requests: readonly RequestFacts[]
 
 /**
  * Lets trials wait for late work where that is safe, and returns a caveat for the rest.
- * @param isFixed whether the user has set `settleMs`
+ * @param occasional messages that seem to be those of rare jobs
  */
 export async function awaitLateWork(
   studying: Studying,
   requests: readonly RequestFacts[],
-  comparer: Comparer,
-  isFixed: boolean,
+  idle: Idle,
+  occasional: readonly Message[],
 ): Promise<readonly Caveat[]> {
-  const all = await lateWorkOf(studying, requests, comparer);
+  const { comparer, survey } = idle;
+  const all = await lateWorkOf(studying, requests, idle);
+  // Otherwise they may be the late work of a request that the setup has sent too.
+  if (all.length === 0 && occasional.length > 0) studying.learn(rareJobsOf(occasional));
   // It would fall into a later trial.
   for (const { name } of all) studying.lane.makeCold(name, 'they leave work to a timer');
   const missed = (): readonly LateWork[] => all.filter(({ settleMs }) => settleMs > studying.habits.settleMs);
+  const isFixed = survey.options.settleMs !== undefined;
   if (!isFixed && missed().some(({ settleMs }) => settleMs === LONG_SETTLE_MS)) await tryLongWait(studying, requests, comparer);
   return missed().map(({ name, sources, settleMs }) => ({
     id: lateWorkId(name),

@@ -1,7 +1,8 @@
 /** What a service repeats without requests, and so how long a trial waits for the work that follows a response. */
+import { ANY, joined } from '../../../../src/races/access.js';
 import { factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
-import { groupedBy } from '../../../../src/races/judge/paths.js';
+import { groupedBy, unique } from '../../../../src/races/judge/paths.js';
 import type { Rules } from '../../../../src/races/judge/rules.js';
 import { differingPaths, withVolatile } from '../../../../src/races/judge/volatile.js';
 import type { AppStep, Message, Survey } from '../../../../src/races/observation.js';
@@ -29,9 +30,14 @@ function periodsOf(all: readonly Occurrence[], durationMs: number): ReadonlyMap<
 }
 
 /** The steps that the app has sent only once. */
-export function occasionalIn(messages: readonly Message[]): readonly Message[] {
+export function sentOnce(messages: readonly Message[]): readonly Message[] {
   const steps = messages.filter(({ isStep, transaction }) => isStep && transaction !== 'end');
   return [...groupedBy(steps, ({ signature }) => signature).values()].filter((same) => same.length === 1).flat();
+}
+
+export function rareJobsOf(occasional: readonly Message[]): Pick<Habits, 'occasional' | 'rewritten'> {
+  const { writes } = joined(occasional.filter(({ changesNothing }) => changesNothing !== true));
+  return { occasional: unique(occasional.map(({ signature }) => signature)), rewritten: unique([...writes].filter((one) => one !== ANY)) };
 }
 
 /** @param steps those of the app during the survey */

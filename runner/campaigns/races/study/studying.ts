@@ -5,7 +5,7 @@ import type { Habits } from '../../../../src/races/habits.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { differingPaths } from '../../../../src/races/judge/volatile.js';
-import type { AppStep, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
+import type { AppStep, Message, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
 import { type Plan, planFor, sampleOf } from '../../../../src/races/plan.js';
 import { kindOf } from '../../../../src/races/sources.js';
 import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
@@ -46,8 +46,8 @@ export interface Idle {
   readonly steps: readonly AppStep[];
   /** Skips what keeps changing, and what the user ignores. */
   readonly comparer: Comparer;
-  /** The signatures that the app has sent without any request, including those before its warm-up. */
-  readonly unprompted: readonly string[];
+  /** The steps that the app has sent without any request, including those before its warm-up. */
+  readonly unprompted: readonly Message[];
 }
 
 /** A caveat may name what the simulator has refused, and the app has turned into an error of its own. */
@@ -106,7 +106,7 @@ export class Studying {
     const survey = observationOf(answer, 'without any request').survey as Survey;
     const restless = restlessIn(survey);
     const comparer = new Comparer({ ...restless, dataFiles: [], ignored: [...restless.ignored, ...survey.options.ignore] });
-    const unprompted = survey.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature);
+    const unprompted = survey.messages.filter(({ isStep }) => isStep);
     return { survey, steps: answer.steps, comparer, unprompted };
   }
 
@@ -115,12 +115,12 @@ export class Studying {
     return observationOf(await this.run(serialOf(names), how), during);
   }
 
-  /** Finds the unprompted signatures that requests send too: those that come with one request in every run. The others are background. */
-  async learnShared(requests: readonly RequestFacts[], { survey, unprompted }: Idle): Promise<void> {
+  /** Finds the unprompted signatures that requests send too: those that come with one request in every run. Returns the other messages, except those of polling. */
+  async learnShared(requests: readonly RequestFacts[], { survey, unprompted }: Idle): Promise<readonly Message[]> {
     const { background } = this.habits;
     const periodOf = (signature: string): number => survey.durationMs / survey.messages.filter((one) => one.signature === signature).length;
     const sentBy = async ({ name }: RequestFacts): Promise<readonly string[]> => {
-      let always = unique([...background, ...unprompted]);
+      let always = unique([...background, ...unprompted.map(({ signature }) => signature)]);
       for (let nth = 0; nth < POLLING_SAMPLES && always.length > 0; nth++) {
         const { messages = [], durationMs = 0 } = (await this.serial([name], { nth: 2 * nth })).results[0] ?? {};
         const isSent = (signature: string): boolean => messages.some((one) => one.isStep && one.signature === signature);
@@ -130,11 +130,8 @@ export class Studying {
     };
     this.habits = { ...this.habits, shared: background };
     const sent = unique((await Promise.all(requests.map(sentBy))).flat());
-    const occasional = unique(unprompted).filter((signature) => !background.includes(signature) && !sent.includes(signature));
-    this.learn({
-      shared: sent.filter((signature) => background.includes(signature)).sort(),
-      ...(occasional.length > 0 && { occasional: occasional.sort() }),
-    });
+    this.learn({ shared: sent.filter((signature) => background.includes(signature)) });
+    return unprompted.filter(({ signature }) => !background.includes(signature) && !sent.includes(signature));
   }
 
   /** The fields of GET responses that count time since this request, such as a remaining TTL. */

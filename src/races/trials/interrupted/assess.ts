@@ -137,7 +137,7 @@ function withoutDoubtfulRecords(judge: Judge, assess: (strict: Judge) => Objecti
   return objection && { ...objection, problem: PROBLEMS.unreadEntry };
 }
 
-export function assessInterruption(trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Objection | undefined {
+function assessAllData(trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Objection | undefined {
   if (retry === undefined) throw new Error('the trial has no retry');
   const objection = new Assessment(judge, first, retry, trial).objection();
   if (objection === undefined) return withoutDoubtfulRecords(judge, (strict) => new Assessment(strict, first, retry, trial).objection());
@@ -151,4 +151,19 @@ export function assessInterruption(trial: Interrupted, { retry, ...first }: Obse
   const without = (outcome: Outcome): Outcome => ({ ...outcome, state: outcome.state.filter(([source]) => !sources.includes(source)) });
   const rest = sources.length === 0 ? objection : new Assessment(judge, without(first), without(retry), trial).objection();
   return rest?.problem.level === 'error' ? objection : { ...objection, problem: PROBLEMS.recordedFailure, sources };
+}
+
+/** Jobs that begin after random delays run after some restarts and not after others. So their own data, and the GETs that show it, may differ. */
+export function assessInterruption(trial: Interrupted, observation: Observation, judge: Judge): Objection | undefined {
+  const { rewritten } = trial;
+  const objection = assessAllData(trial, observation, judge);
+  if (objection === undefined || rewritten === undefined) return objection;
+
+  const showing = observation.state.filter(([, , traits]) => traits?.uses?.some((source) => rewritten.includes(source)) === true);
+  const { rules } = judge.comparer;
+  const lenient = new Judge(new Comparer({ ...rules, ignored: [...rules.ignored, ...rewritten, ...sourcesOf(showing)] }), judge.baselines);
+  if (assessAllData(trial, observation, lenient) !== undefined) return objection;
+  const why = 'jobs of the app write it after a restart, and the request does not';
+  judge.excuses.push(...lenient.excuses, ...rewritten.map((what) => ({ what, why })));
+  return undefined;
 }

@@ -2,6 +2,7 @@
 import { killProcess } from '../../../../faults/crash/kill-process.js';
 import type { FaultDraw } from '../../../core/run.js';
 import { jobStateOf } from '../../facts.js';
+import type { Habits } from '../../habits.js';
 import { isAccepted, isConflict } from '../../judge/statuses.js';
 import type { AppStep } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
@@ -19,11 +20,11 @@ const RECOVERIES_MS: readonly number[] = [125_000, 1_200_000];
 
 type Interruption = Experiment<Interrupted>;
 
-function interruptionOf(profile: Profile, how: Pick<Interrupted, 'kind' | 'worker' | 'lostAt'>): Interruption {
+function interruptionOf(profile: Profile, how: Pick<Interrupted, 'kind' | 'worker' | 'lostAt' | 'rewritten'>): Interruption {
   return { trial: { ...how, before: [], sent: [{ name: profile.name }], instances: 1 }, profiles: [profile] };
 }
 
-function killBefore({ address }: AppStep, profile: Profile, target: Pick<Interrupted, 'worker'>): Interruption {
+function killBefore({ address }: AppStep, profile: Profile, target: Pick<Interrupted, 'worker' | 'rewritten'>): Interruption {
   // Without its machine, so that it loses only its memory.
   const params = { startMicros: 0, durationMicros: RESTART_MICROS, nodes: [address.host] };
   const fault: FaultDraw = { id: killProcess.id, label: `${killProcess.id}#1`, params, before: address };
@@ -43,10 +44,11 @@ function crashPointsOf(profile: Profile): readonly AppStep[] {
  * A kill of the app between any two of its effects, and of a worker before each message. A client that disconnects, and
  * a lost response to each call that writes.
  */
-function interruptionsOf(profile: Profile): readonly Interruption[] {
+function interruptionsOf(profile: Profile, habits: Habits): readonly Interruption[] {
+  const rewritten = habits.rewritten?.filter((source) => !profile.writes.has(source) && !profile.changed.includes(source)) ?? [];
   const calls = profile.touches.filter(({ protocol, isWrite }) => protocol === 'call' && isWrite);
   return [
-    ...crashPointsOf(profile).map((step) => killBefore(step, profile, {})),
+    ...crashPointsOf(profile).map((step) => killBefore(step, profile, rewritten.length === 0 ? {} : { rewritten })),
     ...profile.workerSteps.map((step) => killBefore(step, profile, { worker: step.address.host })),
     interruptionOf(profile, { kind: 'lose' }),
     ...calls.map((call) => interruptionOf(profile, { kind: 'lose', lostAt: nameOfMessage(call) })),
@@ -110,7 +112,7 @@ export const interruptedKind: TrialKind<Interrupted> = {
   schema: INTERRUPTED,
   isRace: false,
   needsOwnStart: ({ kind, recoveryMs, isPatient }) => kind === 'kill' || recoveryMs !== undefined || isPatient === true,
-  rounds: [{ rank: 30, plan: ({ profiles }) => profiles.filter(isWriter).flatMap(interruptionsOf) }],
+  rounds: [{ rank: 30, plan: ({ profiles, habits }) => profiles.filter(isWriter).flatMap((one) => interruptionsOf(one, habits)) }],
   countsAs: ({ kind }) => [kind === 'kill' ? 'crashPoints' : 'lostResponses'],
   play: playInterrupted,
   baselines: neverOnceAndTwice,

@@ -1,5 +1,6 @@
 /** One request, and then its retry. A fault of the case does the kill. The response to `lostAt` is lost, or else the client disconnects. */
 import { z } from 'zod';
+import { NAMES } from '../../habits.js';
 import { isConflict } from '../../judge/statuses.js';
 import type { Observation, Result } from '../../observation.js';
 import type { Started, TrialStage } from '../../service/stage.js';
@@ -11,6 +12,8 @@ export const INTERRUPTED = z.strictObject({
   ...TRIAL_FIELDS,
   ...RECOVERY_FIELDS,
   lostAt: MESSAGE_NAME.optional(),
+  /** Sources that the request leaves alone, and that jobs of the restarted app may write at any moment. */
+  rewritten: NAMES.optional(),
   /** No GET precedes the retry. It could fill a cache, which serial runs do not. */
   isUnobserved: z.literal(true).optional(),
   /** The client waits and retries again while its retry gets a conflict status. */

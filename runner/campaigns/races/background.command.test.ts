@@ -1,0 +1,89 @@
+/** Polling, rare jobs and the delayed jobs of a start neither hide a race, nor cause a false alarm, nor make trials cold. */
+import { afterAll, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const project = new UserProject({
+  'polls.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const [redis, poller] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    setInterval(() => poller.get('settings'), 1000);
+    let last = Promise.resolve();
+    const add = async (key) => redis.set(key, Number(await redis.get(key)) + 1);
+    http.createServer(({ url }, response) => (last = last.then(() => add(url)).then(() => response.end()))).listen(80);`,
+  'polls.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './polls.js', hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
+  'jobs.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const [redis, jobs] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    for (let nth = 0; nth < 20; nth++) {
+      const name = 'expired-' + 'abcdefghijklmnopqrst'[nth];
+      setTimeout(() => jobs.del(name).then(() => setInterval(() => jobs.del(name), 70_000)), 2000 + nth * 3000 + Math.random() * 3000);
+    }
+    http.createServer(async ({ url }, response) => response.end(await redis.set(url, Number(await redis.get(url)) + 1))).listen(80);`,
+  'jobs.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './jobs.js', instances: 1, hosts: { redis: redis() }, setUp: [['POST', '/a']], requests: { a: ['POST', '/a'], b: ['POST', '/b'] } };`,
+  'statistics.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    for (const name of 'abcdefghijklmnopqrst')
+      setTimeout(async () => redis.hset('statistics', name, await redis.scard('users')), Math.random() * 10_000);
+    http.createServer(async (request, response) => response.end(String(await redis.sadd('users', 'ann')))).listen(80);`,
+  'statistics.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './statistics.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { join: ['POST', '/'] } };`,
+  'timers.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const [redis, poller] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    if (process.env.DOES === 'a job') setTimeout(() => redis.set('ready', 1), 5000);
+    if (process.env.DOES === 'polling') setInterval(() => poller.get('settings'), 1000);
+    const wasGranted = await redis.exists('granted');
+    let last = Promise.resolve();
+    const routes = {
+      async order() {
+        await redis.incr('orders');
+        setTimeout(async () => redis.set('points', Number(await redis.get('points')) + 10), 5000);
+      },
+      async pay() { if (await redis.set('seen', 1, 'EX', 30, 'NX')) await redis.incr('paid'); },
+      async book() { if (!(await redis.exists('booked'))) await redis.incr('seats').then(() => redis.set('booked', 1, 'EX', 30)); },
+      offer: () => redis.set('offer', 1, 'EX', 30),
+      async use() { if (await redis.get('offer')) await redis.multi().del('offer').incr('bonus').exec(); },
+      grant: () => (last = last.then(async () => {
+        if (!wasGranted && !(await redis.exists('granted'))) await redis.multi().set('granted', 1).incr('bonus').exec();
+      })),
+    };
+    http.createServer(({ url }, response) => routes[url.slice(1)]().then(() => response.end())).listen(80);`,
+});
+afterAll(() => project.remove());
+
+const races = (flags: string) => JSON.parse(project.shell(`npx kelpie-dst races ${flags} --triples 0 --json`).output);
+const idsOf = ({ findings }) => findings.map(({ id }) => id);
+
+test('trials on two instances of an app that polls are warm, and find what cold ones find', () => {
+  const warm = races('polls.races.js --workers 1');
+  expect(idsOf(warm)).toEqual(['lost-update/a', 'lost-update/b', 'lost-update/c']);
+  expect(warm.findings[0].how).toContain('on a second instance');
+  expect(warm.tried.runs - warm.tried.warmRuns).toBeLessThan(25);
+  expect(idsOf(races('polls.races.js --workers 1 --cold'))).toEqual(idsOf(warm));
+});
+
+test('a rare job that falls into a trial is no part of its request', () => {
+  const { findings, notes, tried } = races('jobs.races.js --workers 1');
+  expect(idsOf({ findings })).toEqual(['lost-update/a', 'lost-update/b']);
+  expect(notes.filter((note) => /start/.test(note))).toEqual([]);
+  expect(tried).toMatchObject({ pairs: 2, crashPoints: 2 });
+});
+
+test('the jobs that a restarted app begins after random delays are no partial write', () => {
+  const { findings, excuses } = races('statistics.races.js --workers 1');
+  expect(findings).toEqual([]);
+  expect(excuses).toMatchObject([{ what: 'redis statistics', why: expect.stringContaining('after a restart') }]);
+});
+
+test.each([
+  ['late work that the setup also causes', 'order', 'nothing', ['order'], 'lost-update/order'],
+  ['a claim that expires soon after a kill', 'pay', 'a job', [], 'partial-write/pay'],
+  ['a marker that expires soon after a kill', 'book', 'a job', [], 'partial-write/book'],
+  ['data of the setup that expires soon', 'use', 'a job', ['offer'], 'lost-update/use'],
+  ['a second instance that reads at its start', 'grant', 'polling', [], 'lost-update/grant'],
+])('a bug is found despite %s', (_what, name, does, setUp, id) => {
+  const post = (route: string) => ['POST', `/${route}`];
+  const description = { app: './timers.js', env: { DOES: does }, setUp: setUp.map(post), requests: { [name]: post(name) } };
+  const module = `import { redis } from 'kelpie-dst'; export default { ...${JSON.stringify(description)}, hosts: { redis: redis() } };`;
+  project.write({ [`${name}.races.js`]: module });
+  expect(idsOf(races(`${name}.races.js --workers 1`))).toContain(id);
+});
