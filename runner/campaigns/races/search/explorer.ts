@@ -6,6 +6,7 @@ import { conflict, joined } from '../../../../src/races/access.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import type { Profile } from '../../../../src/races/profile.js';
+import { isMultiplexed } from '../../../../src/races/stores/lookup.js';
 import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
 import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js';
 import { type Attempt, type Experiment, levelOf, type Planning } from '../../../../src/races/trials/experiment.js';
@@ -151,14 +152,16 @@ export class Explorer {
       const confirming = new Confirming(lane, known, this.findings, this.#options.onFinding);
       this.#previewed = known;
       this.#ofPreview.count('pairs', 1);
-      const suspicion = await this.#firstError(known.profiles[0] as Profile, { ...confirming.knowledge, instances: 1 });
+      const suspicion = await this.#firstError(known.profiles[0] as Profile, confirming.knowledge);
       const needsRecords = suspicion?.observation?.results.some(isRejected) === true;
-      if (suspicion !== undefined && !needsRecords) await confirming.consider(suspicion);
+      if (suspicion?.experiment.trial.instances === 1 && !needsRecords) await confirming.consider(suspicion);
       if (this.findings.all.length > 0) return;
     }
   }
 
-  async #firstError(profile: Profile, knowledge: Knowledge): Promise<Attempt | undefined> {
+  async #firstError(profile: Profile, known: Knowledge): Promise<Attempt | undefined> {
+    // A second instance costs a start. It is worth that if a hold also stops the other request, on a connection that both use.
+    const knowledge: Knowledge = profile.touches.some(isMultiplexed) ? known : { ...known, instances: 1 };
     for (const experiment of interleavings(profile, profile).slice(0, PREVIEW.trials)) {
       const pursued = await new Trying(this.#lane, knowledge).pursue(experiment);
       this.#ofPreview.add(pursued);
