@@ -1,5 +1,5 @@
 /** Chooses and shortens the steps that the text of a finding shows. A request through an ORM has dozens. */
-import { cutSql } from '../src/wire/cut-sql.js';
+import { cut, cutSql } from '../src/wire/cut-sql.js';
 import { isRoutineSql, queriedTables, writtenTables } from '../src/wire/sql.js';
 import type { RaceFinding, RaceStep } from './races-report.js';
 import { counted } from './text.js';
@@ -25,7 +25,7 @@ function shortened(text: string): string {
   if (text.length <= STEP_LENGTH_MAX) return text;
   const [, statement = text, result = ''] = /^(.*?)( -> .*)?$/.exec(text) ?? [];
   const brief = result.replace(/^( -> (?:INSERT 0|DELETE) \d+).*/, '$1');
-  const end = brief.length <= RESULT_LENGTH_MAX ? brief : `${brief.slice(0, RESULT_LENGTH_MAX - 3)}...`;
+  const end = cut(brief, RESULT_LENGTH_MAX);
   return cutSql(statement.replace(/\s+returning\s.*/i, ''), STEP_LENGTH_MAX - end.length) + end;
 }
 

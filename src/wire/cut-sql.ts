@@ -3,7 +3,7 @@
 const STRING_OR_WHERE = /'[^']*'| where /gi;
 const GAP = '...';
 
-const cut = (text: string, length: number): string => (text.length <= length ? text : text.slice(0, length - GAP.length) + GAP);
+export const cut = (text: string, length: number): string => (text.length <= length ? text : text.slice(0, length - GAP.length) + GAP);
 
 /** The first condition gets up to half of the length. Other text, such as a command of Redis, only loses its end. */
 export function cutSql(line: string, length: number): string {

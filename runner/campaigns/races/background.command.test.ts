@@ -4,7 +4,8 @@ import { UserProject } from '../../fixtures/user-project.js';
 
 const project = new UserProject({
   'polls.js': `import http from 'node:http'; import { Redis } from 'ioredis';
-    const [redis, poller] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    const redis = new Redis({ host: 'redis' });
+    const poller = new Redis({ host: 'redis' });
     setInterval(() => poller.get('settings'), 1000);
     let last = Promise.resolve();
     const add = async (key) => redis.set(key, Number(await redis.get(key)) + 1);
@@ -12,7 +13,8 @@ const project = new UserProject({
   'polls.races.js': `import { redis } from 'kelpie-dst';
     export default { app: './polls.js', hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
   'jobs.js': `import http from 'node:http'; import { Redis } from 'ioredis';
-    const [redis, jobs] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    const redis = new Redis({ host: 'redis' });
+    const jobs = new Redis({ host: 'redis' });
     for (let nth = 0; nth < 20; nth++) {
       const name = 'expired-' + 'abcdefghijklmnopqrst'[nth];
       setTimeout(() => jobs.del(name).then(() => setInterval(() => jobs.del(name), 70_000)), 2000 + nth * 3000 + Math.random() * 3000);
@@ -28,7 +30,8 @@ const project = new UserProject({
   'statistics.races.js': `import { redis } from 'kelpie-dst';
     export default { app: './statistics.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { join: ['POST', '/'] } };`,
   'timers.js': `import http from 'node:http'; import { Redis } from 'ioredis';
-    const [redis, poller] = [new Redis({ host: 'redis' }), new Redis({ host: 'redis' })];
+    const redis = new Redis({ host: 'redis' });
+    const poller = new Redis({ host: 'redis' });
     if (process.env.DOES === 'a job') setTimeout(() => redis.set('ready', 1), 5000);
     if (process.env.DOES === 'polling') setInterval(() => poller.get('settings'), 1000);
     const wasGranted = await redis.exists('granted');
