@@ -81,8 +81,9 @@ async function onlyReads(studying: Studying, one: Alone, base: readonly Fact[], 
 function transientOf(requests: readonly Alone[], base: readonly Fact[]): readonly string[] {
   const mayExpire = ({ verb, keys, collections }: Message): boolean => (keys.length > 0 || collections !== undefined) && verb !== 'expire';
   const written = requests.map(({ result }) => result.messages.filter(mayExpire).flatMap(({ writes }) => [...writes]));
-  const writtenTwice = written.flatMap((sources) => sources.filter((source, at) => sources.indexOf(source) < at));
-  const isReleased = ([source, , traits]: Fact): boolean => traits?.isZero === true && writtenTwice.includes(source);
+  // A count that a request writes only once is data, such as a cached 0.
+  const writtenOnce = written.flatMap((sources) => sources.filter((source) => sources.indexOf(source) === sources.lastIndexOf(source)));
+  const isReleased = ([source, , traits]: Fact): boolean => traits?.isZero === true && !writtenOnce.includes(source);
   const lasting = sourcesOf([...base, ...requests.flatMap(({ state }) => state)].filter((fact) => !isReleased(fact)));
 
   const files = requests.flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'disk')).map(({ object }) => fileSource(`/${object}`));
