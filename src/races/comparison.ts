@@ -97,8 +97,10 @@ function distinctive(facts: Bags, showsBodies: boolean, comparer: Comparer): Bag
   const sources = sourcesOf(differing.flat());
   // Bodies may differ only in which values are equal.
   if (showsBodies) return facts.map((own) => own.filter(([source]) => sources.length === 0 || sources.includes(source)));
-  // Reads mostly repeat what the stores have.
-  return sources.every(isRead) ? differing : differing.map((own) => own.filter(([source]) => !isRead(source)));
+  // Reads mostly repeat what the stores have. They are shown if nothing else tells the wrong outcome, which is the last, from another.
+  const apart = differing.map((own) => comparer.differing(own, differing.at(-1) ?? []));
+  const needsReads = apart.some((some) => some.length > 0 && some.every(isRead));
+  return needsReads ? differing : differing.map((own) => own.filter(([source]) => !isRead(source)));
 }
 
 /** Of rows that are alike, an outcome shows all that it has. */
