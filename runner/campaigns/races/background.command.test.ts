@@ -29,6 +29,24 @@ const project = new UserProject({
     http.createServer(async (request, response) => response.end(String(await redis.sadd('users', 'ann')))).listen(80);`,
   'statistics.races.js': `import { redis } from 'kelpie-dst';
     export default { app: './statistics.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { join: ['POST', '/'] } };`,
+  'summary.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    for (const name of 'abcdefghijklmnopqrst')
+      setTimeout(async () => redis.hset('statistics', name, await redis.scard('users')), Math.random() * 10_000);
+    async function count() {
+      let users = await redis.get('count');
+      if (users === null) await redis.set('count', users = String(await redis.scard('users')), 'EX', 3600);
+      return users;
+    }
+    const routes = {
+      cached: async () => ({ users: await count(), statistics: await redis.hgetall('statistics') }),
+      uncached: async () => ({ users: await redis.scard('users'), statistics: await redis.hgetall('statistics') }),
+      async join() { if (await redis.sadd('users', 'ann')) await redis.del('count'); },
+      countAndJoin: () => count().then(routes.join),
+    };
+    http.createServer(async ({ url }, response) => {
+      response.setHeader('content-type', 'application/json').end(JSON.stringify((await routes[url.slice(1)]()) ?? {}));
+    }).listen(80);`,
   'timers.js': `import http from 'node:http'; import { Redis } from 'ioredis';
     const redis = new Redis({ host: 'redis' });
     const poller = new Redis({ host: 'redis' });
@@ -75,6 +93,32 @@ test('the jobs that a restarted app begins after random delays are no partial wr
   const { findings, excuses } = races('statistics.races.js --workers 1');
   expect(findings).toEqual([]);
   expect(excuses).toMatchObject([{ what: 'redis statistics', why: expect.stringContaining('after a restart') }]);
+});
+
+function racesOfSummary(name: string, parts: object) {
+  const description = JSON.stringify({ app: './summary.js', instances: 1, skip: ['job'], ...parts });
+  project.write({ [name]: `import { redis } from 'kelpie-dst'; export default { ...${description}, hosts: { redis: redis() } };` });
+  return races(`${name} --workers 1`);
+}
+
+test('a GET may show the data of such jobs', () => {
+  const { findings, excuses } = racesOfSummary('shown.races.js', { requests: { join: ['POST', '/join'], summary: ['GET', '/uncached'] } });
+  expect(findings).toEqual([]);
+  expect(excuses.map(({ what }) => what)).toContain('redis statistics');
+});
+
+test('a stale field beside the data of such jobs is a partial write, and a cached 0 is no lock', () => {
+  const { findings } = racesOfSummary('stale.races.js', { requests: { join: ['POST', '/countAndJoin'], summary: ['GET', '/cached'] } });
+  expect(idsOf({ findings })).toEqual(['partial-write/join']);
+  const [, once, interrupted] = findings[0].outcomes.map(({ facts }) => facts.join());
+  expect(once).toContain('body.users="1"');
+  expect(interrupted).toContain('body.users="0"');
+  expect(interrupted).not.toContain('statistics');
+});
+
+test('such jobs do not pass for the recovery of a killed request', () => {
+  const report = racesOfSummary('filled.races.js', { setUp: [['GET', '/cached']], requests: { join: ['POST', '/join'] } });
+  expect(idsOf(report)).toEqual(['partial-write/join']);
 });
 
 test.each([

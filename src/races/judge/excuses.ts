@@ -13,7 +13,7 @@ export interface Sides {
 }
 
 /** Undefined if all of it is excused. */
-function withoutCells(node: Leaf, isExcused: (node: Leaf) => boolean): JsonValue | undefined {
+export function withoutCells(node: Leaf, isExcused: (node: Leaf) => boolean): JsonValue | undefined {
   const { path, value, item } = node;
   if (isExcused(node)) return undefined;
   if (isList(value)) {

@@ -10,6 +10,7 @@ import { isCall, isRead } from '../../sources.js';
 import { inTurn, type Serial } from '../../trial.js';
 import type { Objection, Problem } from '../experiment.js';
 import type { Baselines } from '../trial-kind.js';
+import { withoutJobData } from './job-data.js';
 import type { Interrupted } from './play.js';
 import { progressNotes } from './progress.js';
 
@@ -153,17 +154,14 @@ function assessAllData(trial: Interrupted, { retry, ...first }: Observation, jud
   return rest?.problem.level === 'error' ? objection : { ...objection, problem: PROBLEMS.recordedFailure, sources };
 }
 
-/** Jobs that begin after random delays run after some restarts and not after others. So their own data, and the GETs that show it, may differ. */
 export function assessInterruption(trial: Interrupted, observation: Observation, judge: Judge): Objection | undefined {
   const { rewritten } = trial;
   const objection = assessAllData(trial, observation, judge);
   if (objection === undefined || rewritten === undefined) return objection;
 
-  const showing = observation.state.filter(([, , traits]) => traits?.uses?.some((source) => rewritten.includes(source)) === true);
-  const { rules } = judge.comparer;
-  const lenient = new Judge(new Comparer({ ...rules, ignored: [...rules.ignored, ...rewritten, ...sourcesOf(showing)] }), judge.baselines);
-  if (assessAllData(trial, observation, lenient) !== undefined) return objection;
+  const rest = withoutJobData(rewritten, observation, judge);
+  const remaining = assessAllData(trial, rest.observation, rest.judge);
   const why = 'jobs of the app write it after a restart, and the request does not';
-  judge.excuses.push(...lenient.excuses, ...rewritten.map((what) => ({ what, why })));
-  return undefined;
+  if (remaining === undefined) judge.excuses.push(...rest.judge.excuses, ...rewritten.map((what) => ({ what, why })));
+  return remaining;
 }

@@ -64,13 +64,15 @@ async function afterRecovery(attempt: Attempt<Interrupted>, search: Pursuit): Pr
   const { observation, objection } = attempt;
   if (observation === undefined || objection === undefined) return attempt;
   const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
-  const open = serials.flatMap(({ state }) => search.comparer.differing(observation.state, state));
+  const { rewritten = [] } = attempt.experiment.trial;
+  const differing = serials.flatMap(({ state }) => search.comparer.differing(observation.state, state));
+  const open = differing.filter((source) => !isRead(source) && !rewritten.includes(source));
   for (const recoveryMs of RECOVERIES_MS) {
     const waiting = variantOf(attempt, { recoveryMs });
     const { state: recovered = [] } = (await search.observe(waiting)) ?? {};
     if (recovered.some((fact) => jobStateOf(fact) === 'active')) continue;
     const work = search.comparer.workBetween(observation.state, recovered);
-    const hasResumed = work.some((source) => !isRead(source) && open.includes(source));
+    const hasResumed = work.some((source) => open.includes(source));
     return hasResumed ? search.attempt(waiting) : attempt;
   }
   return attempt;
