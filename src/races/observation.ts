@@ -38,6 +38,8 @@ export interface Result {
   readonly messages: readonly Message[];
 }
 
+export const sentAfterResponse = ({ messages, durationMs }: Result): readonly Message[] => messages.filter(({ atMs }) => atMs > durationMs);
+
 export interface Outcome {
   readonly results: readonly Result[];
   readonly state: readonly Fact[];

@@ -1,7 +1,7 @@
 /** Requests in turn. Such runs are the baselines of all kinds. Only a request that is sent twice with one idempotency key is assessed. */
 import type { Fact } from '../facts.js';
 import { statusOf } from '../judge/statuses.js';
-import type { Observation, Result } from '../observation.js';
+import { type Observation, type Result, sentAfterResponse } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
@@ -53,7 +53,7 @@ export const serialKind: TrialKind<Serial> = {
     const outcome = await stage.outcomeOf(results);
 
     const later: (readonly Fact[])[] = [];
-    const trailing = results.flatMap(({ messages, durationMs }) => messages.filter(({ atMs }) => atMs > durationMs));
+    const trailing = results.flatMap(sentAfterResponse);
     const isDone = trial.endsWith?.every((wanted) => trailing.some(({ signature }) => signature === wanted)) === true;
     for (const atMs of isDone ? [] : (trial.readsAtMs ?? [])) {
       await sleep(Math.max(0, Math.ceil(respondedMs + atMs - performance.now())));

@@ -5,7 +5,15 @@ import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
-import type { AppStep, Message, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
+import {
+  type AppStep,
+  type Message,
+  type Observation,
+  type RequestFacts,
+  type Result,
+  sentAfterResponse,
+  type Survey,
+} from '../../../../src/races/observation.js';
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
 import { EVERY_REQUEST } from '../running/lane.js';
@@ -104,8 +112,8 @@ async function quietQueries(
 
 /** What the request writes after its response. A file has no message. */
 function trailingWritesOf(result: Result | undefined, steps: readonly AppStep[]): { signatures: readonly string[]; hasFiles: boolean } {
-  const { messages = [], durationMs = 0 } = result ?? {};
-  const writes = messages.filter(({ isStep, atMs, isWrite, commits }) => isStep && atMs > durationMs && (isWrite || commits));
+  const trailing = result === undefined ? [] : sentAfterResponse(result);
+  const writes = trailing.filter(({ isStep, isWrite, commits }) => isStep && (isWrite || commits));
   return { signatures: unique(writes.map(({ signature }) => signature)), hasFiles: writesFileAfterResponse(steps) };
 }
 

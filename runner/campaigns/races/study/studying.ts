@@ -5,7 +5,15 @@ import type { Habits } from '../../../../src/races/habits.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { differingPaths } from '../../../../src/races/judge/volatile.js';
-import type { AppStep, Message, Observation, RequestFacts, Result, Survey } from '../../../../src/races/observation.js';
+import {
+  type AppStep,
+  type Message,
+  type Observation,
+  type RequestFacts,
+  type Result,
+  sentAfterResponse,
+  type Survey,
+} from '../../../../src/races/observation.js';
 import { type Plan, planFor, sampleOf } from '../../../../src/races/plan.js';
 import { kindOf } from '../../../../src/races/sources.js';
 import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
@@ -75,8 +83,8 @@ export function writesFileAfterResponse(steps: readonly AppStep[]): boolean {
   return steps.slice(response + 1).some(({ kind }) => kind === 'disk');
 }
 
-export function isDoneAtResponse({ messages, durationMs }: Result, steps: readonly AppStep[]): boolean {
-  return messages.every(({ atMs, isStep }) => !isStep || atMs <= durationMs) && !writesFileAfterResponse(steps);
+export function isDoneAtResponse(result: Result, steps: readonly AppStep[]): boolean {
+  return !sentAfterResponse(result).some(({ isStep }) => isStep) && !writesFileAfterResponse(steps);
 }
 
 export class Studying {
