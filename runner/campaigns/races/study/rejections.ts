@@ -15,6 +15,8 @@ const OF_INVALID_REQUESTS: readonly number[] = [400, 401, 403, 415, 422];
 const effectsOf = ({ messages }: Result): number =>
   messages.filter(({ isWrite, changesNothing }) => isWrite && changesNothing !== true).length;
 
+const declines = (first: Result, again: Result): boolean => isRejected(again) || effectsOf(again) < effectsOf(first);
+
 /** Whether an interruption can fall between two of its effects. Otherwise it needs no excuse. */
 export const hasSeveralCommits = ({ messages }: Result): boolean => messages.filter(({ commits }) => commits).length > 1;
 
@@ -22,6 +24,8 @@ async function lastOf(studying: Studying, trial: Serial, cause: WithoutWork['cau
   const { observation } = await studying.run({ ...trial, readsBeforeLast: true });
   const result = observation?.results.at(-1);
   if (observation?.previous === undefined || result === undefined) return [];
+  // In another run, a job or the first use of the process may have added an effect.
+  if (!declines(observation.results[0] as Result, result)) return [];
   return [{ cause, result, changes: exactChanges(observation.previous, observation.state, comparer) }];
 }
 
@@ -46,8 +50,8 @@ export async function runsWithoutWork(
   again: Result,
   comparer: Comparer,
 ): Promise<readonly WithoutWork[]> {
-  const declines = isRejected(again) || effectsOf(again) < effectsOf(first);
-  const repeated = declines && effectsOf(again) > 0 ? await lastOf(studying, serialOf([first.name, first.name]), 'repeated', comparer) : [];
+  const hasRest = declines(first, again) && effectsOf(again) > 0;
+  const repeated = hasRest ? await lastOf(studying, serialOf([first.name, first.name]), 'repeated', comparer) : [];
   if (isRejected(again) || effectsOf(again) === 0 || !hasSeveralCommits(first)) return repeated;
   const limited = await atLimit(studying, first, comparer);
   return [...repeated, ...(limited.length > 0 ? limited : await spoiled(studying, first, comparer))];
