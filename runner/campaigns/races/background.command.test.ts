@@ -29,6 +29,12 @@ const project = new UserProject({
     http.createServer(async (request, response) => response.end(String(await redis.sadd('users', 'ann')))).listen(80);`,
   'statistics.races.js': `import { redis } from 'kelpie-dst';
     export default { app: './statistics.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { join: ['POST', '/'] } };`,
+  'cron.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    setInterval(() => redis.incr('reports'), 300_000);
+    http.createServer(async ({ url }, response) => response.end(String(await redis.incr(url)))).listen(80);`,
+  'cron.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './cron.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
   'summary.js': `import http from 'node:http'; import { Redis } from 'ioredis';
     const redis = new Redis({ host: 'redis' });
     for (const name of 'abcdefghijklmnopqrst')
@@ -87,6 +93,13 @@ test('a rare job that falls into a trial is no part of its request', () => {
   expect(idsOf({ findings })).toEqual(['lost-update/a', 'lost-update/b']);
   expect(notes.filter((note) => /start/.test(note))).toEqual([]);
   expect(tried).toMatchObject({ pairs: 2, crashPoints: 2 });
+});
+
+test('a job that runs every five minutes is no late work of the request that it follows', () => {
+  const { findings, notes, caveats = [] } = races('cron.races.js --workers 1');
+  expect(findings).toEqual([]);
+  expect(notes.filter((note) => /start/.test(note))).toEqual([]);
+  expect(caveats).toEqual([]);
 });
 
 test('the jobs that a restarted app begins after random delays are no partial write', () => {

@@ -124,10 +124,10 @@ async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[],
   // Their late work would seem to come by itself, so a first watch lets it pass.
   if (hasSentRequests) await studying.run(watching([]), { nth: 2 });
   const unprompted = changesOf((await studying.run(watching([]))).observation, comparer).flat();
-  const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
+  const watch = async (name: string, isCold: boolean): Promise<readonly LateWork[]> => {
     let trial = watching([name]);
     for (let nth = 0; nth < PHASE_SAMPLES; nth++) {
-      const { observation, steps } = await studying.run(trial, { nth });
+      const { observation, steps } = await studying.run(trial, { nth, isCold });
       const found = changesOf(observation, comparer).flatMap((changed, at) => {
         const sources = changed.filter((source) => !unprompted.includes(source));
         return sources.length === 0 ? [] : [{ name, sources, settleMs: at === 0 ? LONG_SETTLE_MS : WATCH_MS }];
@@ -137,6 +137,12 @@ async function lateWorkOf(studying: Studying, requests: readonly RequestFacts[],
       if (nth === 0 && !hasFiles) trial = { ...trial, endsWith: signatures };
     }
     return [];
+  };
+  // A job that runs every few minutes falls into the watch of some request. So a new process must show the same work.
+  const ofRequest = async ({ name }: RequestFacts): Promise<readonly LateWork[]> => {
+    const suspected = (await watch(name, false)).flatMap(({ sources }) => sources);
+    const found = suspected.length === 0 ? [] : await watch(name, true);
+    return found.some(({ sources }) => sources.some((source) => suspected.includes(source))) ? found : [];
   };
   const quiet = await quietQueries(studying, requests, unprompted, comparer);
   return (await Promise.all(requests.filter((one) => !quiet.includes(one)).map(ofRequest))).flat();
