@@ -68,12 +68,16 @@ export interface WarmPlayed extends Played {
   readonly isStuck: boolean;
   /** Why no trial can follow. */
   readonly obstacle: string | undefined;
+  /** Signatures of the writes between its requests, which a job may have sent. None for a trial that is meant to outlast jobs. */
+  readonly strayWrites: readonly string[];
   /** Simulated time since the setup. */
   readonly ageMs: number;
 }
 
 /** Takes the result of a warm trial, and returns the next plan, or undefined to end the run. */
 export type NextPlan = (played: WarmPlayed) => Plan | undefined;
+
+const LONG_TRIAL_MS = 60_000;
 
 const NO_PLANS: NextPlan = () => undefined;
 
@@ -134,6 +138,7 @@ async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
       hasMissed: stage.hasMissed,
       isStuck: stage.tap.hasOpenTransaction,
       obstacle: stage.service.obstacle,
+      strayWrites: performance.now() - stage.openedMs < LONG_TRIAL_MS ? [...stage.tap.strayWrites] : [],
       ageMs: performance.now() - begunMs,
     };
     const plan = loading(() => next(played));

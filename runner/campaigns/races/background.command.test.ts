@@ -32,9 +32,11 @@ const project = new UserProject({
   'cron.js': `import http from 'node:http'; import { Redis } from 'ioredis';
     const redis = new Redis({ host: 'redis' });
     setInterval(() => redis.incr('reports'), 300_000);
+    setInterval(() => redis.incr('reminders'), 90_000);
     http.createServer(async ({ url }, response) => response.end(String(await redis.incr(url)))).listen(80);`,
   'cron.races.js': `import { redis } from 'kelpie-dst';
-    export default { app: './cron.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { a: ['POST', '/a'], b: ['POST', '/b'], c: ['POST', '/c'] } };`,
+    const requests = Object.fromEntries([...'abcdefghij'].map((name) => [name, ['POST', '/' + name]]));
+    export default { app: './cron.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests };`,
   'summary.js': `import http from 'node:http'; import { Redis } from 'ioredis';
     const redis = new Redis({ host: 'redis' });
     for (const name of 'abcdefghijklmnopqrst')
@@ -95,11 +97,12 @@ test('a rare job that falls into a trial is no part of its request', () => {
   expect(tried).toMatchObject({ pairs: 2, crashPoints: 2 });
 });
 
-test('a job that runs every five minutes is no late work of the request that it follows', () => {
-  const { findings, notes, caveats = [] } = races('cron.races.js --workers 1');
+test('jobs that run every few minutes are neither late work of a request nor state in memory', () => {
+  const { findings, notes, tried, caveats = [] } = races('cron.races.js --workers 1');
   expect(findings).toEqual([]);
   expect(notes.filter((note) => /start/.test(note))).toEqual([]);
   expect(caveats).toEqual([]);
+  expect(tried.runs - tried.warmRuns).toBeLessThan(40);
 });
 
 test('the jobs that a restarted app begins after random delays are no partial write', () => {

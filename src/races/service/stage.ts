@@ -39,6 +39,8 @@ export class TrialStage {
   isRacing = false;
   /** Whether the app has not sent a message at which the trial was to hold or interrupt it. */
   hasMissed = false;
+  /** When the trial found the data of the setup in place. */
+  openedMs = 0;
   readonly #tracer: Tracer;
   readonly #random: Random;
   readonly #ids: Random;
@@ -68,6 +70,8 @@ export class TrialStage {
     const { service } = this;
     this.hasMissed = false;
     await this.begin(instances);
+    this.openedMs = performance.now();
+    this.tap.strayWrites.clear();
 
     await service.untilUnused();
     const firstId = FIRST_RANGE + this.#ids.int(ID_SHIFT_MAX);

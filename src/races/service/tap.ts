@@ -91,6 +91,8 @@ export class Tap {
   openRequests = 0;
   /** Called with the messages of workers and other hosts. Their signatures begin with the name of the host. */
   onOtherHost: ((message: Message) => void) | undefined;
+  /** Signatures of the writes that programs have sent while no request was open, without polling and without rare jobs that change nothing. */
+  readonly strayWrites = new Set<string>();
   /** The connections that were used since `begin`, and wait for their server. */
   readonly #waiting = new Set<Tapped>();
   /** Each with the connection that it has used last. */
@@ -247,11 +249,12 @@ export class Tap {
   #sends(tapped: Tapped, bytes: Uint8Array, done: Done): void {
     const { node } = tapped.process;
     const isApp = this.apps.includes(node);
-    const operations = tapped.reader
+    const all = tapped.reader
       .sent(bufferOf(bytes))
       .map((one) => this.#follow(tapped, one))
-      .map((one) => (isApp ? one : { ...one, signature: `${node}: ${one.signature}` }))
-      .filter((one) => this.#isForeground(this.#sessionOf(tapped, one), one));
+      .map((one) => (isApp ? one : { ...one, signature: `${node}: ${one.signature}` }));
+    for (const one of all) if (this.#isStrayWrite(one)) this.strayWrites.add(one.signature);
+    const operations = all.filter((one) => this.#isForeground(this.#sessionOf(tapped, one), one));
     if (operations.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();
 
     const messages = isApp ? this.#note(operations) : this.#noteOfOtherHost(operations);
@@ -282,6 +285,12 @@ export class Tap {
     const session = this.#namedSessions.get(name) ?? { isBackground: false, transaction: 'none' };
     this.#namedSessions.set(name, session);
     return session;
+  }
+
+  #isStrayWrite({ signature, isWrite, writes }: Followed): boolean {
+    const { background, occasional = [], rewritten = [] } = this.habits;
+    if (!isWrite || this.openRequests > 0 || background.includes(signature)) return false;
+    return !occasional.includes(signature) || rewritten.some((source) => writes.has(source));
   }
 
   #isForeground(session: Session, { signature, isStep, transaction }: Operation): boolean {

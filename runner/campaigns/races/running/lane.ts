@@ -12,10 +12,11 @@ import type { Habits } from '../../../../src/races/habits.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import type { Outcome } from '../../../../src/races/observation.js';
 import type { Plan } from '../../../../src/races/plan.js';
-import { setupKeyOf } from '../../../../src/races/scenario.js';
+import { setupKeyOf, type WarmPlayed } from '../../../../src/races/scenario.js';
 import type { Played } from '../../../../src/races/service/playing.js';
 import type { Trial } from '../../../../src/races/trial.js';
 import { playerOf } from '../../../../src/races/trials/lookup.js';
+import { Repeating } from './repeating.js';
 import { isReusable, type Runs } from './runs.js';
 import type { WarmRun } from './warm-channel.js';
 
@@ -78,6 +79,7 @@ export class Lane {
   /** The requests that have missed a reference of few runs, perhaps by a value that seldom varies. The study then makes more. */
   readonly doubted = new Set<string>();
   readonly #known = new Map<string, Answer>();
+  readonly #repeating = new Repeating();
   #waiting: Waiting[] = [];
   #session: Session | undefined;
   #working: Promise<void> | undefined;
@@ -144,6 +146,7 @@ export class Lane {
     for (const [name, why] of other.cold) this.makeCold(name, why);
     for (const [name, reference] of other.references) this.references.set(name, reference);
     for (const [key, answer] of other.#known) if (!this.#known.has(key)) this.#keep(key, answer);
+    this.#repeating.learnFrom(other.#repeating);
     this.#ageMsMax = Math.min(this.#ageMsMax, other.#ageMsMax);
     return this;
   }
@@ -207,7 +210,7 @@ export class Lane {
     const names = requestsIn(plan.trial);
     for (const name of names) session.unchecked.add(name);
 
-    const played = await this.runs.warm(session.run, plan);
+    const played = await this.#playIn(session, plan);
     if (played?.obstacle !== undefined)
       for (const name of names.length === 0 ? [EVERY_REQUEST] : names) this.makeCold(name, played.obstacle);
     const canGoOn = played !== undefined && played.obstacle === undefined;
@@ -220,6 +223,10 @@ export class Lane {
     if (played.ageMs < this.#ageMsMax) return;
     await this.#check();
     await this.#endSession();
+  }
+
+  #playIn({ run }: Session, plan: Plan): Promise<WarmPlayed | undefined> {
+    return this.#repeating.untilUndisturbed(plan, () => this.runs.warm(run, plan));
   }
 
   /** A run that has made the whole setup serves every plan. Undefined if no trial can be warm. */
@@ -248,7 +255,7 @@ export class Lane {
     for (const name of [...names, EVERY_REQUEST]) {
       const reference = this.references.get(name);
       if (reference === undefined || (name === EVERY_REQUEST && this.#hasDropped)) continue;
-      const { observation } = (await this.runs.warm(session.run, reference.plan)) ?? {};
+      const { observation } = (await this.#playIn(session, reference.plan)) ?? {};
       if (observation === undefined || !reference.isMetBy(observation)) this.#doubt(name);
     }
   }
