@@ -42,6 +42,17 @@ describe('after an interruption', () => {
     expect(project.shell(reproduce).output).toContain('gone');
   });
 
+  test('a count of running requests must expire, even if another request deletes such a count', () => {
+    const counting = (take: string) =>
+      races(
+        `if (request.url === '/close') return void (await redis.del('active:2'));
+        await ${take}; await redis.sadd('done', 'x'); await redis.decr('active:1');`,
+        { fields: "requests: { work: ['POST', '/work'], close: ['POST', '/close'] }" },
+      ).found;
+    expect(counting("redis.incr('active:1')")).toEqual(['error: partial write']);
+    expect(counting("redis.multi().incr('active:1').expire('active:1', 30).exec()")).toEqual([]);
+  });
+
   test('a temporary key that blocks nothing may stay', () =>
     expect(
       races("const key = 'upload:' + crypto.randomUUID(); await redis.setex(key, 7200, 1); await redis.incr('n'); await redis.del(key);")

@@ -77,17 +77,19 @@ async function onlyReads(studying: Studying, one: Alone, base: readonly Fact[], 
   });
 }
 
-/** The sources that exist only during a request, such as locks and temporary files. A count that goes up and back to zero is a lock too. */
+/** The sources that exist only during a request, such as locks and temporary files. A count that one request takes up and back to zero is a lock too. */
 function transientOf(requests: readonly Alone[], base: readonly Fact[]): readonly string[] {
   const mayExpire = ({ verb, keys, collections }: Message): boolean => (keys.length > 0 || collections !== undefined) && verb !== 'expire';
-  const written = requests.map(({ result }) => result.messages.filter(mayExpire).flatMap(({ writes }) => [...writes]));
-  // A count that a request writes only once is data, such as a cached 0.
-  const writtenOnce = written.flatMap((sources) => sources.filter((source) => sources.indexOf(source) === sources.lastIndexOf(source)));
-  const isReleased = ([source, , traits]: Fact): boolean => traits?.isZero === true && !writtenOnce.includes(source);
+  const writtenBy = ({ result }: Alone): readonly string[] => result.messages.filter(mayExpire).flatMap(({ writes }) => [...writes]);
+  const isZero = ([, , traits]: Fact): boolean => traits?.isZero === true;
+  const releasedBy = (one: Alone): readonly string[] =>
+    sourcesOf(one.state.filter(isZero)).filter((source) => writtenBy(one).filter((own) => own === source).length > 1);
+  const released = requests.flatMap(releasedBy);
+  const isReleased = (fact: Fact): boolean => isZero(fact) && released.includes(fact[0]);
   const lasting = sourcesOf([...base, ...requests.flatMap(({ state }) => state)].filter((fact) => !isReleased(fact)));
 
   const files = requests.flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'disk')).map(({ object }) => fileSource(`/${object}`));
-  return unique([...written.flat(), ...files]).filter((source) => !lasting.includes(source));
+  return unique([...requests.flatMap(writtenBy), ...files]).filter((source) => !lasting.includes(source));
 }
 
 /** Two transactions that both create a collection conflict. That happens only once in production, and here it would hide their race. */
