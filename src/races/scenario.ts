@@ -77,6 +77,7 @@ export interface WarmPlayed extends Played {
 /** Takes the result of a warm trial, and returns the next plan, or undefined to end the run. */
 export type NextPlan = (played: WarmPlayed) => Plan | undefined;
 
+/** A longer trial would meet a job in each play. */
 const LONG_TRIAL_MS = 60_000;
 
 const NO_PLANS: NextPlan = () => undefined;

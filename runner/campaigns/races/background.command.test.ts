@@ -55,6 +55,17 @@ const project = new UserProject({
     http.createServer(async ({ url }, response) => {
       response.setHeader('content-type', 'application/json').end(JSON.stringify((await routes[url.slice(1)]()) ?? {}));
     }).listen(80);`,
+  'page.js': `import http from 'node:http'; import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    for (const name of 'abcde')
+      setTimeout(async () => redis.hset('statistics', name, await redis.scard('users')), Math.random() * 10_000);
+    http.createServer(async ({ method }, response) => {
+      if (method === 'POST') return response.end(String(await redis.sadd('users', 'ann')));
+      const numbers = [await redis.scard('users'), ...(await redis.hmget('statistics', ...'abcde'))];
+      response.end(numbers.map((number) => '<p>' + (number ?? 0) + '</p>').join(''));
+    }).listen(80);`,
+  'page.races.js': `import { redis } from 'kelpie-dst';
+    export default { app: './page.js', instances: 1, skip: ['job'], hosts: { redis: redis() }, requests: { join: ['POST', '/'], page: ['GET', '/'] } };`,
   'timers.js': `import http from 'node:http'; import { Redis } from 'ioredis';
     const redis = new Redis({ host: 'redis' });
     const poller = new Redis({ host: 'redis' });
@@ -122,6 +133,9 @@ test('a GET may show the data of such jobs', () => {
   expect(findings).toEqual([]);
   expect(excuses.map(({ what }) => what)).toContain('redis statistics');
 });
+
+test('one page may show both the work of a request and the data of such jobs', () =>
+  expect(races('page.races.js --workers 1 --seed 2').findings).toEqual([]));
 
 test('a stale field beside the data of such jobs is a partial write, and a cached 0 is no lock', () => {
   const { findings } = racesOfSummary('stale.races.js', { requests: { join: ['POST', '/countAndJoin'], summary: ['GET', '/cached'] } });

@@ -5,7 +5,7 @@
 import type { Plan } from '../../../../src/races/plan.js';
 import type { WarmPlayed } from '../../../../src/races/scenario.js';
 
-/** The second may meet another job. */
+/** The second play may meet another job. */
 const PLAYS_MAX = 3;
 
 export class Repeating {
