@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { postgresProtocol } from '../stores/postgres/protocol.js';
+import { Tap } from './tap.js';
+
+const nothing = () => undefined;
+
+/** A message of PostgreSQL's protocol. The first of a connection has no type. */
+function message(type: string, body: string): Buffer {
+  const length = Buffer.alloc(4);
+  length.writeInt32BE(body.length + 4);
+  return Buffer.concat([Buffer.from(type), length, Buffer.from(body)]);
+}
+
+/** An app with one connection to its database. */
+function tappedApp(habits = {}) {
+  const tap = new Tap({ background: [], ...habits } as never, () => 0);
+  tap.apps.push('app');
+  tap.stores.set('db', { protocol: postgresProtocol, accessOf: () => ({ reads: new Set(), writes: new Set(['reports']) }) });
+  const connection = { remote: { node: 'db' }, send: nothing, end: nothing };
+  const app = { node: 'app', isAlive: () => true, tcp: { connect: () => connection, listen: nothing } };
+  tap.attach(app as never);
+  const { send } = app.tcp.connect('app', 'db', { data: nothing });
+  send(message('', '\0\u0003\0\0user\0app\0\0'));
+  return { tap, app, query: (sql: string) => send(message('Q', `${sql}\0`)) };
+}
+
+test('a transaction ends with its process', () => {
+  const { tap, app, query } = tappedApp();
+  query('begin');
+  expect(tap.hasOpenTransaction).toBe(true);
+  app.isAlive = () => false;
+  expect(tap.hasOpenTransaction).toBe(false);
+});
+
+test('only a write between requests is stray', () => {
+  const { tap, query } = tappedApp();
+  query('select * from reports');
+  tap.openRequests = 1;
+  query('update reports set n = 1');
+  expect(tap.strayWrites.size).toBe(0);
+  tap.openRequests = 0;
+  query('delete from reports');
+  expect([...tap.strayWrites]).toEqual(['delete from reports']);
+});
+
+test.each([
+  ['polling', { background: ['delete from reports'] }, 0],
+  ['a rare job that changes nothing', { occasional: ['delete from reports'] }, 0],
+  ['a rare job that changes data', { occasional: ['delete from reports'], rewritten: ['reports'] }, 1],
+])('the stray writes of %s', (_what, habits, count) => {
+  const { tap, query } = tappedApp(habits);
+  query('delete from reports');
+  expect(tap.strayWrites.size).toBe(count);
+});
