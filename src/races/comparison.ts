@@ -1,4 +1,5 @@
 /** Puts a wrong outcome beside the serial ones, with only what differs between them. */
+import { cut } from '../wire/cut-sql.js';
 import { type Fact, factsIn, sourcesOf } from './facts.js';
 import type { Comparer } from './judge/comparer.js';
 import { type Masked, MASKED, render } from './judge/masked.js';
@@ -53,7 +54,7 @@ function leavesOf(value: Masked, path = ''): readonly (readonly [path: string, l
   return value.fields.flatMap(([key, field]) => leavesOf(field, `${path}${path === '' ? '' : '.'}${render(key).replaceAll('"', '')}`));
 }
 
-const shownId = (id: string): string => (id.length > ID_LENGTH ? `${id.slice(0, ID_LENGTH - 3)}...` : id);
+const shownId = (id: string): string => cut(id, ID_LENGTH);
 
 /** The cells in which a fact has another time of day than a peer that is otherwise equal. */
 function timesOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): readonly string[] {
@@ -85,7 +86,7 @@ function textOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): string 
   const telling = cells.filter(({ shape }) => rankOf(shape) !== RANK.generated || isName(shape));
   const shown = (telling.length > 0 ? telling : cells).toSorted((a, b) => rankOf(a.shape) - rankOf(b.shape));
   const text = `${source}: ${[...timesOf(fact, peers, comparer), ...shown.map((cell) => cell.text)].join(' ')}`;
-  return text.length <= FACT_LENGTH_MAX ? text : `${text.slice(0, FACT_LENGTH_MAX - 3)}...`;
+  return cut(text, FACT_LENGTH_MAX);
 }
 
 type Bags = readonly (readonly Fact[])[];

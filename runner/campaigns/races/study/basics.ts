@@ -82,8 +82,10 @@ function transientOf(requests: readonly Alone[], base: readonly Fact[]): readonl
   const mayExpire = ({ verb, keys, collections }: Message): boolean => (keys.length > 0 || collections !== undefined) && verb !== 'expire';
   const writtenBy = ({ result }: Alone): readonly string[] => result.messages.filter(mayExpire).flatMap(({ writes }) => [...writes]);
   const isZero = ([, , traits]: Fact): boolean => traits?.isZero === true;
-  const releasedBy = (one: Alone): readonly string[] =>
-    sourcesOf(one.state.filter(isZero)).filter((source) => writtenBy(one).filter((own) => own === source).length > 1);
+  const releasedBy = (one: Alone): readonly string[] => {
+    const written = writtenBy(one);
+    return sourcesOf(one.state.filter(isZero)).filter((source) => written.indexOf(source) < written.lastIndexOf(source));
+  };
   const released = requests.flatMap(releasedBy);
   const isReleased = (fact: Fact): boolean => isZero(fact) && released.includes(fact[0]);
   const lasting = sourcesOf([...base, ...requests.flatMap(({ state }) => state)].filter((fact) => !isReleased(fact)));
