@@ -17,6 +17,8 @@ const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 
 };
 const TEST_GUIDE = 'docs/simulations/test-runners.md';
 const PACKAGES = ['vitest', 'typescript', '@types/node', 'pg', '@types/pg', 'ioredis', '@electric-sql/pglite'];
+/** The cases of 0.4.0 have a server's responses to exactly the commands that these versions send. */
+const RECORDED_DRIVERS = ['mysql2@3.27.0', 'mongodb@7.9.1'];
 const TSCONFIG = {
   compilerOptions: {
     strict: true,
@@ -55,7 +57,7 @@ try {
   const packed = join(folder, archive);
   const wanted = PACKAGES.map((name) => `${name}@${devDependencies[name] ?? 'latest'}`);
 
-  const project = install('project', packed, ...wanted);
+  const project = install('project', packed, ...wanted, ...RECORDED_DRIVERS);
   process.env['XDG_CACHE_HOME'] = join(folder, 'cache');
   run(project, 'npx', 'kelpie-dst', 'run', '--seed', '42');
   if (existsSync(join(folder, 'cache', 'kelpie-dst'))) throw new Error('the first run explored a spec, whose graph must be in the package');

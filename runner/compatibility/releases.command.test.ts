@@ -1,6 +1,6 @@
 /**
- * What 0.2.0 (dec4951) and 0.3.0 (5138d65) have stored still opens, and their programs, commands, documents and exports still work. The
- * samples were made with those releases. Never edit 5138d65/project: its killed storm has a digest of it.
+ * What 0.2.0 (dec4951), 0.3.0 (5138d65) and 0.4.0 (7c0aaada) have stored still opens, and their programs, commands, documents and exports still
+ * work. The samples were made with those releases. Never edit or record their projects again: stored storms and cases have digests of them.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,10 @@ interface Release {
   readonly project: string;
   /** A command, its exit code, and what it prints. With the name of a document, it runs with `--json`, and must have every field of that. */
   readonly commands: readonly (readonly [command: string, code: number, output: RegExp, document?: string])[];
+  /** A program with its arguments. They run after the commands. Both may begin with variables, as in a shell. */
   readonly programs: readonly string[];
+  /** Whether it has samples of the data of real nodes. */
+  readonly hasCluster: boolean;
 }
 
 /** The cases have bugs that no later version repairs. */
@@ -28,12 +31,15 @@ const PASSES = /"verdict": ?"pass"/;
 const FAILS = /"verdict": ?"violation"/;
 const SHELF = 'storm --scenario ./shelf.sim.ts --workers 1 --no-shrink';
 const KELPIE = 'storm --scenario wal-recovery --bug wal-no-fsync --workers 1 --no-shrink';
-const USUAL_COMMANDS = /^replay |^report |^check-history |^run --seed |storm-bare|shelf.*--resume/;
+const TRIALS = ['start', 'burst', 'abort', 'sigterm', 'job', 'webhook', 'events', 'stall', 'token'];
+const WITHOUT_SERVERS = 'KELPIE_DST_MYSQLD=/no-server KELPIE_DST_MONGOD=/no-server';
+const USUAL_COMMANDS = /(?:^| )replay |^report |^check-history |^run --seed |storm-bare|shelf.*--resume/;
 
 const second = copyOf('dec4951');
 const third = copyOf('5138d65');
+const fourth = copyOf('7c0aaada');
 afterAll(() => {
-  for (const path of [second, third]) rmSync(path, { recursive: true });
+  for (const path of [second, third, fourth]) rmSync(path, { recursive: true });
 });
 
 const RELEASES: readonly Release[] = [
@@ -56,7 +62,8 @@ const RELEASES: readonly Release[] = [
       ['shrink cases/saved/shelf.json --workers 1 --runs 20 --out new.min.json', 1, /new\.min\.json/, 'shrink'],
       ['check-history history.edn --model register', 1, /not linearizable/, 'check-history'],
     ],
-    programs: ['table', 'node'],
+    programs: ['table.mjs', 'node.mjs'],
+    hasCluster: true,
   },
   {
     version: '0.3.0',
@@ -76,7 +83,24 @@ const RELEASES: readonly Release[] = [
       ['races ./stock.races.js --workers 1 --triples 0 --out ../new-races', 1, /lost-update/, 'races'],
       ['check-history ../history.edn --model register', 1, /not linearizable/, 'check-history'],
     ],
-    programs: ['library', 'hosts', 'accepted', 'node'],
+    programs: ['library.mjs', 'hosts.mjs', 'accepted.mjs', 'node.mjs'],
+    hasCluster: true,
+  },
+  {
+    version: '0.4.0',
+    samples: fourth,
+    project: join(fourth, 'project'),
+    commands: [
+      ...TRIALS.map((kind) => [`KIND=${kind} replay saved/${kind}.json`, 1, AGAIN] as const),
+      ...['mysql-races', 'mysql-simulation', 'mongodb-races', 'mongodb-simulation'].map(
+        (name) => [`${WITHOUT_SERVERS} replay saved/${name}.json`, 1, AGAIN] as const,
+      ),
+      ['report ../shard-1 ../shard-2 --out ../new-merged', 1, /lost-update\/take/, 'merged'],
+      ['report ../shard-stopped ../shard-2 --json', 3, /"verdict": ?"unknown"/],
+      ['races ./shop.races.js --workers 1 --triples 0 --out ../new-races', 1, /the index comes with the next release/, 'races'],
+    ],
+    programs: ['options.mjs', 'KIND=events events.mjs', 'verdict.mjs ../new-merged/report.json'],
+    hasCluster: false,
   },
 ];
 
@@ -98,15 +122,27 @@ function printed(directory: string, ...args: readonly string[]): string {
   return stdout;
 }
 
+function parsed(command: string): { readonly words: readonly string[]; readonly variables: Readonly<Record<string, string>> } {
+  const all = command.split(' ');
+  const first = all.findIndex((word) => !word.includes('='));
+  return { words: all.slice(first), variables: Object.fromEntries(all.slice(0, first).map((word) => word.split('='))) };
+}
+
 describe.each(RELEASES)('$version', ({ samples, project, commands, programs }) => {
   test.each(selected(USUAL_COMMANDS, commands))('%s', (...[command, expected, output, document]) => {
-    const { code, stdout, stderr } = kelpie(project, [...command.split(' '), ...(document === undefined ? [] : ['--json'])]);
+    const { words, variables } = parsed(command);
+    const { code, stdout, stderr } = kelpie(project, [...words, ...(document === undefined ? [] : ['--json'])], variables);
     expect(code, stderr).toBe(expected);
     expect(stdout).toMatch(output);
     expect(document === undefined ? [] : lostSince(join(samples, 'documents', `${document}.json`), stdout)).toEqual([]);
   });
 
-  test.each(programs)('the program %s works', (name) => expect(printed(project, `programs/${name}.mjs`)).toMatch(/^it works$/m));
+  test.each(programs)('the program %s works', (program) => {
+    const { words, variables } = parsed(program);
+    const { code, stdout, stderr } = node(project, [`programs/${words[0]}`, ...words.slice(1)], variables);
+    expect(code, stdout + stderr).toBe(0);
+    expect(stdout).toMatch(/^it works$/m);
+  });
 });
 
 test('a test of 0.3.0 passes under Vitest', () => {
@@ -122,7 +158,7 @@ test.each(['exports', 'flags'])('every line of %s.txt is still offered', (list) 
   expect(then.filter((line) => !now.has(line))).toEqual([]);
 });
 
-const CLUSTERS = RELEASES.flatMap(({ version, samples }) =>
+const CLUSTERS = RELEASES.filter(({ hasCluster }) => hasCluster).flatMap(({ version, samples }) =>
   ['stopped-in-order', 'killed'].map((name) => [version, name, samples] as const),
 );
 
