@@ -93,7 +93,7 @@ const STORM_FLAGS = {
   workers: WORKERS_FLAG,
   budget: {
     type: 'string',
-    describe: 'Wall time, such as 10m, after which each worker only finishes its batch of seeds',
+    describe: 'Wall time, such as 10m, after which the workers finish their current runs and stop',
     coerce: once('budget'),
   },
   'fail-fast': { type: 'boolean', default: false, describe: 'Start no more seeds after the first failure' },

@@ -13,11 +13,22 @@ import { afterCheck, resultOf, type SeedResult } from './seed-result.js';
 import type { BatchAnswer, BatchOrder } from './storm-worker.js';
 import type { StormOptions, Stopped } from './storm-options.js';
 
-/** Results of a batch before its determinism checks. */
+/** Results of some runs of a batch, before their determinism checks. */
 interface Ran {
   readonly results: readonly SeedResult[];
   readonly visits: readonly PackedVisits[];
   readonly signals?: ReadonlyMap<number, Signal>;
+}
+
+/** A batch of which no more runs begin. */
+interface Played {
+  /** One for each call of `onResults`. */
+  readonly deliveries: readonly Promise<void>[];
+  readonly signals: ReadonlyMap<number, Signal>;
+  /** False if the storm has stopped before the last run. */
+  readonly isWhole: boolean;
+  /** Why a run could not be done. */
+  readonly failure?: { readonly error: unknown };
 }
 
 const WORKER = new URL('storm-worker.js', import.meta.url);
@@ -41,6 +52,8 @@ class PlanRunner {
   readonly #begunMs = performance.now();
   #stopped: Stopped | undefined;
   #broken = false;
+  /** The first delivery that failed. No results are delivered after it. */
+  #failedDelivery: Promise<void> | undefined;
 
   constructor(plan: Plan, options: StormOptions) {
     this.#plan = plan;
@@ -70,14 +83,12 @@ class PlanRunner {
     let finishing: Promise<void> = Promise.resolve();
     try {
       for (let batch = await this.#take(); batch !== undefined; batch = await this.#take()) {
-        const [ran, before] = await Promise.allSettled([this.#runBatch(batch), finishing]);
-        if (ran.status === 'rejected' || before.status === 'rejected') {
-          await batch.giveBack();
-          throw ran.status === 'rejected' ? ran.reason : (before as PromiseRejectedResult).reason;
-        }
-        finishing = this.#finish(batch, ran.value);
+        const played = await this.#play(batch);
+        const before = finishing;
+        finishing = this.#finish(batch, played);
         // It is awaited below. Without this handler, a rejection before that would end the process.
         finishing.catch(() => undefined);
+        await before;
         // No batch may begin before the verdicts of this one are known.
         if (this.#options.failFast === true) await finishing;
       }
@@ -85,51 +96,77 @@ class PlanRunner {
     } catch (error) {
       // All workers stop after an error. Batches also reject when the signal aborts them, which is no error.
       this.#broken = true;
+      await finishing.catch(() => undefined);
       if (this.#options.signal?.aborted !== true) throw error;
       this.#stopped = 'interrupted';
     }
   }
 
   async #take(): Promise<Batch | undefined> {
-    const { signal, budgetMs } = this.#options;
     if (this.#broken) return undefined;
-    if (signal?.aborted === true) this.#stopped = 'interrupted';
-    // `take` asks this only when runs are left: a storm that has done all of them was not stopped.
-    return this.#source.take(() => {
-      if (budgetMs !== undefined && performance.now() - this.#begunMs >= budgetMs) this.#stopped ??= 'budget';
-      return this.#stopped === undefined && !this.#broken;
-    });
+    if (this.#options.signal?.aborted === true) this.#stopped = 'interrupted';
+    return this.#source.take(() => this.#mayBegin());
   }
 
-  async #runBatch({ positions, cases }: Batch): Promise<Ran> {
-    let left = positions;
-    const ranAlone: SeedResult[] = [];
-    while (left.length > 0) {
-      const outcome = await this.#attempt(left, cases);
-      if (outcome.kind === 'answered') return { ...outcome.answer, results: [...ranAlone, ...outcome.answer.results] };
-      const culprit = left[outcome.nth] as number; // `nth` counts the runs of this batch
-      const { run } = await runCase(cases?.get(culprit) ?? caseAt(this.#plan, culprit, this.#options.catalogue), {
-        hangTimeoutMs: this.#pool.hangTimeoutMs,
-        heapMbMax: this.#pool.heapMbMax,
-        catalogueUrl: this.#catalogueUrl,
-        ...(this.#options.signal === undefined ? {} : { signal: this.#options.signal }),
-      });
-      ranAlone.push(resultOf(run, culprit));
-      left = left.filter((position) => position !== culprit);
-    }
-    return { results: ranAlone, visits: [] };
+  /** Call it only when runs are left: a storm that has done all of them was not stopped. */
+  #mayBegin(): boolean {
+    const { budgetMs } = this.#options;
+    if (budgetMs !== undefined && performance.now() - this.#begunMs >= budgetMs) this.#stopped ??= 'budget';
+    return this.#stopped === undefined && !this.#broken;
   }
 
-  async #finish(batch: Batch, ran: Ran): Promise<void> {
+  /** Runs a batch until it is done or the storm stops, and delivers results as they arrive. Never rejects. */
+  async #play(batch: Batch): Promise<Played> {
+    const deliveries: Promise<void>[] = [];
+    const signals = new Map<number, Signal>();
+    let left = batch.positions;
     try {
-      const results = await Promise.all(ran.results.map((result) => this.#checked(this.#withCase(result, batch))));
-      if (this.#options.failFast === true && results.some(({ verdict }) => verdict !== 'pass')) this.#stopped ??= 'fail-fast';
-      await this.#options.onResults(results, this.#reported.addPacked(ran.visits));
+      do {
+        const ran = await this.#runSome(left, batch.cases);
+        const delivery = this.#failedDelivery ?? this.#deliver(batch, ran);
+        // `#finish` throws the error.
+        delivery.catch(() => {
+          this.#broken = true;
+          this.#failedDelivery ??= delivery;
+        });
+        deliveries.push(delivery);
+        for (const [position, signal] of ran.signals ?? []) signals.set(position, signal);
+        left = left.filter((position) => !ran.results.some((result) => result.position === position));
+      } while (left.length > 0 && this.#mayBegin());
+      return { deliveries, signals, isWhole: left.length === 0 };
     } catch (error) {
-      await batch.giveBack();
-      throw error;
+      this.#broken = true;
+      return { deliveries, signals, isWhole: false, failure: { error } };
     }
-    await batch.end(ran.signals);
+  }
+
+  /** Has at least one result. */
+  async #runSome(positions: readonly number[], cases: Batch['cases']): Promise<Ran> {
+    const outcome = await this.#attempt(positions, cases);
+    if (outcome.kind === 'answered') return outcome.answer;
+    const culprit = positions[outcome.nth] as number; // `nth` counts the runs of this order
+    const { run } = await runCase(cases?.get(culprit) ?? caseAt(this.#plan, culprit, this.#options.catalogue), {
+      hangTimeoutMs: this.#pool.hangTimeoutMs,
+      heapMbMax: this.#pool.heapMbMax,
+      catalogueUrl: this.#catalogueUrl,
+      ...(this.#options.signal === undefined ? {} : { signal: this.#options.signal }),
+    });
+    return { results: [resultOf(run, culprit)], visits: [] };
+  }
+
+  async #deliver(batch: Batch, ran: Ran): Promise<void> {
+    const results = await Promise.all(ran.results.map((result) => this.#checked(this.#withCase(result, batch))));
+    if (this.#options.failFast === true && results.some(({ verdict }) => verdict !== 'pass')) this.#stopped ??= 'fail-fast';
+    await this.#options.onResults(results, this.#reported.addPacked(ran.visits));
+  }
+
+  /** Ends the batch when all its results are delivered, or gives it back. */
+  async #finish(batch: Batch, { deliveries, signals, isWhole, failure }: Played): Promise<void> {
+    const rejected = (await Promise.allSettled(deliveries)).find((delivery) => delivery.status === 'rejected');
+    if (isWhole && rejected === undefined) return batch.end(signals);
+    await batch.giveBack();
+    if (failure !== undefined) throw failure.error;
+    if (rejected !== undefined) throw rejected.reason;
   }
 
   #withCase(result: SeedResult, { cases }: Batch): SeedResult {

@@ -1,6 +1,6 @@
 /**
- * The folder of a storm: its plan, one line of JSON for each finished batch, and the reports at the end. A storm that is killed loses only
- * the batches that were running, and can be resumed.
+ * The folder of a storm: its plan, one line of JSON for the results that arrive together, and the reports at the end. A storm that is killed
+ * loses only its latest runs, and can be resumed.
  */
 import { closeSync, createReadStream, fstatSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { mkdir, readFile, stat, truncate } from 'node:fs/promises';
@@ -30,7 +30,7 @@ const HEADER = z.strictObject({
 });
 export const BATCH_SCHEMA = z.strictObject({ results: z.array(SEED_RESULT_SCHEMA), visits: z.array(VISITS_SCHEMA) });
 
-/** The results of a finished batch, and the states of the specs that it was the first to visit. */
+/** Results that arrived together, and the states of the specs that their runs were the first to visit. */
 export type StoredBatch = z.infer<typeof BATCH_SCHEMA>;
 
 export class Store {

@@ -25,7 +25,7 @@ export interface StormOptions extends WatchedPoolOptions {
   /** Where the batches come from; every position that is not done, in order, when absent. */
   readonly source?: BatchSource;
   /**
-   * Takes the results of a finished batch, and what its runs add to the visits of specs. Until it resolves, that worker runs at most one
+   * Takes results as they arrive, and what their runs add to the visits of specs. Until it resolves, that worker runs at most one
    * more batch. A run that ended its worker shows no visits.
    */
   readonly onResults: (results: readonly SeedResult[], visits: readonly Visits[]) => void | Promise<void>;

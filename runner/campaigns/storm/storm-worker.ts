@@ -1,4 +1,4 @@
-/** Thread of a storm: runs batches, and returns a short result for each run. */
+/** Thread of a storm: runs a batch, or as much of it as is quick, and returns a short result for each run. */
 import { keepStandIns } from '../../../src/sim/guard.js';
 import type { Batch } from './batches.js';
 import { type Signal, SignalWatch } from '../guided/signal.js';
@@ -29,6 +29,7 @@ export interface BatchOrder {
 export type BatchAnswer =
   | {
       readonly kind: 'done';
+      /** Of the first positions of the order, and at least one. */
       readonly results: readonly SeedResult[];
       readonly visits: readonly PackedVisits[];
       readonly signals: ReadonlyMap<number, Signal>;
@@ -36,6 +37,9 @@ export type BatchAnswer =
     }
   /** The catalogue does not have all parts of the plan. */
   | { readonly kind: 'refused'; readonly reason: string };
+
+/** After this wall time the thread returns the results that it has, so slow runs are stored at once, and quick ones share a message. */
+const RESULTS_WAIT_MS_MAX = 1_000;
 
 /** Of the last run of this thread. The next one then fails too, more often than not, and a failure in batches costs a second run. */
 let failed = false;
@@ -54,7 +58,9 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
   const signals = new Map<number, Signal>();
   const stepWatch = new StepWatch();
   const onProgress = progressReporter(batchProgress.progress);
+  const begunMs = performance.now();
   for (const [nth, position] of order.positions.entries()) {
+    if (nth > 0 && performance.now() - begunMs >= RESULTS_WAIT_MS_MAX) break;
     batchProgress.begin(nth);
     const run = order.cases?.get(position) ?? caseAt(order.plan, position, catalogue);
     const scenario = find('scenario', catalogue.scenarios, run.scenario);
