@@ -8,7 +8,7 @@ import type { CheckOptions } from '../testing/check.js';
 import { commandOf, runnerWords } from '../testing/runner-command.js';
 
 /**
- * Runs many seeds of a simulation, as `simTest` does, and rejects with the report of the first that fails. KELPIE_SEED selects one seed,
+ * Runs many seeds of a simulation, as `simTest` does, and rejects with the report of the first that fails. KELPIE_SEED or DST_SEED selects one seed,
  * KELPIE_SEEDS sets their number. Options replace the simulation's; `invariants` and `specs` are added. Rejects with UsageError for a wrong
  * option.
  * @example

@@ -32,7 +32,7 @@ interface Task {
 const namesOf = ({ name, suite }: Task): readonly string[] => [...(suite === undefined ? [] : namesOf(suite)), name];
 
 /**
- * One test that runs many seeds of a simulation. KELPIE_SEED selects one seed, KELPIE_SEEDS sets their number. Options replace the
+ * One test that runs many seeds of a simulation. KELPIE_SEED or DST_SEED selects one seed, KELPIE_SEEDS sets their number. Options replace the
  * scenario's; `invariants` and `specs` are added. Throws UsageError for a wrong option or variable.
  * @example
  * simTest(scenario, { seeds: 200, faults: 'swarm' });

@@ -66,12 +66,18 @@ function seedFrom(where: string, text: string): Seed {
   }
 }
 
-/** The seeds and case files that KELPIE_SEED and KELPIE_SEEDS ask for, or those of the options. Never empty. Throws UsageError. */
+/** The variables that select a single seed. The first one that is set counts. */
+const SEED_VARIABLES = ['KELPIE_SEED', 'DST_SEED'] as const;
+
+const seedVariableOf = (environment: Environment): string | undefined => SEED_VARIABLES.find((name) => (environment[name] ?? '') !== '');
+
+/** The seeds and case files that the environment asks for, or those of the options. Never empty. Throws UsageError. */
 export function seedsOf({ seeds = SEEDS_DEFAULT, keep = [] }: SeedOptions, environment: Environment): readonly Seed[] {
-  const { KELPIE_SEED: one = '', KELPIE_SEEDS: many = '' } = environment;
+  const { KELPIE_SEEDS: many = '' } = environment;
   if (!Array.isArray(keep)) throw new UsageError(`keep must be an array of seeds and case files, not ${JSON.stringify(keep)}`);
   const kept = (keep as readonly Seed[]).map((entry) => (isCaseFile(entry) ? entry : seedFrom('keep', String(entry))));
-  if (one !== '') return [seedFrom('KELPIE_SEED', one)];
+  const variable = seedVariableOf(environment);
+  if (variable !== undefined) return [seedFrom(variable, environment[variable] ?? '')];
   const count = many === '' ? seeds : Number(many);
   if (!Number.isSafeInteger(count) || count < 1 || count > SEEDS_MAX) {
     const [where, value] = many === '' ? ['seeds', String(seeds)] : ['KELPIE_SEEDS', many];
@@ -121,7 +127,7 @@ export async function checkSeeds(
     if (file !== undefined) (await keptCases()).checkKeptPass(file, run, first);
   }
   // A single seed is run to look at it, and may well lack what others have.
-  if (asleep.size > 0 && (environment['KELPIE_SEED'] ?? '') === '') {
+  if (asleep.size > 0 && seedVariableOf(environment) === undefined) {
     throw new UsageError(
       `the faults ${[...asleep].join(', ')} had nothing to act on in any of ${seeds.length} runs of '${scenario.summary}': no host used what they affect, or no host keeps running. Remove them from faults, or run more seeds`,
     );

@@ -34,7 +34,7 @@ const projectOf = (tests: string) =>
   });
 
 function shell(project: string, command: string) {
-  const outer = Object.entries(process.env).filter(([name]) => !/^(VITEST|KELPIE_SEED|FORCE_COLOR)/.test(name));
+  const outer = Object.entries(process.env).filter(([name]) => !/^(VITEST|KELPIE_SEED|DST_SEED|FORCE_COLOR)/.test(name));
   const env = { ...Object.fromEntries(outer), NO_COLOR: '1' };
   const { status, stdout, stderr } = spawnSync('sh', ['-c', command], { cwd: project, env, encoding: 'utf8' });
   return { code: status, output: stdout + stderr };

@@ -46,7 +46,7 @@ function throwMasked(error: unknown): never {
 }
 
 /**
- * Throws UsageError for a wrong option, and for a wrong value of KELPIE_SEED or KELPIE_SEEDS. Returns the function that runs the seeds.
+ * Throws UsageError for a wrong option, and for a wrong value of KELPIE_SEED, DST_SEED or KELPIE_SEEDS. Returns the function that runs the seeds.
  * @param caller names the user's call in errors.
  * @param isExported whether `replay` may find the simulation in the module that declares it.
  */

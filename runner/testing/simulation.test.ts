@@ -218,12 +218,16 @@ test('the network can have a fixed latency and loss', async () => {
 
 test.each([
   [{}, { KELPIE_SEED: '7' }, [7]],
+  [{}, { DST_SEED: '8' }, [8]],
+  [{}, { KELPIE_SEED: '7', DST_SEED: 'not read' }, [7]],
+  [{}, { KELPIE_SEED: '', DST_SEED: '8', KELPIE_SEEDS: '2' }, [8]],
   [{ seeds: 5 }, { KELPIE_SEEDS: '2' }, [0, 1]],
   [{ seeds: 3, keep: [9, 1] }, {}, [9, 1, 0, 2]],
 ])('the seeds of %j with %j', (options, environment, seeds) => expect(seedsOf(options, environment)).toEqual(seeds));
 
 test('a wrong number of seeds names where it comes from', () => {
   expect(() => seedsOf({}, { KELPIE_SEEDS: 'many' })).toThrow("KELPIE_SEEDS must be a whole number from 1 to 10000000, not 'many'");
+  expect(() => seedsOf({}, { DST_SEED: '7x' })).toThrow("DST_SEED: '7x' is not a seed");
   expect(() => seedsOf({ seeds: 0 }, {})).toThrow("seeds must be a whole number from 1 to 10000000, not '0'");
 });
 
