@@ -126,6 +126,7 @@ import { waitsEndUnderFaults } from './limits/waits-end-under-faults.js';
 import { countersAreTrue } from './limits/counters-are-true.js';
 import { readsSeeOneVersion } from './safety/reads-see-one-version.js';
 import { workSucceeds } from './liveness/work-succeeds.js';
+import { withExercise } from './exercise.js';
 
 const all: readonly Invariant[] = [
   activationFindsCommits,
@@ -249,4 +250,4 @@ const all: readonly Invariant[] = [
 ];
 
 /** A scenario uses only some subsystems, so the invariants of the others get no events. */
-export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...invariant, allowsNoEvents: true }));
+export const invariants: readonly Invariant[] = all.map((invariant) => ({ ...withExercise(invariant), allowsNoEvents: true }));

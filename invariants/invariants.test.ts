@@ -1,6 +1,7 @@
 /** Every invariant accepts its good examples, explains its bad ones, and keeps no state between runs. */
 import { describe, expect, it } from 'vitest';
 import type { TraceEvent } from '../src/core/trace.js';
+import { LISTED } from './exercise.js';
 import { actorLifecycle } from './fixtures/actor-lifecycle.js';
 import { actorState } from './fixtures/actor-state.js';
 import { agentService } from './fixtures/agent-service.js';
@@ -111,6 +112,18 @@ it('every invariant has examples', () => {
   expect(Object.keys(EXAMPLES).sort()).toEqual(invariants.map(({ id }) => id).sort());
 });
 
+it('says only of invariants that exist what exercises them', () => {
+  expect(invariants.map(({ id }) => id)).toEqual(expect.arrayContaining([...LISTED]));
+});
+
+it.each([
+  ['reminders-fire-once', [emitted('commit.start', { commit: 'a' }), emitted('commit.done', { commit: 'a' })]],
+  ['durability', [emitted('wal.recover', { entries: 0 }), emitted('wal.append', { id: 1 })]],
+])('%s has nothing to check in events that it only follows', (id, lines) => {
+  const checker = invariants.find((one) => one.id === id)?.start();
+  expect(traceOf(lines).map((event) => checker?.isExercisedBy?.(event))).toEqual([false, false]);
+});
+
 describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))('%s', (id, invariant) => {
   const { good, bad, undecided = {} } = EXAMPLES[id] ?? { good: {}, bad: {} };
   const goodExamples = Object.entries(good);
@@ -131,6 +144,12 @@ describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))
     const violation = judge(invariant, lines);
     expect(violation).toMatchObject({ seen: expect.stringMatching(seen), expected: expect.stringMatching(/.{10,}/) });
     expect((violation as ViolationDetails).nodes.length).toBeGreaterThan(0);
+  });
+
+  it.each(badExamples)('has something to check in %s', (_, [, lines]) => {
+    const read = traceOf(lines).filter(({ body }) => invariant.eventTypes?.includes(body.type) ?? true);
+    const checker = invariant.start();
+    expect(read.some((event) => checker.isExercisedBy?.(event) ?? true)).toBe(true);
   });
 
   it('names the events that contradict the one that shows the violation', () => {

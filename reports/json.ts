@@ -4,7 +4,7 @@ import type { RunReporter } from './reporter.js';
 
 export const json: RunReporter = {
   id: 'json',
-  report({ run, wallMs, reproduce, shrink, traceFile, determinismCheck, faultEffects, specState, explanation }) {
+  report({ run, wallMs, reproduce, shrink, traceFile, determinismCheck, faultEffects, specState, explanation, overview }) {
     const { profile, bug } = run.case;
     return jsonDocument({
       seed: run.seed,
@@ -28,10 +28,12 @@ export const json: RunReporter = {
       pending: run.pending,
       ...(run.waiting === undefined ? {} : { waiting: run.waiting }),
       judgements: run.judgements,
+      ...(run.unexercised === undefined ? {} : { unexercised: run.unexercised }),
       faults: run.faults,
       sometimes: run.sometimes,
       spec: run.spec,
       counts: run.counts,
+      ...(overview === undefined || run.verdict !== 'pass' ? {} : { overview }),
       case: run.case,
       reproduce,
       ...(shrink === undefined ? {} : { shrink }),

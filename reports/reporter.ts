@@ -2,6 +2,7 @@
 import type { Case, Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import type { Explanation, FaultImpact } from './explanation.js';
+import type { Overview } from './overview/overview.js';
 import type { StormReport } from './storm-report.js';
 
 export interface RunReportInput {
@@ -16,6 +17,8 @@ export interface RunReportInput {
   readonly traceFile?: string;
   /** Recorded events; empty when the run was not recorded. */
   readonly trace: readonly TraceEvent[];
+  /** What a passing run did, and what was checked in it. */
+  readonly overview?: Overview;
   /** Describes the environment in which a second run was equal; absent when there was no second run. */
   readonly determinismCheck?: string;
   /** Absent when the violated invariant belongs to no spec. */

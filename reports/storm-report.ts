@@ -33,6 +33,35 @@ export interface SpecFigures {
   readonly statesCertain: number;
 }
 
+/** The runs in which an invariant, or a check that a simulation states, had something to check. */
+export interface InvariantFigures {
+  readonly id: string;
+  /** Absent for a check that a simulation states. */
+  readonly statement?: string;
+  /** `Module!Operator` of the spec that states the same. */
+  readonly spec?: string;
+  readonly runsExercised: number;
+  /** Runs in which it was the first that was violated. */
+  readonly runsViolated: number;
+  /** The first run that exercised it, if a seed repeats one. */
+  readonly example?: { readonly scenario: string; readonly seed: Seed };
+}
+
+/** The steps that were compared with a spec, and the runs that had any. */
+export interface SpecSteps {
+  readonly module: string;
+  readonly steps: number;
+  readonly runs: number;
+}
+
+export interface StormChecks {
+  /** Runs that recorded what they checked. Those of versions before 0.5.0 did not. */
+  readonly runs: number;
+  readonly invariants: readonly InvariantFigures[];
+  /** In the order of their ranks. */
+  readonly specs: readonly SpecSteps[];
+}
+
 /** How many seeds drew a fault, and in how many of them it fired. */
 export interface FaultFigures {
   readonly id: string;
@@ -131,6 +160,8 @@ export interface StormReport {
   readonly determinismChecks: { readonly checked: number; readonly differed: number };
   /** By module; only specs that the runs were checked against. */
   readonly spec: Readonly<Record<string, SpecFigures>>;
+  /** Absent if no run recorded what it checked. */
+  readonly checks?: StormChecks;
   readonly newBehaviourEstimate: NewBehaviourEstimate;
   /** For each kind of behaviour, how many were known after how many runs, in the order of the plan. Some points of the curve, with its last. */
   readonly discoveries?: Readonly<Record<string, readonly Discovery[]>>;

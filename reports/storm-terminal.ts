@@ -9,10 +9,12 @@ import {
   singleShardCaveats,
   type SpecFigures,
   type StepFigures,
+  type StormChecks,
   type StormReport,
   type Untried,
   whyUndecided,
 } from './storm-report.js';
+import { stormInvariantsText, stormStepsText } from './storm-checks.js';
 import type { TerminalOptions } from './terminal.js';
 import { counted, folded, grouped, printable } from './text.js';
 
@@ -117,6 +119,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
       : [['reached', `${goals.length - storm.neverReached.length} of ${counted(goals.length, 'coverage goal')}`] as const]),
     ...notCovered('never reached', storm.neverReached, storm.coverage.decides),
     ...(storm.inert.length + storm.neverReached.length === 0 ? [] : [['rule', storm.coverage.rule] as const]),
+    ...(storm.checks === undefined ? [] : checkLines(storm.checks)),
     ...(storm.untried === undefined ? [] : untriedLines(storm.untried)),
     ...(determinismChecks.checked === 0
       ? []
@@ -131,11 +134,24 @@ function figures(storm: StormReport): (readonly [string, string])[] {
 }
 
 /** Figures that a brief report leaves out. */
-const DETAILS: ReadonlySet<string> = new Set(['seeds', 'never varied', 'never met', 'never used', 'not tried', 'specs']);
-/** With the verdict and the hint at the end, a clean storm has twelve lines. */
-const BRIEF_LINES_MAX = 10;
+const DETAILS: ReadonlySet<string> = new Set(['seeds', 'never varied', 'never met', 'never used', 'not tried', 'never checked', 'specs']);
+/** With the verdict and the hint at the end, a clean storm has fourteen lines. */
+const BRIEF_LINES_MAX = 12;
 /** What stays when there are more lines, the most important first. */
-const KEPT = ['stopped', 'caveat', 'never reached', 'took', 'faults', 'scenarios', 'reached', 'steps', 'checked', 'never hit'];
+const KEPT = [
+  'stopped',
+  'caveat',
+  'invariants',
+  'spec steps',
+  'never reached',
+  'took',
+  'faults',
+  'scenarios',
+  'reached',
+  'steps',
+  'checked',
+  'never hit',
+];
 
 /** One line for each figure. What fails the storm stays whole. */
 function briefFigures(storm: StormReport): (readonly [string, string])[] {
@@ -160,6 +176,16 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
       ];
     });
   return [...lines, ['more', '--verbose and --json have all figures']];
+}
+
+function checkLines(checks: StormChecks): (readonly [string, string])[] {
+  const unexercised = checks.invariants.filter(({ runsExercised }) => runsExercised === 0).map(({ id }) => id);
+  const [invariants, steps] = [stormInvariantsText(checks), stormStepsText(checks)];
+  return [
+    ...(invariants === undefined ? [] : [['invariants', invariants] as const]),
+    ...notCovered('never checked', unexercised, true),
+    ...(steps === undefined ? [] : [['spec steps', steps] as const]),
+  ];
 }
 
 function untriedLines({ knobs, pairs, api }: Untried): (readonly [string, string])[] {

@@ -3,12 +3,16 @@
  * drawn, the statistics and all events that led there follow.
  */
 import { Chalk, type ChalkInstance } from 'chalk';
-import type { Case, FaultDraw, Judgement, Run, SpecReport } from '../src/core/run.js';
+import type { Case, FaultDraw, Run, SpecReport } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { leadingTo } from './causes.js';
 import { eventLog } from './event-log.js';
 import { explain } from './explain.js';
 import { faultsSentence, turningSentence } from './explanation-text.js';
+import { resultsOf } from './overview/checks.js';
+import type { CheckedInvariant } from './overview/overview.js';
+import { having } from './overview/sentences.js';
+import { overviewLines } from './overview/overview-text.js';
 import { plainFailure, plainLog } from './plain-log.js';
 import type { RunReporter, RunReportInput, SpecState } from './reporter.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, folded, grouped, printable } from './text.js';
@@ -80,6 +84,7 @@ function passLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean
     verdictLine(input.run, paint),
     ...caveatLines(input.run, labels(paint)),
     ...(verbose ? statistics(input, paint) : briefStatistics(input, labels(paint))),
+    ...(input.overview === undefined ? [] : overviewLines(input.overview, paint, verbose)),
     ...faultEffectLines(input),
     ...endLines(input),
   ];
@@ -272,13 +277,18 @@ function activeFaults(faults: readonly FaultDraw[], trace: readonly TraceEvent[]
 }
 
 /** Counts the invariants that hold, and names the others. A failing run ends before it can judge some of them: those are counted too. */
-function invariantLines({ judgements, violations }: Run): string[] {
-  const named = (wanted: Judgement): string[] => Object.keys(judgements).filter((name) => judgements[name] === wanted);
-  const [holding, violated, unknown] = [named('holds'), named('violated'), named('unknown')];
-  if (holding.length + violated.length + unknown.length === 0) return [];
-  const ended = violations.length > 0 && unknown.length > 0;
+function invariantLines(run: Run): string[] {
+  const results = resultsOf(run);
+  const named = (wanted: CheckedInvariant['result']): string[] => having(results, wanted).map(({ id }) => id);
+  const [holding, violated, unknown, unexercised] = [named('holds'), named('violated'), named('unknown'), named('unexercised')];
+  if (results.length === 0) return [];
+  const ended = run.violations.length > 0 && unknown.length > 0;
   return [
-    `${counted(holding.length, 'invariant')} ${holding.length === 1 ? 'holds' : 'hold'}${ended ? `, ${unknown.length} not judged because the run ended early` : ''}`,
+    [
+      `${counted(holding.length, 'invariant')} ${holding.length === 1 ? 'holds' : 'hold'}`,
+      ...(ended ? [`${unknown.length} not judged because the run ended early`] : []),
+      ...(unexercised.length === 0 ? [] : [`${unexercised.length} had nothing to check`]),
+    ].join(', '),
     ...wrapped([...violated.map((name) => `${name} violated`), ...(ended ? [] : unknown.map((name) => `${name} unknown`))]),
   ];
 }

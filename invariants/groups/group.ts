@@ -135,6 +135,7 @@ function memberOf(invariant: Invariant, groupTypes: readonly string[]): Invarian
           }
           return undefined;
         },
+        isExercisedBy: (event) => eventsIn(event, own).some((read) => checker.isExercisedBy?.(read) ?? true),
         finish: () => (hasSeen ? checker.finish?.() : 'unknown'),
       };
     },

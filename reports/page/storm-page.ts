@@ -8,30 +8,16 @@ import {
   type StormReport,
   whyUndecided,
 } from '../storm-report.js';
-import { counted, grouped, percent, printable } from '../text.js';
+import { counted, grouped, percent } from '../text.js';
 import { escaped, htmlOf } from './document.js';
+import { checksSection } from './storm-checks-section.js';
+import { bar, section, table, text } from './storm-markup.js';
 
 export interface StormPageInput {
   readonly storm: StormReport;
   /** For each group of failures, the address of its page relative to this one; undefined where there is none. */
   readonly pages: readonly (string | undefined)[];
   readonly style: string;
-}
-
-const text = (value: string): string => escaped(printable(value));
-const section = (title: string, ...content: readonly string[]): string => `<section><h2>${text(title)}</h2>${content.join('')}</section>`;
-
-/** @param cells markup. */
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const cells = (name: 'td' | 'th', values: readonly string[]): string =>
-    `<tr>${values.map((value) => `<${name}>${value}</${name}>`).join('')}</tr>`;
-  return `<table><thead>${cells('th', head.map(text))}</thead><tbody>${rows.map((row) => cells('td', row)).join('')}</tbody></table>`;
-}
-
-/** A share as a bar with its figures. */
-function bar(part: number, whole: number): string {
-  const filled = whole === 0 ? 0 : Math.floor((100 * part) / whole);
-  return `<svg class="share" width="90" height="9" aria-hidden="true"><rect class="all" width="90" height="9"/><rect class="part" width="${(0.9 * filled).toFixed(1)}" height="9"/></svg> ${grouped(part)} of ${grouped(whole)}`;
 }
 
 export function stormPage({ storm, pages, style }: StormPageInput): string {
@@ -51,6 +37,7 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
     `<p class="hint">${text(scenarios)}</p></header>`,
     ...(failures.length === 0 ? [] : [section('Failures, the smallest first', failureTable(failures, pages))]),
+    ...(storm.checks === undefined ? [] : [checksSection(storm.checks, storm.scenarios.length > 1)]),
     '<div class="columns">',
     nextSeed(storm),
     section('What the seeds have shown, from the first to the last', discoveryChart(storm), `<p class="hint">${text(missing(storm))}</p>`),

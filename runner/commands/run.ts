@@ -98,7 +98,13 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     ? json
     : terminalReporter({ colour: wantsColour(args.color, process.stdout, process.env), verbose: args.verbose });
   const print = args.json ? printJson : printText;
-  const running = { hangTimeoutMs, signal, prints: !args.logs, record: args.logs || traceFile !== undefined || page !== undefined };
+  const running = {
+    hangTimeoutMs,
+    signal,
+    prints: !args.logs,
+    overview: true,
+    record: args.logs || traceFile !== undefined || page !== undefined,
+  };
   const onDrawn = (drawn: Case): void => print(reporter.opening?.(drawn) ?? '');
   let loading: Promise<Project> | undefined;
   const load = async (): Promise<Project> => {
@@ -153,6 +159,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
       ...outcome,
       ...(isFailure && explanation !== undefined ? { explanation } : {}),
       ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, (await project()).catalogue) : {}),
+      ...(first.overview === undefined ? {} : { overview: first.overview }),
       wallMs: first.wallMs,
       ...commands,
       ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),

@@ -7,5 +7,11 @@ import { simulationEvents } from '../../src/simulation/simulation-events.js';
 export type Described = Pick<Scenario, 'events' | 'sentences'>;
 
 /** Where several describe a type, the scenario comes before its project, and the project before the framework. */
-export const describerOf = ({ events, sentences }: Described, ofProject: EventDescriptions = {}): TraceListener =>
-  describer({ ...simulationEvents, ...ofProject, ...events }, sentences);
+export const descriptionsOf = ({ events }: Described, ofProject: EventDescriptions = {}): EventDescriptions => ({
+  ...simulationEvents,
+  ...ofProject,
+  ...events,
+});
+
+export const describerOf = (scenario: Described, ofProject?: EventDescriptions): TraceListener =>
+  describer(descriptionsOf(scenario, ofProject), scenario.sentences);

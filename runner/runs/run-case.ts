@@ -3,6 +3,7 @@
  * gets the verdict `hang`, and a worker that dies gives `crash`. Neither ends the tool.
  */
 import { Worker } from 'node:worker_threads';
+import type { Overview } from '../../reports/overview/overview.js';
 import { isServerError, serverError } from '../../src/core/real-servers.js';
 import type { Case, Run, Verdict } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -17,6 +18,8 @@ export interface RunCaseOptions {
   readonly record?: boolean;
   /** Prints what the programs of a `simulation()` print, on stderr. */
   readonly prints?: boolean;
+  /** Returns the overview of a run that passes. */
+  readonly overview?: boolean;
   /** CPU time without a new event after which the run counts as hung; 10 s when absent. */
   readonly hangTimeoutMs?: number;
   /** Heap of the worker in megabytes; 2048 when absent. */
@@ -33,6 +36,7 @@ export interface CaseOutcome {
   readonly run: Run;
   /** Empty unless recorded. */
   readonly trace: readonly TraceEvent[];
+  readonly overview?: Overview;
   readonly wallMs: number;
   /**
    * False if the watchdog ended the run or the worker died. There is no trace hash then, and repeating the run gives no further
@@ -64,7 +68,13 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
   const hangTimeoutMs = options.hangTimeoutMs ?? HANG_TIMEOUT_MS;
   const heapMbMax = options.heapMbMax ?? HEAP_MB_MAX;
   const progress = new Progress();
-  const order: WorkOrder = { work, record: options.record === true, prints: options.prints === true, progress: progress.buffer };
+  const order: WorkOrder = {
+    work,
+    record: options.record === true,
+    prints: options.prints === true,
+    overview: options.overview === true,
+    progress: progress.buffer,
+  };
   let run = 'run' in work ? work.run : undefined;
   const begun = performance.now();
   return new Promise((resolve, reject) => {
@@ -116,7 +126,10 @@ function watchWorker(work: WorkOrder['work'], options: WorkerOptions, onDrawn?: 
         run = message.run;
         onDrawn?.(run);
       } else if (message.kind === 'refused') settle(() => reject(new Error(message.reason)));
-      else settle(() => resolve({ run: message.run, trace: message.trace, wallMs: performance.now() - begun, completed: true }));
+      else {
+        const { kind: _, ...simulated } = message;
+        settle(() => resolve({ ...simulated, wallMs: performance.now() - begun, completed: true }));
+      }
     });
     worker.on('error', (error: Error & { readonly code?: string }) => {
       const position = where(progress.read());

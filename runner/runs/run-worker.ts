@@ -1,11 +1,13 @@
 /** The thread that runs one case: it loads the catalogue, simulates, and posts the result. Only `run-case.ts` loads it. */
 import { parentPort, workerData } from 'node:worker_threads';
+import type { Overview } from '../../reports/overview/overview.js';
 import type { Case, Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { loadProject } from '../cases/project.js';
 import type { LateTracker } from '../spec-checking/conformance/tracker.js';
 import { DamagedGraph, packagedTrackers } from '../spec-checking/conformance/trackers.js';
+import { overviewWatch } from './overview-watch.js';
 import { preparation, Progress } from './progress.js';
 import { loadCatalogue, type Refusal, simulateCase, progressReporter } from './simulate-case.js';
 import { catchOutput } from '../output/program-output.js';
@@ -16,12 +18,13 @@ export interface WorkOrder {
   readonly work: { readonly run: Case; readonly catalogueUrl: string } | { readonly asked: AskedCase };
   readonly record: boolean;
   readonly prints: boolean;
+  readonly overview?: boolean;
   readonly progress: SharedArrayBuffer;
 }
 
 export type FromWorker =
   | { readonly kind: 'drawn'; readonly run: Case }
-  | { readonly kind: 'simulated'; readonly run: Run; readonly trace: readonly TraceEvent[] }
+  | { readonly kind: 'simulated'; readonly run: Run; readonly trace: readonly TraceEvent[]; readonly overview?: Overview }
   /** The catalogue does not have the parts of the case, or the package is damaged. */
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -52,15 +55,19 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   const { run, catalogue, ...own }: Loaded =
     'asked' in work ? await drawn(work.asked) : { run: work.run, catalogue: await loadCatalogue(work.catalogueUrl) };
   if (typeof catalogue === 'string') return { kind: 'refused', reason: catalogue };
+  const scenario = catalogue.scenarios.find(({ id }) => id === run.scenario);
+  const watch = order.overview === true && scenario !== undefined ? overviewWatch(scenario, catalogue) : undefined;
   // An error here is a failed assertion of the simulator. It ends the worker and becomes the verdict of this case.
   const simulated = await simulateCase(run, catalogue, {
     ...own,
+    ...(watch && { listeners: [watch.listener] }),
     record: order.record,
     prints: order.prints,
     onProgress: progressReporter(progress),
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
-  return { kind: 'simulated', run: simulated.run, trace: simulated.trace };
+  const overview = simulated.run.verdict === 'pass' ? watch?.overviewOf(simulated.run) : undefined;
+  return { kind: 'simulated', run: simulated.run, trace: simulated.trace, ...(overview && { overview }) };
 }
 
 const message = await perform(order.work).catch((error: unknown): FromWorker => {

@@ -300,6 +300,7 @@ class ActorStates implements Projection<Type> {
 
 export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieActorState',
+  rank: 2,
   hidden: ['SetState', 'PutKv', 'Fail', 'CommitApply', 'Depose', 'OtherCommit'],
   ...projectEvents(EVENT_TYPES, (instances) => new ActorStates(instances)),
 };

@@ -196,6 +196,7 @@ class Actors implements Projection<Type> {
 
 export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieSingleActivation',
+  rank: 3,
   hidden: [
     'ClaimRead',
     'ClaimCommit',

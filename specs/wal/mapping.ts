@@ -219,6 +219,7 @@ class Logs implements Projection<Type> {
 
 export const mapping: Mapping<EventBody['type']> = {
   module: 'KelpieWAL',
+  rank: 1,
   hidden: ['AppendEntry', 'Retry', 'Dedup', 'AppendFail', 'Ack', 'Apply', 'Complete', 'Fail', 'Tear', 'PutBack', 'Recovered'],
   ...projectEvents(EVENT_TYPES, (instances) => new Logs(instances)),
 };

@@ -28,6 +28,12 @@ export type EventTrait =
   | 'routine'
   | 'depends-on-clocks';
 
+/** How an operation ended for its client. `completed`: it got a response, of which the description knows no more. */
+export type OperationOutcome = 'succeeded' | 'completed' | 'failed' | 'indeterminate';
+
+/** The beginning of an operation of some `kind`, or its end. `id` is the same in both, and unique on its host. */
+export type OperationStep = { readonly id: string; readonly kind: string } | { readonly id: string; readonly outcome: OperationOutcome };
+
 export interface EventDescription<Body = EventFields> {
   /** The event in plain words, after the name of its host: `confirms order 4`. */
   sentence?(event: Body): string;
@@ -42,6 +48,10 @@ export interface EventDescription<Body = EventFields> {
   /** For the trait `about-host`; the host of the event by default. */
   host?(event: Body): NodeId | undefined;
   readonly traits?: readonly EventTrait[];
+  /** For the overview of a run, which counts operations by kind and outcome. By default, the traits say where one begins and ends. */
+  operationStep?(event: Body): OperationStep;
+  /** Whether the system recovers from a fault with this event, as by replaying a log. The overview of a run lists such events. */
+  isRecovery?(event: Body): boolean;
 }
 
 /** By the type of the event. The entry `*` gives every event what its own entry leaves out. */
@@ -56,6 +66,8 @@ export interface EventMeaning {
   readonly operation: string | undefined;
   readonly host: NodeId | undefined;
   readonly traits: readonly EventTrait[];
+  readonly operationStep?: OperationStep | undefined;
+  readonly isRecovery?: boolean | undefined;
 }
 
 /** Descriptions from sentences, with the importance of each type. */
@@ -69,6 +81,12 @@ export const describing = (
       return [type, { sentence: sentence as (event: EventFields) => string, ...(importance === undefined ? {} : { importance }) }];
     }),
   );
+
+/** The descriptions with more fields for some of their types. */
+export const extended = (descriptions: EventDescriptions, more: EventDescriptions): EventDescriptions => ({
+  ...descriptions,
+  ...Object.fromEntries(Object.entries(more).map(([type, fields]) => [type, { ...descriptions[type], ...fields }])),
+});
 
 const own = new WeakMap<ProgramEvent, EventDescription>();
 
@@ -104,5 +122,7 @@ export function meaningOf(descriptions: EventDescriptions, event: ProgramEvent, 
     operation: text(() => description.operation?.(fields)),
     host: text(() => description.host?.(fields)),
     traits: description.traits ?? [],
+    operationStep: attempt(() => description.operationStep?.(fields)),
+    isRecovery: attempt(() => description.isRecovery?.(fields)),
   };
 }

@@ -16,6 +16,11 @@ export interface ViolationDetails extends Pick<Violation, 'expected' | 'seen' | 
 export interface Checker<Body extends ProgramEvent = ProgramEvent | WorldEvent> {
   /** Reads the events of `eventTypes` in order, except packets. Returns the violation that an event shows. */
   observe(event: TraceEvent<Body>): ViolationDetails | undefined;
+  /**
+   * Whether an event gives the invariant something to check, as a restart does for durability. Called before `observe`, until it returns true.
+   * Reports count the invariant as holding only in runs with such an event. By default, every event that it reads is one.
+   */
+  isExercisedBy?(event: TraceEvent<Body>): boolean;
   /** Called at the end, unless an invariant was violated before. May report a late violation, or `unknown`. */
   finish?(): ViolationDetails | 'unknown' | undefined;
   /** Called after `finish`, if the invariant holds: what it could not check in this run. */

@@ -44,6 +44,8 @@ export interface Mapping<Type extends string = string> {
   readonly model?: Model;
   /** The invariants in the configuration of `model`, which has none itself: a violation would leave its graph incomplete. */
   readonly invariants?: readonly string[];
+  /** Reports name the specs with a rank first, the lowest at the top. */
+  readonly rank?: number;
   /** Fails a run in which it observes no step. */
   readonly mustObserve?: boolean;
   /** Actions without an event. All other actions must be observed whenever they happen. */

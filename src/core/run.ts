@@ -247,6 +247,10 @@ export interface Run {
   /** Of a run that did not finish in time: the TCP clients that still waited for a response, in one sentence each. */
   readonly waiting?: readonly string[];
   readonly judgements: Readonly<Record<string, Judgement>>;
+  /** Ids of the invariants that had nothing to check, whatever their judgement is. Absent if there are none. */
+  readonly unexercised?: readonly string[];
+  /** How often each check that a `simulation()` states has held, by its name; all assertions are `assert`. Absent if there are none. */
+  readonly statedChecks?: Readonly<Record<string, number>>;
   /** Ids of the invariants that got no event, except those with `allowsNoEvents`. Absent if there are none. */
   readonly idleInvariants?: readonly string[];
   /** The types of events that invariants could read. Absent unless one has several `eventTypes` and no `allowsNoEvents`. */

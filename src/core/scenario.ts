@@ -35,6 +35,8 @@ export interface Stage<Parts> {
   quietSinceMicros(): Micros | undefined;
   /** Adds a caveat to the result of the run, once for each id. */
   caveat(caveat: Caveat): void;
+  /** Counts that a check of the scenario's own code has held, for reports. With 0 times, it only announces the check. */
+  held?(name: string, times: number): void;
 }
 
 export interface KnobRange {

@@ -46,6 +46,7 @@ interface Entry {
   readonly eventTypes: readonly string[] | undefined;
   judgement: Judgement;
   isIdle: boolean;
+  isExercised: boolean;
 }
 
 /** Describes what a checker returned, if that is no violation. */
@@ -74,6 +75,7 @@ export class InvariantChecker {
       eventTypes: invariant.eventTypes,
       judgement: 'unknown',
       isIdle: invariant.allowsNoEvents !== true && (invariant.eventTypes?.length ?? 0) > 0,
+      isExercised: false,
     }));
     this.seenTypes = this.#checkers.some(({ isIdle, eventTypes = [] }) => isIdle && eventTypes.length > 1) ? new Set() : undefined;
     this.#route = batch === 1 ? new Subscribers(this.#checkers) : new EventBatch(batch);
@@ -129,8 +131,18 @@ export class InvariantChecker {
     return this.#checkers.filter(({ isIdle }) => isIdle).map(({ invariant }) => invariant.id);
   }
 
+  /** Ids of the invariants that had nothing to check. */
+  unexercised(): string[] {
+    return this.#checkers
+      .filter(({ isExercised, judgement }) => !isExercised && judgement !== 'violated')
+      .map(({ invariant }) => invariant.id);
+  }
+
   #check(entry: Entry, event: TraceEvent): void {
-    entry.isIdle = false;
+    if (!entry.isExercised) {
+      entry.isIdle = false;
+      entry.isExercised = entry.checker.isExercisedBy?.(event) ?? true;
+    }
     if (entry.judgement === 'violated') return;
     const violation = entry.checker.observe(event);
     if (violation !== undefined) this.#broken(entry, 'observe', violation);

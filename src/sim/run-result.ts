@@ -13,6 +13,7 @@ export interface ResultInput {
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
   readonly invariants: InvariantChecker;
+  readonly statedChecks: ReadonlyMap<string, number>;
   readonly conformance: RunConformance | undefined;
   readonly kernel: Kernel;
   readonly counts: readonly (readonly [name: string, count: number])[];
@@ -48,6 +49,7 @@ export function resultOf(input: ResultInput): Run {
     ? [...input.tcp.waiting(), ...(hang === undefined ? [] : [`${hang}: its peer is gone, and only keep-alive or a timeout would end it`])]
     : [];
   const idleInvariants = invariants.idle();
+  const unexercised = invariants.unexercised();
   return {
     seed: run.seed,
     scenario: run.scenario,
@@ -59,6 +61,8 @@ export function resultOf(input: ResultInput): Run {
     pending: input.pending,
     ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
+    ...(unexercised.length === 0 ? {} : { unexercised }),
+    ...(input.statedChecks.size === 0 ? {} : { statedChecks: Object.fromEntries(input.statedChecks) }),
     ...(idleInvariants.length === 0 ? {} : { idleInvariants }),
     ...(invariants.seenTypes === undefined ? {} : { eventTypes: [...invariants.seenTypes] }),
     simMicros: kernel.now(),

@@ -63,6 +63,11 @@ export class RecordedHistory implements OperationHistory {
     return this.#invocations.some(({ answer }) => answer !== undefined);
   }
 
+  /** What it is checked for. */
+  get check(): string {
+    return areTransactions(this.#model, this.#invocations) ? this.#consistency : 'linearizability';
+  }
+
   /** Why the operations fit no order; undefined when they fit one, and 'unknown' when the search reached its bound. */
   violation(): HistoryViolation | 'unknown' | undefined {
     const name = `the history of a ${this.#model}`;
@@ -73,7 +78,7 @@ export class RecordedHistory implements OperationHistory {
     const order = result.prefix.slice(-SHOWN_MAX).map((operation) => inWords(checked.invocationOf(operation)));
     const before = order.length === 0 ? 'at the beginning' : `after ${order.join(', ')}`;
     return {
-      check: 'linearizability',
+      check: this.check,
       expected: 'an order of the operations that gives every response',
       seen: `${inWords(checked.invocationOf(result.stuck))} is impossible ${before}`,
       evidence: checked.evidence,
@@ -95,7 +100,7 @@ export class RecordedHistory implements OperationHistory {
     if (worst === undefined) return result.verdict === 'unknown' ? 'unknown' : undefined;
     const transactions = worst.transactions.map((index, at) => `T${at + 1} is ${inWords(invocationOf(index))}`);
     return {
-      check: this.#consistency,
+      check: this.check,
       expected: `transactions without the anomalies that ${this.#consistency} forbids`,
       seen: [`${anomalyTitle(worst)}.`, ...anomalySentences(worst), `${transactions.join('; ')}.`].join(' '),
       evidence,

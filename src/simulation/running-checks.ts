@@ -86,7 +86,7 @@ export class Checks {
   assert(condition: unknown, message: string): void {
     if (typeof message !== 'string' || message === '') this.#refuse('sim.assert needs a message that says what went wrong');
     running()?.asserts?.();
-    if (this.#holds('assert', message, condition)) return;
+    if (this.#holds('assert', message, condition)) return this.#stage.held?.('assert', 1);
     this.#fail('assert', 'the assertion holds', message);
     throw new AssertionFailed(message);
   }
@@ -95,6 +95,7 @@ export class Checks {
     if (this.#always.has(name)) throw new UsageError(`there is an invariant '${name}' already; give each a name of its own`);
     this.#always.set(name, check);
     this.#unchecked.add(name);
+    this.#stage.held?.(name, 0);
   }
 
   async eventually(name: string, check: () => unknown, withinMicros: Micros, pause: (duration: Micros) => Promise<void>): Promise<void> {
@@ -102,6 +103,7 @@ export class Checks {
     const { clock } = this.#platform;
     const wait = { name };
     this.#waits.add(wait);
+    this.#stage.held?.(name, 0);
     let quietMicros = 0;
     let hasComplained = false;
     for (;;) {
@@ -112,8 +114,10 @@ export class Checks {
       // Without an earlier complaint, undefined is more likely a misspelled field or a missing `return`.
       const hasNoComplaintLeft = hasComplained && (seen === undefined || seen === null);
       const isInline = (): boolean => String(check).includes(String(seen));
-      if (hasNoComplaintLeft || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline)))
-        return void this.#waits.delete(wait);
+      if (hasNoComplaintLeft || (typeof seen !== 'string' && this.#holds('eventually', name, seen, isInline))) {
+        this.#waits.delete(wait);
+        return this.#stage.held?.(name, 1);
+      }
       hasComplained ||= typeof returned === 'string';
       if (since === undefined || since !== this.#stage.quietSinceMicros()) quietMicros = 0;
       else if (isPromise(result)) quietMicros += clock.monotonicMicros() - begun;
@@ -175,9 +179,8 @@ export class Checks {
         seen = 'sim.always cannot wait for a promise; pass a function that is not async, or use sim.eventually';
       }
       if (seen === null || seen === 0 || Number.isNaN(seen)) this.#stage.caveat(falsyResult(name, seen));
-      if (seen !== false && typeof seen !== 'string') continue;
-      this.#fail(name, name, seen === false ? 'it does not hold' : seen);
-      return;
+      if (seen === false || typeof seen === 'string') return this.#fail(name, name, seen === false ? 'it does not hold' : seen);
+      this.#stage.held?.(name, 1);
     }
   }
 
@@ -189,6 +192,7 @@ export class Checks {
     for (const history of this.#histories) {
       if (!history.hasResult) this.#stage.caveat(EMPTY_HISTORY);
       const violation = history.violation();
+      this.#stage.held?.(history.check, history.hasResult && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
       else this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);
@@ -229,6 +233,7 @@ export class Checks {
 
   #fail(check: string, expected: string, seen: string, history?: HistoryEvidence): void {
     this.#failed = true;
+    this.#stage.held?.(check, 0);
     const event: CheckEvent = { type: 'check.failed', check, expected, seen };
     if (history !== undefined) keepEvidence(event, history);
     this.#emit(event);

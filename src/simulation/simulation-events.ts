@@ -1,7 +1,7 @@
 /** Events of a `simulation()`: requests between its hosts, what it states about itself, and the values that it draws. */
 import type { TraceValue } from '../core/ports.js';
 import type { Sentences } from '../core/trace.js';
-import { describing, type EventDescriptions } from '../core/event-descriptions.js';
+import { describing, type EventDescriptions, extended } from '../core/event-descriptions.js';
 
 export { keepBeside } from '../sim/event-sources.js';
 
@@ -49,7 +49,17 @@ export const SIMULATION_SENTENCES: Sentences<SimulationEvent> = {
 
 const IMPORTANCE: Readonly<Record<string, number>> = { request: 50, handle: 30, answer: 51, 'check.failed': 60, goal: 4, drawn: 20 };
 
-export const simulationEvents: EventDescriptions = describing(SIMULATION_SENTENCES, (type) => IMPORTANCE[type]);
+/** The operations of a simulation are the requests between its hosts. */
+const REQUESTS: EventDescriptions = {
+  request: { operationStep: ({ to, request }) => ({ id: JSON.stringify([to, request]), kind: `to ${to as string}` }) },
+  answer: { operationStep: ({ from, request }) => ({ id: JSON.stringify([from, request]), outcome: 'completed' }) },
+  'request.failed': { operationStep: ({ to, request }) => ({ id: JSON.stringify([to, request]), outcome: 'failed' }) },
+};
+
+export const simulationEvents: EventDescriptions = extended(
+  describing(SIMULATION_SENTENCES, (type) => IMPORTANCE[type]),
+  REQUESTS,
+);
 
 /** The fields of `handle` where the request is text, as in HTTP, Redis and SQL. */
 export interface Handled {

@@ -1,5 +1,6 @@
 /** The result of one run of a storm. It is small, because a storm keeps and stores one for every run. */
 import { z } from 'zod';
+import { resultsOf } from '../../../reports/overview/checks.js';
 import { FORMER_INVARIANT_IDS } from '../../../src/core/former-fields.js';
 import { type Case, type Run, type Seed, VERDICTS, type Verdict } from '../../../src/core/run.js';
 import { CASE_SCHEMA } from '../../cases/case-file.js';
@@ -31,6 +32,12 @@ export interface SeedResult {
   readonly reached: readonly string[];
   /** Goals that an open-ended scenario stated in this run and did not reach. Other scenarios declare theirs. */
   readonly missed?: readonly string[] | undefined;
+  /** The invariants and stated checks that had something to check, and were judged. Absent in the results of versions before 0.5.0. */
+  readonly exercised?: readonly string[] | undefined;
+  /** Checks that the simulation stated in this run and never decided. Scenarios declare their invariants. */
+  readonly undecided?: readonly string[] | undefined;
+  /** The steps that were compared with each spec, for specs that had any. */
+  readonly specSteps?: Readonly<Record<string, number>> | undefined;
   readonly idleInvariants?: Run['idleInvariants'] | undefined;
   readonly eventTypes?: Run['eventTypes'] | undefined;
   readonly caveats?: Run['caveats'] | undefined;
@@ -62,6 +69,9 @@ export const SEED_RESULT_SCHEMA = z.strictObject({
   fired: z.array(z.string()),
   reached: z.array(z.string()),
   missed: z.array(z.string()).optional(),
+  exercised: z.array(z.string()).optional(),
+  undecided: z.array(z.string()).optional(),
+  specSteps: z.record(z.string(), z.int().min(0)).optional(),
   idleInvariants: z.array(z.string()).optional(),
   eventTypes: z.array(z.string()).optional(),
   caveats: z.array(z.strictObject({ id: z.string(), text: z.string() })).optional(),
@@ -86,10 +96,22 @@ export function resultOf(run: Run, position: number): SeedResult {
     drawn: run.faults.map(({ id }) => id),
     fired: run.faults.filter(({ fired }) => fired > 0).map(({ id }) => id),
     reached: Object.keys(run.sometimes).filter((name) => (run.sometimes[name] ?? 0) > 0),
+    ...checkedIn(run),
     ...(run.idleInvariants === undefined ? {} : { idleInvariants: run.idleInvariants }),
     ...(run.eventTypes === undefined ? {} : { eventTypes: run.eventTypes }),
     ...(run.caveats === undefined ? {} : { caveats: run.caveats }),
     twin: null,
+  };
+}
+
+function checkedIn(run: Run): Pick<SeedResult, 'exercised' | 'undecided' | 'specSteps'> {
+  const results = resultsOf(run);
+  const undecided = results.filter(({ result, times }) => result === 'unexercised' && times !== undefined).map(({ id }) => id);
+  const specSteps = Object.entries(run.spec).flatMap(([module, { steps }]) => (steps === 0 ? [] : [[module, steps] as const]));
+  return {
+    exercised: results.filter(({ result }) => result === 'holds' || result === 'violated').map(({ id }) => id),
+    ...(undecided.length === 0 ? {} : { undecided }),
+    ...(specSteps.length === 0 ? {} : { specSteps: Object.fromEntries(specSteps) }),
   };
 }
 

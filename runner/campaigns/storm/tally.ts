@@ -5,6 +5,7 @@
 import { EXIT } from '../../../src/core/run.js';
 import { failsCoverage, type FailureGroup, type FaultFigures, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
+import { CheckTally } from './check-tally.js';
 import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
 import { type Plan, runsOf } from './plan.js';
@@ -54,6 +55,7 @@ export class Tally {
   readonly #missed = new Set<string>();
   readonly #caveats = new CaveatCounts();
   readonly #idle = new IdleInvariants();
+  readonly #checked = new CheckTally();
   readonly #tried = new Set<string>();
   readonly #steps = new StepTally();
   #guidedRuns = 0;
@@ -86,6 +88,7 @@ export class Tally {
     for (const name of result.missed ?? []) this.#missed.add(name);
     this.#caveats.add(result.caveats);
     this.#idle.add(result);
+    this.#checked.add(result);
     for (const name of result.tried ?? []) this.#tried.add(name);
     this.#steps.add(result.steps, this.#scenarios.size > 1 ? `${result.scenario}, ` : '');
     if (result.case !== undefined) this.#guidedRuns++;
@@ -150,6 +153,7 @@ export class Tally {
       coverage: this.coverage(plan, catalogue),
       determinismChecks: { ...this.#determinismChecks },
       spec: this.#visits.figures(),
+      ...this.#checked.figures(scenarios, catalogue),
       newBehaviourEstimate: newBehaviour(
         {
           goals: this.#goals.species(),

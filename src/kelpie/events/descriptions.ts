@@ -5,9 +5,11 @@ import {
   type EventDescriptions,
   type EventFields,
   type EventTrait,
+  extended,
 } from '../../core/event-descriptions.js';
 import { WORLD_SENTENCES } from '../../core/trace.js';
 import { type EventBody, SENTENCES } from './kelpie-events.js';
+import { OVERVIEW } from './overview-descriptions.js';
 
 /** Some events say the same as another one beside them, and so have little. */
 const IMPORTANCE: Readonly<Record<string, number>> = {
@@ -105,4 +107,4 @@ const described = Object.entries(describing(SENTENCES, (type) => IMPORTANCE[type
       [type, { ...description, traits: TRAITS.filter(([types]) => types.test(type)).map(([, trait]) => trait) }] as const,
   );
 
-export const kelpieEvents: EventDescriptions = { '*': OF_ALL, ...Object.fromEntries(described) };
+export const kelpieEvents: EventDescriptions = extended({ '*': OF_ALL, ...Object.fromEntries(described) }, OVERVIEW);

@@ -1,0 +1,49 @@
+/** Sorts the invariants of a run by their specs, and says of each whether it had something to check. */
+import type { Invariant } from '../../src/core/invariant.js';
+import type { Mapping } from '../../src/core/mapping.js';
+import type { Run } from '../../src/core/run.js';
+import type { CheckedInvariant, Checks } from './overview.js';
+
+/** Reports the failures of the checks that a simulation states. Those are listed in its place. */
+export const STATED_CHECKS = 'stated-checks';
+
+type Judged = Pick<Run, 'judgements' | 'unexercised' | 'statedChecks' | 'violations'>;
+
+/** The result of each invariant of the run, and of each check that it stated. */
+export function resultsOf({ judgements, unexercised = [], statedChecks = {}, violations }: Judged): readonly CheckedInvariant[] {
+  const violated = new Set(violations.map(({ invariant }) => invariant));
+  const given = Object.entries(judgements)
+    .filter(([id]) => id !== STATED_CHECKS)
+    .map(([id, judgement]): CheckedInvariant => ({ id, result: unexercised.includes(id) ? 'unexercised' : judgement }));
+  const stated = Object.entries(statedChecks).map(([id, times]): CheckedInvariant => {
+    if (violated.has(id)) return { id, result: 'violated', times };
+    return { id, result: times === 0 ? 'unexercised' : 'holds', times };
+  });
+  return [...stated, ...given];
+}
+
+/** The modules in the order in which reports name them. */
+export function ranked(modules: readonly string[], mappings: readonly Pick<Mapping, 'module' | 'rank'>[]): readonly string[] {
+  const rankOf = (name: string): number => mappings.find(({ module }) => module === name)?.rank ?? Number.MAX_SAFE_INTEGER;
+  return modules.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+export function checksOf(run: Run, invariants: readonly Invariant[], mappings: readonly Mapping[]): Checks {
+  const all = resultsOf(run).map((checked) => {
+    const [module = '', operator] = invariants.find(({ id }) => id === checked.id)?.spec?.split('!') ?? [];
+    return Object.hasOwn(run.spec, module) && operator !== undefined
+      ? { module, checked: { ...checked, operator } }
+      : { module: '', checked };
+  });
+  const invariantsOf = (name: string): readonly CheckedInvariant[] =>
+    all.filter(({ module }) => module === name).map(({ checked }) => checked);
+  return {
+    specs: ranked(Object.keys(run.spec), mappings).map((module) => ({
+      module,
+      steps: run.spec[module]?.steps ?? 0,
+      instancesLeft: Object.values(run.spec[module]?.left ?? {}).reduce((sum, count) => sum + count, 0),
+      invariants: invariantsOf(module),
+    })),
+    invariants: invariantsOf(''),
+  };
+}

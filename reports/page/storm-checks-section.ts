@@ -1,0 +1,65 @@
+/** The invariants on the page of a storm, by their specs, each with the runs that exercised it. */
+import { stormInvariantsText } from '../storm-checks.js';
+import type { InvariantFigures, StormChecks } from '../storm-report.js';
+import { counted, grouped } from '../text.js';
+import { bar, section, table, text } from './storm-markup.js';
+
+/** Groups that are open at first. The others have their figures in their headings. */
+const OPEN_GROUPS = 3;
+
+interface Group {
+  readonly title: string;
+  readonly note: string;
+  readonly invariants: readonly InvariantFigures[];
+}
+
+const moduleOf = ({ spec }: InvariantFigures): string | undefined => spec?.split('!')[0];
+
+function groupsOf({ specs, invariants }: StormChecks): readonly Group[] {
+  const ofSpecs = specs.map(({ module, steps, runs }) => ({
+    title: module,
+    note:
+      steps === 0
+        ? 'no run had a step of this TLA+ spec'
+        : `${grouped(steps)} steps of ${counted(runs, 'run')} were checked against this TLA+ spec`,
+    invariants: invariants.filter((one) => moduleOf(one) === module),
+  }));
+  const others = invariants.filter((one) => !specs.some(({ module }) => module === moduleOf(one)));
+  return [
+    ...ofSpecs,
+    ...(others.length === 0 ? [] : [{ title: specs.length === 0 ? 'All' : 'Without a spec', note: '', invariants: others }]),
+  ];
+}
+
+function resultOf({ runsExercised, runsViolated }: InvariantFigures): string {
+  if (runsViolated > 0) return `<b class="violated">violated in ${counted(runsViolated, 'run')}</b>`;
+  return runsExercised === 0 ? '<span class="unexercised">nothing to check</span>' : '<span class="holds">holds</span>';
+}
+
+/** @param namesScenarios whether a seed needs its scenario beside it */
+export function checksSection(checks: StormChecks, namesScenarios: boolean): string {
+  const rowOf = (invariant: InvariantFigures): readonly string[] => {
+    const { id, statement = '', runsExercised, example } = invariant;
+    const seed = example === undefined ? '' : `${example.seed}${namesScenarios ? ` of ${example.scenario}` : ''}`;
+    return [
+      `<b>${text(id)}</b> <span class="hint">${text(statement)}</span>`,
+      resultOf(invariant),
+      bar(runsExercised, checks.runs),
+      text(seed),
+    ];
+  };
+  const groups = groupsOf(checks).map(({ title, note, invariants }, place) => {
+    const isOpen = place < OPEN_GROUPS || invariants.some(({ runsViolated }) => runsViolated > 0);
+    const figures = [stormInvariantsText({ ...checks, invariants }) ?? '', note].filter((part) => part !== '').join('; ');
+    const rows =
+      invariants.length === 0 ? '' : table(['Invariant', 'Result', 'Runs that exercised it', 'First seed'], invariants.map(rowOf));
+    return `<details class="invariants"${isOpen ? ' open' : ''}><summary><b>${text(title)}</b> ${text(figures)}</summary>${rows}</details>`;
+  });
+  if (groups.length === 0) return '';
+  const total = stormInvariantsText(checks);
+  return section(
+    total === undefined ? 'Specs' : `Invariants: ${total}`,
+    '<p class="hint">A run exercises an invariant if it has an event that the invariant judges, such as a restart for durability.</p>',
+    ...groups,
+  );
+}

@@ -1,0 +1,20 @@
+/** The parts of which the page of a storm is made, as markup. */
+import { grouped, printable } from '../text.js';
+import { escaped } from './document.js';
+
+export const text = (value: string): string => escaped(printable(value));
+export const section = (title: string, ...content: readonly string[]): string =>
+  `<section><h2>${text(title)}</h2>${content.join('')}</section>`;
+
+/** @param cells markup. */
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const cells = (name: 'td' | 'th', values: readonly string[]): string =>
+    `<tr>${values.map((value) => `<${name}>${value}</${name}>`).join('')}</tr>`;
+  return `<table><thead>${cells('th', head.map(text))}</thead><tbody>${rows.map((row) => cells('td', row)).join('')}</tbody></table>`;
+}
+
+/** A share as a bar with its figures. */
+export function bar(part: number, whole: number): string {
+  const filled = whole === 0 ? 0 : Math.floor((100 * part) / whole);
+  return `<svg class="share" width="90" height="9" aria-hidden="true"><rect class="all" width="90" height="9"/><rect class="part" width="${(0.9 * filled).toFixed(1)}" height="9"/></svg> ${grouped(part)} of ${grouped(whole)}`;
+}
