@@ -4,7 +4,7 @@ import type { RunReporter } from './reporter.js';
 
 export const json: RunReporter = {
   id: 'json',
-  report({ run, wallMs, reproduce, shrink, traceFile, determinismCheck, faultEffects, specState, explanation, overview }) {
+  report({ run, wallMs, reproduce, shrink, traceFile, determinismCheck, faultEffects, specState, explanation, overview, tlc }) {
     const { profile, bug } = run.case;
     return jsonDocument({
       seed: run.seed,
@@ -32,6 +32,7 @@ export const json: RunReporter = {
       faults: run.faults,
       sometimes: run.sometimes,
       spec: run.spec,
+      ...(tlc === undefined ? {} : { tlc }),
       counts: run.counts,
       ...(overview === undefined || run.verdict !== 'pass' ? {} : { overview }),
       case: run.case,

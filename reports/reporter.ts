@@ -1,6 +1,7 @@
 /** Contract of this folder: a reporter turns the record of a run or a storm into text. It knows nothing of the simulator. */
 import type { Case, Run } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
+import type { CrossCheck } from './cross-check.js';
 import type { Explanation, FaultImpact } from './explanation.js';
 import type { Overview } from './overview/overview.js';
 import type { StormReport } from './storm-report.js';
@@ -19,6 +20,8 @@ export interface RunReportInput {
   readonly trace: readonly TraceEvent[];
   /** What a passing run did, and what was checked in it. */
   readonly overview?: Overview;
+  /** What TLC says about it; absent without `--tlc`. */
+  readonly tlc?: CrossCheck;
   /** Describes the environment in which a second run was equal; absent when there was no second run. */
   readonly determinismCheck?: string;
   /** Absent when the violated invariant belongs to no spec. */

@@ -5,6 +5,7 @@
 import type { Caveat, Profile, Seed, Verdict } from '../src/core/run.js';
 import { wasSerialized } from '../src/core/serialized.js';
 import type { CodeCoverage } from './code-coverage.js';
+import { specsOf, type StormCrossCheck, whyUnconfirmed, withResult } from './cross-check.js';
 import { counted } from './text.js';
 
 /** Failures with the same signature. */
@@ -162,6 +163,8 @@ export interface StormReport {
   readonly spec: Readonly<Record<string, SpecFigures>>;
   /** Absent if no run recorded what it checked. */
   readonly checks?: StormChecks;
+  /** What TLC says about a sample of the runs; absent without `--tlc`. A run with which it disagrees counts as failed. */
+  readonly tlc?: StormCrossCheck;
   readonly newBehaviourEstimate: NewBehaviourEstimate;
   /** For each kind of behaviour, how many were known after how many runs, in the order of the plan. Some points of the curve, with its last. */
   readonly discoveries?: Readonly<Record<string, readonly Discovery[]>>;
@@ -170,6 +173,40 @@ export interface StormReport {
   readonly wallMs: number;
   /** Of the last session, when a storm was resumed. */
   readonly seedsPerSecond: number;
+}
+
+/** The report with what TLC says. Its failures come last, because the files of the others are numbered by their places. */
+export function withCrossCheck(storm: StormReport, tlc: StormCrossCheck | undefined): StormReport {
+  if (tlc === undefined) return storm;
+  const failures = tlc.runs.flatMap(({ scenario, seed, events, traceHash, reproduce, specs }): FailureGroup[] => {
+    const [spec] = withResult(specs, 'disagrees');
+    if (spec === undefined) return [];
+    const signature = `TLC disagrees on ${spec.module}`;
+    const message = `${signature}: ${spec.reason ?? ''}`;
+    return [
+      {
+        scenario,
+        signature,
+        message,
+        verdict: 'spec-divergence',
+        count: 1,
+        seeds: [seed],
+        smallest: { seed, events, traceHash },
+        reproduce,
+      },
+    ];
+  });
+  return {
+    ...storm,
+    scenarios: storm.scenarios.map((one) => ({
+      ...one,
+      failed: one.failed + failures.filter(({ scenario }) => scenario === one.id).length,
+    })),
+    passed: storm.passed - failures.length,
+    failed: storm.failed + failures.length,
+    failures: [...storm.failures, ...failures],
+    tlc,
+  };
 }
 
 /** With which faults a storm ran. */
@@ -199,6 +236,8 @@ export function whyUndecided(storm: StormReport): string | undefined {
     return `No results of shard ${missingShards.join(', ')}: name the directories of all shards.`;
   if (seeds === 0) return 'No run has finished, so nothing was tested.';
   if (wasSerialized(storm.caveats)) return 'Transactions of postgres() could not overlap, so their races were not tested.';
+  const unconfirmed = storm.tlc === undefined ? undefined : whyUnconfirmed(specsOf(storm.tlc));
+  if (unconfirmed !== undefined) return unconfirmed;
   // The user asked for these ends.
   if (stopped === 'budget' || stopped === 'fail-fast') return undefined;
   if (notRun > 0) return `The storm did not finish: ${counted(notRun, 'run')} ${notRun === 1 ? 'has' : 'have'} no result.`;

@@ -1,5 +1,6 @@
 /** Reports a storm at the terminal: a few lines for each group of failures, the coverage, and what is missing in it. */
 import { Chalk } from 'chalk';
+import { sampledRunText, type StormCrossCheck, stormCrossCheckLines } from './cross-check.js';
 import type { StormReporter } from './reporter.js';
 import {
   failsCoverage,
@@ -120,6 +121,7 @@ function figures(storm: StormReport): (readonly [string, string])[] {
     ...notCovered('never reached', storm.neverReached, storm.coverage.decides),
     ...(storm.inert.length + storm.neverReached.length === 0 ? [] : [['rule', storm.coverage.rule] as const]),
     ...(storm.checks === undefined ? [] : checkLines(storm.checks)),
+    ...(storm.tlc === undefined ? [] : tlcLines(storm.tlc)),
     ...(storm.untried === undefined ? [] : untriedLines(storm.untried)),
     ...(determinismChecks.checked === 0
       ? []
@@ -134,13 +136,23 @@ function figures(storm: StormReport): (readonly [string, string])[] {
 }
 
 /** Figures that a brief report leaves out. */
-const DETAILS: ReadonlySet<string> = new Set(['seeds', 'never varied', 'never met', 'never used', 'not tried', 'never checked', 'specs']);
+const DETAILS: ReadonlySet<string> = new Set([
+  'seeds',
+  'never varied',
+  'never met',
+  'never used',
+  'not tried',
+  'never checked',
+  'sample',
+  'specs',
+]);
 /** With the verdict and the hint at the end, a clean storm has fourteen lines. */
 const BRIEF_LINES_MAX = 12;
 /** What stays when there are more lines, the most important first. */
 const KEPT = [
   'stopped',
   'caveat',
+  'cross-check',
   'invariants',
   'spec steps',
   'never reached',
@@ -187,6 +199,11 @@ function checkLines(checks: StormChecks): (readonly [string, string])[] {
     ...(steps === undefined ? [] : [['spec steps', steps] as const]),
   ];
 }
+
+const tlcLines = (tlc: StormCrossCheck): (readonly [string, string])[] => [
+  ['cross-check', stormCrossCheckLines(tlc).join('; ')],
+  ...tlc.runs.map((run, at) => [at === 0 ? 'sample' : '', sampledRunText(run)] as const),
+];
 
 function untriedLines({ knobs, pairs, api }: Untried): (readonly [string, string])[] {
   const unmet = Object.entries(pairs).flatMap(([family, subsystems]) => subsystems.map((name) => `${family} faults on ${name}`));

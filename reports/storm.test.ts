@@ -112,7 +112,7 @@ test('the terminal says how many steps had each kind of fault, and names a few t
   expect(text).toMatch(/never hit +a: start > timer 1 s\n +b: .*\n +c: .*\n +and 2 more/);
 });
 
-test('a clean storm has at most twelve lines, whatever it has to say', () => {
+test('a clean storm has at most fourteen lines, whatever it has to say', () => {
   const names = Array.from({ length: 50 }, (_, nth) => `a rather long name ${nth}`);
   const talkative: StormReport = {
     ...clean,
@@ -127,7 +127,7 @@ test('a clean storm has at most twelve lines, whatever it has to say', () => {
     machines: [{ name: 'east', runs: 1 }],
   };
   const lines = stormTerminal({ colour: false }).report(talkative).trimEnd().split('\n');
-  expect(lines).toHaveLength(12);
+  expect(lines).toHaveLength(14);
   expect(lines.join('\n')).toMatch(/caveat .*never reached/s);
   expect(stormTerminal({ colour: false, verbose: true }).report(talkative)).toContain('never used');
 });

@@ -6,6 +6,7 @@ import { Chalk, type ChalkInstance } from 'chalk';
 import type { Case, FaultDraw, Run, SpecReport } from '../src/core/run.js';
 import type { TraceEvent } from '../src/core/trace.js';
 import { leadingTo } from './causes.js';
+import { crossCheckLines } from './cross-check.js';
 import { eventLog } from './event-log.js';
 import { explain } from './explain.js';
 import { faultsSentence, turningSentence } from './explanation-text.js';
@@ -85,6 +86,7 @@ function passLines(input: RunReportInput, paint: ChalkInstance, verbose: boolean
     ...caveatLines(input.run, labels(paint)),
     ...(verbose ? statistics(input, paint) : briefStatistics(input, labels(paint))),
     ...(input.overview === undefined ? [] : overviewLines(input.overview, paint, verbose)),
+    ...tlcLines(input, paint),
     ...faultEffectLines(input),
     ...endLines(input),
   ];
@@ -122,9 +124,16 @@ function failureLines(input: RunReportInput, paint: ChalkInstance, verbose: bool
     ...(verbose
       ? [...statistics(input, paint), ...detailLines(run, trace, specState)]
       : [...checkedLines(input, label), '  --verbose also prints the case, the statistics and more events']),
+    ...tlcLines(input, paint),
     ...faultEffectLines(input),
     ...endLines(input),
   ];
+}
+
+function tlcLines({ tlc }: RunReportInput, paint: ChalkInstance): string[] {
+  if (tlc === undefined) return [];
+  const [summary = '', ...objections] = crossCheckLines(tlc);
+  return ['', paint.bold(summary), ...objections.flatMap((text) => folded(text, WRAP_WIDTH).map((line) => `  ${line}`))];
 }
 
 const caveatLines = ({ caveats = [] }: Run, label: Label): string[] =>

@@ -1,4 +1,5 @@
-/** The invariants on the page of a storm, by their specs, each with the runs that exercised it. */
+/** The invariants on the page of a storm, by their specs, each with the runs that exercised it, and the runs that TLC has checked. */
+import type { StormCrossCheck } from '../cross-check.js';
 import { stormInvariantsText } from '../storm-checks.js';
 import type { InvariantFigures, StormChecks } from '../storm-report.js';
 import { counted, grouped } from '../text.js';
@@ -62,4 +63,16 @@ export function checksSection(checks: StormChecks, namesScenarios: boolean): str
     '<p class="hint">A run exercises an invariant if it has an event that the invariant judges, such as a restart for durability.</p>',
     ...groups,
   );
+}
+
+export function crossCheckSection({ version, runs }: StormCrossCheck): string {
+  const rows = runs.flatMap(({ specs, reproduce }) =>
+    specs.map(({ module, result, steps, reason }) => [
+      text(module),
+      text(reason === undefined ? result : `${result}: ${reason}`),
+      grouped(steps),
+      `<code>${text(reproduce)}</code>`,
+    ]),
+  );
+  return rows.length === 0 ? '' : section(`The sample that TLC ${version} has checked`, table(['Spec', 'Result', 'Steps', 'Run'], rows));
 }

@@ -8,9 +8,10 @@ import {
   type StormReport,
   whyUndecided,
 } from '../storm-report.js';
+import { stormCrossCheckLines } from '../cross-check.js';
 import { counted, grouped, percent } from '../text.js';
 import { escaped, htmlOf } from './document.js';
-import { checksSection } from './storm-checks-section.js';
+import { checksSection, crossCheckSection } from './storm-checks-section.js';
 import { bar, section, table, text } from './storm-markup.js';
 
 export interface StormPageInput {
@@ -32,12 +33,14 @@ export function stormPage({ storm, pages, style }: StormPageInput): string {
     '<div class="storm">',
     `<header class="summary"><h1><b class="${failed === 0 && objection === undefined ? 'passes' : ''}">Storm:</b> ${text(headline)}</h1>`,
     `<p>${text(`${grouped(passed)} passed, ${grouped(failed)} failed. Seeds from ${storm.from}, ${faultsText(storm)}${storm.bug === null ? '' : `, with the known bug ${storm.bug}`}.${storm.notRun === 0 ? '' : ` It ended early: ${counted(storm.notRun, 'run')} not done.`}`)}</p>`,
+    ...(storm.tlc === undefined ? [] : [`<p>${text(`${stormCrossCheckLines(storm.tlc).join('; ')}.`)}</p>`]),
     ...(objection === undefined ? [] : [`<p class="caveat">${text(objection)}</p>`]),
     ...singleShardCaveats(storm).map((caveat) => `<p class="caveat">${text(caveat)}</p>`),
     ...(storm.caveats ?? []).map((caveat) => `<p class="caveat">${text(`Caveat in ${counted(caveat.runs, 'run')}: ${caveat.text}`)}</p>`),
     `<p class="hint">${text(scenarios)}</p></header>`,
     ...(failures.length === 0 ? [] : [section('Failures, the smallest first', failureTable(failures, pages))]),
     ...(storm.checks === undefined ? [] : [checksSection(storm.checks, storm.scenarios.length > 1)]),
+    ...(storm.tlc === undefined ? [] : [crossCheckSection(storm.tlc)]),
     '<div class="columns">',
     nextSeed(storm),
     section('What the seeds have shown, from the first to the last', discoveryChart(storm), `<p class="hint">${text(missing(storm))}</p>`),

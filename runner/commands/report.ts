@@ -3,7 +3,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
 import { findingText, summaryText } from '../../reports/races-text.js';
 import { stormJson } from '../../reports/storm-json.js';
-import { whyUndecided } from '../../reports/storm-report.js';
+import { whyUndecided, withCrossCheck } from '../../reports/storm-report.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { EXIT_OF_VERDICT } from '../campaigns/races/report-of.js';
@@ -71,7 +71,7 @@ async function reportRaces({ folders, out, scenario, verbose, json, color }: Rep
 }
 
 async function report({ folders, out, scenario, json, color, verbose }: ReportArguments): Promise<number> {
-  const { plan, missingShards, tally, stopped, wallMs, runs, machines, faultEffects } = await readStorms(folders);
+  const { plan, missingShards, tally, stopped, wallMs, runs, machines, faultEffects, tlc } = await readStorms(folders);
   const { catalogue, flagsOf } = await openStorm(plan, scenario);
   const tallied = tally.report(plan, catalogue, {
     stopped,
@@ -81,7 +81,7 @@ async function report({ folders, out, scenario, json, color, verbose }: ReportAr
     ...(machines === undefined ? {} : { machines }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  const document = missingShards.length === 0 ? tallied : { ...tallied, missingShards };
+  const document = withCrossCheck(missingShards.length === 0 ? tallied : { ...tallied, missingShards }, tlc);
   if (json) printJson(stormJson.report(document));
   else printText(printableStorm(stormTerminal({ colour: wantsColour(color, process.stdout, process.env), verbose })).report(document));
   if (!json && (missingShards.length === 0 || folders.length === 1) && whyUndecided(document) !== undefined)

@@ -3,6 +3,7 @@ import type { InferredOptionTypes } from 'yargs';
 import { json } from '../../reports/json.js';
 import type { RunReporter } from '../../reports/reporter.js';
 import { type Case, EXIT, PROFILES, type Run } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { findProject, loadProject, namedBy, type Project } from '../cases/project.js';
 import { DRAWN_STRATEGIES } from '../cases/draw.js';
@@ -21,6 +22,9 @@ import type { Command } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
 import type { Explainer } from '../campaigns/explain/explain-run.js';
 import { DEBUG_FLAGS, type Debugging, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
+import { crossCheckerOf, tlcFlags, wantsTlc } from './tlc-flags.js';
+import { type CrossCheck, whyUnconfirmed } from '../../reports/cross-check.js';
+import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
 import { noticeFallback, placeOfOne } from './built-in-notice.js';
 
 const RUN_FLAGS = {
@@ -43,6 +47,7 @@ const RUN_FLAGS = {
     coerce: once('sim-time'),
   },
   bug: { type: 'string', describe: "Put this known bug into the program ('list bugs')", coerce: once('bug') },
+  ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
   'check-determinism': {
     alias: formerName('twin'),
     type: 'boolean',
@@ -77,6 +82,8 @@ export const runCommand: Command<RunArguments> = {
   builder: (yargs) =>
     yargs
       .options(RUN_FLAGS)
+      .example('$0 run --seed 42', 'Kelpie under faults, against invariants and specs')
+      .example('$0 run --seed 42 --tlc', 'and have TLC confirm the run')
       .example('$0 run --scenario ./bank.sim.ts --seed 7', 'one seed of your simulation')
       .example('$0 run --seed 7 --fault crash/kill', 'with this fault only')
       .example('$0 run --seed 7 --debug --at 110', 'pause a debugger at event 110')
@@ -91,6 +98,9 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
   const debugging = debuggingOf(args);
+  const usesTlc = wantsTlc(args);
+  if (usesTlc && debugging !== undefined)
+    throw new UsageError('--tlc checks a finished run, and a debugger pauses it; leave one of the two out');
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
   const page = args.html === undefined ? undefined : await (await import('../pages/failure-file.js')).FailureFile.probe(args.html);
   noticeFallback(asked.project, args.json);
@@ -103,7 +113,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     signal,
     prints: !args.logs,
     overview: true,
-    record: args.logs || traceFile !== undefined || page !== undefined,
+    record: usesTlc || args.logs || traceFile !== undefined || page !== undefined,
   };
   const onDrawn = (drawn: Case): void => print(reporter.opening?.(drawn) ?? '');
   let loading: Promise<Project> | undefined;
@@ -114,10 +124,13 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   };
   // A run that passes needs the project only in its own thread.
   const project = (): Promise<Project> => (loading ??= load());
+  let checker: CrossChecker | undefined;
   const drawHere = async (): Promise<CaseOutcome> => {
     asked = { ...asked, project: await placeOfOne(asked.project, args.json) };
     // Before the graphs of specs are read or explored, so that a wrong name is refused at once.
-    const drawn = drawAsked(asked, await loadProject(asked.project));
+    const loaded = await loadProject(asked.project);
+    const drawn = drawAsked(asked, loaded);
+    checker = await crossCheckerOf(args, loaded.catalogue, [drawn.scenario], signal);
     onDrawn(drawn);
     return runCase(drawn, { ...(await project()).workers, ...running });
   };
@@ -129,7 +142,15 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
     return (await import('../runs/debug-run.js')).debugRun(drawn, loaded.catalogue, where);
   };
 
-  const first = debugging === undefined ? ((await drawAndRun(asked, running, onDrawn)) ?? (await drawHere())) : await debug(debugging);
+  const firstRun = async (): Promise<CaseOutcome> => {
+    if (debugging !== undefined) return debug(debugging);
+    // Whether TLC can check the scenario must be known before the run.
+    if (usesTlc) return drawHere();
+    // Without an outcome, the worker could not generate the case. Trying here shows the user why.
+    return (await drawAndRun(asked, running, onDrawn)) ?? drawHere();
+  };
+
+  const first = await firstRun();
   if (args.logs) printLogs(first.trace, args.json);
   const drawn = first.run.case;
   // Loaded only here, because most runs pass.
@@ -144,22 +165,25 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   };
   const explainer = first.run.verdict !== 'pass' || args['fault-effects'] ? await explainerOf() : undefined;
   const traced = explainer === undefined ? first : await withTrace(first, () => explainer.record(drawn));
-  const { outcome, equalIn } =
+  const { outcome: simulated, equalIn } =
     args['check-determinism'] && traced.completed
       ? await (await import('../campaigns/determinism/check-run.js')).checkRun(traced, await project(), { signal, hangTimeoutMs })
       : { outcome: traced };
+  const { outcome, tlc } = await crossChecked(checker, simulated);
   const unwritten = traceFile !== undefined && outcome.completed ? await errorOf(traceFile.write(outcome.trace)) : undefined;
-  const isFailure = outcome.run.verdict !== 'pass';
-  const explanation = isFailure || args['fault-effects'] ? await (explainer ?? (await explainerOf())).explain(outcome) : undefined;
-  const commands = { reproduce: commandOf(args, drawn), ...shrinkCommandOf(args, outcome.run) };
-  const shown = { outcome, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) };
+  // Reruns cannot explain a failure that only TLC sees.
+  const isFailure = simulated.run.verdict !== 'pass';
+  const explanation = isFailure || args['fault-effects'] ? await (explainer ?? (await explainerOf())).explain(simulated) : undefined;
+  const commands = { reproduce: commandOf(args, drawn, checker?.flags), ...shrinkCommandOf(args, simulated.run) };
+  const told = { ...(first.overview && { overview: first.overview }), ...(tlc && { tlc }) };
+  const shown = { outcome, ...told, ...commands, ...(isFailure && explanation !== undefined ? { explanation } : {}) };
   const withoutPage = page === undefined ? undefined : await errorOf(page.write(shown, await project()));
   print(
     reporter.report({
       ...outcome,
       ...(isFailure && explanation !== undefined ? { explanation } : {}),
       ...(isFailure ? await (await import('../spec-checking/spec-state.js')).specStateOf(outcome, (await project()).catalogue) : {}),
-      ...(first.overview === undefined ? {} : { overview: first.overview }),
+      ...told,
       wallMs: first.wallMs,
       ...commands,
       ...(traceFile === undefined || !outcome.completed || unwritten !== undefined ? {} : { traceFile: traceFile.path }),
@@ -173,7 +197,20 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   }
   if (unwritten !== undefined) throw unwritten;
   if (withoutPage !== undefined) throw withoutPage;
-  return outcome.run.verdict === 'pass' ? EXIT.clean : EXIT.bug;
+  return exitCodeOf(outcome.run, tlc);
+}
+
+async function crossChecked(
+  checker: CrossChecker | undefined,
+  outcome: CaseOutcome,
+): Promise<{ readonly outcome: CaseOutcome; readonly tlc?: CrossCheck }> {
+  if (checker === undefined || !outcome.completed) return { outcome };
+  return (await import('../spec-checking/cross-check/of-run.js')).crossCheckRun(checker, outcome);
+}
+
+function exitCodeOf({ verdict }: Run, tlc: CrossCheck | undefined): number {
+  if (verdict !== 'pass') return EXIT.bug;
+  return tlc !== undefined && whyUnconfirmed(tlc.specs) !== undefined ? EXIT.undecided : EXIT.clean;
 }
 
 /** Throws UsageError for a flag that is wrong, and for a module that does not compile. */
@@ -192,7 +229,7 @@ async function askedCaseOf(args: RunArguments): Promise<AskedCase> {
 }
 
 /** The command that does this run again: what was asked for, with the seed that was drawn. */
-function commandOf(args: RunArguments, drawn: Case): string {
+function commandOf(args: RunArguments, drawn: Case, ofTlc: readonly string[] = []): string {
   const flags: readonly (readonly [string, string | undefined])[] = [
     ['scenario', args.scenario],
     ['seed', String(drawn.seed)],
@@ -204,7 +241,7 @@ function commandOf(args: RunArguments, drawn: Case): string {
     ['hang-timeout', args['hang-timeout']],
   ];
   const modes = [...(args['check-determinism'] ? ['--check-determinism'] : []), ...(args['fault-effects'] ? ['--fault-effects'] : [])];
-  return toolCommand('run', ...modes, ...flags.flatMap(([name, value]) => flagWords(name, value)));
+  return toolCommand('run', ...modes, ...flags.flatMap(([name, value]) => flagWords(name, value)), ...ofTlc);
 }
 
 /** Only what `shrink` can draw by itself; what differs elsewhere is not in the case. */

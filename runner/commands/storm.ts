@@ -8,13 +8,14 @@ import { z } from 'zod';
 import { github } from '../../reports/github.js';
 import { stormJson } from '../../reports/storm-json.js';
 import { stormTerminal } from '../../reports/storm-terminal.js';
-import type { StormReport } from '../../reports/storm-report.js';
+import { type StormReport, withCrossCheck } from '../../reports/storm-report.js';
 import { counted } from '../../reports/text.js';
 import type { Scenario } from '../../src/core/scenario.js';
 import { EXIT, PROFILES, type Profile, type Seed } from '../../src/core/run.js';
 import { find } from '../cases/catalogue.js';
 import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
+import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
 import { parseDuration } from './duration.js';
 import {
   COLOUR_FLAG,
@@ -32,6 +33,7 @@ import {
   workersOf,
   formerName,
 } from './flags.js';
+import { crossCheckerOf, tlcFlags } from './tlc-flags.js';
 import { interruptible } from './interrupt.js';
 import { parseSeed } from '../cases/seed.js';
 import { projectDigests } from '../campaigns/shared-storm/code.js';
@@ -115,6 +117,7 @@ const STORM_FLAGS = {
   },
   shrink: { type: 'boolean', default: true, describe: 'Shrink up to five failures in --out; --no-shrink saves that time' },
   resume: { type: 'boolean', default: false, describe: 'Continue the interrupted storm in --out' },
+  ...tlcFlags('Have TLC confirm a sample of the runs that covers the TLA+ specs; needs Java'),
   'check-determinism': {
     alias: formerName('twin'),
     type: 'boolean',
@@ -149,6 +152,7 @@ export const stormCommand: Command<StormArguments> = {
   builder: (yargs) =>
     yargs
       .options(STORM_FLAGS)
+      .example('$0 storm --seeds 1000 --tlc', '1000 seeds, and TLC on a sample of them')
       .example('$0 storm --seeds 200', '200 seeds of each simulation')
       .example('$0 storm --scenario ./bank.sim.ts --out found', 'keep and shrink its failures')
       .example('$0 storm --all --runs 1000 --from-git', 'as CI does for a commit')
@@ -161,8 +165,10 @@ export const stormCommand: Command<StormArguments> = {
 async function storm(args: StormArguments, signal: AbortSignal): Promise<number> {
   const project = await openWithNotice((await resumedBuiltIns(args)) ?? (args.all ? 'all' : namedBy(args)), args.json);
   const plan = await planOf(args, project);
+  const checker = await crossCheckerOf(args, project.catalogue, plan.scenarios, signal);
   const gathered = new Gathered(plan.scenarios);
-  if (args.queue === undefined) return stormOn(args, plan, project, gathered, signal);
+  const prepared = { plan, project, gathered, checker };
+  if (args.queue === undefined) return stormOn(args, prepared, signal);
   // It takes long to load, so other storms do without it.
   const { joinStorm } = await withOptionalPackages('--queue', () => import('../campaigns/shared-storm/join-storm.js'));
   const shared = await joinStorm(args.queue, args['queue-name'] ?? QUEUE_NAME_DEFAULT, {
@@ -173,7 +179,7 @@ async function storm(args: StormArguments, signal: AbortSignal): Promise<number>
     signal,
   });
   try {
-    const code = await stormOn(args, plan, project, gathered, signal, shared);
+    const code = await stormOn(args, prepared, signal, shared);
     // The results are printed and saved by now.
     shared.lost.throwIfAborted();
     return code;
@@ -195,14 +201,16 @@ async function resumedBuiltIns({ resume, out, scenario, all, json }: StormArgume
   return scenarios;
 }
 
-async function stormOn(
-  args: StormArguments,
-  plan: Plan,
-  project: Project,
-  gathered: Gathered,
-  signal: AbortSignal,
-  shared?: SharedStorm,
-): Promise<number> {
+interface Prepared {
+  readonly plan: Plan;
+  readonly project: Project;
+  readonly gathered: Gathered;
+  /** With --tlc only. */
+  readonly checker: CrossChecker | undefined;
+}
+
+async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSignal, shared?: SharedStorm): Promise<number> {
+  const { plan, project, gathered } = prepared;
   const { catalogue, workers: threads } = project;
   const workers = workersOf(args.workers);
   const budgetMs = args.budget === undefined ? undefined : parseDuration('--budget', args.budget) / 1_000;
@@ -279,7 +287,7 @@ async function stormOn(
   } finally {
     await pool.end();
   }
-  const report = tally.report(plan, catalogue, {
+  const tallied = tally.report(plan, catalogue, {
     stopped,
     wallMs: performance.now() - begunMs,
     runs: tally.runs - before,
@@ -287,6 +295,7 @@ async function stormOn(
     ...(shared === undefined ? {} : { machines: gathered.machines() }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
+  const report = withCrossCheck(tallied, await crossChecked(prepared, workers, signal));
   const codeCoverage = await coverage?.write(join(args.out ?? COVERAGE_DIRECTORY, 'lcov.info'));
   if (args.json) printJson(stormJson.report(codeCoverage === undefined ? report : { ...report, codeCoverage }));
   else
@@ -313,6 +322,16 @@ async function stormOn(
   }
   if (!args.json) printText(continuation(report, store?.folder));
   return signal.aborted ? EXIT.interrupted : exitCodeOf(report);
+}
+
+async function crossChecked(
+  { plan, project, gathered, checker }: Prepared,
+  workers: number,
+  signal: AbortSignal,
+): Promise<StormReport['tlc']> {
+  if (checker === undefined) return undefined;
+  const { crossCheckStorm } = await import('../spec-checking/cross-check/of-storm.js');
+  return crossCheckStorm(checker, { plan, project, sample: gathered.tally.sample, workers, signal });
 }
 
 /** How to run what a storm left out. After its first failure, a storm with --fail-fast is done. */

@@ -58,6 +58,8 @@ function wrongResult(result: unknown): string | undefined {
 
 export class InvariantChecker {
   readonly violations: Violation[] = [];
+  /** How often each check of the scenario's own code has held. */
+  readonly statedChecks = new Map<string, number>();
   /** The types of all events so far. Collected only if a valid entry of `eventTypes` could hide a misspelled one. */
   readonly seenTypes: Set<string> | undefined;
   readonly #checkers: readonly Entry[];
@@ -87,6 +89,10 @@ export class InvariantChecker {
     const route = this.#route;
     if (route instanceof Subscribers) for (const entry of route.of(event.body.type)) this.#check(entry, event);
     else if (route.add(event)) this.catchUp();
+  }
+
+  held(name: string, times: number): void {
+    this.statedChecks.set(name, (this.statedChecks.get(name) ?? 0) + times);
   }
 
   /** Passes the events that wait. */

@@ -13,7 +13,6 @@ export interface ResultInput {
   readonly pending: readonly string[];
   readonly tcp: { waiting(): readonly string[]; halfOpen(): readonly { readonly node: string; readonly to: string }[] };
   readonly invariants: InvariantChecker;
-  readonly statedChecks: ReadonlyMap<string, number>;
   readonly conformance: RunConformance | undefined;
   readonly kernel: Kernel;
   readonly counts: readonly (readonly [name: string, count: number])[];
@@ -62,7 +61,7 @@ export function resultOf(input: ResultInput): Run {
     ...(waiting.length === 0 ? {} : { waiting }),
     judgements: invariants.judgements(),
     ...(unexercised.length === 0 ? {} : { unexercised }),
-    ...(input.statedChecks.size === 0 ? {} : { statedChecks: Object.fromEntries(input.statedChecks) }),
+    ...(invariants.statedChecks.size === 0 ? {} : { statedChecks: Object.fromEntries(invariants.statedChecks) }),
     ...(idleInvariants.length === 0 ? {} : { idleInvariants }),
     ...(invariants.seenTypes === undefined ? {} : { eventTypes: [...invariants.seenTypes] }),
     simMicros: kernel.now(),

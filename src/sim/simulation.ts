@@ -76,7 +76,6 @@ export class Simulation<Parts> {
   readonly #output = new OutputHash();
   readonly #realServers = new ServersOfRun(() => this.#kernel.stop());
   readonly #counts = new Map<string, number>();
-  readonly #statedChecks = new Map<string, number>();
   readonly #buggify: BuggifyPoints;
   readonly #busyClients = new Set<NodeId>();
   readonly #failures: Failures;
@@ -172,7 +171,7 @@ export class Simulation<Parts> {
       hosts: this.#hosts,
       quietSinceMicros: () => this.#plan.quietSinceMicros,
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
-      held: (name, times) => void this.#statedChecks.set(name, (this.#statedChecks.get(name) ?? 0) + times),
+      held: (name, times) => this.#invariants.held(name, times),
     };
     // Hosts that the scenario starts itself do not exist yet.
     for (const node of scenario.startsHosts === true ? [] : this.#budget.nodes) {
@@ -486,7 +485,6 @@ export class Simulation<Parts> {
       pending: this.#pending,
       tcp: this.#tcp,
       invariants: this.#invariants,
-      statedChecks: this.#statedChecks,
       conformance: this.#options.conformance,
       kernel: this.#kernel,
       counts: [...this.#counts, ...[...this.#network.counts].map(([name, count]) => [`network.${name}`, count] as const)],

@@ -79,6 +79,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/commands/spec-own.command.test.ts': { seconds: 30, sample: /printed as its states/ },
   'runner/commands/spec-simulation.command.test.ts': { seconds: 21, sample: /what the runs never do/ },
   'runner/commands/spec.command.test.ts': { seconds: 10, sample: /a line for each configuration/ },
+  'runner/commands/tlc.command.test.ts': { seconds: 45, sample: /in a storm|without Java/ },
   'runner/commands/user-project.command.test.ts': { seconds: 55, sample: /an imported script/ },
   'runner/coverage/coverage.command.test.ts': { seconds: 20, sample: /writes lcov|provider istanbul/ },
   'runner/entries/peer-ranges.command.test.ts': { seconds: 216, sample: /pinned peers cover programs with v8/ },

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { StormReport } from '../../../reports/storm-report.js';
 import { UsageError } from '../../../src/core/usage-error.js';
+import { CROSS_CHECK_SCHEMA, joinedCrossChecks } from '../../spec-checking/cross-check/stored.js';
 import { type Plan, wholePosition } from './plan.js';
 import type { FaultEffect } from './fault-effects.js';
 import { parseJson, Store } from './store.js';
@@ -23,6 +24,7 @@ export interface StoredStorm {
   readonly machines?: StormReport['machines'];
   /** Absent when no storm tried. */
   readonly faultEffects?: readonly FaultEffect[];
+  readonly tlc: StormReport['tlc'];
 }
 
 /** What is not in the stored results. Reports of 0.1.0 have only the former name of `withoutEffect`, and later ones have both names. */
@@ -33,6 +35,7 @@ const REPORT = z.object({
   seedsPerSecond: z.number().min(0),
   impotent: z.array(z.string()).nullable(),
   machines: z.array(z.object({ name: z.string(), runs: z.int().min(0) })).optional(),
+  tlc: CROSS_CHECK_SCHEMA.optional(),
   faults: z.array(z.object({ id: z.string(), seedsFired: z.int().min(0) })),
 });
 
@@ -76,6 +79,7 @@ export async function readStorms(folders: readonly string[]): Promise<StoredStor
     plan,
     missingShards: missingShardsOf(plans),
     tally,
+    tlc: joinedCrossChecks(known.flatMap(({ tlc }) => tlc ?? [])),
     stopped: ENDS.find((end) => reports.some((report, at) => stoppedOf(report, runsIn[at] ?? 0) === end)),
     wallMs: known.reduce((sum, { wallMs }) => sum + wallMs, 0),
     runs: known.reduce((sum, { wallMs, seedsPerSecond }) => sum + (seedsPerSecond * wallMs) / 1_000, 0),

@@ -5,6 +5,7 @@
 import { EXIT } from '../../../src/core/run.js';
 import { failsCoverage, type FailureGroup, type FaultFigures, type StormReport, whyUndecided } from '../../../reports/storm-report.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
+import { CrossCheckSample } from '../../spec-checking/cross-check/sample.js';
 import { CheckTally } from './check-tally.js';
 import { untriedOf } from './means.js';
 import { newBehaviour, Sightings } from './new-behaviour.js';
@@ -64,6 +65,7 @@ export class Tally {
   readonly #goals = new Sightings();
   readonly #faultsWithGoals = new Sightings();
   readonly #failures = new Sightings();
+  readonly sample = new CrossCheckSample();
   runs = 0;
   failed = 0;
 
@@ -89,6 +91,7 @@ export class Tally {
     this.#caveats.add(result.caveats);
     this.#idle.add(result);
     this.#checked.add(result);
+    this.sample.add(result);
     for (const name of result.tried ?? []) this.#tried.add(name);
     this.#steps.add(result.steps, this.#scenarios.size > 1 ? `${result.scenario}, ` : '');
     if (result.case !== undefined) this.#guidedRuns++;

@@ -1,0 +1,35 @@
+/** `--tlc`, which `run` and `storm` share. */
+import type { Catalogue } from '../../src/core/catalogue.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
+import { once } from './flags.js';
+
+export const tlcFlags = (describe: string) =>
+  ({
+    tlc: { type: 'boolean', default: false, describe },
+    'tlc-jar': { type: 'string', describe: "TLC's tla2tools.jar; TLA2TOOLS_JAR or the installed one by default", coerce: once('tlc-jar') },
+  }) as const;
+
+export interface TlcArguments {
+  readonly tlc: boolean;
+  readonly 'tlc-jar': string | undefined;
+}
+
+/** Throws UsageError for a jar that nothing would use. */
+export function wantsTlc({ tlc, 'tlc-jar': jar }: TlcArguments): boolean {
+  if (!tlc && jar !== undefined) throw new UsageError('--tlc-jar names the TLC for --tlc; add --tlc, or leave it out');
+  return tlc;
+}
+
+/** Undefined without `--tlc`. Throws UsageError if TLC cannot check these scenarios. */
+export async function crossCheckerOf(
+  args: TlcArguments,
+  catalogue: Catalogue,
+  scenarios: readonly string[],
+  signal: AbortSignal,
+): Promise<CrossChecker | undefined> {
+  if (!wantsTlc(args)) return undefined;
+  // It takes long to load.
+  const { CrossChecker } = await import('../spec-checking/cross-check/cross-checker.js');
+  return CrossChecker.probe(catalogue, scenarios, args['tlc-jar'], signal);
+}

@@ -1,0 +1,117 @@
+/** `--tlc` of `run` and `storm`, with the real TLC and a spec of a user. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { bin } from '../fixtures/built.js';
+import { tlcPlace } from '../fixtures/installed-tlc.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'kelpie-dst-tlc-flag-'));
+
+/** Java behind a script that first edits the trace module. TLC then reads another spec than the simulator did. */
+const editingJava = (edit: string): string => `#!/bin/sh
+if [ -f GateTrace1.tla ]; then sed '${edit}' GateTrace1.tla > edited && mv edited GateTrace1.tla; fi
+exec '${tlcPlace?.java}' "$@"
+`;
+
+const FILES = {
+  'package.json': '{ "type": "module" }',
+  'Gate.tla': `---- MODULE Gate ----
+VARIABLE state
+Start == state = "closed"
+Open == state = "closed" /\\ state' = "open"
+Close == state = "open" /\\ state' = "closed"
+Jam == state = "open" /\\ state' = "jammed"
+Next == Open \\/ Close \\/ Jam
+Movable == state # "jammed"
+====`,
+  'Gate.cfg': 'INIT Start\nNEXT Next\nINVARIANT Movable\n',
+  'gate.js': 'for (const step of process.argv.slice(2)) console.log(step);',
+  'gate.sim.js': `import { simulation } from 'kelpie-dst';
+const mapping = {
+  eventTypes: ['log'],
+  start: (instances) => ({ observe: ({ text }) => instances.see('gate', { key: text, steps: [{ action: text }] }) }),
+};
+const specs = [{ module: './Gate.tla', mapping, allowEmptyRuns: true }];
+const printing = (...args) => (sim) => sim.host('gate', './gate.js', { args }).finished;
+export const closes = simulation('closes', { specs }, printing('Open', 'Close'));
+export const jams = simulation('jams', { specs }, printing('Open', 'Jam'));
+export const twice = simulation('twice', { specs }, printing('Open', 'Open'));
+export const silent = simulation('silent', { specs }, printing());
+export const plain = simulation('plain', printing('Open'));`,
+  'stricter/bin/java': editingJava('s/^Close == /Close == FALSE \\/\\\\ /'),
+  'broken/bin/java': editingJava('s/^Close == /Close = /'),
+};
+
+beforeAll(() => {
+  for (const name of ['node_modules', 'stricter/bin', 'broken/bin']) mkdirSync(join(folder, name), { recursive: true });
+  symlinkSync(join(import.meta.dirname, '..', '..'), join(folder, 'node_modules', 'kelpie-dst'));
+  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text, { mode: 0o755 });
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function kelpie(command: string, environment: Readonly<Record<string, string>> = {}) {
+  const env = { ...process.env, XDG_CACHE_HOME: join(folder, 'cache'), TLA2TOOLS_JAR: tlcPlace?.jar, ...environment };
+  return spawnSync(process.execPath, [bin, ...command.split(' ')], { cwd: folder, encoding: 'utf8', env });
+}
+
+const printedCommand = (stdout: string): string => /kelpie-dst (run .*--tlc.*)/.exec(stdout)?.[1]?.replaceAll("'", '') ?? '';
+
+describe.skipIf(tlcPlace === undefined)('with TLC', () => {
+  test('confirms a run', () => {
+    const { status, stdout } = kelpie('run --scenario closes --seed 1 --tlc --json');
+    expect(status).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', tlc: { specs: [{ module: 'Gate', result: 'confirmed', steps: 2 }] } });
+  });
+
+  test('fails a run whose steps TLC rejects and the simulator accepts', () => {
+    const stricter = { JAVA_HOME: join(folder, 'stricter') };
+    const first = kelpie('run --scenario closes --seed 1 --tlc', stricter);
+    expect(first).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC rejects steps that the simulator has accepted') });
+    expect(first.stdout).toMatch(/verdict spec-divergence.*confirms 0 steps of 0 of 1 spec/s);
+    expect(kelpie(printedCommand(first.stdout), stricter).status).toBe(1);
+  });
+
+  test('a disagreement in a storm fails it, replays, and stays in its directory', () => {
+    const storm = kelpie('storm --scenario closes --scenario jams --seeds 1 --workers 1 --tlc --out found');
+    expect(storm).toMatchObject({ status: 1, stdout: expect.stringContaining('1 of 2 runs passed, 1 failed') });
+    expect(storm.stdout).toContain('TLC disagrees on Gate: TLC finds the invariant Movable violated at Jam');
+    expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('TLC disagrees on Gate');
+    expect(kelpie(printedCommand(storm.stdout))).toMatchObject({ status: 1, stdout: expect.stringContaining('Movable violated at Jam') });
+    expect(kelpie('report found')).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC disagrees on Gate') });
+  });
+
+  test('agrees that a run diverges', () => {
+    const { status, stdout } = kelpie('run --scenario twice --seed 1 --tlc --json');
+    expect(status).toBe(1);
+    expect(JSON.parse(stdout)).toMatchObject({ tlc: { specs: [{ result: 'rejected' }] } });
+  });
+
+  test.each(['run --seed 1', 'storm --seeds 1 --workers 1'])('%s confirms nothing that TLC has not checked', (command) => {
+    expect(kelpie(`${command} --scenario silent --tlc`)).toMatchObject({
+      status: 3,
+      stdout: expect.stringContaining('TLC had nothing to check'),
+    });
+    const broken = kelpie(`${command} --scenario closes --tlc`, { JAVA_HOME: join(folder, 'broken') });
+    expect(broken).toMatchObject({ status: 3, stdout: expect.stringContaining('confirms 0 steps') });
+  });
+
+  test.each(['run', 'storm'])('%s exits before the first run without Java', (command) => {
+    const result = kelpie(`${command} --scenario closes --tlc`, { JAVA_HOME: join(folder, 'nowhere') });
+    expect(result).toMatchObject({
+      status: 2,
+      stdout: '',
+      stderr: expect.stringMatching(/--tlc: TLC needs Java.*install a Java runtime/s),
+    });
+  });
+});
+
+test.each([
+  ['run --scenario closes --tlc --tlc-jar missing.jar', 'kelpie-dst spec install-tlc'],
+  ['storm --scenario closes --tlc --tlc-jar missing.jar', 'kelpie-dst spec install-tlc'],
+  ['run --scenario plain --tlc', '--tlc: no spec describes plain'],
+  ['run --scenario closes --tlc-jar missing.jar', 'add --tlc'],
+])('%s is wrong usage', (command, message) => {
+  expect(kelpie(command)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(message) });
+});

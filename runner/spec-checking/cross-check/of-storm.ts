@@ -1,0 +1,46 @@
+/** `storm --tlc`: repeats a sample of the runs with recording, and has TLC check each against the specs for which it was chosen. */
+import type { SampledRun, SpecCrossCheck, StormCrossCheck } from '../../../reports/cross-check.js';
+import { caseAt, type Plan, runCommandOf } from '../../campaigns/storm/plan.js';
+import type { Project } from '../../cases/project.js';
+import { mappingsOf } from '../../commands/spec-names.js';
+import { runCase } from '../../runs/run-case.js';
+import { type CrossChecker, inParallel } from './cross-checker.js';
+import type { CrossCheckSample } from './sample.js';
+
+export interface StormToCheck {
+  readonly plan: Plan;
+  readonly project: Project;
+  readonly sample: CrossCheckSample;
+  readonly workers: number;
+  readonly signal: AbortSignal;
+}
+
+/** Undefined if it was interrupted. */
+export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck): Promise<StormCrossCheck | undefined> {
+  const { plan, project, sample, workers, signal } = storm;
+  const { catalogue } = project;
+  const chosen = sample.chosen();
+  const checkRun = async ({ candidate: { position, ...named }, modules }: (typeof chosen)[number]): Promise<SampledRun> => {
+    const again = await runCase(caseAt(plan, position, catalogue), { ...project.workers, record: true, signal });
+    const reason = `the run did not repeat itself: its trace hash was ${named.traceHash}, and now ${again.run.traceHash || 'none'}`;
+    const specs: SpecCrossCheck[] = [];
+    for (const module of modules) {
+      const isSame = again.run.traceHash === named.traceHash;
+      specs.push(isSame ? await checker.check(again, module) : { module, result: 'undecided', steps: 0, reason });
+    }
+    return { ...named, reproduce: runCommandOf(plan, [...checker.flags, ...project.flagsOf(named.scenario)], named.seed), specs };
+  };
+  try {
+    const runs = await inParallel(chosen, workers, checkRun);
+    const all = new Set(plan.scenarios.flatMap((id) => mappingsOf(catalogue, id).map(({ module }) => module)));
+    return {
+      version: checker.version,
+      runs,
+      unchecked: [...all].filter((name) => !chosen.some(({ modules }) => modules.includes(name))).sort(),
+    };
+  } catch (error) {
+    // An interrupted check must not hide the results of the storm.
+    if (signal.aborted) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,38 @@
+/** The cross-check in the `report.json` of a storm, from which `report` reads it back. */
+import { z } from 'zod';
+import { CROSS_CHECK_RESULTS, type StormCrossCheck } from '../../../reports/cross-check.js';
+import { SEED_SCHEMA } from '../../campaigns/storm/plan.js';
+
+const SPEC = z.object({
+  module: z.string(),
+  result: z.enum(CROSS_CHECK_RESULTS),
+  steps: z.int().min(0),
+  reason: z.string().optional(),
+  event: z.int().optional(),
+});
+
+export const CROSS_CHECK_SCHEMA = z.object({
+  version: z.string(),
+  runs: z.array(
+    z.object({
+      scenario: z.string(),
+      seed: SEED_SCHEMA,
+      events: z.int().min(0),
+      traceHash: z.string(),
+      reproduce: z.string(),
+      specs: z.array(SPEC),
+    }),
+  ),
+  unchecked: z.array(z.string()),
+});
+
+/** The cross-checks of shards as one. Undefined if there is none. */
+export function joinedCrossChecks(checks: readonly StormCrossCheck[]): StormCrossCheck | undefined {
+  const [first] = checks;
+  if (first === undefined) return undefined;
+  return {
+    version: first.version,
+    runs: checks.flatMap(({ runs }) => runs),
+    unchecked: first.unchecked.filter((module) => checks.every(({ unchecked }) => unchecked.includes(module))),
+  };
+}
