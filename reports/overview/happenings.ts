@@ -85,6 +85,7 @@ export class HappeningsWatch {
         kind,
         event: event.index,
         atMicros: event.at,
+        ...(kind === 'phase' && 'phase' in event.body ? { phase: String(event.body.phase) } : {}),
         host: event.node,
         words: words === undefined ? plainWords(event) : shownText(words),
       })),
@@ -157,7 +158,7 @@ export class HappeningsWatch {
 function kindOf(body: WorldEvent): Moment['kind'] | undefined {
   if (body.type === 'phase') return body.phase === 'setup' ? undefined : 'phase';
   if (body.type === 'boot') return body.reason === 'restart' ? 'restart' : undefined;
-  if (body.type === 'pause') return 'pause';
+  if (body.type === 'pause' || body.type === 'stop') return body.type;
   if (body.type === 'resume') return 'recovery';
   // Clients end by themselves, with the code 0 or none.
   if (body.type === 'exit') return (body.code ?? 0) === 0 ? undefined : 'death';

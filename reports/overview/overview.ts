@@ -10,9 +10,11 @@ export type Outcome = OperationOutcome | 'open';
 
 /** An event that changes which hosts work, or with which the system recovers. */
 export interface Moment {
-  readonly kind: 'phase' | 'death' | 'pause' | 'restart' | 'takeover' | 'recovery';
+  readonly kind: 'phase' | 'death' | 'stop' | 'pause' | 'restart' | 'takeover' | 'recovery';
   readonly event: number;
   readonly atMicros: Micros;
+  /** The phase that begins, for the kind `phase`. */
+  readonly phase?: string;
   /** Empty for a phase. */
   readonly host: NodeId;
   /** What happened, after the name of the host. */

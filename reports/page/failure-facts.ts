@@ -7,10 +7,9 @@ import { faultsSentence, turningSentence } from '../explanation-text.js';
 import { clockTime, counted, describeFault, describeNetwork, describeStrategy, duration, printable } from '../text.js';
 import type { FaultFacts, PageFacts, Rerun, Setting, TurningPoint } from './page-facts.js';
 import { spansOf } from './spans.js';
+import { type RecordedRun, wholeRunOf } from './whole-run.js';
 
-export interface Failure {
-  readonly run: Run;
-  readonly trace: readonly TraceEvent[];
+export interface Failure extends RecordedRun {
   readonly explanation: Explanation;
   /** The command that runs the case again. */
   readonly reproduce: string;
@@ -36,7 +35,7 @@ export function factsOf(failure: Failure): PageFacts {
   const [violation] = run.violations;
   const last = explanation.events.at(-1) ?? violation?.event ?? -1;
   const endMicros = trace[last]?.at ?? run.simMicros;
-  const subject = subjectOf(trace, last);
+  const subject = run.verdict === 'pass' ? undefined : subjectOf(trace, last);
   const turningPoint = turningPointOf(explanation, trace);
   const faultsNeeded = faultsSentence(explanation);
   const faults = faultsOf(failure, endMicros);
@@ -55,6 +54,7 @@ export function factsOf(failure: Failure): PageFacts {
     related: explanation.related,
     ...(subject === undefined ? {} : { subject }),
     ...(explanation.story && { story: explanation.story }),
+    ...(run.verdict === 'pass' ? { wholeRun: wholeRunOf(failure) } : {}),
     caveats: [
       ...(run.caveats ?? []).map(({ text }) => text),
       ...(explanation.outOfBudget === undefined ? [] : [explanation.outOfBudget]),

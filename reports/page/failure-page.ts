@@ -1,4 +1,5 @@
 /** The page of one failure as one HTML file. */
+import { timelineOf } from '../overview/timeline.js';
 import { escaped, htmlOf } from './document.js';
 import type { Failure } from './failure-facts.js';
 import { openSource, pageSource } from './page-source.js';
@@ -16,7 +17,12 @@ export interface PageAssets {
 export function failurePage(failure: Failure, assets: PageAssets, folders: readonly string[]): string {
   const source = withoutPaths(pageSource(failure), folders);
   const { facts, events } = openSource(source);
-  const lines = events.all(facts.events).map(({ host, words }) => `<li>${escaped(`${host} ${words}`.trim())}</li>`);
+  const { wholeRun } = facts;
+  const texts =
+    wholeRun === undefined
+      ? events.all(facts.events).map(({ host, words }) => `${host} ${words}`.trim())
+      : timelineOf(wholeRun).map(({ text }) => text);
+  const lines = texts.map((text) => `<li>${escaped(text)}</li>`);
   const { possible } = facts.rerun;
   return htmlOf({
     title: `${facts.kind}: ${facts.headline}`,

@@ -4,6 +4,7 @@ import type { Case, HistoryEvidence, Verdict } from '../../src/core/run.js';
 import type { LikelihoodPoint } from '../explanation.js';
 import type { Story } from '../story/story.js';
 import type { Span } from './spans.js';
+import type { WholeRun } from './whole-run.js';
 
 /** The moment at which the failure became likely. */
 export interface TurningPoint {
@@ -58,6 +59,8 @@ export interface PageFacts {
   readonly subject?: string;
   /** Of a simulation. Its lines take the place of `events`. */
   readonly story?: Story;
+  /** Of a run that has passed. The page opens on it. */
+  readonly wholeRun?: WholeRun;
   /** How the run differed from the real system, and what the explanation lacks. */
   readonly caveats: readonly string[];
   readonly spans: readonly Span[];

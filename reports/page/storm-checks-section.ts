@@ -41,7 +41,7 @@ function resultOf({ runsExercised, runsViolated }: InvariantFigures): string {
 export function checksSection(checks: StormChecks, namesScenarios: boolean): string {
   const rowOf = (invariant: InvariantFigures): readonly string[] => {
     const { id, statement = '', runsExercised, example } = invariant;
-    const seed = example === undefined ? '' : `${example.seed}${namesScenarios ? ` of ${example.scenario}` : ''}`;
+    const seed = example === undefined ? '' : `seed ${example.seed}${namesScenarios ? `, ${example.scenario}` : ''}`;
     return [
       `<b>${text(id)}</b> <span class="hint">${text(statement)}</span>`,
       resultOf(invariant),
@@ -53,7 +53,7 @@ export function checksSection(checks: StormChecks, namesScenarios: boolean): str
     const isOpen = place < OPEN_GROUPS || invariants.some(({ runsViolated }) => runsViolated > 0);
     const figures = [stormInvariantsText({ ...checks, invariants }) ?? '', note].filter((part) => part !== '').join('; ');
     const rows =
-      invariants.length === 0 ? '' : table(['Invariant', 'Result', 'Runs that exercised it', 'First seed'], invariants.map(rowOf));
+      invariants.length === 0 ? '' : table(['Invariant', 'Result', 'Runs that exercised it', 'First such run'], invariants.map(rowOf));
     return `<details class="invariants"${isOpen ? ' open' : ''}><summary><b>${text(title)}</b> ${text(figures)}</summary>${rows}</details>`;
   });
   if (groups.length === 0) return '';

@@ -14,7 +14,7 @@ import { type OwnSimulator, ownSimulator } from './own-simulator.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withoutLocalPaths } from '../../reports/shell-command.js';
 
-export interface ExplainedRun {
+export interface ExplainedRun extends Pick<Failure, 'overview' | 'tlc'> {
   readonly outcome: CaseOutcome;
   readonly reproduce: string;
   readonly shrink?: string;
@@ -61,7 +61,7 @@ export async function writeFailurePage(
 }
 
 async function pageOf(
-  { outcome, reproduce, shrink, explanation }: ExplainedRun,
+  { outcome, reproduce, shrink, explanation, overview, tlc }: ExplainedRun,
   project: Pick<Project, 'catalogue' | 'moduleOf'>,
 ): Promise<string> {
   const { run, trace } = outcome;
@@ -72,6 +72,8 @@ async function pageOf(
   const failure: Failure = {
     run,
     trace,
+    ...(overview && { overview }),
+    ...(tlc && { tlc }),
     explanation: explanation ?? explain(run, trace),
     reproduce: withoutLocalPaths(reproduce, process.cwd()),
     ...(shrink === undefined ? {} : { shrink: withoutLocalPaths(shrink, process.cwd()) }),

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Overview } from '../../reports/overview/overview.js';
 import type { Failure } from '../../reports/page/failure-facts.js';
 import type { Run } from '../../src/core/run.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -125,6 +126,28 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
     expect(html.match(/default-src[^"]*/)?.[0]).toMatch(
       /^default-src &#39;none&#39;; style-src &#39;sha256-\S+; script-src &#39;sha256-\S+; worker-src blob:; base-uri &#39;none&#39;; form-action &#39;none&#39;$/,
     );
+  });
+});
+
+describe.skipIf(!hasChromium)('the page of a pass', () => {
+  test('opens on the whole run, and leads into a moment', async () => {
+    const { code, stdout } = kelpie('run', '--seed', '42', '--html', 'pass.html', '--json');
+    const { overview } = JSON.parse(stdout) as { readonly overview: Overview };
+    const deaths = overview.moments.filter(({ kind }) => kind === 'death');
+    expect([code, deaths.length > 0]).toEqual([0, true]);
+    const page = await opened('pass.html');
+    expect(await page.locator('.run-chart .name').count()).toBe(overview.hosts.length);
+    expect(await page.locator('.run-chart .request').count()).toBe(overview.operations.total);
+    expect(await page.locator('.run-chart .death').count()).toBe(deaths.length);
+    expect(await page.locator('.checked th').first().innerText()).toBe('KelpieWAL');
+    const widthOfFault = async (): Promise<number> => Number(await page.locator('.run-chart .active').first().getAttribute('width'));
+    const before = await widthOfFault();
+    await page.getByRole('button', { name: 'Around the faults' }).click();
+    expect(await widthOfFault()).toBeGreaterThan(before);
+    await page.locator('.run-chart .death').first().click();
+    expect(await page.locator('.details h2').innerText()).toBe(`${deaths[0]?.host} ${deaths[0]?.words}`);
+    expect(await page.evaluate('window.scrollY')).toBeGreaterThan(0);
+    await close(page);
   });
 });
 

@@ -86,7 +86,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/files/size-limit.command.test.ts': { seconds: 21, sample: /a trace that does not fit/ },
   'runner/output/printed-text.command.test.ts': { seconds: 16, sample: /command 0:/ },
   'runner/output/secrets.command.test.ts': { seconds: 19, sample: /a failing test|races shows/ },
-  'runner/pages/pages.command.test.ts': { seconds: 16, sample: /follows causes|shows it as text/ },
+  'runner/pages/pages.command.test.ts': { seconds: 16, sample: /follows causes|shows it as text|the whole run/ },
   'runner/pages/story-page.command.test.ts': { seconds: 9 },
   'runner/real-node/kelpie-node.test.ts': { seconds: 33, sample: /two nodes serve a client/ },
   'runner/real-node/kelpie-nodes.command.test.ts': { seconds: 50, sample: /kelpie-nodes.sim/ },

@@ -9,6 +9,7 @@ import { Diagram } from './diagram.js';
 import { button, element } from './dom.js';
 import { historyDrawing } from './history-drawing.js';
 import { Log } from './log.js';
+import { PassOverview } from './pass-overview.js';
 import { rowsOf } from '../story-rows.js';
 import { SideBySide } from './side-by-side.js';
 import { Strip } from './strip.js';
@@ -33,6 +34,8 @@ export class FailureView {
   readonly #more = element('p', { class: 'more' });
   readonly #scroller: HTMLElement;
   readonly #beside: SideBySide | undefined;
+  /** Of a run that has passed. */
+  readonly #overview: PassOverview | undefined;
   #level = 0;
   #picked: number | undefined;
 
@@ -43,7 +46,8 @@ export class FailureView {
     this.#diagram = new Diagram(facts, events, pick);
     this.#strip = new Strip(facts, events, pick);
     this.#details = new Details(events, pick, facts.commands.again);
-    this.#log = new Log(events, facts.last, pick, () => this.#filtered());
+    this.#overview = facts.wholeRun && new PassOverview(page, facts.wholeRun, (index) => this.#enter(index));
+    this.#log = new Log(events, this.#overview === undefined ? facts.last : -1, pick, () => this.#filtered());
     const parting = facts.story?.parting;
     this.#beside = parting && new SideBySide(page, parting, pick);
     this.#levels = [...LEVELS, ...(parting === undefined ? [] : [BESIDE])].map((name, level) =>
@@ -79,7 +83,9 @@ export class FailureView {
       element(
         'div',
         { class: 'bar' },
-        element('span', { class: 'levels', role: 'group', 'aria-label': 'How much is shown' }, ...this.#levels),
+        this.#overview === undefined
+          ? element('span', { class: 'levels', role: 'group', 'aria-label': 'How much is shown' }, ...this.#levels)
+          : button({}, () => window.scrollTo(0, 0), '↑ Back to the whole run'),
         legend,
       ),
       this.#scroller,
@@ -90,7 +96,7 @@ export class FailureView {
     this.root = element(
       'div',
       { class: 'failure' },
-      summary(facts, pick),
+      this.#overview?.root ?? summary(facts, pick),
       ...(facts.history === undefined ? [] : [historyDrawing(facts.history)]),
       element('main', {}, left, right),
       facts.commands.again === '' ? '' : commandBar(facts.commands),
@@ -100,8 +106,11 @@ export class FailureView {
 
   /** Call this when the page is in the document: lines are drawn where the text has come to stand. */
   open(): void {
+    const { wholeRun } = this.#page.facts;
+    this.#picked = wholeRun && (wholeRun.faults.find(({ fired }) => fired)?.event ?? 0);
     this.fit();
     this.setLevel(0);
+    if (this.#picked !== undefined) return this.pick(this.#picked);
     this.#details.show(this.#page.facts.last);
     this.#log.show(this.#diagram.rows, this.#page.facts.last);
     this.#showFailure();
@@ -116,7 +125,8 @@ export class FailureView {
   }
 
   setLevel(level: number): void {
-    this.#level = Math.min(Math.max(level, 0), this.#levels.length - 1);
+    // Nothing led to a failure in a pass, so it only has all events.
+    this.#level = this.#overview === undefined ? Math.min(Math.max(level, 0), this.#levels.length - 1) : LEVELS.length - 1;
     for (const [place, one] of this.#levels.entries()) one.setAttribute('aria-pressed', String(place === this.#level));
     this.#draw();
   }
@@ -146,7 +156,9 @@ export class FailureView {
 
   /** Gives the diagram the height that the window has left. */
   fit(): void {
-    const above = this.root.querySelector('main')?.offsetTop ?? 0;
+    this.#overview?.draw();
+    // Below the overview of a pass, the diagram has a screen of its own.
+    const above = this.#overview === undefined ? (this.root.querySelector('main')?.offsetTop ?? 0) : 0;
     // In a narrow window, the log stands between the diagram and the commands.
     const isWide = window.innerWidth > NARROW;
     const taken = above + (isWide ? (this.root.querySelector<HTMLElement>('.commands')?.offsetHeight ?? 0) : 0);
@@ -154,6 +166,13 @@ export class FailureView {
     this.#diagram.draw();
     if (this.#level === LEVELS.length) this.#beside?.draw();
     this.#strip.draw(this.#diagram.rows);
+  }
+
+  /** Goes from the overview to the events of a moment. */
+  #enter(index: number): void {
+    this.pick(index);
+    this.#diagram.root.querySelector(`[data-index="${index}"] .what`)?.scrollIntoView({ block: 'center', inline: 'center' });
+    this.root.querySelector('main')?.scrollIntoView();
   }
 
   #rows(): readonly PageEvent[] {

@@ -34,6 +34,7 @@ export class Strip {
     const width = Math.max(300, this.root.clientWidth);
     const x = (micros: number): number => LEFT + ((width - LEFT - RIGHT) * Math.min(micros, this.#endMicros)) / this.#endMicros;
     const { likelihood, spans } = this.#facts;
+    const hasFailed = this.#facts.verdict !== 'pass';
     const hosts = this.#hosts();
     const top = likelihood.length === 0 ? 0 : CURVE;
     const height = top + hosts.length * LINE + 20;
@@ -85,12 +86,14 @@ export class Strip {
           width,
           height,
           role: 'img',
-          'aria-label': `The whole run of ${roughly(this.#endMicros)}: hosts, faults and the failure at its end`,
+          'aria-label': `The whole run of ${roughly(this.#endMicros)}: hosts, faults${hasFailed ? ' and the failure at its end' : ''}`,
         },
         ...this.#curve(x),
         ...lines,
         ...frame,
-        drawing('line', { class: 'failure', x1: x(this.#endMicros), x2: x(this.#endMicros), y1: 0, y2: height - 14 }),
+        hasFailed
+          ? drawing('line', { class: 'failure', x1: x(this.#endMicros), x2: x(this.#endMicros), y1: 0, y2: height - 14 })
+          : undefined,
         drawing('text', { x: LEFT, y: height - 2 }, '0 s'),
         drawing('text', { x: LEFT + (width - LEFT) / 2, y: height - 2, 'text-anchor': 'middle' }, caption),
         drawing('text', { x: width - RIGHT, y: height - 2, 'text-anchor': 'end' }, roughly(this.#endMicros)),

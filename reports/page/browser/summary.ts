@@ -5,8 +5,7 @@ import { button, element } from './dom.js';
 const PENDING_MAX = 3;
 
 export function summary(facts: PageFacts, onPick: (index: number) => void): HTMLElement {
-  const { kind, headline, expected, seen, where, pending, faultsNeeded, turningPoint: turn, verdict } = facts;
-  const passes = verdict === 'pass';
+  const { kind, headline, expected, seen, where, pending, faultsNeeded, turningPoint: turn } = facts;
   const rows: Node[] = [];
   const row = (name: string, mark: string, ...text: readonly (Node | string)[]): void => {
     rows.push(element('dt', { class: mark }, name), element('dd', {}, ...text));
@@ -31,7 +30,7 @@ export function summary(facts: PageFacts, onPick: (index: number) => void): HTML
   return element(
     'header',
     { class: 'summary' },
-    element('h1', {}, element('b', { class: passes ? 'passes' : '' }, `${kind}: `), element('bdi', {}, headline)),
+    element('h1', {}, element('b', {}, `${kind}: `), element('bdi', {}, headline)),
     element('dl', {}, ...rows),
   );
 }
