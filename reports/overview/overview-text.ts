@@ -29,9 +29,16 @@ export function overviewLines(overview: Overview, paint: ChalkInstance, verbose:
   ];
 }
 
-/** A text that is folded under its own beginning. @param width of the head, without its colours */
-const hanging = (head: string, width: number, text: string): string[] =>
-  folded(text, WIDTH - width).map((line, at) => `${at === 0 ? head : ' '.repeat(width)}${line}`);
+/** A text that is folded under its own beginning, after a comma or semicolon where possible. @param width of the head, without its colours */
+function hanging(head: string, width: number, text: string): string[] {
+  const lines: string[] = [];
+  for (const clause of text.split(/(?<=[,;]) /).flatMap((part) => folded(part, WIDTH - width))) {
+    const last = lines.at(-1);
+    if (last !== undefined && width + last.length + 1 + clause.length <= WIDTH) lines[lines.length - 1] = `${last} ${clause}`;
+    else lines.push(clause);
+  }
+  return lines.map((line, at) => `${at === 0 ? head : ' '.repeat(width)}${line}`);
+}
 
 function timelineLines(overview: Overview, paint: ChalkInstance, verbose: boolean): string[] {
   const all = timelineOf(overview);
@@ -79,10 +86,10 @@ function checkLines({ specs, invariants }: Checks, verbose: boolean): string[] {
     const head = `  ${spec.module.padEnd(width)}  ${counted(spec.steps, 'step').padStart(10)}  `;
     return hanging(head, head.length, specText(spec, verbose)).map((line) => line.trimEnd());
   });
-  const otherSpecs = others.map(({ module, steps }) => `${module}\u00a0${steps}`).join(', ');
+  const otherSpecs = others.map(({ module, steps }) => `${module} ${steps}`).join(', ');
   return [
     ...specLines,
-    ...(others.length === 0 ? [] : hanging('  ', 2, `steps of other specs: ${otherSpecs}`).map((line) => line.replaceAll('\u00a0', ' '))),
+    ...(others.length === 0 ? [] : hanging('  ', 2, `steps of other specs: ${otherSpecs}`)),
     ...otherInvariantLines(invariants, specs.length > 0, verbose),
   ];
 }

@@ -68,7 +68,7 @@ async function parseAndCall(): Promise<void> {
   const parser = yargs(given.map((argument) => (argument === '-' ? STANDARD_INPUT : argument)))
     .scriptName('kelpie-dst')
     .usage(
-      '$0 <command>\n\nRuns your distributed system in one process with simulated time, network and disk. A seed makes every failure replayable.',
+      '$0 <command>\n\nDeterministic simulation testing. Runs the Kelpie actor runtime, or your own system, under faults with simulated time, network and disk. Each run is checked against invariants and TLA+ specs, and TLC can confirm it. A seed makes a failure replayable. Start with: $0 run --seed 42',
     )
     // Without this, yargs would translate parts of the help.
     .locale('en')

@@ -9,19 +9,9 @@ interface Entry {
 }
 
 export const COMMANDS: Readonly<Record<string, Entry>> = {
-  init: {
-    command: 'init [folder]',
-    describe: 'Write a first simulation, its test, a config and a CI workflow into a project',
-    load: async () => (await import('./init.js')).initCommand,
-  },
-  races: {
-    command: 'races <file>',
-    describe: 'Find races and partial writes in a service, without assertions',
-    load: async () => (await import('./races.js')).racesCommand,
-  },
   run: {
     command: 'run',
-    describe: 'Run one seed of a scenario under faults',
+    describe: 'Run one seed under faults, against invariants and TLA+ specs; --tlc has TLC confirm it',
     load: async () => (await import('./run.js')).runCommand,
   },
   storm: {
@@ -33,6 +23,16 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     command: 'replay <what>',
     describe: 'Run a saved failure again, and say whether it is still there',
     load: async () => (await import('./replay.js')).replayCommand,
+  },
+  spec: {
+    command: 'spec',
+    describe: 'Check the TLA+ specs and runs against them, measure coverage, replay counterexamples, install TLC',
+    load: async () => (await import('./spec.js')).specCommand,
+  },
+  list: {
+    command: 'list <catalogue>',
+    describe: 'List the scenarios, faults, invariants, specs or known bugs',
+    load: async () => (await import('./list.js')).listCommand,
   },
   bugs: {
     command: 'bugs [ids..]',
@@ -54,15 +54,15 @@ export const COMMANDS: Readonly<Record<string, Entry>> = {
     describe: 'Try every schedule of a small case, or every fault at every crash point, up to a bound',
     load: async () => (await import('./explore.js')).exploreCommand,
   },
-  list: {
-    command: 'list <catalogue>',
-    describe: 'List the scenarios, faults, invariants, specs or known bugs',
-    load: async () => (await import('./list.js')).listCommand,
+  init: {
+    command: 'init [folder]',
+    describe: 'Write a first simulation, its test, a config and a CI workflow into a project',
+    load: async () => (await import('./init.js')).initCommand,
   },
-  spec: {
-    command: 'spec',
-    describe: 'Check the TLA+ specs and runs against them, measure coverage, replay counterexamples, install TLC',
-    load: async () => (await import('./spec.js')).specCommand,
+  races: {
+    command: 'races <file>',
+    describe: 'Find races and partial writes in a service, without assertions',
+    load: async () => (await import('./races.js')).racesCommand,
   },
   'check-history': {
     command: 'check-history <files..>',
