@@ -10,7 +10,7 @@ import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
 import { FAILURE_REPORT_FLAGS, pageText, wantsColour } from './flags.js';
 import { interruptible } from './interrupt.js';
 import { judgedRun } from '../runs/judged-run.js';
-import { type FirstDifference, firstDifference, judgeReplay, type Replayed } from '../runs/replay.js';
+import { type FirstDifference, firstDifference, judgeRechecked, judgeReplay, type Replayed } from '../runs/replay.js';
 import { type CaseOutcome, runCase } from '../runs/run-case.js';
 import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase, seedFlagsOf } from '../cases/seed-case.js';
@@ -22,13 +22,16 @@ import { checkRun } from '../campaigns/determinism/check-run.js';
 import { FailureFile } from '../pages/failure-file.js';
 import { withTrace } from '../runs/with-trace.js';
 import { jsonDocument } from '../../reports/json-document.js';
-import { printJson, printText } from '../output/print.js';
+import { printError, printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
 import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
 import { DEBUG_FLAGS, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
 import { debugRun } from '../runs/debug-run.js';
 import { openOneWithNotice } from './built-in-notice.js';
+import { messageOf } from '../../src/core/values.js';
+import type { CaseFile } from '../cases/case.js';
+import { type Commands, recheckOf, saveNearby } from '../campaigns/recheck/recheck-case.js';
 
 const REPLAY_FLAGS = {
   ...SEED_CASE_FLAGS,
@@ -64,24 +67,30 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const { what, scenario, bug, html, json, color, verbose, when, logs } = args;
   const debugging = debuggingOf(args);
   const page = html === undefined ? undefined : await FailureFile.probe(html);
-  const { run, expected, log, files, project, ...commands } = await beforeOf(what, { scenario, bug, json }, signal);
+  const before = await beforeOf(what, { scenario, bug, json }, signal);
+  const { expected, file, project } = before;
   const { workers } = project;
   await exploreFirst(signal, project.catalogue);
   const ran = await (debugging === undefined
-    ? runCase(run, { ...workers, signal, record: logs })
-    : debugRun(run, project.catalogue, debugging));
+    ? runCase(before.run, { ...workers, signal, record: logs })
+    : debugRun(before.run, project.catalogue, debugging));
   if (logs) printLogs(ran.trace, json);
   // That it differs elsewhere is seen only there.
-  const first = expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, project, { signal })).outcome : ran;
-  const judged = judgeReplay(expected, first.run);
-  const again = (): Promise<CaseOutcome> => runCase(run, { ...workers, signal, record: true });
+  const own = expected.verdict === 'nondeterminism' && ran.completed ? (await checkRun(ran, project, { signal })).outcome : ran;
+  const recheck = file === undefined ? undefined : await recheckOf(file, own.run, project, signal);
+
+  const run = recheck?.failing ?? before.run;
+  const first = recheck?.failing === undefined ? own : await runCase(run, { ...workers, signal });
+  const judged = recheck === undefined ? judgeReplay(expected, first.run) : judgeRechecked(expected, first.run, recheck);
+  const record = (one: Case): Promise<CaseOutcome> => runCase(one, { ...workers, signal, record: true });
   const explainer = first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { when: whenBudget(when) });
   const outcome = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
+  const commands = recheck?.failing === undefined ? before.commands : await saveNearby(what, outcome, project).catch(unsaved(before));
   const isNondeterministic = isWrittenAsSeed(what) && judged.outcome !== 'reproduced';
   const replayed: Replayed = {
     ...judged,
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
-    ...(judged.outcome === 'reproduced' ? {} : await differenceFrom({ log, files }, outcome, again)),
+    ...(judged.outcome === 'reproduced' ? {} : await differenceFrom(file, first === own ? outcome : own, () => record(before.run))),
   };
   const style = { colour: wantsColour(color, process.stdout, process.env), verbose };
   const explanation = await explainer?.explain(outcome);
@@ -92,19 +101,31 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
     ...commands,
   };
   // A run that passes has not been recorded yet.
-  const recorded = page === undefined || !outcome.completed || outcome.trace.length > 0 ? outcome : await again();
+  const recorded = page === undefined || !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run);
   await page?.write({ outcome: recorded, ...commands, ...(explanation === undefined ? {} : { explanation }) }, project);
   if (json) printJson(documentOf(replayed, input));
   else printText(`${textOf(replayed, input, style)}${page === undefined ? '' : pageText(page.path)}`);
+  if (replayed.outcome === 'unknown') return EXIT.undecided;
+  // A nearby case that fails only once is no pass either.
+  if (recheck?.failing !== undefined) return EXIT.bug;
   return outcome.run.verdict === 'pass' && replayed.outcome !== 'drifted' && !isNondeterministic ? EXIT.clean : EXIT.bug;
 }
 
+/** A file that cannot be written does not hide the failure. The same command finds it again. */
+const unsaved =
+  ({ commands }: Before) =>
+  (error: unknown): Commands => {
+    printError(`the nearby case could not be saved: ${messageOf(error)}`);
+    return { reproduce: commands.reproduce };
+  };
+
 /** A run that passes has not been recorded yet. */
 async function differenceFrom(
-  { log, files = {} }: Pick<Before, 'log' | 'files'>,
+  file: CaseFile | undefined,
   outcome: CaseOutcome,
   again: () => Promise<CaseOutcome>,
 ): Promise<Pick<Replayed, 'differs' | 'changedFiles'>> {
+  const { log, files = {} } = file ?? {};
   if (log === undefined || !outcome.completed) return {};
   const { trace, run } = outcome.trace.length > 0 ? outcome : await again();
   const differs = firstDifference(log, logOf(trace).slice(0, log.length));
@@ -118,10 +139,9 @@ interface Before {
   readonly project: Project;
   readonly run: Case;
   readonly expected: Expected;
-  readonly reproduce: string;
-  readonly shrink?: string;
-  readonly log?: readonly string[] | undefined;
-  readonly files?: Readonly<Record<string, string>> | undefined;
+  readonly commands: Commands;
+  /** Absent for a seed. */
+  readonly file?: CaseFile;
 }
 
 async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 'bug' | 'json'>, signal: AbortSignal): Promise<Before> {
@@ -136,30 +156,28 @@ async function beforeOf(what: string, flags: Pick<ReplayArguments, 'scenario' | 
       project,
       run,
       expected: expectedOf(verdictOf(first)),
-      reproduce: toolCommand('replay', ...same),
-      shrink: toolCommand('shrink', ...same),
+      commands: { reproduce: toolCommand('replay', ...same), shrink: toolCommand('shrink', ...same) },
     };
   }
   refuseSeedFlags(what, flags);
   const { file, project } = await readSavedCase(what, flags.scenario);
-  const { case: run, expected, log, files } = file;
+  const { case: run, expected } = file;
   const same = [pathWord(what), ...flagWords('scenario', flags.scenario)];
   const isSmall = what.endsWith('.min.json');
   return {
     project,
     run,
     expected,
-    reproduce: toolCommand('replay', ...same),
-    log,
-    files,
-    ...(isSmall ? {} : { shrink: toolCommand('shrink', ...same) }),
+    file,
+    commands: { reproduce: toolCommand('replay', ...same), ...(isSmall ? {} : { shrink: toolCommand('shrink', ...same) }) },
   };
 }
 
-function documentOf({ outcome, explanation, differs, changedFiles }: Replayed, ran: RunReportInput): string {
+function documentOf({ outcome, explanation, recheck, differs, changedFiles }: Replayed, ran: RunReportInput): string {
   const document = {
     outcome,
     explanation,
+    ...(recheck === undefined ? {} : { recheck }),
     ...(differs === undefined ? {} : { differs }),
     ...(changedFiles === undefined ? {} : { changedFiles }),
     ...judgedRun(ran),
@@ -169,10 +187,20 @@ function documentOf({ outcome, explanation, differs, changedFiles }: Replayed, r
   return jsonDocument(document);
 }
 
-function textOf({ outcome, explanation, differs, changedFiles }: Replayed, ran: RunReportInput, style: TerminalOptions): string {
+function textOf({ outcome, explanation, recheck, differs, changedFiles }: Replayed, ran: RunReportInput, style: TerminalOptions): string {
   const reporter = terminalReporter(style);
   const changed = changedFiles === undefined ? '' : `Changed since the case was saved: ${printable(changedFiles.join(', '))}\n`;
-  return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${explanation}\n${changed}${differs === undefined ? '' : differenceText(differs)}`;
+  return `${reporter.opening?.(ran.run.case) ?? ''}${reporter.report(ran)}\n${outcome}: ${printable(explanation)}\n${recheckText(recheck)}${changed}${differs === undefined ? '' : differenceText(differs)}`;
+}
+
+/** So many other failures are named. */
+const OTHERS_MAX = 3;
+
+function recheckText(recheck: Replayed['recheck']): string {
+  if (recheck === undefined) return '';
+  const tried = recheck.runs === 0 ? [] : [`Tried: ${recheck.tried}`];
+  const others = recheck.otherFailures.slice(0, OTHERS_MAX).map((other) => `Another failure showed there: ${other}`);
+  return [...tried, ...others].map((line) => `${printable(line)}\n`).join('');
 }
 
 const differenceText = ({ line, before, now }: FirstDifference): string =>

@@ -22,7 +22,13 @@ export interface CaseOrder {
 }
 
 export type CaseAnswer =
-  | { readonly kind: 'done'; readonly verdict: CaseVerdict; readonly trace: readonly TraceEvent[]; readonly run?: Run }
+  | {
+      readonly kind: 'done';
+      readonly verdict: CaseVerdict;
+      readonly trace: readonly TraceEvent[];
+      readonly hasFired: boolean;
+      readonly run?: Run;
+    }
   /** The catalogue does not have the parts of the case. */
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -47,6 +53,7 @@ export default async function judge(order: CaseOrder): Promise<CaseAnswer> {
     kind: 'done',
     verdict: { ...verdictOf(simulated.run, effects.digest()), work: workOf(simulated.run) },
     trace: simulated.trace,
+    hasFired: simulated.run.faults.some(({ fired }) => fired > 0),
     ...(order.record === true && { run: simulated.run }),
   };
 }

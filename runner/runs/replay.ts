@@ -1,19 +1,22 @@
 /** Compares a run with an earlier result of the same case. */
 import { masked } from '../../reports/credentials.js';
 import type { Run } from '../../src/core/run.js';
+import type { Recheck } from '../campaigns/recheck/recheck.js';
 import { type Expected, failsAlike, verdictOf } from './case-verdict.js';
 import { signatureOf, unmaskedSignatureOf } from './signature.js';
 
 /**
  * `reproduced`: the same events and the same verdict. `drifted`: the same verdict after other events. `changed`: it fails in another way.
- * `gone`: it passes.
+ * `gone`: it passes, and so does the search around it. `unknown`: it passes, but nothing that could show the failure was tried.
  */
-export type ReplayOutcome = 'reproduced' | 'drifted' | 'changed' | 'gone';
+export type ReplayOutcome = 'reproduced' | 'drifted' | 'changed' | 'gone' | 'unknown';
 
 export interface Replayed {
   readonly outcome: ReplayOutcome;
   /** The outcome in one sentence. */
   readonly explanation: string;
+  /** What was searched because the saved case passes. */
+  readonly recheck?: Pick<Recheck, 'tried' | 'runs' | 'otherFailures'>;
   /** The first difference from the saved log. Absent if there is none, or no log. */
   readonly differs?: FirstDifference;
   /** Files of the project that the programs read, and that have changed since the case was saved. Absent if there are none. */
@@ -28,10 +31,12 @@ export interface FirstDifference {
   readonly now: string | null;
 }
 
+const nameOf = ({ invariant, signature }: Expected): string => (invariant === 'assert' ? 'the failure' : (invariant ?? signature));
+
 export function judgeReplay(expected: Expected, run: Run): Replayed {
   const sameEvents = expected.traceHash === run.traceHash;
   const hashes = `trace hash ${run.traceHash || 'none'}, before ${expected.traceHash || 'none'}`;
-  const what = expected.invariant === 'assert' ? 'the failure' : (expected.invariant ?? expected.signature);
+  const what = nameOf(expected);
   if (run.verdict === 'pass' && expected.verdict !== 'pass') {
     const why = sameEvents ? 'the same events are no longer judged a failure' : 'other events happen now';
     const limit = (run.caveats ?? []).length > 0 ? '. Its caveat limits what this pass shows' : '';
@@ -45,12 +50,31 @@ export function judgeReplay(expected: Expected, run: Run): Replayed {
   return { outcome: 'drifted', explanation: `${what} again, after other events (${hashes}): ${why}` };
 }
 
+/**
+ * The outcome of a saved failure that passes now.
+ * @param run of the failing case that the recheck has found, or else of the saved one.
+ */
+export function judgeRechecked(expected: Expected, run: Run, { tried, runs, otherFailures }: Recheck): Replayed {
+  const recheck = { tried, runs, otherFailures };
+  if (run.verdict !== 'pass') {
+    const isAlike = failsAgain(expected, run);
+    const how = isAlike ? `${nameOf(expected)} again` : `there is another failure: ${signatureOf(run)}`;
+    const explanation = `${how}, in the nearby case above. The saved case passes, but only because the code has changed around it`;
+    return { outcome: isAlike ? 'drifted' : 'changed', explanation, recheck };
+  }
+  if (runs > 0) return { ...judgeReplay(expected, run), recheck };
+  const explanation = `the case passes, but that does not show a fix: ${tried}. Search again with the command that found it`;
+  return { outcome: 'unknown', explanation, recheck };
+}
+
+export const isSameFailure = (expected: Expected, other: Expected): boolean => failsAlike(withoutLine(expected), withoutLine(other));
+
 /** Whether the same invariant is violated again, not necessarily first. */
 function failsAgain(expected: Expected, run: Run): boolean {
   if (run.verdict === 'pass') return expected.verdict === 'pass';
   const failures = run.violations.length === 0 ? [run] : run.violations.map((violation) => ({ ...run, violations: [violation] }));
   const verdicts = failures.flatMap((failure) => [verdictOf(failure), { ...verdictOf(failure), signature: unmaskedSignatureOf(failure) }]);
-  return verdicts.some((verdict) => failsAlike(withoutLine(expected), withoutLine(verdict)));
+  return verdicts.some((verdict) => isSameFailure(expected, verdict));
 }
 
 /** An edit above a `throw` moves it. No other number is left in a signature. */

@@ -45,8 +45,10 @@ const SETUP_SEED = Number.MAX_SAFE_INTEGER;
 
 const MISSED: Caveat = {
   id: 'races/not-held',
-  text: "The app no longer sends the message at which this case holds or interrupts it, so the case has tried nothing. Run 'kelpie-dst races' again.",
+  text: 'The app no longer sends the message at which this case holds or interrupts it, so this run has tried nothing.',
 };
+
+export const hasMissedItsHold = ({ caveats = [] }: Run): boolean => caveats.some(({ id }) => id === MISSED.id);
 
 const SENTENCES: Sentences<RacesEvent> = {
   'races.send': ({ name, isRetry }) => `${isRetry ? 'retries' : 'sends'} the request ${name}`,
@@ -117,7 +119,7 @@ export function caseOf(plan: Plan, seed: number, faults: readonly FaultDraw[] = 
   };
 }
 
-const planOf = (workload: Workload): Plan => workload['plan'] as unknown as Plan;
+export const planOf = (workload: Workload): Plan => workload['plan'] as unknown as Plan;
 
 const keyOf = ({ seed, workload }: Case): string => canonical([seed, workload['plan']]);
 /** The habits on which the data after the setup depends. */

@@ -16,6 +16,8 @@ export interface Rerun {
   readonly verdict: CaseVerdict;
   /** Empty unless it was recorded. */
   readonly trace: readonly TraceEvent[];
+  /** Whether any fault fired. Absent if the run did not complete. */
+  readonly hasFired?: boolean;
 }
 
 export type Rerunner = (variation: Variation, isRecorded: boolean) => Promise<Rerun>;

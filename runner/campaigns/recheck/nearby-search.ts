@@ -1,0 +1,99 @@
+/** Runs the nearby cases of a simulation until one fails as the saved one did. It is bounded by work, so every machine gives the same report. */
+import { counted } from '../../../reports/text.js';
+import type { Catalogue } from '../../../src/core/catalogue.js';
+import { isServerError } from '../../../src/core/real-servers.js';
+import type { Case } from '../../../src/core/run.js';
+import type { StepAddress } from '../../../src/core/steps.js';
+import { canonical } from '../../../src/core/trace.js';
+import type { CaseFile } from '../../cases/case.js';
+import { find } from '../../cases/catalogue.js';
+import type { Project } from '../../cases/project.js';
+import { CasePool } from '../../runs/case-pool.js';
+import { isSameFailure } from '../../runs/replay.js';
+import type { Refusal } from '../../runs/simulate-case.js';
+import { WatchedPool } from '../../runs/watched-pool.js';
+import { WORK_PER_SECOND, WorkBudget } from '../../runs/work.js';
+import type { Observed } from '../crash-points/crash-points.js';
+import type { TrialOrder } from '../crash-points/trial-worker.js';
+import { type Aims, nearbyCases, nearestSteps } from './nearby-cases.js';
+import type { Recheck } from './recheck.js';
+
+const RUNS_MAX = 200;
+/** Even of a system whose runs use up the budget. */
+const RUNS_MIN = 8;
+const WORK = 8 * WORK_PER_SECOND;
+const STEPS_WORKER = new URL('../crash-points/trial-worker.js', import.meta.url);
+
+/** The steps that the host of each aimed fault takes today, after the aimed faults before it. */
+async function aimsOf(run: Case, pool: WatchedPool, catalogueUrl: URL): Promise<Aims> {
+  const aims = new Map<string, readonly StepAddress[]>();
+  const earlier: Case['faults'][number][] = [];
+  for (const fault of run.faults) {
+    if (fault.before === undefined) continue;
+    const trial = { run: { ...run, faults: earlier }, servers: [fault.before.host], downMax: Number.POSITIVE_INFINITY, listsSteps: true };
+    const attempt = await pool.run<TrialOrder, Observed | Refusal>(STEPS_WORKER, { trial, catalogueUrl: catalogueUrl.href });
+    const seen = attempt.kind === 'answered' && typeof attempt.answer !== 'string' ? attempt.answer.steps : [];
+    const steps = seen.flatMap(({ host, step, occurrences }) => occurrences.map((occurrence) => ({ host, step, occurrence })));
+    const nearest = nearestSteps(fault.before, steps);
+    aims.set(fault.label, nearest);
+    earlier.push({ ...fault, before: nearest[0] ?? fault.before });
+  }
+  return aims;
+}
+
+/** The faults of a case may all begin after its failure. */
+const hadFaults = ({ case: { faults }, log }: CaseFile): boolean =>
+  faults.length > 0 && (log?.some((line) => line.includes('"type":"fault"')) ?? true);
+
+const hasValidFaults = (run: Case, { faults }: Catalogue): boolean =>
+  run.faults.every(({ id, params }) => find('fault', faults, id).check(params) === undefined);
+
+function variedIn({ faults }: Case): string {
+  const times = faults.some(({ before }) => before === undefined) ? [', shifted faults'] : [];
+  const steps = faults.some(({ before }) => before !== undefined) ? [', faults at other steps'] : [];
+  return `other seeds${[...times, ...steps].join('')} and other orders of events`;
+}
+
+async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers: { catalogueUrl } }: Project): Promise<Recheck> {
+  const pool = new CasePool({ workers: 1, pool: threads, catalogueUrl });
+  const budget = new WorkBudget(WORK);
+  const needsFault = hadFaults(file);
+  const known = new Set([canonical(file.case)]);
+  const others = new Set<string>();
+  let runs = 0;
+  const result = (): Recheck => ({
+    tried: `${counted(runs, 'nearby schedule')}, with ${variedIn(file.case)}`,
+    runs,
+    otherFailures: [...others],
+  });
+
+  for (const nearby of nearbyCases(file.case, await aimsOf(file.case, threads, catalogueUrl))) {
+    if (known.size > RUNS_MAX || (budget.isSpent && known.size > RUNS_MIN)) break;
+    const key = canonical(nearby);
+    if (known.has(key) || !hasValidFaults(nearby, catalogue)) continue;
+    known.add(key);
+    const rerun = await pool.rerun(nearby, {}, false);
+    budget.spend(rerun.verdict.work);
+    // Only a new thread shows why a run has ended its own.
+    const verdict = rerun.verdict.work === undefined ? await pool.judge(nearby) : rerun.verdict;
+    const isAlike = isSameFailure(file.expected, verdict);
+    if (isAlike || !needsFault || rerun.hasFired === true) runs++;
+    if (isAlike) return { ...result(), failing: nearby };
+    if (verdict.verdict !== 'pass') others.add(verdict.signature);
+  }
+  if (runs > 0) return result();
+  const ids = [...new Set(file.case.faults.map(({ id }) => id))].join(', ');
+  return { ...result(), tried: `none of its faults (${ids}) fires any more, in ${counted(known.size - 1, 'nearby schedule')} either` };
+}
+
+export async function searchNearby(file: CaseFile, project: Project, signal: AbortSignal): Promise<Recheck> {
+  const threads = new WatchedPool({ ...project.workers, workers: 1, signal });
+  try {
+    return await search(file, threads, project);
+  } catch (error) {
+    if (!isServerError(error)) throw error;
+    return { tried: `other schedules need a real server: ${error.message}`, runs: 0, otherFailures: [] };
+  } finally {
+    await threads.end();
+  }
+}

@@ -1,0 +1,47 @@
+/** Chooses the recheck for a case file, and saves what it finds. */
+import { mkdir } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { pathWord, toolCommand } from '../../../reports/shell-command.js';
+import type { Run } from '../../../src/core/run.js';
+import type { CaseFile } from '../../cases/case.js';
+import { logOf, recordedPartsOf, writeCaseFile } from '../../cases/case-file.js';
+import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
+import { find } from '../../cases/catalogue.js';
+import type { Project } from '../../cases/project.js';
+import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
+import type { CaseOutcome } from '../../runs/run-case.js';
+import type { Recheck } from './recheck.js';
+
+const DIRECTORY = join('.kelpie-dst', 'cases');
+
+export interface Commands {
+  readonly reproduce: string;
+  readonly shrink?: string;
+}
+
+/**
+ * Undefined unless a failure has turned into a pass. Nondeterminism is not a matter of the schedule, so it gets none.
+ * @param run of the saved case
+ */
+export async function recheckOf(file: CaseFile, run: Run, project: Project, signal: AbortSignal): Promise<Recheck | undefined> {
+  if (run.verdict !== 'pass' || file.expected.verdict === 'pass' || file.expected.verdict === 'nondeterminism') return undefined;
+  // Both take long to load, and most replays need neither.
+  if ('observe' in find('scenario', project.catalogue.scenarios, run.scenario))
+    return (await import('./same-trials.js')).searchSameTrials(file, run, project, signal);
+  return (await import('./nearby-search.js')).searchNearby(file, project, signal);
+}
+
+/** @param original the path of the case that passes. That file stays as it is. */
+export async function saveNearby(original: string, { run, trace }: CaseOutcome, project: Project): Promise<Commands> {
+  const path = join(DIRECTORY, `${basename(original).replace(/(?:\.min|\.case)*\.json$/, '')}.nearby.json`);
+  const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
+  await mkdir(DIRECTORY, { recursive: true });
+  await writeCaseFile(path, {
+    case: run.case,
+    expected: expectedOf(verdictOf(run)),
+    reproduce,
+    ...moduleFor(path, project, run.scenario),
+    ...(trace.length === 0 ? {} : recordedPartsOf(run, logOf(trace))),
+  });
+  return { reproduce, shrink: toolCommand('shrink', pathWord(path)) };
+}

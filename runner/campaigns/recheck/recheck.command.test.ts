@@ -1,0 +1,79 @@
+/** `replay` after an edit that leaves the bug in, and after its fix. */
+import { afterAll, describe, expect, test } from 'vitest';
+import { UserProject } from '../../fixtures/user-project.js';
+
+const project = new UserProject({
+  // The bug needs two waits to be equal. SHIFT changes which waits a seed gives.
+  'timing.sim.js': `import { simulation } from 'kelpie-dst';
+    const { SHIFT, FIXED } = process.env;
+    export default simulation('timing', { faults: 'none' }, async (sim) => {
+      if (SHIFT) Math.random();
+      const [one, other] = [Math.floor(10 * Math.random()), Math.floor(10 * Math.random())];
+      await sim.sleep(one + other);
+      sim.assert(FIXED || one !== other, 'the two have met');
+    });`,
+  'store.js': `import { existsSync, writeFileSync } from 'node:fs';
+    import http from 'node:http';
+    const { NAME = 'a', FIXED } = process.env;
+    http.createServer((request, response) => {
+      if (request.method === 'GET') return response.end(String(existsSync(NAME + '.paid') === existsSync(NAME + '.sent')));
+      if (!FIXED) for (const name of ['.paid', '.sent']) writeFileSync(NAME + name, '1');
+      response.end();
+    }).listen(80);`,
+  'store.sim.js': `import { simulation } from 'kelpie-dst';
+    const { NAME = 'a', FIXED = '' } = process.env;
+    export default simulation('store', async (sim) => {
+      sim.host('store', './store.js', { env: { NAME, FIXED } });
+      await sim.sleep(100);
+      await fetch('http://store', { method: 'POST', signal: AbortSignal.timeout(1_000) }).catch(() => {});
+      const read = () => fetch('http://store').then((response) => response.text(), () => sim.sleep(500).then(read));
+      sim.assert((await read()) === 'true', 'paid, and not sent');
+    });`,
+  'likes.js': `import http from 'node:http';
+    import { Redis } from 'ioredis';
+    const redis = new Redis({ host: 'redis' });
+    const { KEY, FIXED, BROKEN } = process.env;
+    http.createServer(async (request, response) => {
+      // Two requests that begin together seldom meet, so the trial needs its hold.
+      await new Promise((resolve) => setTimeout(resolve, 900 * Math.random()));
+      if (BROKEN) response.statusCode = 500;
+      else await (FIXED ? redis.incr(KEY) : redis.set(KEY, Number(await redis.get(KEY)) + 1));
+      response.end();
+    }).listen(80);`,
+  'likes.races.js': `import { redis } from 'kelpie-dst';
+    const { KEY = 'likes', FIXED = '', BROKEN = '' } = process.env;
+    export default { app: './likes.js', env: { KEY, FIXED, BROKEN }, hosts: { redis: redis() }, requests: { like: ['POST', '/like'] } };`,
+});
+afterAll(() => project.remove());
+
+function replay(variables: string, path: string) {
+  const { code, output } = project.shell(`${variables} kelpie-dst replay ${path} --json`);
+  const { outcome, recheck, reproduce } = JSON.parse(output);
+  return { code, outcome, runs: recheck?.runs, reproduce };
+}
+
+describe('a simulation', () => {
+  test('fails on a nearby schedule after its timing has shifted', () => {
+    project.shell('kelpie-dst storm --scenario ./timing.sim.js --seeds 100 --fail-fast --workers 1 --no-shrink --out timing');
+    const shifted = replay('SHIFT=1', 'timing/failures/01-*.json');
+    expect(shifted).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });
+    expect(project.shell(`SHIFT=1 ${shifted.reproduce}`).output).toMatch(/^reproduced: /m);
+    expect(replay('SHIFT=1 FIXED=1', 'timing/failures/01-*.json')).toMatchObject({ code: 0, outcome: 'gone', runs: 200 });
+  });
+
+  test('aims a crash at other steps after a file was renamed', () => {
+    project.shell('kelpie-dst explore --scenario ./store.sim.js --crash-points --workers 1 --out point.json');
+    expect(replay('NAME=order', 'point.json')).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });
+    expect(replay('FIXED=1', 'point.json')).toMatchObject({ code: 0, outcome: 'gone' });
+  });
+});
+
+test('a finding of races is searched again after a key was renamed', () => {
+  project.shell('kelpie-dst races ./likes.races.js --workers 1 --triples 0 --fail-fast --out found');
+  const saved = 'found/likes-lost-update-like.json';
+  expect(replay('KEY=hearts', saved)).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });
+  const fixed = replay('KEY=hearts FIXED=1', saved);
+  expect(fixed).toMatchObject({ code: 0, outcome: 'gone' });
+  expect(fixed.runs).toBeGreaterThan(0);
+  expect(replay('BROKEN=1', saved)).toMatchObject({ code: 3, outcome: 'unknown', runs: 0 });
+});

@@ -1,0 +1,16 @@
+/**
+ * Contract of this directory: a saved failure that passes now may only have missed its bug, because an edit has shifted the timing or renamed
+ * what the case aims at. A recheck is a bounded search around the case. `nearby-search.ts` makes it for simulations, and `same-trials.ts` for `races`.
+ */
+import type { Case } from '../../../src/core/run.js';
+
+export interface Recheck {
+  /** What was tried, as a sentence without its period. */
+  readonly tried: string;
+  /** The schedules or trials that could have shown the failure. With 0, the pass says nothing. */
+  readonly runs: number;
+  /** A case in which the bug still shows. */
+  readonly failing?: Case;
+  /** Signatures of the failures that seem to have another cause. */
+  readonly otherFailures: readonly string[];
+}
