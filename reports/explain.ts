@@ -6,6 +6,7 @@ import type { NodeId } from '../src/core/ports.js';
 import type { Run, Violation } from '../src/core/run.js';
 import type { TraceEvent, WorldEvent } from '../src/core/trace.js';
 import { lastOf } from './causes.js';
+import { contextOf } from './context.js';
 import type { Explanation } from './explanation.js';
 import { headlineOf } from './headline.js';
 import { plainWords } from './plain-events.js';
@@ -14,6 +15,8 @@ import { hasTrait, linksOf, subjectOf } from './meanings.js';
 
 const EVENTS_MIN = 6;
 const EVENTS_MAX = 12;
+/** With their context. A screen has 40 lines. */
+const LINES_MAX = 36;
 const RELATED_MAX = 60;
 /** Events of less weight are shown only where there are too few others. */
 const WEIGHT_ON_PAGE = 40;
@@ -95,10 +98,9 @@ export const mostTelling = (events: readonly TraceEvent[]): TraceEvent | undefin
 export function explain(run: Run, trace: readonly TraceEvent[], reruns?: Reruns): Explanation {
   const weighed = new Weighing(run, trace);
   const [headline, related] = [headlineOf(run), weighed.related()];
-  if (!hasStory(run, trace)) return { headline, events: weighed.page(), related };
-  const story = tell(run, trace, reruns);
-  const events = story.lines.map(({ index }) => index).filter(Number.isInteger);
-  return { headline, events, related: [...new Set([...events, ...related])].sort((a, b) => a - b), story };
+  const story = hasStory(run, trace) ? tell(run, trace, reruns) : undefined;
+  const events = story === undefined ? weighed.page() : story.lines.map(({ index }) => index).filter(Number.isInteger);
+  return { headline, events, related: [...new Set([...events, ...related])].sort((a, b) => a - b), ...(story && { story }) };
 }
 
 class Weighing {
@@ -108,22 +110,27 @@ class Weighing {
   readonly #weights = new Map<TraceEvent, number>();
   /** Subjects that the contradiction concerns. */
   readonly #subjects = new Set<string>();
+  readonly #violation: Violation | undefined;
+  /** The event that showed the failure, and its witnesses. None if the run did not finish. */
+  readonly #heads: readonly TraceEvent[] = [];
 
   constructor(run: Run, trace: readonly TraceEvent[]) {
     this.#trace = trace;
     this.#first = trace[0]?.index ?? 0;
     const [violation] = run.violations;
+    this.#violation = violation;
     if (violation === undefined && run.pending.length > 0) {
       for (const event of lastOf(trace, run.pending.slice(0, 1), EVENTS_MAX)) this.#add(event, WEIGHT_ON_PAGE + weightOf(event));
       for (const event of lastOf(trace, run.pending, RELATED_MAX)) this.#add(event, weightOf(event) / 2);
       this.#addErrors();
-      return;
+      if (this.#weights.size > 0) return;
     }
     const last = violation === undefined ? endOf(trace) : this.#at(violation.event);
     if (last === undefined) return;
     const witnesses = (violation?.witnesses ?? []).flatMap((index) => this.#at(index) ?? []);
     if (violation !== undefined && witnesses.length === 0) witnesses.push(...this.#otherParty(last));
     const heads = [last, ...witnesses];
+    this.#heads = heads;
     for (const event of heads) {
       const subject = subjectOf(event);
       if (subject !== undefined) this.#subjects.add(subject);
@@ -140,11 +147,17 @@ class Weighing {
     this.#addWorld(heads, nodes);
   }
 
-  /** The indices of the few events that say most, in order. */
+  /** The indices of the few events that say most and of their context, in order. */
   page(): readonly number[] {
     const sorted = this.#sorted(this.#withoutEchoes()).filter((event) => (this.#weights.get(event) ?? 0) >= WEIGHT_MIN);
     const telling = sorted.filter((event) => (this.#weights.get(event) ?? 0) >= WEIGHT_ON_PAGE);
-    return inOrder(sorted.slice(0, Math.min(EVENTS_MAX, Math.max(EVENTS_MIN, telling.length))));
+    const core = sorted.slice(0, Math.min(EVENTS_MAX, Math.max(EVENTS_MIN, telling.length)));
+    const context = contextOf(this.#trace, { heads: this.#heads, subjects: this.#subjects, violation: this.#violation }).flat();
+    const isEcho = echoTestFor([...core, ...context]);
+    // A fault at a step says what its action says.
+    const isActionShown = (event: TraceEvent): boolean => isAtStep(event) && core.some(({ cause }) => cause === event.index);
+    const added = context.filter((event) => !isEcho(event) && !isActionShown(event));
+    return inOrder([...new Set([...core, ...added])].slice(0, LINES_MAX));
   }
 
   related(): readonly number[] {
@@ -294,11 +307,7 @@ class Weighing {
   /** Without events that say the same as another one: an operation beside its call, or the same step again. */
   #withoutEchoes(): readonly TraceEvent[] {
     const events = [...this.#weights.keys()].sort((a, b) => a.index - b.index);
-    const isOperation = (event: TraceEvent): boolean => hasTrait(event, 'begins-operation', 'ends-operation');
-    const isCall = (event: TraceEvent): boolean => hasTrait(event, 'part-of-call');
-    // Operations say more than the calls below them only where the scenario has sentences of its own for them.
-    const speaking = new Set(events.filter((event) => isOperation(event) && event.words !== undefined).map(({ node }) => node));
-    const callers = new Set(events.filter(isCall).map(({ node }) => node));
+    const isEcho = echoTestFor(events);
     const strongest = new Map<string, TraceEvent>();
     for (const event of events) {
       const words = `${event.node} ${plainWords(event)}`;
@@ -310,10 +319,20 @@ class Weighing {
       const cause = this.#at(event.cause);
       const isAction = event.body.type === 'kill' || event.body.type === 'pause';
       if (isAction && cause !== undefined && isAtStep(cause) && this.#weights.has(cause)) return false;
-      if ((speaking.has(event.node) ? isCall(event) : isOperation(event)) && callers.has(event.node)) return false;
+      if (isEcho(event)) return false;
       return strongest.get(`${event.node} ${plainWords(event)}`) === event;
     });
   }
+}
+
+/** An operation and the call below it say the same. The returned function is true for the one that says less. */
+function echoTestFor(events: readonly TraceEvent[]): (event: TraceEvent) => boolean {
+  const isOperation = (event: TraceEvent): boolean => hasTrait(event, 'begins-operation', 'ends-operation');
+  const isCall = (event: TraceEvent): boolean => hasTrait(event, 'part-of-call');
+  // Operations say more than the calls below them only where the scenario has sentences of its own for them.
+  const speaking = new Set(events.filter((event) => isOperation(event) && event.words !== undefined).map(({ node }) => node));
+  const callers = new Set(events.filter(isCall).map(({ node }) => node));
+  return (event) => (speaking.has(event.node) ? isCall(event) : isOperation(event)) && callers.has(event.node);
 }
 
 /** `order 4` in a sentence, as the field of an event that says the same: `"order":4`. */

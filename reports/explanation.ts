@@ -27,7 +27,7 @@ export interface Likelihood {
 export interface Explanation {
   /** The failure in one sentence. */
   readonly headline: string;
-  /** Indices of the few events that explain it, in order. The event that showed the failure is the last one. */
+  /** Indices of the few events that explain it, in order. The event that showed the failure is the last one, unless the failure is that something did not follow it in time. */
   readonly events: readonly number[];
   /** Indices of everything else that led there, those of `events` included. */
   readonly related: readonly number[];

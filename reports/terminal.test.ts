@@ -277,7 +277,10 @@ describe('the report', () => {
       trace,
       briefReporter,
     );
-    expect(named).toContain('\nnot converged\n  missing    n3 is no member\n\nWhat led there:\n      3.0 ms  n1  takes bank:a');
+    expect(named).toContain(
+      '\nnot converged\n  missing    n3 is no member\n\nWhat led there:\n      1.0 ms  world  fault network/loss begins',
+    );
+    expect(named).toContain('\n      3.0 ms  n1     takes bank:a');
     expect(text).toContain('Faults active at that time:\n  none\n');
   });
 

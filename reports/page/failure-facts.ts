@@ -33,7 +33,7 @@ const KINDS: Readonly<Record<Run['verdict'], string>> = {
 export function factsOf(failure: Failure): PageFacts {
   const { run, trace, explanation, normalKnobs } = failure;
   const [violation] = run.violations;
-  const last = explanation.events.at(-1) ?? violation?.event ?? -1;
+  const last = explanation.events.find((index) => index === violation?.event) ?? explanation.events.at(-1) ?? violation?.event ?? -1;
   const endMicros = trace[last]?.at ?? run.simMicros;
   const subject = run.verdict === 'pass' ? undefined : subjectOf(trace, last);
   const turningPoint = turningPointOf(explanation, trace);

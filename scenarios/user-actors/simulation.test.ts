@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { faults } from '../../faults/index.js';
+import { plainLog } from '../../reports/plain-log.js';
 import { draw } from '../../runner/cases/draw.js';
 import { runHere } from '../../runner/testing/run-here.js';
 import { defineActor } from '../../src/kelpie/define-actor.js';
@@ -55,6 +56,25 @@ describe('a simulation of actors', () => {
     expect(seenIn(await firstFailure(kelpieSimulation('variable', addTo(counter)), 10))).toMatch(
       /gets \d+ for add\(\d\) of counter:\w, but the model returns \d+/,
     );
+  });
+
+  test('shows both writes behind a wrong read, with the calls that made them', async () => {
+    const Card = defineActor({
+      name: 'card',
+      state: () => ({ count: 0 }),
+      operations: { charge: (ctx) => ++ctx.state.count, read: (ctx) => ctx.state.count },
+    });
+    const Order = defineActor({ name: 'order', state: () => ({}), operations: { place: (ctx) => ctx.actor(Card, 'c').charge() } });
+    const scenario = kelpieSimulation('paid once', {
+      actors: [Card, Order],
+      faults: 'none',
+      setUp: async ({ actor }) => [await actor(Order, 'o').place(), await actor(Order, 'o').place()],
+      operations: { look: ({ actor }) => actor(Card, 'other').read() },
+      check: async ({ actor, assert }) => assert((await actor(Card, 'c').read()) === 1, 'it has paid twice'),
+    });
+    const { run, trace } = (await firstFailure(scenario, 1)) as Simulated;
+    const shown = plainLog(run, trace).flatMap((line) => /calls place|responds to charge.*/.exec(line) ?? []);
+    expect(shown).toEqual(['calls place', 'responds to charge() of card:c: 1', 'calls place', 'responds to charge() of card:c: 2']);
   });
 
   test('finds an effect outside of the context that a conflict repeats', async () => {

@@ -133,7 +133,7 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
     ambient: 'adopt',
     keepsLogs: true,
     mappings,
-    events: kelpieEvents,
+    events: { ...kelpieEvents, 'code.answer': { traits: ['part-of-write'] } },
     draw: (random, chaosMicros) => drawActorWorkload(random, chaosMicros, sizes),
     small: () => smallActorWorkload(sizes),
     budget: kelpieBudget,

@@ -10,6 +10,9 @@ export type EventFields = Readonly<Record<string, TraceValue | undefined>>;
  * - `begins-operation`, `ends-operation`: a client starts an `operation`, or learns its result. The page draws the wait between them.
  * - `begins-call`, `part-of-call`: steps of a client library below an operation. A story begins there, and shows either them or the operation.
  * - `gains-subject`, `loses-subject`, `moves-subject`: the host owns the `subject` from now on, no longer does, or gives it to another host.
+ * - `changes-subject`: a write of the `subject` takes effect. A wrong value is shown with its latest writes, and with those events of the same
+ *   `links` that have the next traits.
+ * - `begins-work`, `part-of-write`, `retries`: a host starts to work on a request, says what it writes or whom it calls, or fails an attempt or repeats one.
  * - `about-host`: a decision about a `host` as a whole, such as its membership. Shown for failures without a subject.
  * - `reads-back`: a final check reads stored data, so its causes explain nothing.
  * - `routine`: reads and repetitions, which only fill places that are left.
@@ -23,6 +26,10 @@ export type EventTrait =
   | 'gains-subject'
   | 'loses-subject'
   | 'moves-subject'
+  | 'changes-subject'
+  | 'begins-work'
+  | 'part-of-write'
+  | 'retries'
   | 'about-host'
   | 'reads-back'
   | 'routine'

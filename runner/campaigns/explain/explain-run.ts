@@ -2,9 +2,11 @@
 import { availableParallelism } from 'node:os';
 import { isServerError } from '../../../src/core/real-servers.js';
 import type { Case } from '../../../src/core/run.js';
+import type { TraceEvent } from '../../../src/core/trace.js';
+import { faultStartsIn } from '../../../reports/context.js';
 import { BUILT_IN_URL } from '../../cases/built-in.js';
 import { explain } from '../../../reports/explain.js';
-import type { Explanation, Likelihood } from '../../../reports/explanation.js';
+import type { Explanation, FaultImpact, NeededFaults } from '../../../reports/explanation.js';
 import { CasePool, type CasePoolOptions } from '../../runs/case-pool.js';
 import { verdictOf } from '../../runs/case-verdict.js';
 import type { CaseOutcome } from '../../runs/run-case.js';
@@ -16,6 +18,7 @@ import { explainByReruns, explainFaults } from './explain-by-reruns.js';
 import { neededFaults, suspectsOf } from './needed-faults.js';
 import { Budgeted } from './reruns.js';
 
+const NEEDED_SHOWN_MAX = 3;
 const WHEN_WORK = 240 * WORK_PER_SECOND;
 
 /** The budget of the flag `--when`. */
@@ -56,7 +59,10 @@ export async function explainRun(
     when === undefined
       ? undefined
       : await likelihoodOf(run, trace, verdictOf(run), pool, { work: when, ...(signal === undefined ? {} : { signal }) });
-  return { ...withTurningPoint(explanation, likelihood), ...impacts, ...(needed && { neededFaults: needed }) };
+  const turn = likelihood?.turningPoint?.event;
+  const faults = explanation.story === undefined ? startsOfNeeded(trace, needed, impacts.faultEffects) : [];
+  const shown = withEvents(explanation, [...faults, ...(turn === undefined ? [] : [turn])]);
+  return { ...shown, ...(likelihood && { likelihood }), ...impacts, ...(needed && { neededFaults: needed }) };
 }
 
 /** Records and explains the failure of one case, with threads of its own. */
@@ -95,11 +101,25 @@ export class Explainer {
   }
 }
 
-/** Shows the event at which the failure became likely, too. */
-function withTurningPoint(explanation: Explanation, likelihood: Likelihood | undefined): Explanation {
-  if (likelihood === undefined) return explanation;
-  const turn = likelihood.turningPoint?.event;
+/** The events at which the faults begin that the failure needs. Of a fault that is known only by its kind, the latest episode. */
+function startsOfNeeded(
+  trace: readonly TraceEvent[],
+  needed: NeededFaults | undefined,
+  impacts: readonly FaultImpact[] = [],
+): readonly number[] {
+  const starts = faultStartsIn(trace);
+  const latestWith = (field: string, value: string): readonly number[] =>
+    starts
+      .filter(({ body }) => Reflect.get(body, field) === value)
+      .slice(-1)
+      .map(({ index }) => index);
+  const ofKinds = impacts.filter(({ effect }) => effect === 'verdict').flatMap(({ id }) => latestWith('fault', id));
+  return (needed?.labels.flatMap((label) => latestWith('label', label)) ?? ofKinds).slice(0, NEEDED_SHOWN_MAX);
+}
+
+function withEvents(explanation: Explanation, added: readonly number[]): Explanation {
+  const last = explanation.events.at(-1) ?? Number.POSITIVE_INFINITY;
   const inOrder = (events: readonly number[]): readonly number[] =>
-    turn === undefined ? events : [...new Set([...events, turn])].sort((a, b) => a - b);
-  return { ...explanation, events: inOrder(explanation.events), related: inOrder(explanation.related), likelihood };
+    [...new Set([...events, ...added.filter((index) => index < last)])].sort((a, b) => a - b);
+  return added.length === 0 ? explanation : { ...explanation, events: inOrder(explanation.events), related: inOrder(explanation.related) };
 }
