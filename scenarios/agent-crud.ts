@@ -5,7 +5,7 @@
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { AgentOperation } from './workloads/agent-client.js';
 import { agentScenario } from './builders/agent-scenario.js';
-import { activationGoals, agentGoals } from './builders/coverage-goals.js';
+import { activationGoals, agentGoals, agentLifecycleGoals, goalsOf } from './builders/coverage-goals.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 
@@ -16,6 +16,7 @@ export const agentCrud: Scenario<KelpieParts> = agentScenario({
   id: 'agent-crud',
   summary: 'Agents are created, updated, listed and deleted again and again under the same names',
   sometimes: {
+    ...goalsOf(agentLifecycleGoals, 'agent deleted'),
     'agent made again after it was deleted': agentGoals['agent made again after it was deleted'],
     'agent looked for in vain': agentGoals['agent looked for in vain'],
     'idempotency key found': agentGoals['idempotency key found'],

@@ -6,7 +6,7 @@
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import type { AgentOperation } from './workloads/agent-client.js';
 import { agentScenario } from './builders/agent-scenario.js';
-import { agentGoals, loopGoals } from './builders/coverage-goals.js';
+import { agentGoals, agentLifecycleGoals, goalsOf, loopGoals } from './builders/coverage-goals.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { drawBurstMoments, drawOperations, pickHot } from './workloads/draw-operations.js';
 import { SECOND } from '../src/core/time.js';
@@ -32,6 +32,7 @@ export const agentLoop: Scenario<KelpieParts> = agentScenario({
   id: 'agent-loop',
   summary: 'Agents work on messages while models and tools fail and nodes die between two steps',
   sometimes: {
+    ...goalsOf(agentLifecycleGoals, 'journal found damaged, and gone on without'),
     'step of a message handed out again': loopGoals['step of a message handed out again'],
     'message failed': loopGoals['message failed'],
     'message ended at its last iteration': loopGoals['message ended at its last iteration'],

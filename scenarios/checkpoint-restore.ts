@@ -138,7 +138,7 @@ async function inDatabase<T>(run: () => Promise<T>): Promise<T> {
   }
 }
 
-export const checkpointRestore: Scenario<KelpieParts> = storageScenario({
+const restoring = storageScenario({
   id: 'checkpoint-restore',
   summary: 'Servers restart from checkpoints, on honest disks and on disks that lie',
   // These servers are no Kelpie nodes, so the database has no registry and no actors to audit.
@@ -150,3 +150,5 @@ export const checkpointRestore: Scenario<KelpieParts> = storageScenario({
   order: 'by-effect',
   storage: (platform, { knobs, parts, workload }) => new CheckpointedStorage(platform, parts, workload.lyingDisks, knobs),
 });
+
+export const checkpointRestore: Scenario<KelpieParts> = { ...restoring, mainFaults: { 'crash/kill': 8, 'disk/bit-rot': 4 } };

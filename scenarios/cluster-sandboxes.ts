@@ -2,7 +2,7 @@
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { CLUSTER } from './builders/cluster-scenario.js';
 import { type BoxOperation, type ClusterWorkload, drawClusterWorkload } from './workloads/cluster-workload.js';
-import { seen } from './builders/coverage-goals.js';
+import { sandboxFailoverGoals } from './builders/coverage-goals.js';
 import { drawOperations, evenMoments, numbered } from './workloads/draw-operations.js';
 import { type Scenario, serverIds } from '../src/core/scenario.js';
 
@@ -13,7 +13,7 @@ export const clusterSandboxes: Scenario<KelpieParts> = {
   id: 'cluster-sandboxes',
   summary: 'A whole cluster also runs programs in sandboxes, under every family of faults',
   offers: [...CLUSTER.offers, 'sandbox'],
-  sometimes: { 'sandbox of a failed member freed': seen('failover.actor', ({ actor }) => actor.startsWith('sandboxes:')) },
+  sometimes: sandboxFailoverGoals,
   chaosMicros: [4_000_000, 8_000_000, 12_000_000],
   draw(random, chaosMicros): ClusterWorkload {
     const workload = drawClusterWorkload(random, chaosMicros);

@@ -12,7 +12,7 @@ import { type Scenario, serverIds } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
 
 const DEADLINE_MICROS = 10 * SECOND;
-export const crowdedNode: Scenario<KelpieParts> = notebookScenario({
+const crowded = notebookScenario({
   id: 'crowded-node',
   summary: 'A node with many actors fails, and the others take all of them over',
   sometimes: {
@@ -51,3 +51,5 @@ export const crowdedNode: Scenario<KelpieParts> = notebookScenario({
   readAtOnce: 12,
   program: (_, { workload }) => ({ services: [new Membership({ seeds: serverIds(workload) })] }),
 });
+
+export const crowdedNode: Scenario<KelpieParts> = { ...crowded, mainFaults: { 'cluster/lease-expiry-in-pause': 1 } };

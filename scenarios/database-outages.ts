@@ -6,6 +6,7 @@ import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Reminders } from '../src/kelpie/reminders/reminders.js';
+import { goalsOf, reminderGoals } from './builders/coverage-goals.js';
 import { kelpieScenario } from './builders/kelpie-scenario.js';
 import { allInvariantsExcept } from './builders/kelpie-system.js';
 import { alarmType } from './workloads/alarm-actor.js';
@@ -27,7 +28,9 @@ const waiting = kelpieScenario({
   id: 'database-outages',
   summary: 'The database fails several times for longer than a lease, while calls wait and reminders are set',
   invariants: allInvariantsExcept('conservation'),
-  sometimes: {},
+  sometimes: {
+    ...goalsOf(reminderGoals, 'reminder delivered that was no longer due', 'reminder fired on another node than it was set on'),
+  },
   offers: ['network', 'schedule', 'database'],
   // Other faults would excuse what the outages cause.
   faultFactor: 0.2,

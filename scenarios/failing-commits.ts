@@ -3,12 +3,16 @@ import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { busyScenario } from './builders/busy-scenario.js';
-import { seen } from './builders/coverage-goals.js';
+import { activationGoals, commitGoals, goalsOf, leaseGoals, migrationGoals, seen } from './builders/coverage-goals.js';
 
 export const failingCommits: Scenario<KelpieParts> = busyScenario({
   id: 'failing-commits',
   summary: 'The transactions of a busy cluster fail in every way, many times in each run',
   sometimes: {
+    ...goalsOf(commitGoals, 'commit conflicted', 'unknown commit found not applied', 'invocation tried again'),
+    ...goalsOf(activationGoals, 'activation failed', 'activation dropped', 'what a deactivation changed was dropped'),
+    ...goalsOf(migrationGoals, 'move whose answer was lost, found applied', 'migration aborted after the transfer'),
+    ...goalsOf(leaseGoals, 'actor taken over from a holder that was gone', 'lease renewed after it was judged as expired'),
     'indeterminate commit found lost': seen('commit.resolved', ({ applied }) => !applied),
     'indeterminate move found applied': seen('migrate.move', ({ version }) => version < 0),
   },

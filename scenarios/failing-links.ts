@@ -3,12 +3,16 @@ import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { busyScenario } from './builders/busy-scenario.js';
-import { seen } from './builders/coverage-goals.js';
+import { callGoals, goalsOf, migrationGoals, seen } from './builders/coverage-goals.js';
 
 export const failingLinks: Scenario<KelpieParts> = busyScenario({
   id: 'failing-links',
   summary: 'The messages of a busy cluster are lost and delayed, many times in each run',
-  sometimes: { 'migration aborted after its actor has stopped': seen('migrate.abort', ({ step }) => step === 'transfer') },
+  sometimes: {
+    ...goalsOf(callGoals, 'forward to a node that was not the owner'),
+    ...goalsOf(migrationGoals, 'migration aborted after its actor was stopped'),
+    'migration aborted after its actor has stopped': seen('migrate.abort', ({ step }) => step === 'transfer'),
+  },
   chaosMicros: [30 * SECOND],
   knobs: {
     hops: { min: 1, max: 3, normal: 1 },

@@ -5,12 +5,18 @@ import { Membership } from '../src/kelpie/membership/membership.js';
 import { Migrations } from '../src/kelpie/migration/migrations.js';
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { BUSY_NODES, busyScenario } from './builders/busy-scenario.js';
-import { seen } from './builders/coverage-goals.js';
+import { goalsOf, leaseGoals, memberGoals, registryGoals, seen, stopGoals } from './builders/coverage-goals.js';
 
 export const failingNodes: Scenario<KelpieParts> = busyScenario({
   id: 'failing-nodes',
   summary: 'The nodes of a busy cluster are stopped, killed and paused, many times in each run',
-  sometimes: { 'calls abandoned by a stopping node': seen('node.leave', ({ abandoned }) => abandoned > 0) },
+  sometimes: {
+    ...goalsOf(stopGoals, 'calls abandoned at the bound of a shutdown', 'node stopped with calls under way'),
+    ...goalsOf(leaseGoals, 'lease found lost by its holder'),
+    ...goalsOf(memberGoals, 'late heartbeat of a life that was failed'),
+    ...goalsOf(registryGoals, 'two nodes claimed one actor at once'),
+    'calls abandoned by a stopping node': seen('node.leave', ({ abandoned }) => abandoned > 0),
+  },
   chaosMicros: [30 * SECOND],
   knobs: { drainMicros: { min: 0, max: 2 * SECOND, normal: 100_000 } },
   program: () => ({ services: [new Membership({ seeds: BUSY_NODES }), new Migrations()] }),

@@ -1,7 +1,7 @@
 /** The work and the faults of `kelpie-cluster`, with the short leases and timeouts that the manual recommends for a fast failover. */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { CLUSTER } from './builders/cluster-scenario.js';
-import { leaseGoals, memberGoals } from './builders/coverage-goals.js';
+import { goalsOf, leaseGoals, memberGoals, reminderGoals } from './builders/coverage-goals.js';
 import { FAST_FAILOVER_KNOBS } from './builders/fast-failover.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
@@ -14,6 +14,7 @@ export const fastFailoverCluster: Scenario<KelpieParts> = {
   // Longer than a lease.
   chaosMicros: [8 * SECOND, 8 * SECOND, 16 * SECOND],
   sometimes: {
+    ...goalsOf(reminderGoals, 'reminder delivered that was no longer due'),
     'node deposed while it ran': memberGoals['node deposed while it ran'],
     'actor of a failed member freed': memberGoals['actor of a failed member freed'],
     'lease given up in time by its holder': leaseGoals['lease given up in time by its holder'],

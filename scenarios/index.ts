@@ -4,6 +4,7 @@ import { agentCalls } from './agent-calls.js';
 import { agentCrud } from './agent-crud.js';
 import { agentIdempotency } from './agent-idempotency.js';
 import { agentLoop } from './agent-loop.js';
+import { aimedCrashes } from './aimed-crashes.js';
 import { backpressure } from './backpressure.js';
 import { checkpointRestore } from './checkpoint-restore.js';
 import { clusterSandboxes } from './cluster-sandboxes.js';
@@ -54,6 +55,7 @@ export const scenarios: readonly Scenario[] = [
   agentCrud,
   agentIdempotency,
   agentLoop,
+  aimedCrashes,
   backpressure,
   checkpointRestore,
   clusterSandboxes,

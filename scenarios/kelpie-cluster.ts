@@ -12,6 +12,7 @@ import {
   agentGoals,
   callGoals,
   commitGoals,
+  deliveryGoals,
   leaseGoals,
   loadGoals,
   loopGoals,
@@ -19,7 +20,6 @@ import {
   migrationGoals,
   registryGoals,
   reminderGoals,
-  seen,
   stopGoals,
   walGoals,
 } from './builders/coverage-goals.js';
@@ -57,6 +57,6 @@ export const kelpieCluster: Scenario<KelpieParts> = {
     ...agentLifecycleGoals,
     'reminder fired on another node than it was set on': reminderGoals['reminder fired on another node than it was set on'],
     'reminder fired after the node that set it had died': reminderGoals['reminder fired after the node that set it had died'],
-    'message for another node dropped': seen('rpc.drop', ({ why }) => why === 'misdelivered'),
+    ...deliveryGoals,
   },
 };

@@ -57,7 +57,20 @@ export const retention: Scenario<KelpieParts> = kelpieScenario({
       const action = own.pick(['remember', 'message', 'create', 'delete'] as const);
       return { ...slot, kind: 'agent', action, agent: action === 'create' || action === 'delete' ? 'v1' : AGENT, text: own.pick(MESSAGES) };
     });
-    return { nodes: 3, clients: 3, operations };
+    // Its keys expire during the run, because nobody creates it again.
+    const shortLived = (['create', 'delete'] as const).map(
+      (action): AgentOperation => ({
+        op: `c1-${action}`,
+        client: 1,
+        atMicros: 0,
+        deadlineMicros: DEADLINE_MICROS,
+        kind: 'agent',
+        action,
+        agent: 'v2',
+        text: 'hello',
+      }),
+    );
+    return { nodes: 3, clients: 3, operations: [...shortLived, ...operations] };
   },
   setUp: ({ agents }) => agents.createUntilDone(AGENT),
   async verify({ agents, notes }) {

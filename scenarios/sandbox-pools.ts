@@ -3,7 +3,7 @@
  * one, failed, or was confused with a third. Nothing may be left on a host that no actor uses.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { sandboxGoals } from './builders/coverage-goals.js';
+import { sandboxGoals, slowSnapshotGoals } from './builders/coverage-goals.js';
 import { drawBurstMoments, drawOperations, numbered, pickHot } from './workloads/draw-operations.js';
 import { KELPIE_OFFERS } from './builders/kelpie-scenario.js';
 import type { SandboxOperation } from './workloads/sandbox-client.js';
@@ -12,12 +12,12 @@ import type { Scenario } from '../src/core/scenario.js';
 
 const BOXES = numbered('s', 4);
 
-export const sandboxPools: Scenario<KelpieParts> = sandboxScenario({
+const pooled = sandboxScenario({
   id: 'sandbox-pools',
   summary: 'More actors run programs in sandboxes than nodes have capacity for, and sandboxes fail',
   boxes: BOXES,
-  sometimes: sandboxGoals,
-  offers: [...KELPIE_OFFERS, 'sandbox'],
+  sometimes: { ...sandboxGoals, ...slowSnapshotGoals },
+  offers: [...KELPIE_OFFERS, 'disk', 'sandbox'],
   draw(random, chaosMicros) {
     const size = random.fork('sizes');
     const max = size.between(1, 3);
@@ -32,3 +32,8 @@ export const sandboxPools: Scenario<KelpieParts> = sandboxScenario({
     return { nodes: size.pick([1, 2, 2, 3]), clients: 3, pool, operations };
   },
 });
+
+export const sandboxPools: Scenario<KelpieParts> = {
+  ...pooled,
+  mainFaults: { 'sandbox/leak-on-terminate': 1, 'sandbox/crash': 2, 'disk/stall': 2 },
+};

@@ -20,23 +20,32 @@ const SEEDS_DRAWN = 20;
 const SEEDS_OF_CAPABILITY_MAX = 6;
 const TIMEOUT_MS = 120_000;
 
-/** The coverage goals that the first seeds must reach. The other goals need more seeds; a storm of a thousand reaches each. */
+/** The coverage goals that the first seeds must reach. The other goals need more seeds; the storm of CI must reach each. */
 const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
   'actor-lifecycle': ['actor deactivated for idleness', 'writes rolled back', 'actor activated without a state'],
   'agent-calls': ['agent asked another one', 'chain of agents refused', 'agent asked that was not there'],
   'agent-crud': ['agent made again after it was deleted', 'agent looked for in vain', 'actor deactivated for idleness'],
   'agent-idempotency': ['idempotency key found', 'idempotency key used for another request'],
   'agent-loop': ['tool called', 'idempotency key of a message under way'],
+  'aimed-crashes': [
+    'target died between move and start',
+    'message taken over by another node',
+    'step given back by a node that stops',
+    'idempotency key found after its node had died',
+    'clock of reminders set by a wall clock',
+    'actor claimed by a later life of its node',
+    'sandbox of a failed member freed',
+  ],
   backpressure: ['call refused as overloaded', 'call accepted as the last that may wait'],
-  'checkpoint-restore': [],
+  'checkpoint-restore': ['checkpoint damaged and an older one taken'],
   'cluster-sandboxes': [],
-  'crowded-node': ['many actors claimed in one transaction'],
+  'crowded-node': ['many actors claimed in one transaction', 'many actors of a failed member freed in one transaction'],
   'failing-commits': ['indeterminate commit found lost'],
   'failing-links': [],
   'failing-nodes': ['calls abandoned by a stopping node'],
   'large-state': ['result rejected for its size'],
   'mixed-nodes': ['migration to a full node'],
-  'wal-model': ['pending entries copied by a cleanup'],
+  'wal-model': ['pending entries copied by a cleanup', 'torn end of the log cut'],
   'fast-failover-cluster': [],
   forwarding: [
     'call forwarded',
@@ -123,7 +132,7 @@ describe.each(scenarios.map((scenario) => [scenario.id, scenario] as const))('%s
     'passes its first seeds reproducibly, judges every invariant and reaches the common goals',
     async () => {
       const runs: Run[] = [];
-      for (const seed of seeds(/cluster|failing/.test(id) ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
+      for (const seed of seeds(/cluster|failing|aimed/.test(id) ? SEEDS_OF_KELPIE_CLUSTER : SEEDS)) {
         const run = await runOf(drawn(seed, scenario), scenario);
         const { verdict, reason, violations, pending, traceHash } = run;
         expect({ seed, verdict, reason, violations, pending }).toEqual({ seed, verdict: 'pass', violations: [], pending: [] });

@@ -3,7 +3,7 @@
  * and lie. No command may run on damaged files, on older ones, or on those of another actor.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { seen } from './builders/coverage-goals.js';
+import { seen, slowSnapshotGoals } from './builders/coverage-goals.js';
 import { drawOperations, evenMoments, numbered } from './workloads/draw-operations.js';
 import type { SandboxOperation } from './workloads/sandbox-client.js';
 import { sandboxScenario } from './builders/sandbox-scenario.js';
@@ -24,7 +24,7 @@ const scenario = sandboxScenario({
     'suspended sandbox refused as damaged': seen('sandbox.refuse', ({ code }) => code === 'corrupted'),
     'suspended sandbox refused by a changed host': seen('sandbox.refuse', ({ code }) => code === 'invalid-argument'),
     'suspended sandbox lost to an error of the disk': seen('sandbox.refuse', ({ code }) => code === 'EIO'),
-    'suspended sandbox not read in time': seen('sandbox.refuse', ({ code }) => code === 'timeout'),
+    ...slowSnapshotGoals,
   },
   offers: ['disk', 'process', 'sandbox'],
   faultFactor: 3,
@@ -46,6 +46,7 @@ const scenario = sandboxScenario({
 
 export const snapshotDisks: Scenario<KelpieParts> = {
   ...scenario,
+  mainFaults: { 'disk/bit-rot': 4 },
   // A lost write shows only after a crash. These nodes need no majority, so all may be down at once.
   budget: (workload, chaosMicros) => ({ ...scenario.budget(workload, chaosMicros), downMax: workload.nodes }),
 };

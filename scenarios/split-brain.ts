@@ -4,17 +4,18 @@
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { Membership } from '../src/kelpie/membership/membership.js';
-import { leaseGoals, memberGoals } from './builders/coverage-goals.js';
+import { deliveryGoals, leaseGoals, memberGoals } from './builders/coverage-goals.js';
 import { drawSteadyUse, notebookScenario } from './builders/notebook-scenario.js';
 import { serverIds, type Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
 
 const BOOKS = ['notebook:b1', 'notebook:b2'];
 
-export const splitBrain: Scenario<KelpieParts> = notebookScenario({
+const splitting = notebookScenario({
   id: 'split-brain',
   summary: 'The cluster splits into parts that cannot reach each other, each with active clients',
   sometimes: {
+    ...deliveryGoals,
     'primary without a majority stepped down': memberGoals['primary without a majority stepped down'],
     'quorum lost and regained': memberGoals['quorum lost and regained'],
     'primary elected again': memberGoals['primary elected again'],
@@ -37,3 +38,5 @@ export const splitBrain: Scenario<KelpieParts> = notebookScenario({
   program: (_, { workload }) => ({ services: [new Membership({ seeds: serverIds(workload) })] }),
   draw: (random, chaosMicros) => drawSteadyUse(random, chaosMicros, { clients: 4, books: BOOKS, readsBelow: 3 }),
 });
+
+export const splitBrain: Scenario<KelpieParts> = { ...splitting, mainFaults: { 'cluster/quorum-loss': 1, 'network/misdeliver': 1 } };

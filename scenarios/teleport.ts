@@ -3,7 +3,7 @@
  * A sandbox must have ended before the next node starts one, a refused teleport must leave the actor where it is, and no file may be lost.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
-import { migrationGoals, seen } from './builders/coverage-goals.js';
+import { goalsOf, migrationGoals, sandboxGoals, seen } from './builders/coverage-goals.js';
 import { drawBurstMoments, drawOperations, numbered, pickHot } from './workloads/draw-operations.js';
 import type { SandboxOperation } from './workloads/sandbox-client.js';
 import { sandboxScenario } from './builders/sandbox-scenario.js';
@@ -11,11 +11,12 @@ import type { Scenario } from '../src/core/scenario.js';
 
 const BOXES = numbered('s', 2);
 
-export const teleport: Scenario<KelpieParts> = sandboxScenario({
+const teleporting = sandboxScenario({
   id: 'teleport',
   summary: 'Actors move between nodes with their sandboxes while these run programs',
   boxes: BOXES,
   sometimes: {
+    ...goalsOf(sandboxGoals, 'sandbox ended while it started'),
     'actor moved': migrationGoals['actor moved'],
     'teleport refused by its target': seen('migrate.abort', ({ step, code }) => step === 'prepare' && code === 'invalid-argument'),
     'sandbox ended for a teleport': seen('sandbox.change', ({ to, actor }) => to === 'destroying' && actor !== null),
@@ -38,3 +39,5 @@ export const teleport: Scenario<KelpieParts> = sandboxScenario({
     return { nodes, clients: 2, pool: { max: 2 }, operations };
   },
 });
+
+export const teleport: Scenario<KelpieParts> = { ...teleporting, mainFaults: { 'sandbox/teleport-arch-mismatch': 1 } };

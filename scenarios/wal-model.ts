@@ -9,7 +9,7 @@ import type { Micros, Random } from '../src/core/ports.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { SECOND } from '../src/core/time.js';
 import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
-import { seen } from './builders/coverage-goals.js';
+import { goalsOf, seen, walGoals } from './builders/coverage-goals.js';
 import { KELPIE_MEANS } from './builders/kelpie-means.js';
 import { KELPIE_CONVERGENCE_MICROS } from './builders/kelpie-scenario.js';
 import { kelpieBudget, performOnSchedule } from './builders/kelpie-system.js';
@@ -42,6 +42,8 @@ function sharedIn(hosts: Hosts): Shared {
 }
 
 function drawStep(random: Random, index: number): LogStep {
+  const tear = random.fork('tear');
+  if (tear.chance(1, 50)) return { kind: 'tear', bytes: tear.between(1, 200) };
   if (random.chance(1, 10)) return { kind: random.pick(['replay', 'drain', 'misuse'] as const) };
   if (random.chance(1, 4)) {
     return { kind: 'reopen', damage: { how: random.pick(DAMAGES), file: random.pick([0, 0, 1, 2]), offset: random.int(10_000) } };
@@ -57,7 +59,17 @@ export const walModel: Scenario<KelpieParts> = {
   invariants: invariants.filter(({ id }) => id === 'answers-fit-requests' || id === 'monotonicity'),
   // The spec replays every pending entry at once after a restart.
   withoutSpecs: ['KelpieWAL'],
-  sometimes: { 'pending entries copied by a cleanup': seen('wal.cleanup', ({ carried }) => carried > 0) },
+  sometimes: {
+    ...goalsOf(
+      walGoals,
+      'torn end of the log cut',
+      'log of several segments recovered',
+      'replay with two pending',
+      'segment cleaned up',
+      'pending operation carried to a newer segment',
+    ),
+    'pending entries copied by a cleanup': seen('wal.cleanup', ({ carried }) => carried > 0),
+  },
   offers: ['disk', 'process'],
   faultFactor: 0.5,
   mainFaults: { 'disk/write-fail': 3, 'disk/fsync-fail': 3, 'crash/power-loss': 4, 'crash/kill-after-write': 2 },

@@ -3,7 +3,7 @@
  * commit. They also run code and answer reads from memory, which only the lease prevents, so that is not judged.
  */
 import { correctParts, type KelpieParts } from '../src/kelpie/parts.js';
-import { leaseGoals } from './builders/coverage-goals.js';
+import { goalsOf, leaseGoals } from './builders/coverage-goals.js';
 import { allInvariantsExcept } from './builders/kelpie-system.js';
 import type { Scenario } from '../src/core/scenario.js';
 import { zombieScenario } from './builders/zombie-scenario.js';
@@ -15,7 +15,10 @@ export const withoutLeaseCheck: Scenario<KelpieParts> = {
   ...zombieScenario({
     id: 'without-lease-check',
     summary: 'Nodes serve beyond the end of their leases, so the fence alone must refuse their writes',
-    sometimes: { 'commit of a deposed holder refused': leaseGoals['commit of a deposed holder refused'] },
+    sometimes: {
+      ...goalsOf(leaseGoals, 'lease expired while its holder was paused'),
+      'commit of a deposed holder refused': leaseGoals['commit of a deposed holder refused'],
+    },
   }),
   mainFaults: { 'cluster/lease-expiry-in-pause': 3 },
   parts: { ...correctParts, leaseTerm: { ...correctParts.leaseTerm, until: (startMicros) => startMicros + TERM_MICROS } },

@@ -140,7 +140,7 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
 const workloadOf = (stage: Stage<KelpieParts>): ClusterWorkload => stage.workload as ClusterWorkload; // `draw` made it
 
 /** A client that uses the bank, the agents and reminders, and migrates ledgers as an operator. */
-class User {
+export class User {
   readonly bank: BankClient;
   readonly agents: AgentClient;
   readonly alarms: AlarmClient;

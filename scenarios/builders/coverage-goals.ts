@@ -26,6 +26,12 @@ const overEvents = <Type extends EventBody['type']>(
   },
 });
 
+/** These goals of a group. */
+export const goalsOf = <Name extends string>(
+  group: Readonly<Record<Name, CoverageGoal>>,
+  ...names: readonly NoInfer<Name>[]
+): Readonly<Record<string, CoverageGoal>> => Object.fromEntries(names.map((name) => [name, group[name]]));
+
 /** The first event happens, and later, on any node, the second one. */
 const followedBy = (first: OneEvent, second: OneEvent): CoverageGoal =>
   overEvents([...first.eventTypes, ...second.eventTypes], () => {
@@ -262,6 +268,18 @@ export const memberGoals = {
     seen('primary.stepdown', (body) => body.why === 'no-majority'),
     seen('primary.elect'),
   ),
+} satisfies Readonly<Record<string, CoverageGoal>>;
+
+export const deliveryGoals = {
+  'message for another node dropped': seen('rpc.drop', ({ why }) => why === 'misdelivered'),
+} satisfies Readonly<Record<string, CoverageGoal>>;
+
+export const slowSnapshotGoals = {
+  'suspended sandbox not read in time': seen('sandbox.refuse', ({ code }) => code === 'timeout'),
+} satisfies Readonly<Record<string, CoverageGoal>>;
+
+export const sandboxFailoverGoals = {
+  'sandbox of a failed member freed': seen('failover.actor', ({ actor }) => actor.startsWith('sandboxes:')),
 } satisfies Readonly<Record<string, CoverageGoal>>;
 
 export const migrationGoals = {

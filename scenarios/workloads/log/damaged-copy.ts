@@ -41,6 +41,22 @@ async function writeCopy(disk: Disk, files: Files): Promise<void> {
   }
 }
 
+/** Appends the beginning of a batch to the newest segment, as a power loss during a write does. Errors: those of the disk. */
+export async function tearEnd(disk: Disk, directory: string, bytesMax: number): Promise<void> {
+  await disk.makeDirectory(directory);
+  const newest = [...(await readFiles(disk, directory))].at(-1);
+  if (newest === undefined) return;
+  const [name, bytes] = newest;
+  const [batch] = parseSegment(name, bytes, undefined, true).batches;
+  if (batch === undefined) return;
+  const file = await disk.open(`${directory}/${name}`, 'write');
+  try {
+    await writeFully(file, bytes.length, bytes.subarray(0, Math.min(bytesMax, batch.end - 1)));
+  } finally {
+    await file.close();
+  }
+}
+
 const sizesOf = (files: Files): number[] => [...files.keys()].sort().map((name) => files.get(name)?.length ?? 0);
 
 /** Changes the files, and returns what opening them must give. */

@@ -4,7 +4,7 @@ import { KelpieError } from '../../../src/kelpie/errors.js';
 import { MESSAGE_BYTES_MAX, REQUEST_ID_BYTES_MAX } from '../../../src/kelpie/limits.js';
 import { Wal, type WalEntry, type WalOptions, type WalParts, type WalRequest } from '../../../src/kelpie/wal/wal.js';
 import { History } from '../history.js';
-import { type Damage, openDamaged, readFiles } from './damaged-copy.js';
+import { type Damage, openDamaged, readFiles, tearEnd } from './damaged-copy.js';
 import { WatchedDisk } from './watched-disk.js';
 
 /** How an operation ends when it is applied. After `timeout`, which is retriable, it stays pending. */
@@ -16,6 +16,8 @@ export type LogStep =
   /** All at once, each twice. */
   | { readonly kind: 'put'; readonly puts: readonly Put[]; readonly beside: 'nothing' | 'cleanup' | 'close' }
   | { readonly kind: 'reopen'; readonly damage: Damage | null }
+  /** Reopens the log after a write that stopped within its first `bytes`. */
+  | { readonly kind: 'tear'; readonly bytes: number }
   | { readonly kind: 'replay' | 'drain' | 'misuse' };
 
 /** For each key, the states in which the log may have it, and the earliest time at which it was accepted. */
@@ -55,7 +57,8 @@ export class LogUser {
   async perform(step: LogStep): Promise<void> {
     this.#disk.failures = 0;
     try {
-      if (step.kind === 'reopen') await this.#close();
+      if (step.kind === 'reopen' || step.kind === 'tear') await this.#close();
+      if (step.kind === 'tear') await tearEnd(this.#disk, this.#options.directory, step.bytes);
       const wal = this.#wal ?? (await this.#open());
       await this.#step(wal, step);
       this.#compare(wal);
@@ -75,6 +78,8 @@ export class LogUser {
         return this.#putAll(wal, step.puts, step.beside);
       case 'reopen':
         return this.#checkFiles(wal, step.damage);
+      case 'tear':
+        return this.#checkFiles(wal, null);
       case 'replay':
         return this.#replay(wal);
       case 'drain':
