@@ -118,7 +118,8 @@ function figures(storm: StormReport): (readonly [string, string])[] {
     ...(goals.length === 0
       ? []
       : [['reached', `${goals.length - storm.neverReached.length} of ${counted(goals.length, 'coverage goal')}`] as const]),
-    ...notCovered('never reached', storm.neverReached, storm.coverage.decides),
+    // What none of several scenarios reaches is a gap of the project, so each goal is named.
+    ...notCovered('never reached', storm.neverReached, storm.coverage.decides || scenarios.length > 1),
     ...(storm.inert.length + storm.neverReached.length === 0 ? [] : [['rule', storm.coverage.rule] as const]),
     ...(storm.checks === undefined ? [] : checkLines(storm.checks)),
     ...(storm.tlc === undefined ? [] : tlcLines(storm.tlc)),

@@ -187,6 +187,13 @@ test('the terminal names a few of the coverage goals that a small storm missed, 
   expect(coverageText(true)).toContain('goal 18, goal 19 rule');
 });
 
+test('a storm over several scenarios names every coverage goal that it missed', () => {
+  const neverReached = Array.from({ length: 20 }, (_, nth) => `goal ${nth}`);
+  const scenarios = [...clean.scenarios, { id: 'shop', seeds: 9, failed: 0 }];
+  const storm: StormReport = { ...clean, scenarios, neverReached, coverage: { decides: false, rule: 'the rule' } };
+  expect(stormTerminal({ colour: false }).report(storm)).toContain(`never reached  ${neverReached.join(', ')}\n`);
+});
+
 test('a report that lacks a shard says so, even if another shard ended early', () => {
   const storm: StormReport = { ...clean, notRun: 500, missingShards: [2], stopped: 'budget' };
   expect(stormTerminal({ colour: false }).report(storm)).toMatch(/caveat +No results of shard 2/);
