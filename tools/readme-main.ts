@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { startChromium } from '../runner/fixtures/chromium.js';
 import { packageRoot } from '../runner/spec-checking/model-checkers/package-root.js';
+import { startChromium } from './chromium.js';
 
 const COMMAND = '$ npx kelpie-dst run --seed 42\n';
 const PICTURE = 'docs/pictures/seed-42.png';

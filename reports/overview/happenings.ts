@@ -167,5 +167,5 @@ function kindOf(body: WorldEvent): Moment['kind'] | undefined {
 
 function stringsIn(value: TraceValue | undefined): readonly string[] {
   if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null ? (Object.values(value) as TraceValue[]).flatMap(stringsIn) : [];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(stringsIn) : [];
 }

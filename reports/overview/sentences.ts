@@ -34,7 +34,7 @@ export function kindsText({ kinds }: Operations): string {
 export const having = (invariants: readonly CheckedInvariant[], result: CheckedInvariant['result']): readonly CheckedInvariant[] =>
   invariants.filter((one) => one.result === result);
 
-export const allInvariants = ({ specs, invariants }: Checks): readonly CheckedInvariant[] => [
+const allInvariants = ({ specs, invariants }: Checks): readonly CheckedInvariant[] => [
   ...specs.flatMap((spec) => spec.invariants),
   ...invariants,
 ];
