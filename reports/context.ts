@@ -73,6 +73,7 @@ export function contextOf(trace: readonly TraceEvent[], { heads, subjects, viola
   const isOfOneHost = heads.every(({ node }) => node === last.node);
   const near = [
     faults,
+    before.filter(({ body }) => body.type === 'skip').slice(-LAST_STEPS_MAX),
     afterwards(trace, last, subjects),
     isOfOneHost ? sameFamily(before, last) : [],
     subjects.size === 0 ? diskBeforeKill(before, last, Math.max(-1, ...(violation?.witnesses ?? []))) : [],

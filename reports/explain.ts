@@ -50,6 +50,7 @@ const WORLD_WEIGHTS: Readonly<Record<string, number>> = {
   clock: 24,
   fault: 16,
   phase: 4,
+  skip: 42,
   choice: 4,
   send: 0,
   deliver: 0,

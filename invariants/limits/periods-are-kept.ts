@@ -1,4 +1,5 @@
 /** Periodic work that runs too often wastes the database, and work that runs too rarely makes users wait. Neither gives a wrong answer. */
+import { CALENDAR_TYPES, CalendarTime } from '../bookkeeping/calendar-time.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -15,9 +16,10 @@ const MAILBOX_MIN = 100;
 
 class PeriodsAreKeptChecker implements Checker {
   readonly #nodes = new NodeSettings();
+  readonly #calendar = new CalendarTime();
   readonly #messageMicros: Micros;
   /** Reminders that were set and not found yet. */
-  readonly #set = new Map<string, { event: TraceEvent; readonly afterMicros: Micros }>();
+  readonly #set = new Map<string, { event: TraceEvent; readonly afterMicros: Micros; readonly skippedMicros: Micros }>();
 
   constructor(messageMicros: Micros) {
     this.#messageMicros = messageMicros;
@@ -34,6 +36,8 @@ class PeriodsAreKeptChecker implements Checker {
         // A lease joins a renewal of others up to half a period early.
         return nodes.atLeast(before, event, 'waits between two renewals', { setting: 'leaseRenewMicros', times: 1 / 2 });
       }
+      case 'skip':
+        return void this.#calendar.of(event);
       case 'node.list':
         return nodes.begin(event, 'list');
       case 'activate.start':
@@ -43,7 +47,7 @@ class PeriodsAreKeptChecker implements Checker {
         return started && nodes.atMost(nodes.begun(event, 'list'), started, 'uses a list of nodes', { setting: 'nodeListMicros' });
       }
       case 'reminder.set':
-        this.#set.set(`${body.actor} ${body.name}`, { event, afterMicros: body.afterMicros });
+        this.#set.set(`${body.actor} ${body.name}`, { event, afterMicros: body.afterMicros, skippedMicros: this.#calendar.skippedMicros });
         return undefined;
       case 'reminder.write': {
         // The code of the call may have taken long since it set the reminder.
@@ -61,7 +65,7 @@ class PeriodsAreKeptChecker implements Checker {
         const bound = {
           setting: 'reminderPollMicros',
           times: POLLS_TO_FIND,
-          plus: set.afterMicros + MESSAGES_TO_FIND * this.#messageMicros,
+          plus: set.afterMicros - (this.#calendar.skippedMicros - set.skippedMicros) + MESSAGES_TO_FIND * this.#messageMicros,
         };
         return nodes.atMost(set.event, event, 'leaves a reminder waiting', bound);
       }
@@ -78,6 +82,7 @@ export const periodsAreKept: Invariant<EventBody> = {
   eventTypes: [
     ...SETTINGS_TYPES,
     ...DISTURBANCES,
+    ...CALENDAR_TYPES,
     'lease.renew',
     'node.list',
     'activate.start',

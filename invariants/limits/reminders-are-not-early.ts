@@ -2,6 +2,7 @@
  * A reminder does not fire before its time, although wall clocks jump. Monotonic clocks may differ, by at most `leaseSkewMicros` during one lease.
  * After the whole cluster was down, a wall clock says how much time has passed, so nothing is known about reminders from before.
  */
+import { CALENDAR_TYPES, CalendarTime } from '../bookkeeping/calendar-time.js';
 import type { Micros } from '../../src/core/ports.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
@@ -9,7 +10,9 @@ import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { violationAt, type Invariant } from '../../src/core/invariant.js';
 
 interface Setting {
+  /** On the calendar. */
   readonly at: Micros;
+  readonly skippedMicros: Micros;
   readonly event: number;
   readonly afterMicros: Micros;
   readonly everyMicros: Micros | null;
@@ -24,27 +27,36 @@ export const remindersAreNotEarly: Invariant<EventBody> = {
   id: 'reminders-are-not-early',
   statement: 'A reminder fires no earlier than clock skew allows, unless the whole cluster was down.',
   kind: 'always',
-  eventTypes: ['reminder.set', 'reminder.fire', 'reminder.clock'],
+  eventTypes: [...CALENDAR_TYPES, 'reminder.set', 'reminder.fire', 'reminder.clock'],
   start(knobs = {}) {
     const { leaseMicros, leaseSkewMicros } = { ...KNOB_MAXIMA, ...knobs };
     const settings = new Map<string, Setting[]>();
+    const calendar = new CalendarTime();
     return {
       observe(event) {
         const body = bodyOf(event);
+        const at = calendar.of(event);
         switch (body.type) {
           case 'reminder.clock':
             if (body.how === 'wall-clock') settings.clear();
             return undefined;
           case 'reminder.set':
-            getOrInsert(settings, `${body.name} of ${body.actor}`, () => []).push({ ...body, at: event.at, event: event.index });
+            getOrInsert(settings, `${body.name} of ${body.actor}`, () => []).push({
+              ...body,
+              at,
+              skippedMicros: calendar.skippedMicros,
+              event: event.index,
+            });
             return undefined;
           case 'reminder.fire': {
             const reminder = `${body.name} of ${body.actor}`;
             const setting = settings.get(reminder)?.findLast((one) => hasPlanned(one, body.dueMicros));
             if (setting === undefined) return undefined;
             const expectedMicros = setting.afterMicros + body.dueMicros - setting.dueMicros;
-            const waitedMicros = event.at - setting.at;
-            const skewMicros = Math.ceil((expectedMicros / leaseMicros + 1) * leaseSkewMicros);
+            const waitedMicros = at - setting.at;
+            // All clocks agree about skipped time.
+            const countedMicros = Math.max(0, expectedMicros - (calendar.skippedMicros - setting.skippedMicros));
+            const skewMicros = Math.ceil((countedMicros / leaseMicros + 1) * leaseSkewMicros);
             if (waitedMicros + skewMicros >= expectedMicros) return undefined;
             return violationAt(
               event,

@@ -2,6 +2,7 @@
  * A fault delays only the reminders that it meets. One that is set after the last fault has healed is on time again, however long that fault
  * lasted. `periods-are-kept` has the closer bound for the time before the first fault.
  */
+import { CALENDAR_TYPES, CalendarTime } from '../bookkeeping/calendar-time.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
@@ -12,6 +13,7 @@ import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js
 const LATE_MICROS_MAX: Micros = 15 * SECOND;
 
 class RemindersAreNotLateChecker implements Checker {
+  readonly #calendar = new CalendarTime();
   readonly #activeFaults = new Set<string>();
   /** The delay with which each reminder was last set. */
   readonly #delays = new Map<string, Micros>();
@@ -20,7 +22,10 @@ class RemindersAreNotLateChecker implements Checker {
 
   observe(event: TraceEvent): ViolationDetails | undefined {
     const body = bodyOf(event);
+    const at = this.#calendar.of(event);
     switch (body.type) {
+      case 'skip':
+        return undefined;
       case 'reminder.set':
         if (this.#activeFaults.size === 0) this.#delays.set(`${body.actor} ${body.name}`, body.afterMicros);
         return undefined;
@@ -29,16 +34,16 @@ class RemindersAreNotLateChecker implements Checker {
         const key = `${body.actor} ${body.name} ${body.after?.plannedBy}`;
         const delay = body.why === 'set' ? this.#delays.get(`${body.actor} ${body.name}`) : undefined;
         if (delay === undefined) this.#waiting.delete(key);
-        else this.#waiting.set(key, { event: event.index, dueMicros: event.at + delay });
+        else this.#waiting.set(key, { event: event.index, dueMicros: at + delay });
         return undefined;
       }
       case 'reminder.find': {
         const key = `${body.actor} ${body.name} ${body.plannedBy}`;
         const set = this.#waiting.get(key);
         this.#waiting.delete(key);
-        if (set === undefined || event.at - set.dueMicros <= LATE_MICROS_MAX) return undefined;
+        if (set === undefined || at - set.dueMicros <= LATE_MICROS_MAX) return undefined;
         const expected = `reminder ${body.name} of ${body.actor} is found within ${LATE_MICROS_MAX} us of its time`;
-        const seen = `it is ${event.at - set.dueMicros} us late, without a fault since it was set`;
+        const seen = `it is ${at - set.dueMicros} us late, without a fault since it was set`;
         return violationAt(event, expected, seen, undefined, [set.event]);
       }
       default:
@@ -55,6 +60,6 @@ export const remindersAreNotLate: Invariant<EventBody> = {
   id: 'reminders-are-not-late',
   statement: 'A reminder that meets no fault is found within 15 s of its time, even right after a long outage.',
   kind: 'always',
-  eventTypes: ['fault', 'kill', 'crash', 'pause', 'reminder.set', 'reminder.write', 'reminder.find'],
+  eventTypes: [...CALENDAR_TYPES, 'fault', 'kill', 'crash', 'pause', 'reminder.set', 'reminder.write', 'reminder.find'],
   start: () => new RemindersAreNotLateChecker(),
 };

@@ -2,6 +2,7 @@
  * A reminder that was set fires or is cancelled. The system has time to recover after the due time and after healing, and to wait for the pauses
  * after failures.
  */
+import { CALENDAR_TYPES, CalendarTime } from '../bookkeeping/calendar-time.js';
 import type { Micros } from '../../src/core/ports.js';
 import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
@@ -18,20 +19,24 @@ const PAUSE_MICROS: Micros = 1_000_000;
 
 class RemindersAreNotLostChecker implements Checker {
   readonly #time = new TimeSinceHeal();
+  readonly #calendar = new CalendarTime();
   readonly #commits = new CommitTracker();
   /** The changes of each commit whose result is open, by actor and commit. */
   readonly #writes = new Map<string, { readonly write: Write; readonly event: TraceEvent }[]>();
   /** The last change of each reminder, with the number of its commit. */
   readonly #stored = new Map<string, { readonly write: Write; readonly event: TraceEvent; readonly version: number }>();
-  /** The clock of reminders minus the time of the run, as an invocation saw it last. */
+  /** The clock of reminders minus the time of the calendar, as an invocation saw it last. */
   #offset: number | undefined;
   #now: Micros = 0;
+  #skippedBeforeHealMicros: Micros = 0;
 
   observe(event: TraceEvent): undefined {
     this.#time.observe(event);
-    this.#now = event.at;
+    const at = this.#calendar.of(event);
+    this.#now = at;
     const body = bodyOf(event);
-    if (body.type === 'reminder.set') this.#offset = body.dueMicros - body.afterMicros - event.at;
+    if (body.type === 'phase' && body.phase === 'heal') this.#skippedBeforeHealMicros = this.#calendar.skippedMicros;
+    if (body.type === 'reminder.set') this.#offset = body.dueMicros - body.afterMicros - at;
     if (body.type === 'reminder.write') {
       const key = `${body.actor} ${body.commit}`;
       this.#writes.set(key, [...(this.#writes.get(key) ?? []), { write: body, event }]);
@@ -49,10 +54,12 @@ class RemindersAreNotLostChecker implements Checker {
   }
 
   finish(): ViolationDetails | undefined {
+    // The time of healing is that of its event, without what was skipped before it.
+    const before = this.#skippedBeforeHealMicros;
     for (const [reminder, { write, event, version }] of this.#stored) {
       const { after } = write;
       if (after === null || this.#offset === undefined || this.#changedUnseen(write.actor, version)) continue;
-      const overdue = this.#time.until(this.#now, after.dueMicros - this.#offset);
+      const overdue = this.#time.until(this.#now - before, after.dueMicros - this.#offset - before);
       const limit = LATE_MICROS_MAX + PAUSE_MICROS * 2 ** after.failures;
       if (overdue <= limit) continue;
       return violationAt(
@@ -76,6 +83,6 @@ export const remindersAreNotLost: Invariant<EventBody> = {
   kind: 'eventually',
   spec: 'KelpieReminders!NoLostReminder',
   // A running process renews its leases regularly, so their events serve as a clock.
-  eventTypes: [...COMMIT_TYPES, ...TIME_SINCE_HEAL_TYPES, 'reminder.set', 'reminder.write', 'lease.renew'],
+  eventTypes: [...CALENDAR_TYPES, ...COMMIT_TYPES, ...TIME_SINCE_HEAL_TYPES, 'reminder.set', 'reminder.write', 'lease.renew'],
   start: () => new RemindersAreNotLostChecker(),
 };

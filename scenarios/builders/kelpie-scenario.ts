@@ -10,6 +10,7 @@ import { correctParts, type KelpieParts } from '../../src/kelpie/parts.js';
 import type { Micros, NodeId, Platform, Random } from '../../src/core/ports.js';
 import type { Operation, Workload } from '../../src/core/run.js';
 import type { Capability } from '../../src/core/seams.js';
+import { Days } from '../days/days.js';
 import { ClusterConvergence } from './cluster-convergence.js';
 import {
   type ClientContext,
@@ -61,8 +62,8 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   openClient(context: ClientContext, knobs: Stage<KelpieParts>['knobs']): Client;
   /** Runs before the chaos phase. */
   setUp?(client: Client, workload: W): Promise<void>;
-  /** Runs after healing and reads everything back. */
-  verify(client: Client, workload: W): Promise<void>;
+  /** Runs after healing and reads everything back. `days.sleep` lets reminders come due that are days away. */
+  verify(client: Client, workload: W, days: Pick<Days, 'sleep'>): Promise<void>;
 }
 
 export const KELPIE_OFFERS: readonly Capability[] = ['network', 'process', 'clock', 'schedule', 'database', 'resource', 'cluster'];
@@ -131,7 +132,9 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
       return performOnSchedule(platform, operations as readonly Op[], (operation) => client.perform(operation));
     },
     async verify(platform, stage) {
-      await options.verify(openClient(platform, stage, VERIFY_SERIES), workloadOf(stage));
+      const days = new Days(platform, stage);
+      await options.verify(openClient(platform, stage, VERIFY_SERIES), workloadOf(stage), days);
+      days.close();
       await Promise.all([auditDatabase(platform), auditMemory(platform.clock, stage.hosts)]);
     },
     convergence: () => new ClusterConvergence(options.targetActor),

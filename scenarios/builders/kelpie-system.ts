@@ -2,6 +2,7 @@
  * How scenarios run Kelpie: its nodes and their settings, its clients, and the faults that a cluster must survive. `kelpie-scenario.ts`
  * makes a whole scenario of these parts.
  */
+import { onCalendar } from '../days/skipping-reminder-clock.js';
 import type { Invariant } from '../../src/core/invariant.js';
 import { invariants } from '../../invariants/index.js';
 import type { ActorType } from '../../src/kelpie/actor.js';
@@ -45,8 +46,8 @@ export interface KelpieProgram {
 }
 
 /** Runs a node. Resolves when the node has stopped. */
-export const serveKelpie = (platform: Platform, { knobs, parts }: Stage<KelpieParts>, program: KelpieProgram): Promise<void> =>
-  new KelpieNode(platform, { ...program, config: { ...configOf(knobs), ...program.config }, parts }).run();
+export const serveKelpie = (platform: Platform, { knobs, parts, calendar }: Stage<KelpieParts>, program: KelpieProgram): Promise<void> =>
+  new KelpieNode(platform, { ...program, config: { ...configOf(knobs), ...program.config }, parts: onCalendar(parts, calendar) }).run();
 
 /** Like `serveKelpie`, for Kelpie's own scenarios. One node counts the use of the API, because that costs time. */
 export const serveWatched = (platform: Platform, stage: Stage<KelpieParts>, program: KelpieProgram): Promise<void> =>

@@ -15,7 +15,7 @@ export interface SimulatedClient<Notes> extends Pick<Calls, 'actor' | 'call'> {
   readonly random: Random;
   /** What `notes` returned for this run. All clients share it. */
   readonly notes: Notes;
-  /** Waits in simulated time. */
+  /** Waits in simulated time. In `setUp` and `check`, a sleep of 120 s or more skips the time between reminders, so it may last for months. */
   sleep(ms: number): Promise<void>;
   /** Fails the run unless the condition holds. */
   assert(condition: unknown, message: string): void;
@@ -45,7 +45,7 @@ export interface ActorSimulationOptions<Notes = undefined> {
   readonly notes?: () => Notes;
   /** Runs before the operations, without faults. */
   readonly setUp?: ClientOperation<Notes>;
-  /** Runs at the end, when all faults are over. Its calls are retried, and it must end within 120 simulated seconds. */
+  /** Runs at the end, when all faults are over. Its calls are retried, and it must end within 120 simulated seconds, not counting sleeps of that length or more. */
   readonly check?: ClientOperation<Notes>;
   /** The results that an actor's calls must return, as if made one after the other. */
   readonly models?: readonly ActorModel[];

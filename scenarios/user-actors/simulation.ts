@@ -33,6 +33,8 @@ import { UsageError } from '../../src/core/usage-error.js';
 import { type CallArguments, callText, CODE_SENTENCES } from './call-events.js';
 import type { ActorSimulationOptions, ClientOperation } from './options.js';
 import { recordedClient, type SharedRequest } from './recorded-client.js';
+import { UnfiredReminders } from './unfired-reminders.js';
+import { Days } from '../days/days.js';
 import { unseenErrors, watchedDelivery, watchedTracer } from './unseen-errors.js';
 import { checkServed, watchedActors } from './watched-actors.js';
 import { type ActorOperation, drawActorWorkload, MIGRATE, type Sizes, smallActorWorkload } from './workload.js';
@@ -51,6 +53,9 @@ const OF_OWN_WORKLOADS = [
   'renewals-are-on-time',
   'routes-have-a-cause',
 ];
+
+/** Actors are deactivated before so many skips of a phase, so that a reminder which needs their memory fails. */
+const RESTS = 6;
 
 /** The notes of a user have a type that only the functions of the user know. */
 type Program = ActorSimulationOptions<unknown>;
@@ -88,6 +93,7 @@ interface SharedRun {
   readonly requests: Map<string, SharedRequest>;
   /** Actors that clients have called, for migrations. */
   readonly called: Map<string, ActorRef>;
+  readonly unfired: UnfiredReminders;
 }
 
 /** Throws UsageError for options that would make a run pass without doing anything. */
@@ -166,19 +172,23 @@ export function kelpieSimulation<Notes = undefined>(name: string, options: Actor
       const { check } = run.program;
       if (check !== undefined) await new Client(platform, stage, run, this.environment, VERIFY_SERIES).certainly('check', check);
       await auditDatabase(platform);
+      for (const caveat of run.unfired.caveats()) stage.caveat(caveat);
     },
     convergence: () => new ClusterConvergence(),
   };
 }
 
-async function beginRun({ parts }: Stage<ActorSimulationParts>): Promise<SharedRun> {
+async function beginRun({ parts, calendar }: Stage<ActorSimulationParts>): Promise<SharedRun> {
+  const unfired = new UnfiredReminders();
+  calendar?.observe((event) => unfired.observe(event));
   const program = await parts.program();
-  return { program, notes: program.notes?.(), requests: new Map(), called: new Map() };
+  return { program, notes: program.notes?.(), requests: new Map(), called: new Map(), unfired };
 }
 
 /** One machine of a client. */
 class Client {
   readonly #platform: Platform;
+  readonly #stage: Stage<ActorSimulationParts>;
   readonly #run: SharedRun;
   readonly #client: KelpieClient;
   readonly #checks: Checks;
@@ -187,6 +197,7 @@ class Client {
 
   constructor(platform: Platform, stage: Stage<ActorSimulationParts>, run: SharedRun, environment: Environment | undefined, series = '') {
     this.#platform = platform;
+    this.#stage = stage;
     this.#run = run;
     this.#series = series;
     this.#client = clientContext(platform, stage.workload).client;
@@ -204,19 +215,23 @@ class Client {
     const operation = this.#run.program.operations[kind];
     if (operation === undefined) throw new UsageError(`there is no operation '${kind}'; the case is of another version of the simulation`);
     try {
-      await this.#call(operation, random, deadlineMicros);
+      await this.#call(operation, random, deadlineMicros, this.#platform.clock);
     } catch (error) {
       if (!(error instanceof KelpieError) || !(error.retriable || error.unsure)) throw error;
     }
   }
 
-  /** Runs a function whose calls are repeated until they are answered. */
+  /** Runs a function whose calls are repeated until they are answered, and whose sleeps may last for days. */
   certainly(what: string, operation: ClientOperation<unknown>): Promise<unknown> {
-    return this.#call(operation, this.#platform.random.fork(what), OUTCOME_KEPT_MICROS);
+    const days = new Days(this.#platform, this.#stage, { rests: RESTS });
+    const close = (): void => days.close();
+    const done = this.#call(operation, this.#platform.random.fork(what), OUTCOME_KEPT_MICROS, days);
+    Promise.resolve(done).then(close, close);
+    return done;
   }
 
-  #call(operation: ClientOperation<unknown>, random: Random, deadlineMicros: Micros): Promise<unknown> {
-    const { clock, node } = this.#platform;
+  #call(operation: ClientOperation<unknown>, random: Random, deadlineMicros: Micros, clock: Pick<Days, 'sleep'>): Promise<unknown> {
+    const { node } = this.#platform;
     return operation({
       name: node,
       random,

@@ -17,6 +17,9 @@ export type AlarmOperation = BaseOperation & { readonly kind: 'alarm'; readonly 
   );
 
 const NAMES = numbered('r', 3);
+const DISTANT_NAMES = numbered('d', 2);
+const HOUR: Micros = 3_600 * SECOND;
+const DAY: Micros = 24 * HOUR;
 const ACTIONS = ['set', 'set', 'set', 'set', 'set', 'cancel', 'cancel', 'cancel', 'migrate', 'read', 'erase'] as const;
 const AFTER_MICROS: readonly Micros[] = [0, 0, 500_000, SECOND, 2 * SECOND, 4 * SECOND, 8 * SECOND];
 /** How often the last reader looks whether reminders are left, and for how long. Then `reminders-are-not-lost` judges what is left. */
@@ -47,6 +50,29 @@ export function drawAlarmOperation(random: Random, slot: OperationSlot, alarms: 
     case 'read':
       return { ...on, action };
   }
+}
+
+/** A reminder that is days away. Its name is none of `NAMES`, so only `erase` removes it. */
+export function drawDistantAlarm(random: Random, slot: OperationSlot, alarms: readonly string[]): AlarmOperation {
+  return {
+    ...slot,
+    kind: 'alarm',
+    alarm: random.pick(alarms),
+    action: 'set',
+    name: random.pick(DISTANT_NAMES),
+    afterMicros: random.between(HOUR, 30 * DAY),
+    everyMicros: random.between(HOUR, 7 * DAY),
+    times: random.pick([1, 2, 3]),
+    failures: random.pick([0, 0, 1]),
+    spoils: false,
+  };
+}
+
+/** By when the distant reminders of these operations have rung for the last time. 0 if there are none. */
+export function distantMicrosOf(operations: readonly AlarmOperation[]): Micros {
+  const lastRingOf = (one: AlarmOperation): Micros =>
+    one.action === 'set' && one.afterMicros >= HOUR ? one.afterMicros + (one.times - 1) * one.everyMicros : 0;
+  return Math.max(0, ...operations.map(lastRingOf));
 }
 
 export class AlarmClient implements WorkloadClient<AlarmOperation> {

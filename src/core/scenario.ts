@@ -1,4 +1,5 @@
 /** The contract of the catalogue. A scenario says which system runs, what its clients do, and which invariants must hold. */
+import type { Calendar } from './calendar.js';
 import type { Invariant } from './invariant.js';
 import type { Micros, NodeId, Platform, ProgramEvent, Random, TraceValue } from './ports.js';
 import type { Case, Caveat, NetworkShape, Operation, Profile, ServerAnswers, Workload } from './run.js';
@@ -31,6 +32,8 @@ export interface Stage<Parts> {
   readonly parts: Parts;
   /** Starts, stops, crashes and cuts off machines by hand. */
   readonly hosts: Hosts;
+  /** Lets days pass. Every simulated run has it. */
+  readonly calendar?: Calendar;
   /** When the faults healed, in simulated time; undefined before. 0 if there are none, or only dormant ones. A fault at a step may still follow. */
   quietSinceMicros(): Micros | undefined;
   /** Adds a caveat to the result of the run, once for each id. */

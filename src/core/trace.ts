@@ -11,6 +11,8 @@ import { type EventDescriptions, type EventMeaning, meaningOf } from './event-de
 /** Emitted by the simulated world. Invariants, goals and specs never get packets: `deliver`, `lose`, and `send` without a `port`. */
 export type WorldEvent =
   | { readonly type: 'phase'; readonly phase: 'setup' | 'chaos' | 'heal' | 'verify' | 'end' }
+  /** All wall clocks move forward, and nothing else happens in that time. See `Calendar`. */
+  | { readonly type: 'skip'; readonly micros: Micros }
   | { readonly type: 'boot'; readonly reason: 'start' | 'restart'; readonly outside?: true }
   | { readonly type: 'kill'; readonly reason: string }
   | { readonly type: 'stop' }
@@ -63,6 +65,8 @@ export type Sentences<Body extends ProgramEvent> = { readonly [Type in Body['typ
 
 /** `1.2 s`, `20 ms`, `50 µs`: a time for readers, with two digits. */
 export function roughly(micros: Micros): string {
+  const hours = micros / 3_600_000_000;
+  if (hours >= 2) return hours >= 48 ? `${Number((hours / 24).toFixed(1))} days` : `${Number(hours.toFixed(1))} h`;
   const [amount, unit] = micros >= 1_000_000 ? [micros / 1_000_000, 's'] : micros >= 1_000 ? [micros / 1_000, 'ms'] : [micros, 'µs'];
   return `${amount >= 100 ? Math.round(amount) : Number(amount.toPrecision(2))} ${unit}`;
 }
@@ -117,6 +121,7 @@ const DISK_DAMAGE: Readonly<Record<string, (path: string, outcome: string) => st
 
 export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   phase: ({ phase }) => PHASES[phase],
+  skip: ({ micros }) => `lets ${roughly(micros)} pass`,
   boot: ({ reason }) => (reason === 'restart' ? 'starts again' : 'starts'),
   kill: ({ reason }) => `is killed: ${reason.replace(/^disk: killed /, '')}`,
   stop: () => 'is asked to stop',

@@ -22,7 +22,7 @@ import type { NodeAccess, NodeService } from './node-service.js';
 import type { KelpieParts } from './parts.js';
 import { Presence, SilenceJudge } from './presence.js';
 import { Releases } from './releases.js';
-import { ReminderClock } from './reminders/reminder-clock.js';
+import type { ReminderClock } from './reminders/reminder-clock.js';
 import { pauseMicros } from './retry.js';
 import { Rpc } from './rpc.js';
 import type { Runtime } from './runtime.js';
@@ -58,7 +58,7 @@ class NodeRuntime implements Runtime<KelpieParts> {
     this.emitter.gauge('watched leases', 'actor', () => this.judge.size ?? 0);
     this.termStamps = new TermStamps(platform.clock);
     this.registryLane = parts.registryLane();
-    this.reminderClock = new ReminderClock(platform.clock);
+    this.reminderClock = parts.reminderClock(platform.clock);
   }
 }
 

@@ -23,6 +23,7 @@ import { type RegisterNode, registerNode } from './node-registration.js';
 import { type PlacementParts, placementStrategies } from './placement.js';
 import { releaseActors, type ReleaseParts } from './releases.js';
 import { isCurrent, makeReminders, reminderTime } from './reminders/invocation-reminders.js';
+import { ReminderClock } from './reminders/reminder-clock.js';
 import { writeReminders } from './reminders/reminder-writes.js';
 import { callForReminder, type ReminderServiceParts } from './reminders/reminders.js';
 import { afterFailedForward } from './routed-call.js';
@@ -47,6 +48,7 @@ export interface KelpieParts
   readonly registryLane: () => TaskLane;
   readonly intake: (config: KelpieConfig) => Intake;
   readonly admission: (config: KelpieConfig) => Admission;
+  readonly reminderClock: (clock: Clock) => ReminderClock;
   readonly stopSignal: () => StopSignal;
 }
 
@@ -83,6 +85,7 @@ export const correctParts: KelpieParts = {
   // Reminders.
   reminders: makeReminders,
   isCurrent,
+  reminderClock: (clock) => new ReminderClock(clock),
   reminderTime,
   writeReminders,
   callForReminder,

@@ -42,6 +42,8 @@ export class Kernel implements Host {
    * arriving message, sets it first.
    */
   cause = -1;
+  /** The calendar raises it. */
+  simMicrosMax: Micros;
 
   readonly #options: KernelOptions;
   readonly #queue = new EventQueue();
@@ -53,7 +55,6 @@ export class Kernel implements Host {
   readonly #quantum: Micros;
   readonly #eventsMax: number;
   readonly #queueMax: number;
-  readonly #simMicrosMax: Micros;
   readonly #keepsDecisions: boolean;
   readonly #onProgress: KernelOptions['onProgress'];
   readonly #explorer: Explorer | undefined;
@@ -78,7 +79,7 @@ export class Kernel implements Host {
     this.#quantum = options.quantumMicros;
     this.#eventsMax = options.limits.events;
     this.#queueMax = options.limits.queueLength;
-    this.#simMicrosMax = options.limits.simMicros;
+    this.simMicrosMax = options.limits.simMicros;
     this.#keepsDecisions = options.forgetsDecisions !== true;
     this.#onProgress = options.onProgress;
     this.#explorer = options.explorer;
@@ -455,7 +456,7 @@ export class Kernel implements Host {
     for (;;) {
       if (ready.length === 0) {
         const first = queue.pop();
-        if (first === undefined || first.at > this.#simMicrosMax) {
+        if (first === undefined || first.at > this.simMicrosMax) {
           this.#ending = first === undefined ? { kind: 'idle' } : { kind: 'limit', limit: 'simMicros' };
           return undefined;
         }

@@ -7,6 +7,7 @@ import { ServersOfRun } from '../core/real-servers.js';
 import type { Case, Caveat, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { Audit } from './audit/audit.js';
+import { SimCalendar } from './calendar.js';
 import { SimCluster } from './database/cluster.js';
 import { correctCauses } from './causes.js';
 import { failingOnError, Failures } from './failures.js';
@@ -21,6 +22,7 @@ import { InvariantChecker, messageMicrosOf } from './invariant-checker.js';
 import { type Ending, Kernel } from './kernel.js';
 import { Machine, type MachineOptions } from './machine.js';
 import { Network } from './network.js';
+import { CONVERGENCE_TICK_MICROS, OBSERVER, type Phase, UNFINISHED } from './phases.js';
 import { randomOf, redrawnRandomOf } from './random.js';
 import { Recording } from './recording.js';
 import { RejectionCatcher } from './rejections.js';
@@ -35,24 +37,13 @@ import type { Watching } from '../core/watching.js';
 import { BuggifyPoints } from './buggify-points.js';
 import { isOn, listenForIgnored } from '../core/ignored-input.js';
 
-/** How often convergence is checked after healing. */
-const CONVERGENCE_TICK_MICROS: Micros = 100_000;
-/** The machine that sets up and reads back. Faults never target it. */
-const OBSERVER: NodeId = 'observer';
-
-type Phase = 'setup' | 'chaos' | 'heal' | 'verify' | 'end';
-
-const UNFINISHED: Caveat = {
-  id: 'unfinished',
-  text: "A run did not finish in time, so its last checks were not made. The profile 'beyond-budget' allows that.",
-};
-
 export class Simulation<Parts> {
   readonly #case: Case;
   readonly #scenario: RunnableScenario<Parts>;
   readonly #options: SimulateOptions<Parts> & Tracking;
   readonly #random: Random;
   readonly #kernel: Kernel;
+  readonly #calendar: SimCalendar;
   readonly #network: Network;
   readonly #cluster: SimCluster;
   readonly #services: SimServices;
@@ -122,6 +113,7 @@ export class Simulation<Parts> {
       onKill: (process) => this.#machines.get(process.node)?.died(process, 'machine'),
       ...(scenario.settled === undefined ? {} : { settled: () => scenario.settled?.(this.#stage) }),
     });
+    this.#calendar = new SimCalendar(this.#kernel);
     this.#network = new Network(this.#kernel, run.network, scenario.topicOf?.bind(scenario));
     this.#cluster = new SimCluster(this.#kernel, this.#network);
     this.#services = new SimServices(this.#kernel, this.#network, scenario.peers ?? {});
@@ -169,6 +161,7 @@ export class Simulation<Parts> {
       knobs: run.knobs,
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,
+      calendar: this.#calendar,
       quietSinceMicros: () => this.#plan.quietSinceMicros,
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       held: (name, times) => this.#invariants.held(name, times),
@@ -273,7 +266,7 @@ export class Simulation<Parts> {
     const begin = (): void => void this.#kernel.after(0, undefined, 'chaos', () => this.#chaos());
     if (setUp === undefined) begin();
     else this.#asClient(OBSERVER, 'set up', (platform) => setUp.call(this.#scenario, platform, this.#stage), begin);
-    this.#kernel.after(this.#scenario.convergenceMicros, undefined, 'set-up bound', () => {
+    this.#calendar.limit(this.#scenario.convergenceMicros, 'set-up bound', () => {
       if (this.#phase === 'setup') this.#endPending(['set-up has not completed']);
     });
   }
@@ -358,7 +351,7 @@ export class Simulation<Parts> {
     this.#asClient(OBSERVER, 'verify', (platform) => verify.call(this.#scenario, platform, this.#stage), end);
     // Reading back has the same time limit as converging, from here on.
     const verifyBound = Math.max(bound, this.#kernel.now() + this.#scenario.convergenceMicros);
-    this.#kernel.after(verifyBound - this.#kernel.now(), undefined, 'verify bound', () => {
+    this.#calendar.limit(verifyBound - this.#kernel.now(), 'verify bound', () => {
       if (this.#phase === 'verify') this.#endPending(['reading everything back after healing has not completed']);
     });
   }
@@ -392,6 +385,7 @@ export class Simulation<Parts> {
     if (this.#isCut) return this.#kernel.stop();
     this.#convergence?.observe(event);
     this.#goals.observe(event);
+    this.#calendar.notify(event);
     if (this.#scenario.isOpenEnded === true) this.#learn(event);
     this.#invariants.observe(event);
     this.#options.conformance?.observe(event);
@@ -452,6 +446,7 @@ export class Simulation<Parts> {
       ended: (process, how) => this.#hosts.ended(process, machine, how),
     });
     this.#machines.set(node, machine);
+    this.#calendar.add(machine.hardware.clock);
     this.#names.add(node, machine.hardware.name);
     return machine;
   }

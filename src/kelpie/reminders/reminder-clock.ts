@@ -38,7 +38,7 @@ const VERSIONS_TO_SETTLE = 3;
 const HANDOVER_LOSS_MICROS: Micros = 5_000_000;
 
 export class ReminderClock {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'monotonicMicros' | 'wallMicros'>;
   /** The time minus the monotonic clock, while this node counts. */
   #offset: number | undefined;
   /** Until then no other node continues the clock. */
@@ -57,7 +57,7 @@ export class ReminderClock {
   #versionsSeen = 0;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(clock: Clock) {
+  constructor(clock: Pick<Clock, 'monotonicMicros' | 'wallMicros'>) {
     this.#clock = clock;
   }
 
