@@ -138,7 +138,7 @@ export class Days {
     this.#extendedUntil = now;
     if (this.#waitedMicros <= WAITED_MICROS_MAX) return;
     throw new UsageError(
-      `sleep: ${WAITED_MICROS_MAX / SECOND / 60} minutes could not be skipped, because reminders fire or calls run in them, or because a loop sleeps forever. That is about 800 firings; sleep for less, or give the reminder a longer period in this simulation`,
+      `sleep: ${WAITED_MICROS_MAX / SECOND / 60} minutes could not be skipped, which is about 1,500 firings. A reminder fires or fails very often, calls never stop, or a loop sleeps forever. Sleep for less, or give the reminder a longer period in this simulation`,
     );
   }
 }

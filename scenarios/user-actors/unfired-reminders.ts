@@ -45,7 +45,7 @@ export class UnfiredReminders {
     const types = new Set([...this.#unfired.values()].map((actor) => actor.split(':', 1).join('')));
     return [...types].map((type) => ({
       id: `kelpie/reminder-never-due/${type}`,
-      text: `An actor of the type ${type} has a reminder that never came due, so what it does is not tested. In check, sleep past its due time; days take no longer than seconds.`,
+      text: `An actor of the type ${type} has a reminder that never came due, so what it does is not tested. In check, sleep past its due time, which may be days away.`,
     }));
   }
 }
