@@ -11,7 +11,7 @@ import type { KnownBug } from '../src/core/known-bug.js';
 import type { Case, Run } from '../src/core/run.js';
 import { canonical, type TraceEvent } from '../src/core/trace.js';
 
-export const LINES_MAX = 40;
+const LINES_MAX = 40;
 
 export interface CauseShown {
   /** Under "What led there". */
