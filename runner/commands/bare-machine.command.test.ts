@@ -71,6 +71,8 @@ describe.skipIf(!canMount)('on a small disk', () => {
   test('results replace a file whole or not at all', () => {
     const { stdout, stderr } = onSmallDisk(
       [
+        // Room for the storm's files and a copy of its report.
+        'mount -o remount,size=768k "$PWD"',
         '$kelpie storm --scenario wal-recovery --seeds 2 --workers 1 --out found >/dev/null',
         'cp found/report.json before; echo old >trace',
         // One page stays free.
