@@ -6,7 +6,7 @@ import type { Micros, NodeId } from '../core/ports.js';
 import type { ActorMemory, LoadActor } from './actor-memory.js';
 import type { Actor, ActorType } from './actor.js';
 import { buggified, mayWait } from './buggify.js';
-import { AGAIN, type Answer, type Call, type Delivery, failure, callPrefixOf, mayShare } from './call.js';
+import { AGAIN, type Answer, type Call, type Delivery, failure, callPrefixOf, type SharingParts } from './call.js';
 import type { ClaimQueue } from './claim-queue.js';
 import type { ClaimResult, HeldClaim } from './claims.js';
 import type { Deadline } from './deadlines.js';
@@ -63,7 +63,7 @@ export const releaseFailed: ReleaseFailed = (host, held) => {
   void host.releases.release(held);
 };
 
-export interface ActivationParts extends ExecutionParts {
+export interface ActivationParts extends ExecutionParts, SharingParts {
   readonly load: LoadActor;
   readonly releaseFailed: ReleaseFailed;
   readonly deactivate: SaveOnDeactivate;
@@ -486,7 +486,7 @@ export class Activation {
     pending.deadline?.clear();
     if (this.#openRequests.get(pending.call.request) === pending) this.#openRequests.delete(pending.call.request);
     pending.settle(delivery);
-    for (const { call, settle } of pending.joined) settle(mayShare(pending.call, call, delivery) ? delivery : AGAIN);
+    for (const { call, settle } of pending.joined) settle(this.#runtime.parts.shareDelivery(pending.call, call, delivery));
   }
 
   /** Resolves at the next change of the phase, or when the mailbox is empty. */

@@ -3,7 +3,7 @@ import type { Micros } from '../core/ports.js';
 import { digestOf } from './agents/idempotency.js';
 import type { KelpieErrorData } from './errors.js';
 import type { ActorKey, ActorRef, RequestId } from './ids.js';
-import type { Json } from './json.js';
+import { copyOf, type Json } from './json.js';
 import type { KeyedRequest } from './keyed-request.js';
 
 /** Names one attempt to serve one due time of a reminder. It is void when it no longer agrees with the stored reminder. */
@@ -75,5 +75,17 @@ export const AGAIN: Delivery = { kind: 'again', called: false, started: false };
  * Whether a repetition of a request may have the answer of the attempt that it joined. That attempt may have run without looking for the
  * stored outcome of a third one. Its answer then holds for itself alone, unless it is stored.
  */
-export const mayShare = (served: Call, joined: Call, delivery: Delivery): boolean =>
+const mayShare = (served: Call, joined: Call, delivery: Delivery): boolean =>
   served.mayRepeat || !joined.mayRepeat || delivery.kind !== 'answer' || (delivery.answer.ok && delivery.answer.durable);
+
+export interface SharingParts {
+  /** What a repetition of a request gets when the attempt that it joined has ended. */
+  readonly shareDelivery: (served: Call, joined: Call, delivery: Delivery) => Delivery;
+}
+
+export const shareDelivery: SharingParts['shareDelivery'] = (served, joined, delivery) => {
+  if (!mayShare(served, joined, delivery)) return AGAIN;
+  if (delivery.kind !== 'answer' || !delivery.answer.ok) return delivery;
+  // A caller on this node gets the object itself, and may change it.
+  return { kind: 'answer', answer: { ...delivery.answer, result: copyOf(delivery.answer.result) } };
+};

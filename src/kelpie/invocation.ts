@@ -78,6 +78,7 @@ export class Invocation implements ActorContext<unknown>, StripReporter {
   readonly #changing = new Set<Promise<unknown>>();
   #over = false;
   #calls = 0;
+  #hasCalled = false;
   #stateUsed = false;
   #settle: ((result: RunResult) => void) | undefined;
   #stopped: StopReason | undefined;
@@ -150,7 +151,7 @@ export class Invocation implements ActorContext<unknown>, StripReporter {
 
   /** Whether the code has called other actors. Their effects are not rolled back with this run. */
   get called(): boolean {
-    return this.#calls > 0;
+    return this.#hasCalled;
   }
 
   /** Whether the code has used the state and so may have changed it. */
@@ -256,14 +257,16 @@ export class Invocation implements ActorContext<unknown>, StripReporter {
         `a chain of calls may be ${config.callDepth} deep, ${[...chain, target.key].join(' -> ')} is deeper`,
       );
     }
+    // Another attempt may not be overloaded here, and must give the same numbers to the calls after this one.
+    const request = requestId(`${callPrefix}/${this.#calls}`);
+    this.#calls += 1;
     if (callsOpen.count >= config.callsInFlight) {
       throw new KelpieError(
         'overloaded',
         `${this.actor.key} has ${callsOpen.count} calls open, at most ${config.callsInFlight} are allowed`,
       );
     }
-    const request = requestId(`${callPrefix}/${this.#calls}`);
-    this.#calls += 1;
+    this.#hasCalled = true;
     const until = Math.min(deadlineMicros, platform.clock.monotonicMicros() + timeoutMicros);
     return { target, request, operation, payload, chain, deadlineMicros: until, mayRepeat };
   }

@@ -143,6 +143,8 @@ class BufferedKv implements InvocationKv {
   readonly #entries = new Map<string, Sealed | null>();
   readonly #texts = new Map<string, string>();
   #cleared = false;
+  /** Counts the changes of the buffer. A read that one overtakes emits no event, since events are checked against the newest buffer. */
+  #changes = 0;
   #bytes = 0;
 
   constructor(runtime: Runtime, held: HeldClaim, view: StoreView, check: () => void) {
@@ -183,6 +185,7 @@ class BufferedKv implements InvocationKv {
     this.#entries.clear();
     this.#texts.clear();
     this.#cleared = true;
+    this.#changes += 1;
     this.#bytes = 0;
     this.#runtime.emitter.emit({ type: 'kv.clear', actor: this.#held.actor.key, token: this.#held.token });
   }
@@ -215,6 +218,7 @@ class BufferedKv implements InvocationKv {
     }
     this.#bytes += (sealed?.bytes ?? 0) - (old?.bytes ?? 0) + (old === undefined ? key.length * 3 : 0);
     this.#entries.set(key, sealed);
+    this.#changes += 1;
     if (text === undefined) this.#texts.delete(key);
     else this.#texts.set(key, text);
     const { actor, token } = this.#held;
@@ -223,21 +227,22 @@ class BufferedKv implements InvocationKv {
 
   /** A value from the buffer, or else from the database. */
   async #value(key: string): Promise<Json | undefined> {
-    if (this.#entries.has(key) || this.#cleared) return this.#bufferedValue(key);
-    const { keys, actor, token } = this.#held;
+    if (this.#entries.has(key) || this.#cleared) return parseBuffered(this.#texts.get(key));
+    const { keys } = this.#held;
     const name = kvName(this.#held, key);
     this.#view.reads += 1;
     const found = await this.#view.read((transaction, read) =>
       readSealed(transaction, read, keys.kvKey(key), () => keys.kvChunksOf(key), name),
     );
     this.#check();
-    this.#runtime.emitter.emit({ type: 'kv.read', actor: actor.key, token, key, value: found?.checksum ?? null });
+    this.#emitRead(key, found?.checksum ?? null);
     return found === undefined ? undefined : (parseStored(found.value, name) as Json);
   }
 
-  #bufferedValue(key: string): Json | undefined {
-    const text = this.#texts.get(key);
-    return text === undefined ? undefined : (JSON.parse(text) as Json);
+  #emitRead(key: string, value: number | null): void {
+    const { actor, token } = this.#held;
+    const isOvertaken = this.#entries.has(key) || this.#cleared;
+    if (!isOvertaken) this.#runtime.emitter.emit({ type: 'kv.read', actor: actor.key, token, key, value });
   }
 
   /** Merges buffered and stored keys from `begin` up to `end`, or all keys with the prefix `begin` when there is no end. */
@@ -253,14 +258,17 @@ class BufferedKv implements InvocationKv {
     const within = (key: string): boolean =>
       end === undefined ? key.startsWith(begin) : compareUtf8(begin, key) <= 0 && compareUtf8(key, end) < 0;
     const direction = reverse ? -1 : 1;
-    const buffered = [...this.#entries.keys()].filter(within).sort((a, b) => direction * compareUtf8(a, b));
+    // The buffer as it is now: the code may write while the stored keys are read.
+    const changes = this.#changes;
+    const texts = new Map([...this.#entries.keys()].filter(within).map((key) => [key, this.#texts.get(key)]));
+    const buffered = [...texts.keys()].sort((a, b) => direction * compareUtf8(a, b));
     const found: Found[] = [];
     let at = 0;
     const takeBuffered = (before: string | undefined): void => {
       for (; at < buffered.length && found.length < wanted; at++) {
         const key = buffered[at];
         if (key === undefined || (before !== undefined && direction * compareUtf8(key, before) >= 0)) return;
-        if (this.#entries.get(key) !== null) found.push({ key, value: values ? this.#bufferedValue(key) : undefined });
+        if (texts.get(key) !== undefined) found.push({ key, value: values ? parseBuffered(texts.get(key)) : undefined });
       }
     };
     if (!this.#cleared) {
@@ -268,7 +276,7 @@ class BufferedKv implements InvocationKv {
         takeBuffered(key);
         if (found.length >= wanted) break;
         // A buffered write replaces the stored value and follows with the next buffered keys.
-        if (!this.#entries.has(key)) found.push({ key, value: values ? await this.#unseal(key, stored) : undefined });
+        if (!texts.has(key)) found.push({ key, value: values ? await this.#unseal(key, stored) : undefined });
         if (found.length >= wanted) break;
       }
     }
@@ -280,6 +288,7 @@ class BufferedKv implements InvocationKv {
         `a list without limit has more than ${TRANSACTION_KEYS_MAX} keys: give a limit and read on from the last key`,
       );
     }
+    if (changes !== this.#changes) return found;
     this.#runtime.emitter.emit({
       type: 'kv.list',
       actor: this.#held.actor.key,
@@ -310,15 +319,17 @@ class BufferedKv implements InvocationKv {
   }
 
   async #unseal(key: string, stored: Bytes): Promise<Json> {
-    const { keys, actor, token } = this.#held;
+    const { keys } = this.#held;
     const name = kvName(this.#held, key);
     const value = await this.#view.read((transaction, read) =>
       unseal(stored, name, (index) => read(transaction, chunkKey(keys.kvChunksOf(key), index))),
     );
     this.#check();
-    this.#runtime.emitter.emit({ type: 'kv.read', actor: actor.key, token, key, value: storedChecksum(stored, name) });
+    this.#emitRead(key, storedChecksum(stored, name));
     return parseStored(value, name) as Json;
   }
 }
+
+const parseBuffered = (text: string | undefined): Json | undefined => (text === undefined ? undefined : (JSON.parse(text) as Json));
 
 const kvName = (held: HeldClaim, key: string): string => `key ${key.slice(0, 80)} of ${held.actor.key}`;

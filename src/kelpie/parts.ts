@@ -7,6 +7,7 @@ import { releaseFailed, saveOnDeactivate } from './activation.js';
 import { loadActor, rollback } from './actor-memory.js';
 import { indexAgents } from './agents/agent-index.js';
 import { type AgentParts, agentParts } from './agents/agent-parts.js';
+import { shareDelivery } from './call.js';
 import { claimActors } from './claims.js';
 import { commitWrites, outcomeLog, readFence, resolveCommit } from './commit.js';
 import type { KelpieConfig } from './config.js';
@@ -93,6 +94,7 @@ export const correctParts: KelpieParts = {
   intake: (config) => new CountingIntake(config.mailbox),
   admission: (config) => new CountingAdmission(config.pendingPerActor),
   afterFailedForward,
+  shareDelivery,
   place: (config) => placementStrategies[config.placement],
   // Shutdown.
   stopSignal: () => new LatchedStopSignal(),

@@ -176,6 +176,8 @@ class BufferedReminders implements InvocationReminders {
     const { name, plannedBy } = due;
     const about = { actor: actor.key, token, request: reminderRequest(due), name, plannedBy } as const;
     const stored = (await this.#load()).get(name);
+    // The run may have been stopped during the read, and `onEnd` may have freed what `onReminder` needs.
+    this.#options.check();
     if (!parts.isCurrent(stored, due)) {
       emitter.emit({ type: 'reminder.void', ...about });
       return undefined;
