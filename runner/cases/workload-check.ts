@@ -1,5 +1,5 @@
 /** Checks the workload and the targets of faults of a case that was read from a file, against what its scenario draws. */
-import type { Scenario } from '../../src/core/scenario.js';
+import { type OperationKind, operationKindOf, type Scenario } from '../../src/core/scenario.js';
 import type { NodeId, TraceValue } from '../../src/core/ports.js';
 import { type Case, type FaultDraw, type Operation, OTHER_HOST, type Workload } from '../../src/core/run.js';
 import type { Budget } from '../../src/core/seams.js';
@@ -32,7 +32,8 @@ export function wrongInWorkload(run: Case, scenario: Scenario): string | undefin
   const budget = scenario.budget(run.workload, run.chaosMicros);
   const own = new Set(budget.nodes);
   for (const [index, operation] of operations.entries()) {
-    const wrongOperation = wrongIn(operation, run.workload, drawn, own);
+    const kind = operationKindOf(scenario, operation);
+    const wrongOperation = kind === undefined ? wrongIn(operation, run.workload, drawn, own) : wrongInKind(operation, run.workload, kind);
     if (wrongOperation !== undefined) return text(`workload.operations.${index}`, wrongOperation);
   }
   // Shrinking leaves the names of removed servers and clients in faults.
@@ -77,6 +78,16 @@ function learn(scenario: Scenario): Drawn {
   return { workload: workloads, operations: kinds, nodesMin, servers, addresses };
 }
 
+const wrongClientOf = ({ client }: Operation, clients: number): WrongValue | undefined =>
+  client < 1 || client > clients
+    ? { field: 'client', problem: `must be one of the ${clients} clients of the case, not ${client}` }
+    : undefined;
+
+function wrongInKind(operation: Operation, { clients }: Workload, kind: OperationKind): WrongValue | undefined {
+  const problem = kind.check(operation);
+  return problem === undefined ? wrongClientOf(operation, clients) : { field: '', problem };
+}
+
 function wrongIn(operation: Operation, { clients }: Workload, drawn: Drawn, own: ReadonlySet<NodeId>): WrongValue | undefined {
   // Scenarios that draw no operations may take some from the caller.
   if (drawn.operations.size === 0) return undefined;
@@ -87,9 +98,8 @@ function wrongIn(operation: Operation, { clients }: Workload, drawn: Drawn, own:
       problem: `must be one of ${[...drawn.operations.keys()].sort().join(', ')}, not ${JSON.stringify(operation.kind)}`,
     };
   }
-  if (operation.client < 1 || operation.client > clients) {
-    return { field: 'client', problem: `must be one of the ${clients} clients of the case, not ${operation.client}` };
-  }
+  const wrongClient = wrongClientOf(operation, clients);
+  if (wrongClient !== undefined) return wrongClient;
   if (operation['deadlineMicros'] === 0) return { field: 'deadlineMicros', problem: 'must be at least 1, not 0' };
   for (const [name, value] of Object.entries(operation)) {
     const names = shape.namesOf(name);

@@ -16,6 +16,8 @@ import { isWrittenAsSeed } from '../cases/seed.js';
 import { refuseSeedFlags, SEED_CASE_FLAGS, seedCase, seedFlagsOf } from '../cases/seed-case.js';
 import { specStateOf } from '../spec-checking/spec-state.js';
 import { logOf } from '../cases/case-file.js';
+import { caseCode } from '../cases/case-code.js';
+import { find } from '../cases/catalogue.js';
 import { readSavedCase } from '../cases/saved-case.js';
 import { Explainer, whenBudget } from '../campaigns/explain/explain-run.js';
 import { checkRun } from '../campaigns/determinism/check-run.js';
@@ -103,8 +105,9 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   // A run that passes has not been recorded yet.
   const recorded = page === undefined || !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run);
   await page?.write({ outcome: recorded, ...commands, ...(explanation === undefined ? {} : { explanation }) }, project);
+  const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', project.catalogue.scenarios, run.scenario));
   if (json) printJson(documentOf(replayed, input));
-  else printText(`${textOf(replayed, input, style)}${page === undefined ? '' : pageText(page.path)}`);
+  else printText(`${textOf(replayed, input, style)}${code}${page === undefined ? '' : pageText(page.path)}`);
   if (replayed.outcome === 'unknown') return EXIT.undecided;
   // A nearby case that fails only once is no pass either.
   if (recheck?.failing !== undefined) return EXIT.bug;

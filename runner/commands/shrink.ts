@@ -7,6 +7,7 @@ import { counted, grouped } from '../../reports/text.js';
 import { type Case, EXIT } from '../../src/core/run.js';
 import { CasePool } from '../runs/case-pool.js';
 import { expectedOf } from '../runs/case-verdict.js';
+import { caseCode } from '../cases/case-code.js';
 import { find } from '../cases/catalogue.js';
 import { namedBy, type Project } from '../cases/project.js';
 import { exploreFirst } from '../spec-checking/conformance/explore-first.js';
@@ -113,7 +114,8 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
     const input = { ...outcome, explanation, ...(await specStateOf(outcome, catalogue)), reproduce: repeats };
     await page?.write({ outcome, reproduce: repeats, explanation }, project);
     if (args.json) printJson(documentOf(shrunk, rows, input, path));
-    else printText(`${textOf(shrunk, rows, input, style)}${page === undefined ? '' : pageText(page.path)}`);
+    else
+      printText(`${textOf(shrunk, rows, input, style)}${caseCode(shrunk.case, scenario)}${page === undefined ? '' : pageText(page.path)}`);
     if (unwritten !== undefined) throw unwritten;
     return signal.aborted ? EXIT.interrupted : EXIT.bug;
   } finally {

@@ -75,6 +75,7 @@ const SCENARIO_FIELDS: OptionNames<Scenario> = {
   prepare: true,
   prepareCase: true,
   wrongInWorkload: true,
+  operationKinds: true,
   faults: true,
   network: true,
   events: true,

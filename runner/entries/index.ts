@@ -10,7 +10,16 @@ export {
   loadSpec,
   type SpecRun,
 } from '../spec-checking/own-spec.js';
-export type { Convergence, CoverageGoal, GoalPredicate, KnobRange, RunnableScenario, Scenario, Stage } from '../../src/core/scenario.js';
+export type {
+  Convergence,
+  CoverageGoal,
+  GoalPredicate,
+  KnobRange,
+  OperationKind,
+  RunnableScenario,
+  Scenario,
+  Stage,
+} from '../../src/core/scenario.js';
 export type { Choices } from '../../src/core/former-fields.js';
 export { type Breach, type Fold, noChoices, type SimScenario, type SimStage, type StoryEvent } from '../cases/former-names.js';
 export { defineFault, defineInvariant, defineScenario, draw, faults, type ScenarioInput, simulate } from './library.js';

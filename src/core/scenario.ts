@@ -80,6 +80,16 @@ export interface Means {
   readonly api: readonly string[];
 }
 
+/** For operations with a structure of their own, such as programs. Shrinking knows only the numbers of other operations. */
+export interface OperationKind {
+  /** What is wrong with an operation of a saved case. */
+  check(operation: Operation): string | undefined;
+  /** Simpler operations, the simplest first. */
+  shrink(operation: Operation): Iterable<Operation>;
+  /** The operation as lines of code, which the report of a shrunk case prints. */
+  code(operation: Operation): readonly string[];
+}
+
 /** The part of a scenario that runs a case. */
 export interface RunnableScenario<Parts = unknown> {
   readonly id: string;
@@ -178,6 +188,8 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
   prepareCase?(run: Case, watching: Watching): Promise<void>;
   /** What is wrong with the workload of a saved case. Without this, it must look like the workloads that seeds generate. */
   wrongInWorkload?(workload: Workload): string | undefined;
+  /** By the `kind` of an operation. */
+  readonly operationKinds?: Readonly<Record<string, OperationKind>>;
   /** Which faults a seed draws unless a flag says so; `swarm` when left out. */
   readonly faults?: Profile | readonly string[];
   /** Settings of the network that no seed draws. */
@@ -194,3 +206,7 @@ export interface Scenario<Parts = unknown> extends RunnableScenario<Parts> {
 
 /** Names of the servers of a workload. */
 export const serverIds = (workload: Workload): NodeId[] => Array.from({ length: workload.nodes }, (_, i) => `n${i + 1}`);
+
+/** What the scenario knows of this operation's structure, if anything. */
+export const operationKindOf = ({ operationKinds = {} }: Scenario, { kind }: Operation): OperationKind | undefined =>
+  Object.hasOwn(operationKinds, kind) ? operationKinds[kind] : undefined;

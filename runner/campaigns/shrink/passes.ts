@@ -1,7 +1,7 @@
 /** The passes of shrinking: each simplifies one aspect of a case. They work for every scenario, because none knows what operations mean. */
 import { integer } from 'fast-check';
 import type { Fault } from '../../../src/core/fault.js';
-import { type Scenario, serverIds } from '../../../src/core/scenario.js';
+import { operationKindOf, type Scenario, serverIds } from '../../../src/core/scenario.js';
 import type { TraceValue } from '../../../src/core/ports.js';
 import type { Case, FaultDraw, Operation, Workload } from '../../../src/core/run.js';
 import { isPlainNetwork, PLAIN_QUANTUM_MICROS, plainNetworkOf } from '../../cases/plain-world.js';
@@ -39,6 +39,24 @@ const withFaults = (run: Case, faults: readonly FaultDraw[]): Case => ({ ...run,
 const fewerFaults: Pass = (minimiser) => minimiser.thinOut((run) => run.faults, withFaults);
 
 const fewerOperations: Pass = (minimiser) => minimiser.thinOut((run) => run.workload.operations, withOperations);
+
+/** Tries the simpler forms that the scenario offers for an operation, such as a program with fewer steps. */
+const simplerOperations: Pass = async (minimiser, { scenario }) => {
+  let taken = false;
+  const { length } = minimiser.best.workload.operations;
+  for (let index = 0; index < length && length <= OPERATIONS_IN_DETAIL_MAX; index++) {
+    const took = await minimiser.takeAll(function* (best) {
+      const { operations } = best.workload;
+      const operation = operations[index];
+      if (operation === undefined) return;
+      for (const simpler of operationKindOf(scenario, operation)?.shrink(operation) ?? []) {
+        yield withOperations(best, replaced(operations, index, simpler));
+      }
+    });
+    taken ||= took;
+  }
+  return taken;
+};
 
 /** Tries the simpler parameters that each fault offers. */
 const milderFaults: Pass = async (minimiser, { faults }) => {
@@ -242,6 +260,7 @@ export type NamedPass = readonly [name: string, pass: Pass];
 export const COARSE_PASSES: readonly NamedPass[] = [
   ['faults', fewerFaults],
   ['operations', fewerOperations],
+  ['steps of operations', simplerOperations],
   ['schedule, time steps and network', plainWorld],
   ['knobs', normalKnobs],
   ['buggify points', fewerBuggifyPoints],
