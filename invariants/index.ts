@@ -10,6 +10,8 @@
 import { activationFindsCommits } from './safety/activation-finds-commits.js';
 import { actorLinearizability } from './responses/actor-linearizability.js';
 import { agentLinearizability } from './responses/agent-linearizability.js';
+import { actorsFollowTheModel } from './programs/actors-follow-the-model.js';
+import { callsTakeTheirTime } from './programs/calls-take-their-time.js';
 import { answersFitRequests } from './responses/answers-fit-requests.js';
 import { answersUnderLease } from './safety/answers-under-lease.js';
 import { atomicCommit } from './fdb-transaction/atomic-commit.js';
@@ -247,6 +249,8 @@ const all: readonly Invariant[] = [
   possibleMovesSucceed,
   renewalsAreOnTime,
   routesHaveACause,
+  actorsFollowTheModel,
+  callsTakeTheirTime,
 ];
 
 /** A scenario uses only some subsystems, so the invariants of the others get no events. */

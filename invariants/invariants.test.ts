@@ -19,6 +19,7 @@ import { migration } from './fixtures/migration.js';
 import { needless } from './fixtures/needless.js';
 import { nodes } from './fixtures/nodes.js';
 import { withoutSpec } from './fixtures/without-spec.js';
+import { programs } from './fixtures/programs.js';
 import { quantities } from './fixtures/quantities.js';
 import { registry } from './fixtures/registry.js';
 import { reminders } from './fixtures/reminders.js';
@@ -49,6 +50,7 @@ const EXAMPLES: Examples = {
   ...needless,
   ...nodes,
   ...withoutSpec,
+  ...programs,
   ...quantities,
   ...registry,
   ...reminders,
@@ -148,8 +150,9 @@ describe.each(invariants.map((invariant) => [invariant.id, invariant] as const))
 
   it.each(badExamples)('has something to check in %s', (_, [, lines]) => {
     const read = traceOf(lines).filter(({ body }) => invariant.eventTypes?.includes(body.type) ?? true);
-    const checker = invariant.start();
-    expect(read.some((event) => checker.isExercisedBy?.(event) ?? true)).toBe(true);
+    const checker = invariant.start(...(EXAMPLES[id]?.start ?? []));
+    const exercised = read.map((event) => [checker.isExercisedBy?.(event) ?? true, checker.observe(event)][0]);
+    expect(exercised).toContain(true);
   });
 
   it('names the events that contradict the one that shows the violation', () => {

@@ -38,7 +38,7 @@ const waiting = kelpieScenario({
   chaosMicros: [60 * SECOND],
   knobs: { reminderPollMicros: { min: SECOND / 2, max: SECOND, normal: SECOND } },
   program: ({ clock }) => ({ actors: [alarmType, ...notebookActors(clock)], services: [new Reminders()] }),
-  openClient(context, { callDepth }) {
+  openClient(context, { knobs: { callDepth } }) {
     const alarms = new AlarmClient(context);
     const notebooks = new NotebookClient(context, callDepth);
     const perform = (operation: Operation): Promise<void> =>

@@ -15,6 +15,8 @@ import { failingLinks } from './failing-links.js';
 import { failingNodes } from './failing-nodes.js';
 import { fastFailoverCluster } from './fast-failover-cluster.js';
 import { forwarding } from './forwarding.js';
+import { generatedActors } from './generated-actors.js';
+import { generatedFaults } from './generated-faults.js';
 import { heartbeatFailover } from './heartbeat-failover.js';
 import { idleDeactivation } from './idle-deactivation.js';
 import { kelpieCluster } from './kelpie-cluster.js';
@@ -66,6 +68,8 @@ export const scenarios: readonly Scenario[] = [
   failingNodes,
   fastFailoverCluster,
   forwarding,
+  generatedActors,
+  generatedFaults,
   heartbeatFailover,
   idleDeactivation,
   kelpieCluster,

@@ -1,6 +1,7 @@
 /** All parts of Kelpie's own simulations. It takes long to load, so programs of users do without it. */
 import { faults } from '../faults/index.js';
 import { invariants } from '../invariants/index.js';
+import { programEvents } from '../invariants/programs/program-events.js';
 import { bugs } from './bugs/index.js';
 import { scenarios } from './index.js';
 import { weights } from './builders/weights.js';
@@ -15,6 +16,6 @@ export const catalogue: Catalogue = {
   invariants,
   bugs,
   mappings,
-  events: kelpieEvents,
+  events: { ...kelpieEvents, ...programEvents },
   players: async () => (await import('./counterexamples/index.js')).players,
 };

@@ -1,11 +1,11 @@
 /**
  * A whole Kelpie cluster runs a bank, agents and reminders. Clients move money within and between ledgers, overdraw, read balances, create,
- * change and delete agents, send them messages, and set reminders. Operators migrate actors. Some actors are hot and others cold, and the work comes in bursts. After
- * healing everything is read back.
+ * change and delete agents, send them messages, and set reminders. Operators migrate actors. Some actors are hot and others cold, and the work comes in bursts. Some
+ * seeds add generated actors. After healing everything is read back.
  */
 import type { KelpieParts } from '../src/kelpie/parts.js';
 import { CLUSTER } from './builders/cluster-scenario.js';
-import { smallClusterWorkload } from './workloads/cluster-workload.js';
+import { drawClusterWorkload, smallClusterWorkload, withPrograms } from './workloads/cluster-workload.js';
 import {
   activationGoals,
   agentLifecycleGoals,
@@ -23,6 +23,7 @@ import {
   stopGoals,
   walGoals,
 } from './builders/coverage-goals.js';
+import { PROGRAM_OPERATION_KINDS } from './programs/operation-kinds.js';
 import type { CoverageGoal, Scenario } from '../src/core/scenario.js';
 
 /**
@@ -40,6 +41,8 @@ export const kelpieCluster: Scenario<KelpieParts> = {
   ...CLUSTER,
   id: 'kelpie-cluster',
   summary: 'A cluster runs a bank and AI agents, and must lose no money and no acknowledged write',
+  draw: (random, chaosMicros) => withPrograms(random.fork('generated actors'), chaosMicros, drawClusterWorkload(random, chaosMicros)),
+  operationKinds: PROGRAM_OPERATION_KINDS,
   small: smallClusterWorkload,
   sometimes: {
     ...registryGoals,

@@ -53,6 +53,8 @@ const COMMON_GOALS: Readonly<Record<string, readonly string[]>> = {
     'call back into the chain rejected',
     'client left without knowing',
   ],
+  'generated-actors': ['writes rolled back', 'code that hangs given up', 'field stripped by a schema', 'reminder failed twice'],
+  'generated-faults': ['invocation tried again', 'call between actors repeated'],
   'heartbeat-failover': ['member suspected', 'suspected member trusted again', 'member failed', 'failover brought to its end'],
   'idle-deactivation': ['actor deactivated for idleness'],
   'kelpie-cluster': [

@@ -17,9 +17,9 @@ const IS_DISTURBANCE: ReadonlySet<string> = new Set(DISTURBANCES);
 const HARMLESS_FAULT = /^(?:clock\/(?:skew|jump-|strobe|freeze|slew|leap-)|schedule\/(?:reverse|starve|burst)|service\/)/;
 const HARMLESS_POINT = /^(?:kv\/short-page|wal\/)/;
 /** With slower messages, transactions run out of time and are tried again. */
-const MESSAGE_MICROS_MAX: Micros = 200_000;
+export const MESSAGE_MICROS_MAX: Micros = 200_000;
 
-function disturbs(body: EventBody): boolean {
+export function disturbs(body: EventBody): boolean {
   if (body.type === 'fault') return !HARMLESS_FAULT.test(body.fault);
   return body.type === 'choice' ? !HARMLESS_POINT.test(body.site) : IS_DISTURBANCE.has(body.type);
 }

@@ -1,10 +1,10 @@
 /** Calls to other actors are not rolled back. So a failure is indeterminate if it interrupts code that has made some, but not if that code throws it. */
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
 import { localKey } from '../bookkeeping/event-keys.js';
+import { type AnyBody, anyBodyOf } from '../programs/program-events.js';
 
-/** Only the code of an actor ends an invocation with these. */
+/** An invocation ends with these only if its code throws them, or returns what is no JSON. */
 const THROWN: ReadonlySet<string | null> = new Set(['invalid-argument', 'actor-error', 'not-found']);
 
 interface Call {
@@ -23,7 +23,7 @@ class DoubtHasACauseChecker implements Checker {
   readonly #running = new Map<string, Call | undefined>();
 
   observe(event: TraceEvent): ViolationDetails | undefined {
-    const body = bodyOf(event);
+    const body = anyBodyOf(event);
     if (body.type === 'client.invoke') {
       const isShared = this.#calls.has(body.request);
       this.#calls.set(body.request, { invoked: event.index, isShared, hasCalled: false, mustDoubt: false, mayDoubt: false });
@@ -42,13 +42,14 @@ class DoubtHasACauseChecker implements Checker {
     return violation('has certainly failed, since its actor has rejected it', `'${body.code}' is reported as indeterminate`);
   }
 
-  #callOf(event: TraceEvent, body: EventBody): Call | undefined {
-    if (body.type === 'call.start' || body.type === 'call.end') return this.#running.get(localKey(event, body.actor));
+  #callOf(event: TraceEvent, body: AnyBody): Call | undefined {
+    if (body.type === 'call.start' || body.type === 'call.end' || body.type === 'program.end')
+      return this.#running.get(localKey(event, body.actor));
     return 'request' in body && typeof body.request === 'string' ? this.#calls.get(body.request) : undefined;
   }
 }
 
-function note(call: Call, body: EventBody): undefined {
+function note(call: Call, body: AnyBody): undefined {
   switch (body.type) {
     case 'call.start':
       call.hasCalled = true;
@@ -63,6 +64,10 @@ function note(call: Call, body: EventBody): undefined {
       call.mustDoubt ||= call.hasCalled && (body.outcome === 'ended' || body.codeRuns === true);
       call.hasCalled = false;
       break;
+    case 'program.end':
+      // Code that returns has not rejected the call, so a failure after that is like one of its commit.
+      call.mayDoubt ||= call.hasCalled && !body.threw;
+      break;
     case 'client.attempt':
       call.mayDoubt ||= body.attempt > 1;
       break;
@@ -74,7 +79,7 @@ function note(call: Call, body: EventBody): undefined {
   }
 }
 
-export const doubtHasACause: Invariant<EventBody> = {
+export const doubtHasACause: Invariant<AnyBody> = {
   id: 'doubt-has-a-cause',
   statement:
     'A call that is interrupted after it has called another actor is indeterminate. One that its actor rejects at the first attempt is not.',
@@ -89,6 +94,7 @@ export const doubtHasACause: Invariant<EventBody> = {
     'invoke.suspected',
     'call.start',
     'call.end',
+    'program.end',
   ],
   start: () => new DoubtHasACauseChecker(),
 };

@@ -2,9 +2,11 @@
  * The runtime compares its own counters with its limits, and other invariants compare the same counters. A counter that is too low would pass
  * both. So this one counts the events. Where they are ambiguous, it takes the lowest count that they allow.
  */
-import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert, localKey } from '../bookkeeping/event-keys.js';
+import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
+import type { AnyBody } from '../programs/program-events.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
 
 /** Copies of one request, and the fewest hops that one of them has made. */
@@ -108,7 +110,7 @@ class CountersAreTrueChecker implements Checker {
 const tooLow = (event: TraceEvent, what: string, reported: number, counted: number): ViolationDetails | undefined =>
   reported >= counted ? undefined : violationAt(event, `${event.node} counts at least ${counted} ${what}`, `its counter is ${reported}`);
 
-export const countersAreTrue: Invariant<EventBody> = {
+export const countersAreTrue: Invariant<AnyBody> = withoutIdsOfNodes({
   id: 'counters-are-true',
   statement: 'The counters of hops, call depth, runs and attempts, by which the runtime keeps its limits, miss nothing that has happened.',
   kind: 'always',
@@ -126,4 +128,4 @@ export const countersAreTrue: Invariant<EventBody> = {
     'peer.call',
   ],
   start: () => new CountersAreTrueChecker(),
-};
+});

@@ -2,10 +2,12 @@
  * Nodes share no clock, so each message carries the time that is left. A deadline thus moves by the time that the messages of a call
  * travel, and by no more. Before the first fault the network bounds that time; under faults it is measured.
  */
-import { bodyOf, type EventBody } from '../../src/kelpie/events/kelpie-events.js';
+import { bodyOf } from '../../src/kelpie/events/kelpie-events.js';
 import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { withoutIdsOfNodes } from '../bookkeeping/ids-of-nodes.js';
+import type { AnyBody } from '../programs/program-events.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
 import { DISTURBANCES, whileUndisturbed } from '../bookkeeping/undisturbed.js';
 import { type Checker, type Invariant, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
@@ -80,7 +82,7 @@ function withinMeasuredTravel(): Checker {
   };
 }
 
-export const deadlinesArePassedOn: Invariant<EventBody> = {
+export const deadlinesArePassedOn: Invariant<AnyBody> = withoutIdsOfNodes({
   id: 'deadlines-are-passed-on',
   statement:
     'No node starts a call after its deadline plus the travel time of its messages. Before the first fault, none commits it either.',
@@ -100,4 +102,4 @@ export const deadlinesArePassedOn: Invariant<EventBody> = {
     const always = withinMeasuredTravel();
     return { observe: (event) => undisturbed.observe(event) ?? always.observe(event) };
   },
-};
+});

@@ -8,28 +8,14 @@ import { bodyOf, type EventBody, type OperationEvent } from '../../src/kelpie/ev
 import type { TraceEvent } from '../../src/core/trace.js';
 import { FaultFreeTime, FAULT_FREE_TYPES } from '../bookkeeping/fault-free-time.js';
 import { KNOB_MAXIMA } from '../bookkeeping/knob-maxima.js';
+import { faultlessMicros, recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { REFUSALS } from '../bookkeeping/refusals.js';
 import { type ViolationDetails, violationAt, type Checker, type Knobs, type Invariant } from '../../src/core/invariant.js';
-
-/** Forwards of one call to nodes that do not respond, before the call fails. */
-const FORWARDS_MAX = 3;
-
-/** Bound for a run without faults: the claim of the actor and the commit of the call, each a transaction with all its retries. */
-const faultlessMicros = ({ storeMicros = KNOB_MAXIMA.storeMicros }: Knobs): Micros => 2 * storeMicros;
 
 /** Operations under way at once from which nearly every batch of messages has a late one, which holds up all behind it. */
 const CROWD = 20;
 /** So in a crowd each transaction of a first call may be slow: list of nodes, a claim on each of two nodes, load, look-up and commit. */
 const crowdMicros = ({ storeMicros = KNOB_MAXIMA.storeMicros }: Knobs): Micros => 6 * storeMicros;
-
-/**
- * Bound after healing, and after a lease expired without a fault. First dead members are marked failed, leases that are not renewed expire,
- * and calls to dead nodes are sent again. Then the bound for a run without faults applies.
- */
-function recoveryMicros(knobs: Knobs): Micros {
-  const { leaseMicros, heartbeatMicros, heartbeatsMissedFailed, forwardMicros } = { ...KNOB_MAXIMA, ...knobs };
-  return leaseMicros + heartbeatMicros * heartbeatsMissedFailed + FORWARDS_MAX * forwardMicros + faultlessMicros(knobs);
-}
 
 /**
  * Bound while a log is full. Ended entries are kept for a promised time, so that a repeated request gets the same response. Then they are

@@ -8,9 +8,10 @@ import { type Invariant, violationAt } from '../../src/core/invariant.js';
 
 export const oneCallAtATime: Invariant<EventBody> = {
   id: 'one-call-at-a-time',
-  statement: 'An actor begins a call only when the code of the call before has ended, or was given up as hanging.',
+  statement:
+    'An actor begins a call only when the code of the call before has ended, or was given up as hanging. A stopped call starts no code.',
   kind: 'always',
-  eventTypes: ['invoke.start', 'invoke.end', 'invoke.code-end', 'invoke.overrun'],
+  eventTypes: ['invoke.start', 'invoke.end', 'invoke.code-end', 'invoke.overrun', 'reminder.fire'],
   start() {
     /** Stopped calls whose code runs, by incarnation and actor, with the event that ended them. */
     const running = new Map<string, number>();
@@ -35,6 +36,13 @@ export const oneCallAtATime: Invariant<EventBody> = {
               undefined,
               [stopped],
             );
+          }
+          case 'reminder.fire': {
+            const stopped = running.get(`${incarnationOf(event)} ${body.actor}`);
+            if (stopped === undefined) return undefined;
+            return violationAt(event, `${body.actor} starts no code for a call that was stopped`, 'it starts onReminder', undefined, [
+              stopped,
+            ]);
           }
           default:
             return undefined;

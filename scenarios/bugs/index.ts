@@ -19,6 +19,7 @@ import { joinNoop } from './join-noop.js';
 import { keptBuffer } from './kept-buffer.js';
 import { kvWriteThrough } from './kv-write-through.js';
 import { lateAfterOutage } from './late-after-outage.js';
+import { listBesideWrite } from './list-beside-write.js';
 import { lostOnMove } from './lost-on-move.js';
 import { lostUpdate } from './lost-update.js';
 import { memoryInterleaving } from './memory-interleaving.js';
@@ -34,8 +35,10 @@ import { racyHeartbeat } from './racy-heartbeat.js';
 import { racyLeaseExpiry } from './racy-lease-expiry.js';
 import { racyRegister } from './racy-register.js';
 import { readFaultAsAbsent } from './read-fault-as-absent.js';
+import { reminderAfterEnd } from './reminder-after-end.js';
 import { revivedAfterCancel } from './revived-after-cancel.js';
 import { sandboxCheckThenAct } from './sandbox-check-then-act.js';
+import { sharedResult } from './shared-result.js';
 import { shutdownRace } from './shutdown-race.js';
 import { shutdownSignalMissed } from './shutdown-signal-missed.js';
 import { snapshotWeakChecksum } from './snapshot-weak-checksum.js';
@@ -83,6 +86,7 @@ export const bugs: readonly KnownBug[] = [
   keptBuffer,
   kvWriteThrough,
   lateAfterOutage,
+  listBesideWrite,
   lostOnMove,
   lostUpdate,
   memoryInterleaving,
@@ -98,8 +102,10 @@ export const bugs: readonly KnownBug[] = [
   racyLeaseExpiry,
   racyRegister,
   readFaultAsAbsent,
+  reminderAfterEnd,
   revivedAfterCancel,
   sandboxCheckThenAct,
+  sharedResult,
   shutdownRace,
   shutdownSignalMissed,
   snapshotWeakChecksum,

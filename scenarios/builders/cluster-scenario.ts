@@ -31,6 +31,9 @@ import {
 } from './kelpie-system.js';
 import { KELPIE_MEANS } from './kelpie-means.js';
 import { auditMemory } from './node-memory.js';
+import { isProgramOperation, type ProgramOperation } from '../programs/operations.js';
+import { ownProgram, programActors } from '../programs/program-actors.js';
+import { ProgramClient } from '../programs/program-client.js';
 import { SandboxClient } from '../workloads/sandbox-client.js';
 import { sandboxNode } from './sandbox-scenario.js';
 import { type Scenario, type Stage, serverIds } from '../../src/core/scenario.js';
@@ -88,12 +91,15 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
     const agents = agentProgram(platform, stage);
     const { alarms = [], boxes } = workloadOf(stage);
     const sandboxes = boxes === undefined ? [] : [sandboxNode({ max: 2, ready: 0 })];
+    const hasPrograms = programsOf(stage).length > 0;
+    const generated = hasPrograms ? programActors(platform, stage.hosts) : [];
     return serveWatched(platform, stage, {
-      actors: [...bankActors, alarmType, ...agents.actors, ...sandboxes.flatMap(({ actors }) => actors)],
+      actors: [...bankActors, alarmType, ...agents.actors, ...sandboxes.flatMap(({ actors }) => actors), ...generated],
       services: [
         new Membership({ seeds: serverIds(stage.workload) }),
         new Migrations(),
-        ...(alarms.length === 0 ? [] : [new Reminders()]),
+        ...(alarms.length > 0 || hasPrograms ? [new Reminders()] : []),
+        ...(hasPrograms ? [ownProgram(stage.hosts)] : []),
         ...agents.services,
         ...sandboxes,
       ],
@@ -121,11 +127,13 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
   async verify(platform, stage) {
     const { ledgers, accounts, agents, alarms = [], boxes } = workloadOf(stage);
     const user = new User(platform, stage, VERIFY_SERIES);
+    const programs = programsOf(stage);
     await Promise.all([
       user.agents.probe(agents[0]),
       ...ledgers.map((name) => user.bank.finishTransfers(name)),
       ...alarms.map((name) => user.alarms.waitUntilSilent(name)),
       ...(boxes === undefined ? [] : [user.boxes.finish(boxes)]),
+      ...(programs.length === 0 ? [] : [user.programs.finish(programs)]),
     ]);
     await user.bank.probe(ledgers, accounts);
     // Read all ledgers again: money may have moved between them during `finishTransfers`.
@@ -139,12 +147,15 @@ export const CLUSTER: Omit<Scenario<KelpieParts>, 'id' | 'summary'> = {
 
 const workloadOf = (stage: Stage<KelpieParts>): ClusterWorkload => stage.workload as ClusterWorkload; // `draw` made it
 
+const programsOf = ({ workload }: Stage<KelpieParts>): readonly ProgramOperation[] => workload.operations.filter(isProgramOperation);
+
 /** A client that uses the bank, the agents and reminders, and migrates ledgers as an operator. */
 export class User {
   readonly bank: BankClient;
   readonly agents: AgentClient;
   readonly alarms: AlarmClient;
   readonly boxes: SandboxClient;
+  readonly programs: ProgramClient;
   readonly #client: KelpieClient;
   readonly #history: History;
 
@@ -155,11 +166,13 @@ export class User {
     this.#history = history;
     this.alarms = new AlarmClient(context);
     this.boxes = new SandboxClient(context);
+    this.programs = new ProgramClient(context, stage.hosts);
     this.bank = new BankClient(this.#client, this.#history);
     this.agents = new AgentClient(this.#client, platform.clock, this.#history);
   }
 
   async perform(operation: ClusterOperation): Promise<void> {
+    if (isProgramOperation(operation)) return this.programs.perform(operation);
     if (operation.kind === 'agent') return this.agents.perform(operation);
     if (operation.kind === 'alarm') return this.alarms.perform(operation);
     if (operation.kind === 'append' || operation.kind === 'teleport') return this.boxes.perform(operation);

@@ -42,8 +42,8 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   readonly summary: string;
   readonly invariants: readonly Invariant[];
   readonly sometimes: Readonly<Record<string, CoverageGoal>>;
-  /** The actor whose holder faults hit when they target the role `lease-holder`, as `namespace:id`. */
-  readonly targetActor: string;
+  /** The actor whose holder faults hit when they target the role `lease-holder`, as `namespace:id`. By default the one claimed last. */
+  readonly targetActor?: string;
   /** `KELPIE_OFFERS` when left out. */
   readonly offers?: readonly Capability[];
   /** Multiplies how often each fault is drawn. 1 when left out. */
@@ -59,7 +59,7 @@ export interface KelpieScenarioOptions<W extends Workload, Op extends Operation,
   program(platform: Platform, stage: Stage<KelpieParts> & { readonly workload: W }): KelpieProgram;
   /** The nodes that this client asks. All when left out. */
   nodesKnownTo?(client: NodeId, workload: W, hosts: Hosts): ClientOptions['nodes'];
-  openClient(context: ClientContext, knobs: Stage<KelpieParts>['knobs']): Client;
+  openClient(context: ClientContext, stage: Stage<KelpieParts>): Client;
   /** Runs before the chaos phase. */
   setUp?(client: Client, workload: W): Promise<void>;
   /** Runs after healing and reads everything back. `days.sleep` lets reminders come due that are days away. */
@@ -105,7 +105,7 @@ export function kelpieScenario<W extends Workload, Op extends Operation, Client 
   const workloadOf = (stage: Stage<KelpieParts>): W => stage.workload as W;
   const openClient = (platform: Platform, stage: Stage<KelpieParts>, series = ''): Client => {
     const nodes = options.nodesKnownTo?.(platform.node, workloadOf(stage), stage.hosts);
-    return options.openClient(clientContext(platform, stage.workload, { nodes, series }), stage.knobs);
+    return options.openClient(clientContext(platform, stage.workload, { nodes, series }), stage);
   };
   return {
     id: options.id,

@@ -34,7 +34,7 @@ export function notebookScenario<Sizes extends Workload>(design: NotebookScenari
     // Notebooks have no money to conserve.
     invariants: allInvariantsExcept('conservation'),
     program: (platform, stage) => ({ actors: notebookActors(platform.clock), ...program?.(platform, stage) }),
-    openClient: (context, { callDepth }) => new NotebookClient(context, callDepth),
+    openClient: (context, { knobs }) => new NotebookClient(context, knobs['callDepth']),
     ...(writtenInSetUp === undefined
       ? {}
       : {

@@ -5,6 +5,8 @@
 export const weights: ReadonlyMap<string, number> = new Map([
   // Everything at once, for bugs that nobody has thought of.
   ['kelpie-cluster', 8],
+  ['generated-actors', 20],
+  ['generated-faults', 14],
   // `snapshot-weak-checksum`
   ['snapshot-disks', 9],
   // `checkpoint-split`, `checkpoint-sequence-first`
@@ -26,4 +28,6 @@ export const weights: ReadonlyMap<string, number> = new Map([
   // `migration-no-abort`
   ['migration', 4],
   ['teleport', 2],
+  // `reminder-after-end`
+  ['reminders', 2],
 ]);

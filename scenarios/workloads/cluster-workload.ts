@@ -4,6 +4,8 @@ import type { Operation, Workload } from '../../src/core/run.js';
 import { AGENT_ACTIONS, type AgentOperation, MESSAGES } from './agent-client.js';
 import { type AlarmOperation, drawAlarmOperation } from './alarm-client.js';
 import type { BankOperation } from './bank-client.js';
+import { drawProgramOperations } from '../programs/generate.js';
+import type { ProgramOperation } from '../programs/operations.js';
 import type { SandboxOperation } from './sandbox-client.js';
 import type { SmallCase } from '../../src/core/scenario.js';
 import { type OperationSlot, drawBurstMoments, pickHot, numbered, pickOther } from './draw-operations.js';
@@ -20,7 +22,7 @@ export type MigrateOperation = Operation & {
 
 export type BoxOperation = Extract<SandboxOperation, { readonly kind: 'append' | 'teleport' }>;
 
-export type ClusterOperation = BankOperation | AgentOperation | AlarmOperation | MigrateOperation | BoxOperation;
+export type ClusterOperation = BankOperation | AgentOperation | AlarmOperation | MigrateOperation | BoxOperation | ProgramOperation;
 
 export type ClusterWorkload = Workload & {
   readonly ledgers: readonly string[];
@@ -53,6 +55,8 @@ const TEMPORARY_AGENTS = ['v1', 'v2'];
 const OPERATIONS = { min: 8, max: 35 };
 /** Operations on alarms, in the seeds that have any. */
 const ALARM_OPERATIONS = { min: 2, max: 6 };
+/** Operations on generated actors, in the seeds that have any. */
+const PROGRAM_OPERATIONS = { min: 6, max: 16 };
 /** Three nodes are enough for most bugs. */
 const NODES = [3, 3, 3, 4, 5] as const;
 const AMOUNT_MAX = 40;
@@ -135,6 +139,20 @@ function withAlarms(random: Random, chaosMicros: Micros, workload: ClusterWorklo
     return drawAlarmOperation(random, slot, alarms, workload.nodes);
   });
   return { ...workload, alarms, operations: [...workload.operations, ...operations].sort((a, b) => a.atMicros - b.atMicros) };
+}
+
+/** A third of the workloads have one more client, which calls generated actors. Code that waits would hold up the bank on small nodes. */
+export function withPrograms(random: Random, chaosMicros: Micros, workload: ClusterWorkload): ClusterWorkload {
+  if (!random.chance(1, 3)) return workload;
+  const client = workload.clients + 1;
+  const operations = drawProgramOperations(random, {
+    nodes: workload.nodes,
+    clients: [client],
+    chaosMicros,
+    operations: random.between(PROGRAM_OPERATIONS.min, PROGRAM_OPERATIONS.max),
+    features: { slow: 'never', hangs: 'never', large: 'never', limits: 'never' },
+  });
+  return { ...workload, clients: client, operations: [...workload.operations, ...operations].sort((a, b) => a.atMicros - b.atMicros) };
 }
 
 /** Two clients change one ledger at the same moment, while it is being migrated. */

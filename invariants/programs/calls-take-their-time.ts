@@ -1,0 +1,146 @@
+/**
+ * One rule for the time of calls to generated actors: while no fault is active, a call waits only for the work of its actor, its own or that of
+ * the calls before it. Code explains the time that it waits, within its time limit. Everything that the runtime does in between is a bounded
+ * number of messages, and a pause after a rejection.
+ */
+import { type Checker, type Invariant, type Knobs, violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { Micros } from '../../src/core/ports.js';
+import { SECOND } from '../../src/core/time.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { recoveryMicros } from '../bookkeeping/recovery-time.js';
+import { DISTURBANCES, disturbs, MESSAGE_MICROS_MAX } from '../bookkeeping/undisturbed.js';
+import { type AnyBody, anyBodyOf } from './program-events.js';
+
+/** In a row: a release and an activation, each behind four other transactions of its node, and the forwards of the call. */
+const MESSAGES = 140;
+/** Deadlines are rounded up to 10 ms, and the database commits in batches. */
+const SLACK_MICROS: Micros = 50_000;
+/** The longest pause of a caller after a retriable error, and of a transaction after a conflict. */
+const PAUSE_MICROS: Micros = SECOND;
+/** Kelpie's defaults, for scenarios that do not draw these settings. */
+const DEFAULTS = { invocationMicros: 120 * SECOND, drainMicros: 10 * SECOND } as const;
+/** A call is not started again for these without a fault, so they explain no pause. */
+const STORE_FAILURES: ReadonlySet<string> = new Set(['transaction-conflict', 'store-unavailable', 'commit-unknown']);
+
+interface ActorTime {
+  /** The calls that wait for it, by name. */
+  readonly calls: Map<string, { readonly event: TraceEvent; readonly deadlineAt: Micros }>;
+  /** Until when each run explains the time, and when it must have been given up. */
+  readonly runs: Map<string, { until: Micros; readonly limitAt: Micros }>;
+  /** Until when its last progress does. */
+  until: Micros;
+  progress: number;
+}
+
+class CallsTakeTheirTimeChecker implements Checker {
+  readonly #settings: Readonly<Record<keyof typeof DEFAULTS, Micros>>;
+  readonly #stepMicros: Micros;
+  readonly #recoveryMicros: Micros;
+  readonly #actors = new Map<string, ActorTime>();
+  #isHealed = false;
+  /** Nothing is judged before then. Nodes start during the setup. */
+  #quietSince: Micros = Number.POSITIVE_INFINITY;
+  #isDisturbed = false;
+  #conflictUntil: Micros = 0;
+
+  constructor(knobs: Knobs, messageMicros: Micros) {
+    this.#settings = { ...DEFAULTS, ...knobs };
+    this.#stepMicros = MESSAGES * messageMicros + SLACK_MICROS;
+    this.#recoveryMicros = recoveryMicros(knobs);
+  }
+
+  isExercisedBy(event: TraceEvent): boolean {
+    return event.body.type === 'program.receive' && event.at > this.#quietSince;
+  }
+
+  observe(event: TraceEvent): ViolationDetails | undefined {
+    const body = anyBodyOf(event);
+    if (!('actor' in body) || typeof body.actor !== 'string' || body.type.startsWith('lease.')) return this.#ofWorld(event, body);
+    if (body.type === 'program.send')
+      getOrInsert(this.#actors, body.actor, () => ({ calls: new Map(), runs: new Map(), until: 0, progress: -1 }));
+    const time = this.#actors.get(body.actor);
+    if (time === undefined) return undefined;
+    const violation = this.#judge(event, body.actor, time);
+    this.#note(event, body, time);
+    return violation;
+  }
+
+  #ofWorld(event: TraceEvent, body: AnyBody): undefined {
+    if (body.type === 'database') {
+      if (body.outcome !== 'committed') this.#conflictUntil = event.at + PAUSE_MICROS + this.#stepMicros;
+    } else if (body.type === 'phase') {
+      this.#isHealed ||= body.phase === 'heal';
+      if (body.phase === 'chaos' && !this.#isDisturbed) this.#quietSince = event.at;
+      if (body.phase === 'heal' && this.#isDisturbed) this.#quietSince = event.at + this.#recoveryMicros;
+    } else if (disturbs(body as Parameters<typeof disturbs>[0])) {
+      this.#isDisturbed = true;
+      this.#quietSince = this.#isHealed ? event.at + this.#recoveryMicros : Number.POSITIVE_INFINITY;
+      // The caller of these may have died.
+      for (const { calls } of this.#actors.values()) if (body.type === 'kill') calls.clear();
+    }
+  }
+
+  #note(event: TraceEvent, body: AnyBody, time: ActorTime): void {
+    const { invocationMicros, drainMicros } = this.#settings;
+    const progress = (pauseMicros: Micros = 0): void => {
+      time.until = Math.max(time.until, event.at + pauseMicros + this.#stepMicros);
+      time.progress = event.index;
+    };
+    const run = 'run' in body && typeof body.run === 'string' ? time.runs.get(body.run) : undefined;
+    switch (body.type) {
+      case 'program.send':
+        return void time.calls.set(body.send, { event, deadlineAt: event.at + (body.call.deadlineMicros ?? DEFAULTS.invocationMicros) });
+      case 'program.receive':
+        return void time.calls.delete(body.send);
+      case 'program.begin':
+        time.runs.set(body.run, { until: 0, limitAt: event.at + invocationMicros + drainMicros });
+        return progress();
+      case 'program.wait':
+        if (run !== undefined) run.until = Math.min(run.limitAt, event.at + (body.micros ?? Number.POSITIVE_INFINITY)) + this.#stepMicros;
+        return;
+      case 'program.step':
+      case 'program.end':
+        if (run !== undefined) run.until = 0;
+        return progress();
+      case 'invoke.end':
+        return STORE_FAILURES.has(body.outcome) ? undefined : progress(body.outcome === 'ok' ? 0 : PAUSE_MICROS);
+      case 'request.refuse':
+      case 'activate.fail':
+        return progress(PAUSE_MICROS);
+      default:
+        return progress();
+    }
+  }
+
+  #judge(event: TraceEvent, actor: string, time: ActorTime): ViolationDetails | undefined {
+    const shared = Math.max(this.#quietSince + this.#stepMicros, this.#conflictUntil);
+    if (event.at <= shared) return undefined;
+    const busyUntil = Math.max(time.until, ...[...time.runs.values()].map(({ until }) => until));
+    for (const [name, { event: sent, deadlineAt }] of time.calls) {
+      const explainedUntil = Math.max(shared, sent.at + this.#stepMicros, Math.min(busyUntil, deadlineAt + this.#stepMicros));
+      if (event.at <= explainedUntil) continue;
+      const cause = event.at > busyUntil ? `in which ${actor} did no work` : 'after its deadline';
+      const expected = `call ${name} to ${actor} takes no longer than its own work and its queue explain`;
+      const seen = `it has waited ${event.at - sent.at} us, including ${event.at - explainedUntil} us without a fault ${cause}`;
+      return violationAt(event, expected, seen, undefined, [sent.index, time.progress]);
+    }
+    return undefined;
+  }
+}
+
+export const callsTakeTheirTime: Invariant<AnyBody> = {
+  id: 'calls-take-their-time',
+  statement: 'While no fault is active, a call to a generated actor takes no longer than its own work and its queue explain.',
+  kind: 'always',
+  eventTypes: [
+    ...DISTURBANCES,
+    ...(['phase', 'database', 'request.refuse', 'activate.load', 'activate.fail', 'deactivate.done', 'invoke.end'] as const),
+    ...(['program.send', 'program.receive', 'program.begin', 'program.wait', 'program.step', 'program.end'] as const),
+  ],
+  start: (knobs = {}, messageMicros = Number.POSITIVE_INFINITY) =>
+    // Where messages are slower, transactions run out of time without a fault.
+    messageMicros > MESSAGE_MICROS_MAX
+      ? { observe: () => undefined, isExercisedBy: () => false }
+      : new CallsTakeTheirTimeChecker(knobs, messageMicros),
+};

@@ -1,0 +1,337 @@
+/**
+ * The reference model: docs/reference/kelpie-actors.md as a sequential program. It knows no node, transaction or retry, and imports nothing of the
+ * runtime, so that it cannot share its mistakes. The limits are those of docs/reference/kelpie-runtime.md.
+ */
+import type { Micros } from '../../src/core/ports.js';
+import { isObject } from '../../src/core/values.js';
+import { type Action, type Call, type Program, typeOf } from './program.js';
+import { asJson, build, codeIn, shown, STARTED, thrown } from './values.js';
+
+const KEY_BYTES = 9_500;
+const MESSAGE_BYTES = 1_000_000;
+const STATE_BYTES = 10_000_000;
+const LIST_LIMIT = 10_000;
+const NAME_BYTES = 128;
+const PAYLOAD_BYTES = 10_000;
+const PERIOD_MICROS_MIN: Micros = 1_000_000;
+const DUE_MICROS_MAX: Micros = 3_650 * 86_400_000_000;
+const REQUEST_ID_LENGTH = 200;
+
+const FINAL_CODES = ['actor-error', 'reentrant', 'invalid-argument', 'too-large', 'not-found', 'already-exists', 'corrupted'];
+const RETRIABLE_CODES = [
+  ...['transaction-conflict', 'commit-unknown', 'store-unavailable', 'timeout', 'overloaded'],
+  ...['node-unavailable', 'not-owner', 'lease-lost', 'actor-deactivated', 'shutting-down'],
+];
+export const ERROR_CODES: readonly string[] = [...FINAL_CODES, ...RETRIABLE_CODES];
+
+/** Any call may fail with these, since the model knows nothing of faults and load. `calls-take-their-time` judges them. */
+export const isRetriable = (code: string): boolean => RETRIABLE_CODES.includes(code);
+
+export type State = { items: unknown[]; count?: unknown; note?: unknown; extra?: unknown };
+
+export interface ModelReminder {
+  /** Names the step that has set it. */
+  readonly origin: string;
+  readonly payload: { readonly steps: Program; readonly value: unknown };
+  readonly everyMicros: Micros | null;
+  readonly failures: number;
+  /** The code of the last failure. */
+  readonly error: string | null;
+  /** The last due time that has taken effect, and a time that had passed by then. */
+  readonly fired?: { readonly dueMicros: Micros; readonly passedMicros: Micros };
+}
+
+/** All that outlives a run. */
+export interface ActorData {
+  /** Undefined when none is stored. */
+  readonly state: State | undefined;
+  /** Of the code that has stored the state. */
+  readonly version: number;
+  readonly kv: ReadonlyMap<string, unknown>;
+  readonly reminders: ReadonlyMap<string, ModelReminder>;
+}
+
+export const NO_DATA: ActorData = { state: undefined, version: 0, kv: new Map(), reminders: new Map() };
+
+/** The `migrate` of generated actors. Each version adds an item, so a migration that is skipped or repeated shows. */
+export const migrated = (state: State, from: number, to: number): State => ({
+  ...state,
+  items: [...state.items, ...Array.from({ length: Math.max(0, to - from) }, (_, i) => `version ${from + i + 1}`)],
+});
+
+export const initialState = (version: number): State => migrated({ items: [] }, 0, version);
+
+/** The state that code of this version finds. */
+export const stateOf = ({ state, version: stored }: ActorData, version: number): State =>
+  state === undefined ? initialState(version) : migrated(asJson(state) as State, stored, version);
+
+/** The output of the `stateSchema` of `checked`. */
+export const checkedState = ({ items, count = 0, note }: State): State => ({ items, count, note });
+
+/** A reminder as `list` shows it, without its due time. */
+export const listed = (name: string, { payload, everyMicros, failures, error }: Omit<ModelReminder, 'origin'>): unknown => ({
+  name,
+  everyMicros,
+  failures,
+  error,
+  payload,
+});
+
+/** One run of an actor's code. */
+export interface Execution {
+  readonly actor: string;
+  readonly run: string;
+  readonly version: number;
+  readonly steps: Program;
+  /** The state that it begins with. */
+  readonly state: State;
+  /** Nobody gets the result of a hook. */
+  readonly hasResult: boolean;
+  /** What the run has reported for each step. The model takes only the responses to calls from it. */
+  readonly seen: readonly string[];
+}
+
+export interface Expectation {
+  /** For each step that ends. */
+  readonly seen: readonly string[];
+  /** The run may succeed with this result, and then commits `after`. Absent if it must not. */
+  readonly success?: { readonly result: string; readonly after: ActorData };
+  /** The codes with which it may fail. */
+  readonly errors: readonly string[];
+}
+
+class Rejection extends Error {
+  constructor(readonly code: string) {
+    super(code);
+  }
+}
+
+function reject(code: string): never {
+  throw new Rejection(code);
+}
+
+/** The code with which the action is rejected. */
+function rejectionOf(action: () => unknown): string | undefined {
+  try {
+    action();
+    return undefined;
+  } catch (error) {
+    if (error instanceof Rejection) return error.code;
+    throw error;
+  }
+}
+
+const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+function isPlain(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  return !(value instanceof Map) && (!isObject(value) || Object.values(value).every(isPlain));
+}
+
+/** The copy that crosses a boundary. */
+function transferred(value: unknown, bytesMax: number): unknown {
+  if (!isPlain(value)) reject('invalid-argument');
+  const text = JSON.stringify(value ?? null);
+  return utf8(text).length > bytesMax ? reject('too-large') : JSON.parse(text);
+}
+
+function keyOf(key: unknown): string {
+  if (typeof key !== 'string' || key === '' || /\p{Surrogate}/u.test(key)) reject('invalid-argument');
+  return utf8(key).length > KEY_BYTES ? reject('too-large') : key;
+}
+
+function nameOf(name: string, characters: RegExp, lengthMax: number): string {
+  if (name.length > lengthMax) reject('too-large');
+  return characters.test(name) ? name : reject('invalid-argument');
+}
+
+const reminderNameOf = (name: string): string => nameOf(name, /^[\w.-]+$/, NAME_BYTES);
+
+function byUtf8(a: string, b: string): number {
+  const left = utf8(a);
+  const right = utf8(b);
+  const at = left.findIndex((byte, index) => byte !== right[index]);
+  return at < 0 ? left.length - right.length : (left[at] ?? 0) - (right[at] ?? -1);
+}
+
+function checkRange(value: number, min: number, max: number): void {
+  if (!Number.isInteger(value) || value < min || value > max) reject('invalid-argument');
+}
+
+/** The data of an actor while one run changes it. */
+class Draft {
+  state: State | undefined;
+  readonly kv: Map<string, unknown>;
+  readonly reminders: Map<string, ModelReminder>;
+  readonly #execution: Execution;
+
+  constructor(before: ActorData, execution: Execution) {
+    this.state = execution.state;
+    this.kv = new Map(before.kv);
+    this.reminders = new Map(before.reminders);
+    this.#execution = execution;
+  }
+
+  /** Returns the value of the step. */
+  apply(step: Action, index: number): unknown {
+    switch (step.do) {
+      case 'state.read':
+        return this.state;
+      case 'state.delete':
+        this.state = undefined;
+        return undefined;
+      case 'state.append':
+        return void this.#existingState().items.push(build(step.value));
+      case 'state.assign':
+        this.#existingState()[step.field] = build(step.value);
+        return undefined;
+      case 'kv.get':
+        return this.kv.get(keyOf(build(step.key)));
+      case 'kv.has':
+        return this.kv.has(keyOf(build(step.key)));
+      case 'kv.set':
+        return void this.kv.set(keyOf(build(step.key)), transferred(build(step.value), MESSAGE_BYTES));
+      case 'kv.delete':
+        return void this.kv.delete(keyOf(build(step.key)));
+      case 'kv.clear':
+        return this.kv.clear();
+      case 'kv.list':
+        return this.#keys((key) => key.startsWith(step.prefix), step);
+      case 'kv.range': {
+        if (byUtf8(step.begin, step.end) > 0) reject('invalid-argument');
+        const keys = this.#keys((key) => byUtf8(step.begin, key) <= 0 && byUtf8(key, step.end) < 0, step);
+        return keys.map((key) => ({ key, value: this.kv.get(key) }));
+      }
+      case 'reminders.set':
+        return this.#setReminder(step, index);
+      case 'reminders.cancel':
+        return this.reminders.delete(reminderNameOf(step.name));
+      case 'reminders.list':
+        return [...this.reminders].sort(([a], [b]) => byUtf8(a, b)).map(([name, reminder]) => listed(name, reminder));
+      case 'call': {
+        const code = codeIn(this.#execution.seen[index] ?? '');
+        return code === undefined ? null : reject(code);
+      }
+      case 'throw':
+        return reject(step.what);
+      case 'flood':
+        return reject(step.of === 'reminders' && typeOf(this.#execution.actor) === 'bare' ? 'invalid-argument' : 'too-large');
+      case 'old-context':
+        return 'refused';
+      case 'return':
+        return build(step.value);
+      case 'sleep':
+        return 'not aborted';
+      // Values cross every boundary as copies, so changing them changes nothing.
+      case 'scribble':
+      case 'ambient':
+      case 'hang':
+        return undefined;
+    }
+  }
+
+  #existingState(): State {
+    this.state ??= initialState(this.#execution.version);
+    return this.state;
+  }
+
+  #keys(isWithin: (key: string) => boolean, options: { readonly limit?: number; readonly reverse?: true }): readonly string[] {
+    const { limit = LIST_LIMIT, reverse = false } = options;
+    checkRange(limit, 1, LIST_LIMIT);
+    const keys = [...this.kv.keys()].filter(isWithin).sort(byUtf8);
+    return (reverse ? keys.reverse() : keys).slice(0, limit);
+  }
+
+  #setReminder({ name, afterMicros, everyMicros, steps, value }: Extract<Action, { readonly do: 'reminders.set' }>, index: number): void {
+    const { actor, run } = this.#execution;
+    reminderNameOf(name);
+    if (typeOf(actor) === 'bare') reject('invalid-argument');
+    checkRange(afterMicros, 0, DUE_MICROS_MAX);
+    if (everyMicros !== undefined) checkRange(everyMicros, PERIOD_MICROS_MIN, DUE_MICROS_MAX);
+    const payload = transferred({ steps, value: build(value) }, PAYLOAD_BYTES) as ModelReminder['payload'];
+    this.reminders.set(name, { origin: `${run}.${index}`, payload, everyMicros: everyMicros ?? null, failures: 0, error: null });
+  }
+
+  /** What commits when the run returns this value, or the codes of what cannot be stored or sent. */
+  conclude(before: ActorData, result: unknown): Omit<Expectation, 'seen'> {
+    const { actor, run, version, hasResult } = this.#execution;
+    const { state } = this;
+    const breaksSchema = typeOf(actor) === 'checked' && state?.count !== undefined && typeof state.count !== 'number';
+    const errors = [
+      rejectionOf(() => transferred(state, STATE_BYTES)),
+      breaksSchema ? 'actor-error' : undefined,
+      hasResult ? rejectionOf(() => transferred(result, MESSAGE_BYTES)) : undefined,
+    ].filter((code) => code !== undefined);
+    if (errors.length > 0) return { errors };
+    const isUnchanged = state !== undefined && shown(state) === shown(stateOf(before, version));
+    const stored = isUnchanged ? before : { state: state && (asJson(state) as State), version };
+    const reminders = new Map([...this.reminders].filter(([, { origin }]) => state !== undefined || origin.startsWith(`${run}.`)));
+    const after = { state: stored.state, version: stored.version, kv: this.kv, reminders };
+    return { success: { result: shown(result ?? null), after }, errors };
+  }
+}
+
+/** What a run must observe, and how it may end, if it begins with this data. */
+export function execute(before: ActorData, execution: Execution): Expectation {
+  const draft = new Draft(before, execution);
+  const seen: string[] = [];
+  /** A change of a reminder that is not awaited fails its run only if it is still under way at the end. */
+  const possibleErrors: string[] = [];
+  /** A read that is awaited later sees the writes that were made before it was called. */
+  const readAtEnd: unknown[] = [];
+  let result: unknown = [execution.run, null];
+  for (const [index, step] of execution.steps.entries()) {
+    if (step.do === 'hang') return { seen, errors: [] };
+    // The outcome of a call is unknown until the run has reported it.
+    if (step.do === 'call' && execution.seen[index] === undefined) return { seen, errors: [] };
+    let value: unknown;
+    const code = step.do === 'call' && step.awaits !== undefined ? undefined : rejectionOf(() => (value = draft.apply(step, index)));
+    if (step.awaits !== undefined) {
+      seen.push(STARTED);
+      if (step.awaits === 'at-end' && step.do.startsWith('kv.')) readAtEnd.push(value);
+      if (code !== undefined && step.do.startsWith('reminders.')) possibleErrors.push(code);
+      continue;
+    }
+    seen.push(code === undefined ? (step.do === 'call' ? (execution.seen[index] as string) : shown(value)) : thrown(code));
+    if (code !== undefined && step.catches !== true) return { seen, errors: [ERROR_CODES.includes(code) ? code : 'actor-error'] };
+    result = step.do === 'return' ? value : [execution.run, value];
+    if (step.do === 'return') break;
+  }
+  const concluded = draft.conclude(before, readAtEnd.length === 0 ? result : [result, ...readAtEnd]);
+  return { ...concluded, seen, errors: [...concluded.errors, ...possibleErrors] };
+}
+
+/** Whether a run must commit to get from one to the other. */
+export function differs(before: ActorData, after: ActorData): boolean {
+  const isSame = <T>(a: ReadonlyMap<string, T>, b: ReadonlyMap<string, T>, equal: (x: T, y: T | undefined) => boolean): boolean =>
+    a.size === b.size && [...a].every(([key, value]) => equal(value, b.get(key)));
+  const sameValue = (x: unknown, y: unknown): boolean => x === y || shown(x) === shown(y);
+  return before.state !== after.state || !isSame(before.kv, after.kv, sameValue) || !isSame(before.reminders, after.reminders, Object.is);
+}
+
+/** What the actor gets as the argument of a call. */
+export const argumentOf = ({ operation, steps, argument }: Call, send: string): unknown =>
+  operation === 'run' ? { send, steps, value: build(argument) } : build(argument);
+
+/**
+ * The code with which a call is rejected before it is sent.
+ * @param chain the actors that wait for it, including its caller. Empty for a client.
+ */
+export function rejectionBySender(call: Call, send: string, chain: readonly string[], callDepth: number): string | undefined {
+  return rejectionOf(() => {
+    transferred(argumentOf(call, send), MESSAGE_BYTES);
+    if (call.requestId !== undefined) nameOf(call.requestId, /^[\w.:/-]+$/, REQUEST_ID_LENGTH);
+    if (chain.length === 0 && call.deadlineMicros === 0) reject('invalid-argument');
+    if (chain.includes(call.actor)) reject('reentrant');
+    if (chain.length > callDepth) reject('too-large');
+  });
+}
+
+/** The response to a call for which no program runs; undefined for any other. The schema of `checked` takes no boolean. */
+export function responseWithoutProgram({ actor, operation, argument }: Call): string | undefined {
+  if (operation === 'missing' || (typeOf(actor) === 'checked' && typeof argument === 'boolean')) return thrown('invalid-argument');
+  if (operation === 'run') return undefined;
+  const echoed = [asJson(build(argument)) ?? 'undefined'];
+  const code = rejectionOf(() => transferred(echoed, MESSAGE_BYTES));
+  return code === undefined ? shown(echoed) : thrown(code);
+}

@@ -1,0 +1,87 @@
+/**
+ * Actor programs as plain data. A seed generates them, one actor type interprets them, and the reference model says what they must observe.
+ * Saved cases contain them, so the names here never change.
+ */
+import type { Micros, TraceValue } from '../../src/core/ports.js';
+
+/** A JSON value, or a description of one that a case should not or cannot contain. `values.ts` builds it. */
+export type Value =
+  | TraceValue
+  /** A string of this many characters, which repeats `of`. */
+  | { readonly $long: number; readonly of: string }
+  | { readonly $js: 'undefined' | 'toJSON' | 'map' | 'nan' };
+
+export type Program = readonly Step[];
+
+/** The types of actors. `checked` has schemas, and `bare` has no hooks. An actor is named `type:id`. */
+export const ACTOR_TYPES = ['plain', 'checked', 'bare'] as const;
+export type ActorTypeName = (typeof ACTOR_TYPES)[number];
+
+export const typeOf = (actor: string): ActorTypeName => actor.slice(0, actor.indexOf(':')) as ActorTypeName;
+
+/** A call by a client or an actor. */
+export type Call = {
+  readonly actor: string;
+  /** `run` interprets `steps`, `echo` returns its argument in a list, and no actor has `missing`. */
+  readonly operation: 'run' | 'echo' | 'missing';
+  readonly steps: Program;
+  readonly argument: Value;
+  /** Through `actor(type, id)` instead of `call`. */
+  readonly typed?: true;
+  readonly deadlineMicros?: Micros;
+  readonly requestId?: string;
+};
+
+type ListOptions = { readonly limit?: number; readonly reverse?: true };
+
+export type Action =
+  | { readonly do: 'state.read' | 'state.delete' }
+  /** Adds to `state.items`: through `ctx.state`, in a new state, or through a reference that it took earlier. */
+  | { readonly do: 'state.append'; readonly value: Value; readonly how: 'in-place' | 'replace' | 'reference' }
+  /** The schema of `checked` wants a number in `count`, takes any `note`, and strips `extra`. */
+  | { readonly do: 'state.assign'; readonly field: 'count' | 'note' | 'extra'; readonly value: Value }
+  | { readonly do: 'kv.get' | 'kv.has' | 'kv.delete'; readonly key: Value }
+  | { readonly do: 'kv.set'; readonly key: Value; readonly value: Value }
+  | { readonly do: 'kv.clear' }
+  | ({ readonly do: 'kv.list'; readonly prefix: string } & ListOptions)
+  | ({ readonly do: 'kv.range'; readonly begin: string; readonly end: string } & ListOptions)
+  /** The payload has `steps`, which the reminder runs, and `value`. */
+  | {
+      readonly do: 'reminders.set';
+      readonly name: string;
+      readonly afterMicros: Micros;
+      readonly everyMicros?: Micros;
+      readonly steps: Program;
+      readonly value: Value;
+    }
+  | { readonly do: 'reminders.cancel'; readonly name: string }
+  | { readonly do: 'reminders.list' }
+  | ({ readonly do: 'call' } & Call)
+  | { readonly do: 'sleep'; readonly micros: Micros; readonly heedsSignal?: true }
+  | { readonly do: 'hang' }
+  /** `error` and `string` are no `KelpieError`. Anything else is the code of one, known or not. */
+  | { readonly do: 'throw'; readonly what: string }
+  /** Ends the program with this result. Otherwise it returns the name of its run and the value of its last step. */
+  | { readonly do: 'return'; readonly value: Value }
+  /** Changes its argument, and the results of earlier runs. */
+  | { readonly do: 'scribble' }
+  /** Uses the `ctx` of the activation's previous run. */
+  | { readonly do: 'old-context'; readonly use: 'state' | 'kv' | 'reminders' | 'call' }
+  | { readonly do: 'ambient' }
+  /** Writes keys or sets reminders until that is rejected. */
+  | { readonly do: 'flood'; readonly of: 'kv' | 'reminders' };
+
+export type Step = Action & {
+  /** The program continues if the step throws. */
+  readonly catches?: true;
+  /** The program continues at once, and awaits the step at its end or never. What `kv` gives at the end is added to the result. */
+  readonly awaits?: 'at-end' | 'never';
+  /** Changes the objects that it passes, as soon as it has passed them, and those that it gets. */
+  readonly scribbles?: true;
+};
+
+export const HOOKS = ['onActivate', 'onDeactivate', 'onEnd'] as const;
+export type Hook = (typeof HOOKS)[number];
+
+/** A reminder's program no longer runs after it has failed this often, so that every reminder can end. */
+export const REMINDER_FAILURES_MAX = 3;

@@ -1,0 +1,130 @@
+/**
+ * The rules of docs/reference/kelpie-actors.md about calls: a request takes effect at most once, its caller gets what the actor has returned or
+ * thrown, and a certain error means no effect. A request is all calls with one id to one actor.
+ */
+import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import { getOrInsert } from '../bookkeeping/event-keys.js';
+import { isRetriable, rejectionBySender, responseWithoutProgram } from './model.js';
+import type { Call } from './program.js';
+import type { ProgramEventOf } from './program-events.js';
+import { codeIn, thrown } from './values.js';
+
+/** A run, as the maker of calls. Calls are recognized by their order, so those of every run of one request are the same requests. */
+export interface Caller {
+  /** Names the request, the due time or the hook that it serves. */
+  readonly serves: string;
+  readonly chain: readonly string[];
+  calls: number;
+}
+
+interface Request {
+  readonly name: string;
+  /** The responses that its runs allow. */
+  readonly allowed: Set<string>;
+  /** The commit that has changed the actor. */
+  effect?: { readonly result: string; readonly event: number };
+  /** The first result that a client got. */
+  received?: { readonly result: string; readonly event: number };
+}
+
+export interface Send {
+  readonly event: number;
+  readonly call: Call;
+  readonly request: Request;
+  /** The actors that wait for it. Empty for a client's call. */
+  readonly chain: readonly string[];
+  /** The error with which its sender must reject it. */
+  readonly rejection: string | undefined;
+  effect?: number;
+  certainError?: { readonly seen: string; readonly event: number };
+}
+
+export class Requests {
+  readonly #callDepth: number;
+  readonly #requests = new Map<string, Request>();
+  readonly #sends = new Map<string, Send>();
+  /** By actor: errors that all its waiting calls may get, such as that of a failed activation. */
+  readonly #sharedErrors = new Map<string, Set<string>>();
+
+  constructor(callDepth: number) {
+    this.#callDepth = callDepth;
+  }
+
+  find(send: string): Send | undefined {
+    return this.#sends.get(send);
+  }
+
+  sent(event: TraceEvent, { actor, send, call }: ProgramEventOf<'program.send'>, caller: Caller | undefined): void {
+    const chain = caller?.chain ?? [];
+    const rejection = rejectionBySender(call, send, chain, this.#callDepth);
+    let name = `request ${call.requestId ?? send} to ${actor}`;
+    if (caller !== undefined && rejection === undefined) {
+      caller.calls += 1;
+      name = `call ${caller.calls} of ${caller.serves}, to ${actor}`;
+    }
+    const request = getOrInsert(this.#requests, name, (): Request => ({ name, allowed: new Set() }));
+    const response = rejection === undefined ? responseWithoutProgram(call) : undefined;
+    if (response !== undefined) request.allowed.add(response);
+    this.#sends.set(send, { event: event.index, call, request, chain, rejection });
+  }
+
+  allowForAll(actor: string, code: string): void {
+    getOrInsert(this.#sharedErrors, actor, () => new Set<string>()).add(thrown(code));
+  }
+
+  /** A run for this call has committed a change. */
+  tookEffect(event: TraceEvent, send: Send, result: string): ViolationDetails | undefined {
+    const { request } = send;
+    if (request.effect !== undefined) {
+      return violationAt(event, `${request.name} takes effect at most once`, 'it commits a second time', undefined, [request.effect.event]);
+    }
+    request.effect = { result, event: event.index };
+    send.effect = event.index;
+    return brokenCertainty(event, send) ?? otherResult(event, request, result, request.received);
+  }
+
+  /** @param isLate the run that has made the call is over, and so may get any error. */
+  received(event: TraceEvent, body: ProgramEventOf<'program.receive'>, isLate: boolean): ViolationDetails | undefined {
+    const send = this.#sends.get(body.send);
+    if (send === undefined) return undefined;
+    const { request, call, rejection } = send;
+    const code = codeIn(body.seen);
+    const violation = (expected: string): ViolationDetails =>
+      violationAt(event, `${request.name} ${expected}`, `its caller gets ${body.seen}`, undefined, [send.event]);
+    if (isLate && code !== undefined) return undefined;
+    if (rejection !== undefined) return code === rejection ? undefined : violation(`is rejected with ${rejection}`);
+    // A typed call turns a result of null into undefined.
+    const seen = call.typed === true ? ({ undefined: 'null', null: 'null through a typed call' }[body.seen] ?? body.seen) : body.seen;
+    const isAllowed = request.allowed.has(seen) || this.#sharedErrors.get(body.actor)?.has(seen) === true;
+    if (!isAllowed && (code === undefined || !isRetriable(code))) {
+      return violation(`gets what its actor has returned or thrown: ${[...request.allowed].join(' or ') || 'nothing so far'}`);
+    }
+    if (code !== undefined) {
+      if (!body.unsure) send.certainError = { seen, event: event.index };
+      return brokenCertainty(event, send);
+    }
+    if (send.chain.length > 0) {
+      // Until a call between actors has written, it may run again with another result.
+      return otherResult(
+        event,
+        request,
+        seen,
+        request.effect !== undefined && request.effect.event < send.event ? request.effect : undefined,
+      );
+    }
+    request.received ??= { result: seen, event: event.index };
+    return otherResult(event, request, seen, request.effect) ?? otherResult(event, request, seen, request.received);
+  }
+}
+
+function otherResult(event: TraceEvent, { name }: Request, result: string, known: Request['effect']): ViolationDetails | undefined {
+  if (known === undefined || known.result === result) return undefined;
+  return violationAt(event, `${name} has one result, ${known.result}`, `it also has ${result}`, undefined, [known.event]);
+}
+
+function brokenCertainty(event: TraceEvent, { request, effect, certainError }: Send): ViolationDetails | undefined {
+  if (effect === undefined || certainError === undefined) return undefined;
+  const expected = `${request.name} does not change its actor, since it ${certainError.seen} without unsure`;
+  return violationAt(event, expected, 'its changes commit', undefined, [effect, certainError.event]);
+}

@@ -1,0 +1,150 @@
+/** One run of a generated actor's code, as its events report it, and what the reference model says about it. */
+import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { Micros } from '../../src/core/ports.js';
+import type { TraceEvent } from '../../src/core/trace.js';
+import {
+  type ActorData,
+  argumentOf,
+  checkedState,
+  execute,
+  type Expectation,
+  listed,
+  type ModelReminder,
+  responseWithoutProgram,
+  stateOf,
+} from './model.js';
+import { type Program, REMINDER_FAILURES_MAX, typeOf } from './program.js';
+import type { Entry, ProgramEventOf } from './program-events.js';
+import type { Caller, Send } from './requests.js';
+import { shown } from './values.js';
+
+/** A difference between the run and the model, with the event that shows it. */
+interface Mismatch {
+  readonly expected: string;
+  readonly seen: string;
+  readonly event: number;
+}
+
+/** What the model expects of a run, or why it should not have begun as it did. */
+export type Judgement = { readonly expectation: Expectation } | { readonly mismatch: Mismatch };
+
+/** Where a run begins. */
+export interface Start {
+  readonly before: ActorData;
+  readonly token: number;
+  /** For a call. */
+  readonly send: Send | undefined;
+  /** For a reminder: by how long the node must know that the due time has passed. */
+  readonly lateMicros: Micros;
+}
+
+type Firing = Extract<Entry, { readonly is: 'onReminder' }>;
+
+export class Run implements Caller {
+  readonly begin: ProgramEventOf<'program.begin'>;
+  readonly event: number;
+  readonly start: Start;
+  readonly serves: string;
+  readonly chain: readonly string[];
+  calls = 0;
+  /** The code has returned or thrown. */
+  hasEnded = false;
+  /** Since when its `ctx` is invalid. */
+  overAt: Micros | undefined;
+  readonly #steps: TraceEvent<ProgramEventOf<'program.step'>>[] = [];
+
+  constructor(event: TraceEvent, begin: ProgramEventOf<'program.begin'>, start: Start) {
+    this.begin = begin;
+    this.event = event.index;
+    this.start = start;
+    const { actor, entry } = begin;
+    this.chain = [...(start.send?.chain ?? []), actor];
+    this.serves =
+      entry.is === 'onReminder'
+        ? `the due time ${entry.dueMicros} of reminder ${entry.name} of ${actor}, set in ${this.#reminder(entry)?.origin}`
+        : (start.send?.request.name ?? `${entry.is} of ${actor} with token ${start.token}`);
+  }
+
+  /** The step that comes next. */
+  get nextStep(): Program[number] | undefined {
+    return this.#program()[this.#steps.length];
+  }
+
+  stepEnded(event: TraceEvent): void {
+    this.#steps.push(event as TraceEvent<ProgramEventOf<'program.step'>>);
+  }
+
+  /** Only a run that commits or responds is judged. Others may have read stale data, on a node that has lost the actor. */
+  judge(): Judgement {
+    const wrongBegin = this.#wrongBegin();
+    if (wrongBegin !== undefined) return { mismatch: { ...wrongBegin, event: this.event } };
+    const { actor, run, version, entry } = this.begin;
+    const before = entry.is === 'onReminder' ? this.#afterFiring(entry) : this.start.before;
+    const found = stateOf(before, version);
+    const state = entry.is === 'onActivate' && typeOf(actor) === 'checked' ? checkedState(found) : found;
+    const seen = this.#steps.map(({ body }) => body.seen);
+    const expectation = execute(before, { actor, run, version, steps: this.#program(), state, hasResult: entry.is === 'call', seen });
+    const at = this.#steps.findIndex(({ body }, index) => body.seen !== expectation.seen[index]);
+    const step = this.#steps[at];
+    if (step === undefined) return { expectation };
+    const expected = `${step.body.code} in ${actor} -> ${expectation.seen[at] ?? 'never ends'}`;
+    return { mismatch: { expected, seen: `${step.body.code} -> ${step.body.seen}`, event: step.index } };
+  }
+
+  violation(event: TraceEvent, { expected, seen, event: witness }: Mismatch): ViolationDetails {
+    return violationAt(event, expected, seen, undefined, [this.event, witness, this.start.send?.event]);
+  }
+
+  #reminder({ name }: Firing): ModelReminder | undefined {
+    return this.start.before.reminders.get(name);
+  }
+
+  #program(): Program {
+    const { entry } = this.begin;
+    if (entry.is === 'call') return this.start.send?.call.steps ?? [];
+    if (entry.is !== 'onReminder') return entry.steps;
+    const reminder = this.#reminder(entry);
+    return reminder === undefined || reminder.failures >= REMINDER_FAILURES_MAX ? [] : reminder.payload.steps;
+  }
+
+  #wrongBegin(): Omit<Mismatch, 'event'> | undefined {
+    const { actor, version, entry } = this.begin;
+    const { before, send } = this.start;
+    if (before.state !== undefined && before.version > version) {
+      return { expected: `code of version ${version} refuses the state of ${actor}`, seen: `it runs on one of version ${before.version}` };
+    }
+    if (entry.is === 'onReminder') return this.#wrongFiring(entry);
+    if (entry.is !== 'call') return undefined;
+    if (send === undefined || send.rejection !== undefined || responseWithoutProgram(send.call) !== undefined) {
+      return { expected: `${actor} runs no code for ${entry.send}`, seen: 'it runs the operation' };
+    }
+    const sent = shown({ ...(argumentOf(send.call, entry.send) as object), steps: undefined });
+    return sent === entry.argument ? undefined : { expected: `${actor} gets the argument ${sent}`, seen: `it gets ${entry.argument}` };
+  }
+
+  #wrongFiring(firing: Firing): Omit<Mismatch, 'event'> | undefined {
+    const what = `reminder ${firing.name} of ${this.begin.actor}`;
+    const reminder = this.#reminder(firing);
+    if (reminder === undefined) return { expected: `${what} is silent, since it has ended or was never committed`, seen: 'it fires' };
+    const wanted = shown(listed(firing.name, reminder));
+    if (wanted !== firing.reminder) return { expected: `${what} fires as ${wanted}`, seen: `it fires as ${firing.reminder}` };
+    const { fired, everyMicros } = reminder;
+    if (fired === undefined || everyMicros === null) return undefined;
+    const seen = `it is due ${firing.dueMicros - fired.dueMicros} us after the due time before`;
+    if ((firing.dueMicros - fired.dueMicros) % everyMicros !== 0)
+      return { expected: `${what} keeps its period of ${everyMicros} us`, seen };
+    if (firing.dueMicros > fired.passedMicros) return undefined;
+    return { expected: `${what} fires once for the periods of the ${fired.passedMicros - fired.dueMicros} us that it was late`, seen };
+  }
+
+  /** A run finds its own reminder ended, or planned for its next due time. */
+  #afterFiring(firing: Firing): ActorData {
+    const { before, lateMicros } = this.start;
+    const { name, dueMicros } = firing;
+    const reminder = this.#reminder(firing);
+    const reminders = new Map(before.reminders);
+    if (reminder === undefined || reminder.everyMicros === null) reminders.delete(name);
+    else reminders.set(name, { ...reminder, failures: 0, error: null, fired: { dueMicros, passedMicros: dueMicros + lateMicros } });
+    return { ...before, reminders };
+  }
+}
