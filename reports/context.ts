@@ -11,6 +11,8 @@ import { writesOf } from './writes.js';
 /** With more, the case is not shrunk, and most of its faults have nothing to do with the failure. */
 const FAULTS_MAX = 4;
 const LAST_STEPS_MAX = 3;
+/** Enough for an attempt and its result. */
+const OF_OTHER_HOST_MAX = 2;
 /** A check may compare several subjects, such as two accounts. */
 const CHECKED_SUBJECTS_MAX = 3;
 
@@ -62,6 +64,16 @@ function diskBeforeKill(before: readonly TraceEvent[], last: TraceEvent, since: 
   return own.filter(({ body }, at) => at < kill && body.type === 'disk').slice(-LAST_STEPS_MAX);
 }
 
+/** Who owns a subject also concerns the other hosts. This is what each did first with it between the events of the contradiction. */
+function otherHosts(before: readonly TraceEvent[], heads: readonly TraceEvent[], subjects: ReadonlySet<string>): readonly TraceEvent[] {
+  const since = Math.min(...heads.map(({ index }) => index));
+  const isOther = (event: TraceEvent): boolean => heads.every(({ node }) => node !== event.node) && !hasTrait(event, 'part-of-call');
+  const met = before.filter((event) => event.index > since && subjects.has(subjectOf(event) ?? '') && isOther(event) && isTelling(event));
+  return met
+    .filter((event) => met.filter(({ node }) => node === event.node).indexOf(event) < OF_OTHER_HOST_MAX)
+    .slice(0, LAST_STEPS_MAX + 1);
+}
+
 /** Groups of events, the most important first. */
 export function contextOf(trace: readonly TraceEvent[], { heads, subjects, violation }: Contradiction): readonly (readonly TraceEvent[])[] {
   const [last] = heads;
@@ -79,7 +91,7 @@ export function contextOf(trace: readonly TraceEvent[], { heads, subjects, viola
     subjects.size === 0 ? diskBeforeKill(before, last, Math.max(-1, ...(violation?.witnesses ?? []))) : [],
   ];
   const isAboutOwners = heads.some((head) => hasTrait(head, 'gains-subject', 'loses-subject', 'moves-subject', 'about-host'));
-  if (isAboutOwners) return near;
+  if (isAboutOwners) return [...near, otherHosts(before, heads, subjects)];
   const isStep = (event: TraceEvent): boolean =>
     subjects.has(subjectOf(event) ?? '') && hasTrait(event, 'begins-work', 'part-of-write', 'retries');
   const isAssertion = violation?.invariant === 'assert';

@@ -34,7 +34,9 @@ test('a report of a killed storm is undecided, and that of a storm whose budget 
   const kelpie = (words: string) => project.shell(`node_modules/.bin/kelpie-dst ${words}`);
   /** Leaves two results of the shard, and a report that says so much. */
   const cut = (shard: string, report: object): void => {
-    const { results } = JSON.parse(project.read(`${shard}/results.jsonl`).split('\n')[0] ?? '') as { results: unknown[] };
+    const lines = project.read(`${shard}/results.jsonl`).trim().split('\n');
+    const stored = lines.flatMap((line) => (JSON.parse(line) as { results: { position: number }[] }).results);
+    const results = stored.toSorted((a, b) => a.position - b.position);
     project.write({
       [`${shard}/results.jsonl`]: `${JSON.stringify({ results: results.slice(0, 2), visits: [] })}\n`,
       [`${shard}/report.json`]: JSON.stringify({ ...JSON.parse(project.read(`${shard}/report.json`)), ...report }),

@@ -155,12 +155,16 @@ describe('the command', () => {
 
     // As if the storm had been killed: one batch is cut off.
     const path = join(folder, 'found', 'results.jsonl');
-    const lines = readFileSync(path, 'utf8').split('\n').filter(Boolean);
-    expect(lines).toHaveLength(3);
-    writeFileSync(path, `${lines[0]}\n${lines[1]}\n${lines[2]?.slice(0, 100)}`);
+    const linesNow = (): readonly string[] => readFileSync(path, 'utf8').split('\n').filter(Boolean);
+    const storedNow = (): number => linesNow().flatMap((line) => JSON.parse(line).results as unknown[]).length;
+    // A slow machine stores a batch in several lines.
+    const lines = linesNow();
+    expect(lines.length).toBeGreaterThanOrEqual(3);
+    expect(storedNow()).toBe(report.seeds);
+    writeFileSync(path, `${lines.slice(0, -1).join('\n')}\n${lines.at(-1)?.slice(0, 100)}`);
     const resumed = kelpie(...SHORT, '--out', 'found', '--resume');
     expect(timeless(reportOf(resumed.stdout))).toEqual(timeless(report));
-    expect(readFileSync(path, 'utf8').split('\n').filter(Boolean)).toHaveLength(3);
+    expect(storedNow()).toBe(report.seeds);
 
     const again = kelpie(...SHORT, '--out', 'found');
     expect({ code: again.code, stderr: again.stderr }).toMatchObject({
@@ -173,7 +177,9 @@ describe('the command', () => {
       stderr: expect.stringContaining("the storm in 'found' has seeds 20, and this command has 21") as string,
     });
     appendFileSync(path, '{"results":[{}]}\n');
-    expect(kelpie(...SHORT, '--out', 'found', '--resume').stderr).toContain("line 4 of 'found/results.jsonl' is damaged");
+    expect(kelpie(...SHORT, '--out', 'found', '--resume').stderr).toContain(
+      `line ${linesNow().length} of 'found/results.jsonl' is damaged`,
+    );
   });
 
   test('replays the saved failures, and shows the first difference', () => {
