@@ -23,8 +23,19 @@ const up = (token: number, state: number | null, node = 'n1'): Line[] => [
 ];
 const invoke = (request: string, token = 1, tries = 1): Line =>
   emitted({ type: 'invoke.start', actor, request, operation: 'op', token, tries });
-const commit = (request: string, state: number | null, stateDeleted = false, token = 1): Line =>
-  emitted({ type: 'commit.start', actor, request, commit: request, token, stateVersion: 1, reads: 0, writes: [], state, stateDeleted });
+const commit = (request: string | null, state: number | null, stateDeleted = false, token = 1): Line =>
+  emitted({
+    type: 'commit.start',
+    actor,
+    request,
+    commit: request ?? 'hook',
+    token,
+    stateVersion: 1,
+    reads: 0,
+    writes: [],
+    state,
+    stateDeleted,
+  });
 const end = (request: string, committed = true, token = 1): Line =>
   emitted({ type: 'invoke.end', actor, request, token, outcome: 'ok', commit: committed ? request : null });
 const going = (reason: 'idle' | 'shutdown' | 'asked' | 'migration', pending = 0, token = 1): Line =>
@@ -180,5 +191,10 @@ describe('events of an actor that the spec rejects:', () => {
   test('the bug LateSave: a deactivation restores a deleted state', () => {
     const deleted = [...written, invoke('r1'), commit('r1', null, true), end('r1'), going('idle'), gone()];
     expect(judge([...deleted, ...up(2, 7)])).toBe('activate.load: the actor has a state');
+  });
+
+  test('not a hook that commits a new state after a deletion', () => {
+    const deleted = [...written, invoke('r1'), commit('r1', null, true), end('r1'), going('idle'), commit(null, 7), gone()];
+    expect(judge([...deleted, ...up(2, 7)])).toBe(judge(deleted));
   });
 });

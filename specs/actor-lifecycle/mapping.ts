@@ -47,8 +47,6 @@ interface Activation {
   /** What the latest commit of the running invocation does. */
   change: Change;
   committing: boolean;
-  /** The last invocation that changed the state deleted it. */
-  deleted: boolean;
   /** A hook changed the state, which is no step of the model. The next load shows the state again. */
   hookWrote: boolean;
   /** Invocations of dropped activations that have not ended yet, with their tokens. The next activation may serve the same request. */
@@ -121,8 +119,7 @@ class Lifecycles implements Projection<Type> {
         if (activation.surplus > 1) activation.surplus--;
         return;
       case 'commit.start':
-        // A hook does not restore a deleted state.
-        if (body.request === null && (body.state !== null || body.stateDeleted)) activation.hookWrote = !activation.deleted;
+        if (body.request === null && (body.state !== null || body.stateDeleted)) activation.hookWrote = true;
         if (body.request !== activation.running || body.token !== activation.token || body.request === null) return;
         activation.change = body.stateDeleted ? 'FinishDelete' : body.state === null ? 'FinishFail' : 'FinishWrite';
         activation.committing = true;
@@ -138,7 +135,6 @@ class Lifecycles implements Projection<Type> {
         }
         const change = body.commit === null ? 'FinishFail' : activation.change;
         activation.running = null;
-        if (change !== 'FinishFail') activation.deleted = change === 'FinishDelete';
         return see(step(change));
       }
       case 'deactivate.start': {
@@ -175,7 +171,6 @@ class Lifecycles implements Projection<Type> {
       surplus: 0,
       change: 'FinishFail',
       committing: false,
-      deleted: false,
       hookWrote: false,
       abandoned: [],
     }));
