@@ -42,10 +42,11 @@ export const silent = simulation('silent', { specs }, printing());
 export const plain = simulation('plain', printing('Open'));`,
   'stricter/bin/java': editingJava('s/^Close == /Close == FALSE \\/\\\\ /'),
   'broken/bin/java': editingJava('s/^Close == /Close = /'),
+  'interrupting/bin/java': editingJava('').replace('then sed', 'then kill -INT $PPID; sed'),
 };
 
 beforeAll(() => {
-  for (const name of ['node_modules', 'stricter/bin', 'broken/bin']) mkdirSync(join(folder, name), { recursive: true });
+  for (const name of ['node_modules', 'stricter/bin', 'broken/bin', 'interrupting/bin']) mkdirSync(join(folder, name), { recursive: true });
   symlinkSync(join(import.meta.dirname, '..', '..'), join(folder, 'node_modules', 'kelpie-dst'));
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text, { mode: 0o755 });
 });
@@ -80,6 +81,13 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     expect(readFileSync(join(folder, 'found', 'junit.xml'), 'utf8')).toContain('TLC disagrees on Gate');
     expect(kelpie(printedCommand(storm.stdout))).toMatchObject({ status: 1, stdout: expect.stringContaining('Movable violated at Jam') });
     expect(kelpie('report found')).toMatchObject({ status: 1, stdout: expect.stringContaining('TLC disagrees on Gate') });
+  });
+
+  test('a storm that is interrupted while TLC runs is undecided until it is resumed', () => {
+    const storm = 'storm --scenario closes --seeds 1 --workers 1 --tlc --out cut';
+    expect(kelpie(storm, { JAVA_HOME: join(folder, 'interrupting') }).status).toBe(130);
+    expect(kelpie('report cut')).toMatchObject({ status: 3, stdout: expect.stringContaining('the storm was interrupted') });
+    expect(kelpie(`${storm} --resume`).status).toBe(0);
   });
 
   test('agrees that a run diverges', () => {

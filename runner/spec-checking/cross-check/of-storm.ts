@@ -15,12 +15,16 @@ export interface StormToCheck {
   readonly signal: AbortSignal;
 }
 
-/** Undefined if it was interrupted. */
-export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck): Promise<StormCrossCheck | undefined> {
+const INTERRUPTED = 'the storm was interrupted; continue it with --resume and --tlc';
+
+/** A spec that an interruption has kept TLC from checking is undecided. */
+export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck): Promise<StormCrossCheck> {
   const { plan, project, sample, workers, signal } = storm;
   const { catalogue } = project;
   const chosen = sample.chosen();
-  const checkRun = async ({ candidate: { position, ...named }, modules }: (typeof chosen)[number]): Promise<SampledRun> => {
+  type Chosen = (typeof chosen)[number];
+  const checkSpecs = async ({ candidate: { position, ...named }, modules }: Chosen): Promise<readonly SpecCrossCheck[]> => {
+    signal.throwIfAborted();
     const again = await runCase(caseAt(plan, position, catalogue), { ...project.workers, record: true, signal });
     const reason = `the run did not repeat itself: its trace hash was ${named.traceHash}, and now ${again.run.traceHash || 'none'}`;
     const specs: SpecCrossCheck[] = [];
@@ -28,19 +32,29 @@ export async function crossCheckStorm(checker: CrossChecker, storm: StormToCheck
       const isSame = again.run.traceHash === named.traceHash;
       specs.push(isSame ? await checker.check(again, module) : { module, result: 'undecided', steps: 0, reason });
     }
-    return { ...named, reproduce: runCommandOf(plan, [...checker.flags, ...project.flagsOf(named.scenario)], named.seed), specs };
+    return specs;
   };
-  try {
-    const runs = await inParallel(chosen, workers, checkRun);
-    const all = new Set(plan.scenarios.flatMap((id) => mappingsOf(catalogue, id).map(({ module }) => module)));
+  const checkRun = async (one: Chosen): Promise<SampledRun> => {
+    const { scenario, seed, events, traceHash } = one.candidate;
+    const specs = await checkSpecs(one).catch((error: unknown) => {
+      // An interrupted check must not hide the results of the storm.
+      if (!signal.aborted) throw error;
+      return one.modules.map((module): SpecCrossCheck => ({ module, result: 'undecided', steps: 0, reason: INTERRUPTED }));
+    });
     return {
-      version: checker.version,
-      runs,
-      unchecked: [...all].filter((name) => !chosen.some(({ modules }) => modules.includes(name))).sort(),
+      scenario,
+      seed,
+      events,
+      traceHash,
+      reproduce: runCommandOf(plan, [...checker.flags, ...project.flagsOf(scenario)], seed),
+      specs,
     };
-  } catch (error) {
-    // An interrupted check must not hide the results of the storm.
-    if (signal.aborted) return undefined;
-    throw error;
-  }
+  };
+  const runs = await inParallel(chosen, workers, checkRun);
+  const all = new Set(plan.scenarios.flatMap((id) => mappingsOf(catalogue, id).map(({ module }) => module)));
+  return {
+    version: checker.version,
+    runs,
+    unchecked: [...all].filter((name) => !chosen.some(({ modules }) => modules.includes(name))).sort(),
+  };
 }
