@@ -150,7 +150,7 @@ export class HappeningsWatch {
       fromMicros: begins.at,
       toMicros: toMicros ?? run.simMicros,
       hosts: [...new Set(named)].filter((name) => this.#hosts.has(name) || name === OTHER_HOST),
-      fired: run.faults.some((report) => report.id === id && report.fired > 0),
+      fired: run.faults.some((report) => report.id === id && report.fired > 0 && report.idleEpisodes?.includes(label) !== true),
     };
   }
 }

@@ -50,13 +50,14 @@ function timelineLines(overview: Overview, paint: ChalkInstance, verbose: boolea
   );
   const hidden = all.length - shown.length + overview.omitted;
   const idle = overview.faults.filter(({ fired }) => !fired);
-  const idleTexts = verbose ? idle.map(episodeText) : [...new Set(idle.map(({ id }) => id))];
+  const firedIds = new Set(overview.faults.filter(({ fired }) => fired).map(({ id }) => id));
+  const idleTexts = verbose ? idle.map(episodeText) : [...new Set(idle.map(({ id }) => id))].filter((id) => !firedIds.has(id));
   return [
     ...lines,
     ...(hidden === 0
       ? []
       : [`  and ${grouped(hidden)} more; ${verbose ? '--trace FILE writes all events' : '--verbose or --html FILE shows them'}`]),
-    ...(idle.length === 0 ? [] : hanging('  ', 2, `active, but never fired: ${listed(idleTexts, verbose)}`)),
+    ...(idleTexts.length === 0 ? [] : hanging('  ', 2, `active, but never fired: ${listed(idleTexts, verbose)}`)),
   ];
 }
 
@@ -86,7 +87,9 @@ function checkLines({ specs, invariants }: Checks, verbose: boolean): string[] {
     const head = `  ${spec.module.padEnd(width)}  ${counted(spec.steps, 'step').padStart(10)}  `;
     return hanging(head, head.length, specText(spec, verbose)).map((line) => line.trimEnd());
   });
-  const otherSpecs = others.map(({ module, steps }) => `${module} ${steps}`).join(', ');
+  const otherSpecs = others
+    .map(({ module, steps, instancesLeft }) => `${module} ${steps}${instancesLeft === 0 ? '' : ' (in part)'}`)
+    .join(', ');
   return [
     ...specLines,
     ...(others.length === 0 ? [] : hanging('  ', 2, `steps of other specs: ${otherSpecs}`)),

@@ -5,6 +5,7 @@ import { type EventDescriptions, meaningOf } from '../../src/core/event-descript
 import type { Invariant } from '../../src/core/invariant.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Run } from '../../src/core/run.js';
+import { simulationEvents } from '../../src/simulation/simulation-events.js';
 import { checksOf } from './checks.js';
 import { HappeningsWatch, readTypesOf } from './happenings.js';
 import type { Happenings } from './overview.js';
@@ -27,7 +28,7 @@ const spec = (steps: number, left = {}) => ({ steps, states: 1, divergences: 0, 
 const RUN = {
   simMicros: 9_000_000,
   case: { faults: [{ id: 'crash/kill', label: 'kill#1', params: { nodes: ['a'], mode: 'hard' } }] },
-  faults: [{ id: 'crash/kill', drawn: 1, fired: 1 }],
+  faults: [{ id: 'crash/kill', drawn: 2, fired: 1, idleEpisodes: ['kill#2'] }],
   violations: [],
   judgements: { 'stated-checks': 'holds', mutex: 'holds', fair: 'holds', late: 'unknown' },
   unexercised: ['stated-checks', 'fair'],
@@ -71,6 +72,7 @@ describe('what happened', () => {
       fault('crash/kill', 'kill#1', 'heals'),
       boot('a', 'restart'),
       ['a', { type: 'load', rows: 2 }],
+      fault('crash/kill', 'kill#2', 'begins'),
     ];
     expect(textsOf(lines)).toEqual(['fault crash/kill on a for 300 ms', 'a is killed: crash/kill', 'a starts again; loads 2 rows']);
   });
@@ -104,6 +106,16 @@ describe('what happened', () => {
     expect(shortened(timelineOf(happenings), 4).map(({ kind }) => kind)).toEqual(['death', 'death', 'death', 'fault']);
   });
 
+  it.each([
+    [{ type: 'request', to: 'api', request: 1, body: 'POST /orders/17/pay?x=1 {}' }, { kind: 'POST api/orders/*/pay' }],
+    [{ type: 'request', to: 'api', request: 1, body: { get: 1 } }, { kind: 'to api' }],
+    [{ type: 'answer', from: 'api', request: 1, body: '500 Internal Server Error' }, { outcome: 'failed' }],
+    [{ type: 'answer', from: 'api', request: 1, body: '204' }, { outcome: 'succeeded' }],
+    [{ type: 'answer', from: 'api', request: 1, body: 500 }, { outcome: 'completed' }],
+  ])('reads the operation of a simulation in %j', (event, step) => {
+    expect(meaningOf(simulationEvents, event)?.operationStep).toMatchObject(step);
+  });
+
   it('joins consecutive hosts', () => {
     expect(hostsText(['n3', 'db', 'n1', 'n2', 'n5', 'c1', 'c2'])).toBe('n1 to n3, n5, db, c1, c2');
   });
@@ -114,7 +126,9 @@ describe('what was checked', () => {
   const checks = checksOf(RUN, invariants, [{ module: 'Audit' }, { module: 'Lock', rank: 1 }] as Mapping[]);
 
   it('counts no invariant as holding that had nothing to check, and no spec without a step', () => {
-    expect(checksText(checks)).toBe('2 invariants hold, 2 had nothing to check, 1 could not be judged; 12 steps follow 1 TLA+ spec');
+    expect(checksText(checks)).toBe(
+      '2 invariants hold, 2 had nothing to check, 1 could not be judged; 12 steps follow 1 TLA+ spec, 1 only in part',
+    );
   });
 
   it('names the specs by their rank, with their invariants', () => {

@@ -29,7 +29,7 @@ export interface FaultEpisode {
   readonly toMicros: Micros;
   /** Empty for a fault that names no host, such as an outage of the database. */
   readonly hosts: readonly NodeId[];
-  /** Whether a fault with this id fired in the run. Episodes are not counted apart. */
+  /** Whether it did anything. A kill of a host that is down does not. */
   readonly fired: boolean;
 }
 

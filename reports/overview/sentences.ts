@@ -55,9 +55,11 @@ export function checksText(checks: Checks): string {
   const invariants = allInvariants(checks);
   const followed = checks.specs.filter(({ steps }) => steps > 0);
   const steps = followed.reduce((sum, spec) => sum + spec.steps, 0);
+  const partial = followed.filter(({ instancesLeft }) => instancesLeft > 0).length;
+  const specs = `${counted(followed.length, 'TLA+ spec')}${partial === 0 ? '' : `, ${partial} only in part`}`;
   const parts = [
     ...(invariants.length === 0 ? [] : [invariantsText(invariants)]),
-    ...(steps === 0 ? [] : [`${grouped(steps)} ${steps === 1 ? 'step follows' : 'steps follow'} ${counted(followed.length, 'TLA+ spec')}`]),
+    ...(steps === 0 ? [] : [`${grouped(steps)} ${steps === 1 ? 'step follows' : 'steps follow'} ${specs}`]),
   ];
   return parts.length === 0 ? 'no invariant or spec, only that the run ends without an error' : parts.join('; ');
 }

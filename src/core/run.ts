@@ -197,6 +197,8 @@ export interface FaultReport {
   readonly id: string;
   readonly drawn: number;
   readonly fired: number;
+  /** Labels of the episodes that never fired, although another one did. Absent if there are none. */
+  readonly idleEpisodes?: readonly string[];
 }
 
 /**

@@ -123,7 +123,8 @@ export const WORLD_SENTENCES: Sentences<WorldEvent> = {
   phase: ({ phase }) => PHASES[phase],
   skip: ({ micros }) => `lets ${roughly(micros)} pass`,
   boot: ({ reason }) => (reason === 'restart' ? 'starts again' : 'starts'),
-  kill: ({ reason }) => `is killed: ${reason.replace(/^disk: killed /, '')}`,
+  kill: ({ reason }) =>
+    reason === 'fault at a suspension point' ? 'is killed in the middle of its work' : `is killed: ${reason.replace(/^disk: killed /, '')}`,
   stop: () => 'is asked to stop',
   exit: ({ code }) => (code === undefined ? 'has finished' : `exits with code ${code}`),
   crash: ({ error }) => `throws ${error}`,

@@ -233,14 +233,20 @@ export class FaultPlan implements Judge {
   }
 
   reports(): FaultReport[] {
-    const byId = new Map<string, { drawn: number; fired: number }>();
+    const byId = new Map<string, { drawn: number; fired: number; idle: readonly string[] }>();
     for (const { fault, fired, isAwake, draw } of this.#instances) {
       // A fault that chooses steps is reported as the faults that it has placed.
       if (fault.chooseSteps !== undefined || (!isAwake && draw.dormant?.named !== true)) continue;
-      const report = byId.get(fault.id) ?? { drawn: 0, fired: 0 };
-      byId.set(fault.id, { drawn: report.drawn + 1, fired: report.fired + fired });
+      const report = byId.get(fault.id) ?? { drawn: 0, fired: 0, idle: [] };
+      const idle = fired === 0 ? [...report.idle, draw.label] : report.idle;
+      byId.set(fault.id, { drawn: report.drawn + 1, fired: report.fired + fired, idle });
     }
-    return [...byId].map(([id, report]) => ({ id, ...report }));
+    return [...byId].map(([id, { drawn, fired, idle }]) => ({
+      id,
+      drawn,
+      fired,
+      ...(fired > 0 && idle.length > 0 ? { idleEpisodes: idle } : {}),
+    }));
   }
 
   /** Whether the episode of such a fault is under way. */

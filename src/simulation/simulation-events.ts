@@ -1,7 +1,7 @@
 /** Events of a `simulation()`: requests between its hosts, what it states about itself, and the values that it draws. */
 import type { TraceValue } from '../core/ports.js';
 import type { Sentences } from '../core/trace.js';
-import { describing, type EventDescriptions, extended } from '../core/event-descriptions.js';
+import { describing, type EventDescriptions, extended, type OperationOutcome } from '../core/event-descriptions.js';
 
 export { keepBeside } from '../sim/event-sources.js';
 
@@ -49,10 +49,21 @@ export const SIMULATION_SENTENCES: Sentences<SimulationEvent> = {
 
 const IMPORTANCE: Readonly<Record<string, number>> = { request: 50, handle: 30, answer: 51, 'check.failed': 60, goal: 4, drawn: 20 };
 
+/** The events of HTTP have the method and path, or the status, as their body. Parts of a path with digits are mostly ids. */
+function kindOf(to: unknown, body: unknown): string {
+  const [, method, path] = (typeof body === 'string' && /^([A-Z]+) (\/[^\s?]*)/.exec(body)) || [];
+  return path === undefined ? `to ${String(to)}` : `${method} ${String(to)}${path.replace(/\/[^/]*\d[^/]*/g, '/*')}`;
+}
+
+function outcomeOf(body: unknown): OperationOutcome {
+  if (typeof body !== 'string' || !/^[1-5]\d\d(?: [A-Z]|$)/.test(body)) return 'completed';
+  return body < '400' ? 'succeeded' : 'failed';
+}
+
 /** The operations of a simulation are the requests between its hosts. */
 const REQUESTS: EventDescriptions = {
-  request: { operationStep: ({ to, request }) => ({ id: JSON.stringify([to, request]), kind: `to ${to as string}` }) },
-  answer: { operationStep: ({ from, request }) => ({ id: JSON.stringify([from, request]), outcome: 'completed' }) },
+  request: { operationStep: ({ to, request, body }) => ({ id: JSON.stringify([to, request]), kind: kindOf(to, body) }) },
+  answer: { operationStep: ({ from, request, body }) => ({ id: JSON.stringify([from, request]), outcome: outcomeOf(body) }) },
   'request.failed': { operationStep: ({ to, request }) => ({ id: JSON.stringify([to, request]), outcome: 'failed' }) },
 };
 
