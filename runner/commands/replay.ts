@@ -74,7 +74,7 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const { workers } = project;
   await exploreFirst(signal, project.catalogue);
   const ran = await (debugging === undefined
-    ? runCase(before.run, { ...workers, signal, record: logs })
+    ? runCase(before.run, { ...workers, signal, record: logs, overview: true })
     : debugRun(before.run, project.catalogue, debugging));
   if (logs) printLogs(ran.trace, json);
   // That it differs elsewhere is seen only there.
@@ -104,7 +104,8 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   };
   // A run that passes has not been recorded yet.
   const recorded = page === undefined || !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run);
-  await page?.write({ outcome: recorded, ...commands, ...(explanation === undefined ? {} : { explanation }) }, project);
+  const overview = outcome.overview && { overview: outcome.overview };
+  await page?.write({ outcome: recorded, ...commands, ...overview, ...(explanation === undefined ? {} : { explanation }) }, project);
   const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', project.catalogue.scenarios, run.scenario));
   if (json) printJson(documentOf(replayed, input));
   else printText(`${textOf(replayed, input, style)}${code}${page === undefined ? '' : pageText(page.path)}`);
@@ -184,6 +185,7 @@ function documentOf({ outcome, explanation, recheck, differs, changedFiles }: Re
     ...(differs === undefined ? {} : { differs }),
     ...(changedFiles === undefined ? {} : { changedFiles }),
     ...judgedRun(ran),
+    ...(ran.overview === undefined ? {} : { overview: ran.overview }),
     ...(ran.explanation === undefined ? {} : { explained: ran.explanation }),
     reproduce: ran.reproduce,
   };

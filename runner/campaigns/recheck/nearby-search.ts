@@ -60,6 +60,8 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
   const needsFault = hadFaults(file);
   const known = new Set([canonical(file.case)]);
   const others = new Set<string>();
+  /** A reworded assertion, or an invariant that trips first, makes the same bug look like another. */
+  let otherFailing: Case | undefined;
   let runs = 0;
   const result = (): Recheck => ({
     tried: `${counted(runs, 'nearby schedule')}, with ${variedIn(file.case)}`,
@@ -80,7 +82,9 @@ async function search(file: CaseFile, threads: WatchedPool, { catalogue, workers
     if (isAlike || !needsFault || rerun.hasFired === true) runs++;
     if (isAlike) return { ...result(), failing: nearby };
     if (verdict.verdict !== 'pass') others.add(verdict.signature);
+    if (verdict.verdict !== 'pass' && verdict.verdict !== 'unknown') otherFailing ??= nearby;
   }
+  if (otherFailing !== undefined) return { ...result(), failing: otherFailing };
   if (runs > 0) return result();
   const ids = [...new Set(file.case.faults.map(({ id }) => id))].join(', ');
   return { ...result(), tried: `none of its faults (${ids}) fires any more, in ${counted(known.size - 1, 'nearby schedule')} either` };

@@ -5,12 +5,12 @@ import { UserProject } from '../../fixtures/user-project.js';
 const project = new UserProject({
   // The bug needs two waits to be equal. SHIFT changes which waits a seed gives.
   'timing.sim.js': `import { simulation } from 'kelpie-dst';
-    const { SHIFT, FIXED } = process.env;
+    const { SHIFT, FIXED, WORDS = 'the two have met' } = process.env;
     export default simulation('timing', { faults: 'none' }, async (sim) => {
       if (SHIFT) Math.random();
       const [one, other] = [Math.floor(10 * Math.random()), Math.floor(10 * Math.random())];
       await sim.sleep(one + other);
-      sim.assert(FIXED || one !== other, 'the two have met');
+      sim.assert(FIXED || one !== other, WORDS);
     });`,
   'store.js': `import { existsSync, writeFileSync } from 'node:fs';
     import http from 'node:http';
@@ -58,7 +58,12 @@ describe('a simulation', () => {
     const shifted = replay('SHIFT=1', 'timing/failures/01-*.json');
     expect(shifted).toMatchObject({ code: 1, outcome: 'drifted', runs: expect.any(Number) });
     expect(project.shell(`SHIFT=1 ${shifted.reproduce}`).output).toMatch(/^reproduced: /m);
+    expect(replay('SHIFT=1 WORDS=collision', 'timing/failures/01-*.json')).toMatchObject({ code: 1, outcome: 'changed' });
     expect(replay('SHIFT=1 FIXED=1', 'timing/failures/01-*.json')).toMatchObject({ code: 0, outcome: 'gone', runs: 200 });
+  });
+
+  test('shows what a seed that passes has checked', () => {
+    expect(project.shell('FIXED=1 kelpie-dst replay 1 --scenario ./timing.sim.js').output).toMatch(/What was checked: 1 invariant holds/);
   });
 
   test('aims a crash at other steps after a file was renamed', () => {

@@ -9,7 +9,7 @@ export interface Recheck {
   readonly tried: string;
   /** The schedules or trials that could have shown the failure. With 0, the pass says nothing. */
   readonly runs: number;
-  /** A case in which the bug still shows. */
+  /** A case in which the bug still shows, or may. */
   readonly failing?: Case;
   /** Signatures of the failures that seem to have another cause. */
   readonly otherFailures: readonly string[];
