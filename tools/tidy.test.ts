@@ -73,7 +73,7 @@ const registeredMappings: readonly Registered[] = mappings.map(({ module }) => (
 }));
 
 const folderOf = (module: string): string | undefined => specs.find((spec) => spec.module === module)?.folder;
-const WITHOUT_SPEC = ['safety', 'liveness', 'limits', 'responses', 'decisions'].map((name) => `invariants/${name}`);
+const WITHOUT_SPEC = ['safety', 'liveness', 'limits', 'responses', 'decisions', 'programs'].map((name) => `invariants/${name}`);
 const invariantFolders = [...specs.map(({ folder }) => `invariants/${folder}`), ...WITHOUT_SPEC];
 
 /** An invariant is in the directory of its spec. One without a spec is in any of the others. */

@@ -5,7 +5,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { type ViolationDetails, violationAt } from '../../src/core/invariant.js';
 
 /** A monotonic clock is off by less than one part in this many, also beyond the fault budget. */
-const DRIFT_ONE_IN = 10;
+export const DRIFT_ONE_IN = 10;
 /** Deadlines are rounded up to 10 ms, and the events of the world to 5 ms. */
 const GRAIN_MICROS: Micros = 30_000;
 

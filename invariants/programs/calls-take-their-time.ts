@@ -10,6 +10,7 @@ import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
 import { recoveryMicros } from '../bookkeeping/recovery-time.js';
 import { DISTURBANCES, disturbs, MESSAGE_MICROS_MAX } from '../bookkeeping/undisturbed.js';
+import { DEADLINE_MICROS } from './model.js';
 import { type AnyBody, anyBodyOf } from './program-events.js';
 
 /** In a row: a release and an activation, each behind four other transactions of its node, and the forwards of the call. */
@@ -90,7 +91,7 @@ class CallsTakeTheirTimeChecker implements Checker {
     const run = 'run' in body && typeof body.run === 'string' ? time.runs.get(body.run) : undefined;
     switch (body.type) {
       case 'program.send':
-        return void time.calls.set(body.send, { event, deadlineAt: event.at + (body.call.deadlineMicros ?? DEFAULTS.invocationMicros) });
+        return void time.calls.set(body.send, { event, deadlineAt: event.at + (body.call.deadlineMicros ?? DEADLINE_MICROS) });
       case 'program.receive':
         return void time.calls.delete(body.send);
       case 'program.begin':

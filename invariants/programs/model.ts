@@ -16,6 +16,8 @@ const PAYLOAD_BYTES = 10_000;
 const PERIOD_MICROS_MIN: Micros = 1_000_000;
 const DUE_MICROS_MAX: Micros = 3_650 * 86_400_000_000;
 const REQUEST_ID_LENGTH = 200;
+/** Of a client's call that names none. */
+export const DEADLINE_MICROS: Micros = 120_000_000;
 
 const FINAL_CODES = ['actor-error', 'reentrant', 'invalid-argument', 'too-large', 'not-found', 'already-exists', 'corrupted'];
 const RETRIABLE_CODES = [

@@ -6,6 +6,7 @@ import { type Knobs, violationAt, type ViolationDetails } from '../../src/core/i
 import type { Micros } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
 import type { TraceEvent } from '../../src/core/trace.js';
+import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
 import { disturbs } from '../bookkeeping/undisturbed.js';
 import { anyBodyOf } from './program-events.js';
 
@@ -13,8 +14,6 @@ import { anyBodyOf } from './program-events.js';
 const AFTERMATH_MICROS: Micros = 5 * SECOND;
 /** The two transactions that write and read the clock. */
 const MESSAGES = 16;
-/** Clocks drift by less than one part in this many, even beyond the fault budget. */
-const DRIFT_ONE_IN = 10;
 /** The shortest pause after the first failure: about 1 s, of which half is random. */
 const PAUSE_MICROS_MIN: Micros = SECOND / 2;
 

@@ -3,9 +3,11 @@
  * thrown, and a certain error means no effect. A request is all calls with one id to one actor.
  */
 import { violationAt, type ViolationDetails } from '../../src/core/invariant.js';
+import type { Micros } from '../../src/core/ports.js';
 import type { TraceEvent } from '../../src/core/trace.js';
 import { getOrInsert } from '../bookkeeping/event-keys.js';
-import { isRetriable, rejectionBySender, responseWithoutProgram } from './model.js';
+import { DRIFT_ONE_IN } from '../bookkeeping/node-settings.js';
+import { DEADLINE_MICROS, isRetriable, rejectionBySender, responseWithoutProgram } from './model.js';
 import type { Call } from './program.js';
 import type { ProgramEventOf } from './program-events.js';
 import { codeIn, thrown } from './values.js';
@@ -30,6 +32,8 @@ interface Request {
 
 export interface Send {
   readonly event: number;
+  /** Until then a client retries every retriable error. Other callers give up earlier. */
+  readonly retriesUntil: Micros;
   readonly call: Call;
   readonly request: Request;
   /** The actors that wait for it. Empty for a client's call. */
@@ -55,7 +59,7 @@ export class Requests {
     return this.#sends.get(send);
   }
 
-  sent(event: TraceEvent, { actor, send, call }: ProgramEventOf<'program.send'>, caller: Caller | undefined): void {
+  sent(event: TraceEvent, { actor, send, by, call }: ProgramEventOf<'program.send'>, caller: Caller | undefined): void {
     const chain = caller?.chain ?? [];
     const rejection = rejectionBySender(call, send, chain, this.#callDepth);
     let name = `request ${call.requestId ?? send} to ${actor}`;
@@ -66,7 +70,9 @@ export class Requests {
     const request = getOrInsert(this.#requests, name, (): Request => ({ name, allowed: new Set() }));
     const response = rejection === undefined ? responseWithoutProgram(call) : undefined;
     if (response !== undefined) request.allowed.add(response);
-    this.#sends.set(send, { event: event.index, call, request, chain, rejection });
+    const { deadlineMicros = DEADLINE_MICROS } = call;
+    const retriesUntil = by === 'client' ? event.at + deadlineMicros - Math.ceil(deadlineMicros / DRIFT_ONE_IN) : 0;
+    this.#sends.set(send, { event: event.index, retriesUntil, call, request, chain, rejection });
   }
 
   allowForAll(actor: string, code: string): void {
@@ -101,6 +107,7 @@ export class Requests {
       return violation(`gets what its actor has returned or thrown: ${[...request.allowed].join(' or ') || 'nothing so far'}`);
     }
     if (code !== undefined) {
+      if (isRetriable(code) && event.at < send.retriesUntil) return violation('is retried until its deadline');
       if (!body.unsure) send.certainError = { seen, event: event.index };
       return brokenCertainty(event, send);
     }

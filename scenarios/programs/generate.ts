@@ -2,6 +2,7 @@
  * Generates the programs of actors and the calls of clients. Each seed uses a random subset of the features, as the swarm does with faults: a
  * program with everything would throw or hang before it got far.
  */
+import { isRetriable } from '../../invariants/programs/model.js';
 import { type Call, HOOKS, type Program, type Step, type Value } from '../../invariants/programs/program.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import { SECOND } from '../../src/core/time.js';
@@ -183,7 +184,10 @@ class ProgramGenerator {
   }
 
   #range(): Step {
-    const [first = 0, second = 0] = [0, 0].map(() => this.#random.int(BOUNDS.length)).sort((a, b) => a - b);
+    const random = this.#random;
+    // Half of the bounds leave out nothing.
+    const first = random.chance(1, 2) ? 0 : random.int(BOUNDS.length);
+    const second = random.chance(1, 2) ? BOUNDS.length - 1 : random.between(first, BOUNDS.length - 1);
     const [begin, end] = this.sometimes('invalid', 10) ? [second, first] : [first, second];
     return { do: 'kv.range', begin: BOUNDS[begin] ?? '', end: BOUNDS[end] ?? '', ...this.#listOptions() };
   }
@@ -228,7 +232,7 @@ class ProgramGenerator {
       [1, 'state', () => ({ do: 'state.assign', field: 'count', value: count() })],
       [8, 'kv', () => ({ do: 'kv.set', key: this.#key(), value: this.#value() })],
       [7, 'kv', () => ({ do: random.pick(['kv.get', 'kv.get', 'kv.has', 'kv.delete'] as const), key: this.#key() })],
-      [2, 'lists', () => ({ do: 'kv.list', prefix: random.pick(BOUNDS), ...this.#listOptions() })],
+      [2, 'lists', () => ({ do: 'kv.list', prefix: pickHot(random, BOUNDS), ...this.#listOptions() })],
       [3, 'lists', () => this.#range()],
       [3, 'deletions', () => ({ do: random.pick(['state.delete', 'state.delete', 'kv.clear'] as const) })],
       [5, 'reminders', () => this.#setReminder(depth)],
@@ -269,6 +273,10 @@ function drawFeatures(random: Random, choice: FeatureChoice): ReadonlySet<Featur
 const DEADLINES_MICROS: readonly Micros[] = [4 * SECOND, 4 * SECOND, 10 * SECOND];
 const INVALID_IDS = ['a b', 'i'.repeat(201)];
 
+/** Any other program may be retried until its deadline, and the default one is longer than a run. */
+const endsByItself = (steps: Program): boolean =>
+  steps.every((step) => !['hang', 'sleep', 'call'].includes(step.do) && !(step.do === 'throw' && isRetriable(step.what)));
+
 type Slot = Pick<CallOperation, 'op' | 'client' | 'atMicros'>;
 
 function drawCall(
@@ -279,11 +287,13 @@ function drawCall(
   earlier: readonly CallOperation[],
 ): CallOperation {
   const withId = earlier.filter(({ requestId }) => requestId !== undefined).slice(-3);
+  const deadlineMicros = random.pick(DEADLINES_MICROS);
+  const generated = generator.call(generator.actor(), 0);
   const call: CallOperation = {
     ...slot,
     kind: 'call',
-    deadlineMicros: random.pick(DEADLINES_MICROS),
-    ...generator.call(generator.actor(), 0),
+    ...(endsByItself(generated.steps) && random.chance(1, 2) ? {} : { deadlineMicros }),
+    ...generated,
     ...(generator.sometimes('scribbles', 1) ? { scribbles: true } : {}),
     ...(generator.sometimes('callsFromNodes', 2) ? { from: random.pick(numbered('n', nodes)) } : {}),
   };
@@ -292,7 +302,7 @@ function drawCall(
   if (withId.length === 0 || random.chance(1, 2)) return { ...call, requestId: slot.op };
   const { actor, operation, steps, argument, requestId = '' } = random.pick(withId);
   // The same request again, another one under its id, or the same one for another actor.
-  return { ...call, requestId, ...random.pick([{ actor, operation, steps, argument }, { actor }, { operation, steps }]) };
+  return { deadlineMicros, ...call, requestId, ...random.pick([{ actor, operation, steps, argument }, { actor }, { operation, steps }]) };
 }
 
 /** The operations of one seed, in the order of their times. */
