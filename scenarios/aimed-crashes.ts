@@ -46,7 +46,12 @@ const ALARM = {
   spoils: false,
 } as const;
 
-type Crash = BaseOperation & { readonly kind: 'crash'; readonly moment: (typeof MOMENTS)[number] };
+type Crash = BaseOperation & {
+  readonly kind: 'crash';
+  readonly moment: (typeof MOMENTS)[number];
+  /** The end of the chaos phase. */
+  readonly endMicros: Micros;
+};
 
 /** The nodes that should end because of an event. */
 type Aim = (event: KelpieEvent, node: NodeId) => readonly NodeId[] | false;
@@ -181,7 +186,7 @@ export const aimedCrashes: Scenario<KelpieParts> = {
   faultFactor: 0.5,
   startsHosts: true,
   network: STEADY_NETWORK,
-  chaosMicros: [24 * SECOND],
+  chaosMicros: [36 * SECOND],
   knobs: {
     ...CLUSTER.knobs,
     'agents.drainMicros': { ...AGENT_KNOBS['agents.drainMicros'], normal: 0 },
@@ -191,12 +196,13 @@ export const aimedCrashes: Scenario<KelpieParts> = {
     const operations = drawOperations(
       random,
       1,
-      evenMoments(CRASHES_PER_RUN, chaosMicros),
+      evenMoments(CRASHES_PER_RUN, Math.floor(chaosMicros / 4)),
       (own, slot, index): Crash => ({
         ...slot,
-        atMicros: slot.atMicros + own.int(SECOND),
+        atMicros: slot.atMicros + own.int(Math.ceil(chaosMicros / 40)),
         deadlineMicros: DEADLINE_MICROS,
         kind: 'crash',
+        endMicros: chaosMicros,
         moment: moments[index] ?? 'move',
       }),
     );
@@ -222,7 +228,14 @@ export const aimedCrashes: Scenario<KelpieParts> = {
   async client(platform, stage, operations) {
     const fleet = fleets.get(stage.hosts) as Fleet; // `setUp` has run
     const user = new User(platform, stage);
+    const { clock } = platform;
+    const startMicros = clock.monotonicMicros();
     // `draw` made the operations of every case; shrinking only removes some.
-    await performOnSchedule(platform, operations as readonly Crash[], (crash) => carryOut(platform.clock, fleet, planOf(user, crash)));
+    await performOnSchedule(platform, operations as readonly Crash[], async (crash) => {
+      const plan = planOf(user, crash);
+      const backMicros = clock.monotonicMicros() - startMicros + LOOKS_MAX * LOOK_MICROS + plan.downMicros;
+      // After the chaos phase, invariants rightly expect a cluster without faults.
+      if (backMicros < crash.endMicros) await carryOut(clock, fleet, plan);
+    });
   },
 };
