@@ -62,6 +62,7 @@ import { leasesAreRenewed } from './liveness/leases-are-renewed.js';
 import { leasesAreTakenOver } from './liveness/leases-are-taken-over.js';
 import { leavingIsRecorded } from './safety/leaving-is-recorded.js';
 import { lifecycleOrdering } from './actor-lifecycle/lifecycle-ordering.js';
+import { lossesHaveACause } from './decisions/losses-have-a-cause.js';
 import { membershipConsistency } from './cluster-membership/membership-consistency.js';
 import { memoryReturns } from './limits/memory-returns.js';
 import { messagesAreFound } from './responses/messages-are-found.js';
@@ -246,6 +247,7 @@ const all: readonly Invariant[] = [
   claimsKnowTheirPast,
   doubtHasACause,
   errorsTellTheTruth,
+  lossesHaveACause,
   possibleMovesSucceed,
   renewalsAreOnTime,
   routesHaveACause,

@@ -68,7 +68,7 @@ class ModelChecker implements Checker {
   }
 
   isExercisedBy(event: TraceEvent): boolean {
-    return event.body.type === 'program.begin';
+    return event.body.type === 'program.send';
   }
 
   observe(event: TraceEvent): ViolationDetails | undefined {

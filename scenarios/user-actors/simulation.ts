@@ -49,6 +49,7 @@ const OF_OWN_WORKLOADS = [
   'claims-know-their-past',
   'doubt-has-a-cause',
   'errors-tell-the-truth',
+  'losses-have-a-cause',
   'possible-moves-succeed',
   'renewals-are-on-time',
   'routes-have-a-cause',
