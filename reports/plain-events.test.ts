@@ -36,7 +36,9 @@ test('every event of a run reads as a sentence', async () => {
   if (scenario === undefined) throw new Error('the default scenario is missing');
   const simulated = await simulateCase(draw(3, scenario, catalogue), catalogue, { record: true });
   if (typeof simulated === 'string') throw new Error(simulated);
-  for (const event of simulated.trace) expect(plainWords(event)).not.toMatch(/undefined|NaN|\[object|=|^$/);
+  // These quote the code of a generated actor and its values.
+  const sentences = simulated.trace.filter(({ body }) => body.type !== 'program.step' && body.type !== 'program.receive');
+  for (const event of sentences) expect(plainWords(event)).not.toMatch(/undefined|NaN|\[object|=|^$/);
 });
 
 test('a scenario brings the sentences of its own types', async () => {
