@@ -2,8 +2,8 @@
  * What a report adds to the few events of a contradiction, so that its cause is on the page too: the faults of a small case, the last steps
  * before the failure, and the writes behind a wrong value.
  */
-import type { Violation } from '../src/core/run.js';
-import type { TraceEvent } from '../src/core/trace.js';
+import type { FaultReport, Violation } from '../src/core/run.js';
+import type { TraceEvent, WorldEvent } from '../src/core/trace.js';
 import { hasTrait, subjectOf } from './meanings.js';
 import { plainWords } from './plain-events.js';
 import { writesOf } from './writes.js';
@@ -21,12 +21,19 @@ export interface Contradiction {
   readonly heads: readonly TraceEvent[];
   readonly subjects: ReadonlySet<string>;
   readonly violation: Violation | undefined;
+  readonly faults: readonly FaultReport[];
 }
 
 /** Events of less importance only fill a page that has few others. */
 const IMPORTANCE_MIN = 40;
 
 const isTelling = ({ meaning }: TraceEvent): boolean => (meaning?.importance ?? IMPORTANCE_MIN) >= IMPORTANCE_MIN;
+
+type FaultStart = Extract<WorldEvent, { readonly type: 'fault' }>;
+
+/** Whether the episode of this event did anything in its run. */
+export const hasFired = (faults: readonly FaultReport[], { fault, label }: Pick<FaultStart, 'fault' | 'label'>): boolean =>
+  faults.some(({ id, fired, idleEpisodes }) => id === fault && fired > 0 && idleEpisodes?.includes(label) !== true);
 
 /** The events at which faults begin. */
 export const faultStartsIn = (trace: readonly TraceEvent[]): readonly TraceEvent[] =>
@@ -75,10 +82,11 @@ function otherHosts(before: readonly TraceEvent[], heads: readonly TraceEvent[],
 }
 
 /** Groups of events, the most important first. */
-export function contextOf(trace: readonly TraceEvent[], { heads, subjects, violation }: Contradiction): readonly (readonly TraceEvent[])[] {
+export function contextOf(trace: readonly TraceEvent[], contradiction: Contradiction): readonly (readonly TraceEvent[])[] {
+  const { heads, subjects, violation } = contradiction;
   const [last] = heads;
   const before = trace.filter(({ index }) => index < (last?.index ?? Number.POSITIVE_INFINITY));
-  const starts = faultStartsIn(before);
+  const starts = faultStartsIn(before).filter(({ body }) => hasFired(contradiction.faults, body as FaultStart));
   const faults = starts.length <= FAULTS_MAX ? starts : [];
   if (last === undefined) return [faults];
 

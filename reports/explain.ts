@@ -112,6 +112,7 @@ class Weighing {
   /** Subjects that the contradiction concerns. */
   readonly #subjects = new Set<string>();
   readonly #violation: Violation | undefined;
+  readonly #faults: Run['faults'];
   /** The event that showed the failure, and its witnesses. None if the run did not finish. */
   readonly #heads: readonly TraceEvent[] = [];
 
@@ -120,6 +121,7 @@ class Weighing {
     this.#first = trace[0]?.index ?? 0;
     const [violation] = run.violations;
     this.#violation = violation;
+    this.#faults = run.faults;
     if (violation === undefined && run.pending.length > 0) {
       for (const event of lastOf(trace, run.pending.slice(0, 1), EVENTS_MAX)) this.#add(event, WEIGHT_ON_PAGE + weightOf(event));
       for (const event of lastOf(trace, run.pending, RELATED_MAX)) this.#add(event, weightOf(event) / 2);
@@ -153,7 +155,12 @@ class Weighing {
     const sorted = this.#sorted(this.#withoutEchoes()).filter((event) => (this.#weights.get(event) ?? 0) >= WEIGHT_MIN);
     const telling = sorted.filter((event) => (this.#weights.get(event) ?? 0) >= WEIGHT_ON_PAGE);
     const core = sorted.slice(0, Math.min(EVENTS_MAX, Math.max(EVENTS_MIN, telling.length)));
-    const context = contextOf(this.#trace, { heads: this.#heads, subjects: this.#subjects, violation: this.#violation }).flat();
+    const context = contextOf(this.#trace, {
+      heads: this.#heads,
+      subjects: this.#subjects,
+      violation: this.#violation,
+      faults: this.#faults,
+    }).flat();
     const isEcho = echoTestFor([...core, ...context]);
     // A fault at a step says what its action says.
     const isActionShown = (event: TraceEvent): boolean => isAtStep(event) && core.some(({ cause }) => cause === event.index);

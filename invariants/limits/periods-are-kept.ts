@@ -14,12 +14,20 @@ const POLLS_TO_FIND = 3;
 /** With fewer places, deliveries of reminders wait for each other. */
 const MAILBOX_MIN = 100;
 
+interface Setting {
+  event: TraceEvent;
+  readonly afterMicros: Micros;
+  readonly skippedMicros: Micros;
+  /** Absent until it is written. */
+  plannedBy?: number | undefined;
+}
+
 class PeriodsAreKeptChecker implements Checker {
   readonly #nodes = new NodeSettings();
   readonly #calendar = new CalendarTime();
   readonly #messageMicros: Micros;
   /** Reminders that were set and not found yet. */
-  readonly #set = new Map<string, { event: TraceEvent; readonly afterMicros: Micros; readonly skippedMicros: Micros }>();
+  readonly #set = new Map<string, Setting>();
 
   constructor(messageMicros: Micros) {
     this.#messageMicros = messageMicros;
@@ -52,7 +60,7 @@ class PeriodsAreKeptChecker implements Checker {
       case 'reminder.write': {
         // The code of the call may have taken long since it set the reminder.
         const set = this.#set.get(`${body.actor} ${body.name}`);
-        if (set !== undefined) set.event = event;
+        if (set !== undefined) Object.assign(set, { event, plannedBy: body.after?.plannedBy });
         return undefined;
       }
       case 'rollback':
@@ -60,8 +68,10 @@ class PeriodsAreKeptChecker implements Checker {
         return undefined;
       case 'reminder.find': {
         const set = this.#set.get(`${body.actor} ${body.name}`);
+        // An earlier reminder of this name may still come due.
+        if (set?.plannedBy !== body.plannedBy) return undefined;
         this.#set.delete(`${body.actor} ${body.name}`);
-        if (set === undefined || nodes.of(event, 'mailbox') < MAILBOX_MIN) return undefined;
+        if (nodes.of(event, 'mailbox') < MAILBOX_MIN) return undefined;
         const bound = {
           setting: 'reminderPollMicros',
           times: POLLS_TO_FIND,

@@ -273,7 +273,7 @@ class ModelChecker implements Checker {
       const expected = `${titleOf(run)} ${errors.length > 0 ? `fails with ${errors.join(' or ')}` : 'has no effect before its code has returned'}`;
       return run.violation(event, { expected, seen: 'it succeeds', event: run.event });
     }
-    run.start.send?.request.allowed.add(success.result);
+    run.start.send?.request.allowed.set(success.result, event.index);
     return this.#wrongRequestId(event, run) ?? success;
   }
 
@@ -300,7 +300,7 @@ class ModelChecker implements Checker {
     const judgement = run.judge();
     if ('mismatch' in judgement) return run.violation(event, judgement.mismatch);
     const { errors } = judgement.expectation;
-    run.start.send?.request.allowed.add(thrown(outcome));
+    run.start.send?.request.allowed.set(thrown(outcome), event.index);
     if (errors.includes(outcome)) return this.#wrongRequestId(event, run);
     const expected = `${titleOf(run)} ${errors.length > 0 ? `fails with ${errors.join(' or ')}` : 'succeeds'}`;
     return run.violation(event, { expected, seen: `it fails with ${outcome}`, event: run.event });

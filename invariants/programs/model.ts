@@ -323,7 +323,6 @@ export function rejectionBySender(call: Call, send: string, chain: readonly stri
   return rejectionOf(() => {
     transferred(argumentOf(call, send), MESSAGE_BYTES);
     if (call.requestId !== undefined) nameOf(call.requestId, /^[\w.:/-]+$/, REQUEST_ID_LENGTH);
-    if (chain.length === 0 && call.deadlineMicros === 0) reject('invalid-argument');
     if (chain.includes(call.actor)) reject('reentrant');
     if (chain.length > callDepth) reject('too-large');
   });

@@ -22,8 +22,8 @@ export interface Caller {
 
 interface Request {
   readonly name: string;
-  /** The responses that its runs allow. */
-  readonly allowed: Set<string>;
+  /** The responses that its runs allow, each with the event that has decided it. */
+  readonly allowed: Map<string, number>;
   /** The commit that has changed the actor. */
   effect?: { readonly result: string; readonly event: number };
   /** The first result that a client got. */
@@ -61,15 +61,17 @@ export class Requests {
 
   sent(event: TraceEvent, { actor, send, by, call }: ProgramEventOf<'program.send'>, caller: Caller | undefined): void {
     const chain = caller?.chain ?? [];
-    const rejection = rejectionBySender(call, send, chain, this.#callDepth);
+    // Nodes and actors accept a deadline of 0, and time out.
+    const rejectionByClient = by === 'client' && call.deadlineMicros === 0 ? 'invalid-argument' : undefined;
+    const rejection = rejectionBySender(call, send, chain, this.#callDepth) ?? rejectionByClient;
     let name = `request ${call.requestId ?? send} to ${actor}`;
     if (caller !== undefined && rejection === undefined) {
       caller.calls += 1;
       name = `call ${caller.calls} of ${caller.serves}, to ${actor}`;
     }
-    const request = getOrInsert(this.#requests, name, (): Request => ({ name, allowed: new Set() }));
+    const request = getOrInsert(this.#requests, name, (): Request => ({ name, allowed: new Map() }));
     const response = rejection === undefined ? responseWithoutProgram(call) : undefined;
-    if (response !== undefined) request.allowed.add(response);
+    if (response !== undefined) request.allowed.set(response, event.index);
     const { deadlineMicros = DEADLINE_MICROS } = call;
     const retriesUntil = by === 'client' ? event.at + deadlineMicros - Math.ceil(deadlineMicros / DRIFT_ONE_IN) : 0;
     this.#sends.set(send, { event: event.index, retriesUntil, call, request, chain, rejection });
@@ -97,14 +99,17 @@ export class Requests {
     const { request, call, rejection } = send;
     const code = codeIn(body.seen);
     const violation = (expected: string): ViolationDetails =>
-      violationAt(event, `${request.name} ${expected}`, `its caller gets ${body.seen}`, undefined, [send.event]);
+      violationAt(event, `${request.name} ${expected}`, `its caller gets ${body.seen}`, undefined, [
+        send.event,
+        ...request.allowed.values(),
+      ]);
     if (isLate && code !== undefined) return undefined;
     if (rejection !== undefined) return code === rejection ? undefined : violation(`is rejected with ${rejection}`);
     // A typed call turns a result of null into undefined.
     const seen = call.typed === true ? ({ undefined: 'null', null: 'null through a typed call' }[body.seen] ?? body.seen) : body.seen;
     const isAllowed = request.allowed.has(seen) || this.#sharedErrors.get(body.actor)?.has(seen) === true;
     if (!isAllowed && (code === undefined || !isRetriable(code))) {
-      return violation(`gets what its actor has returned or thrown: ${[...request.allowed].join(' or ') || 'nothing so far'}`);
+      return violation(`gets what its actor has returned or thrown: ${[...request.allowed.keys()].join(' or ') || 'nothing so far'}`);
     }
     if (code !== undefined) {
       if (isRetriable(code) && event.at < send.retriesUntil) return violation('is retried until its deadline');

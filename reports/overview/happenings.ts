@@ -3,6 +3,7 @@ import type { EventDescription, EventDescriptions, EventTrait, OperationStep } f
 import type { Micros, NodeId, TraceValue } from '../../src/core/ports.js';
 import { OTHER_HOST, type Run } from '../../src/core/run.js';
 import type { TraceEvent, WorldEvent } from '../../src/core/trace.js';
+import { hasFired } from '../context.js';
 import { hasTrait } from '../meanings.js';
 import { plainWords, shownText } from '../plain-events.js';
 import type { FaultEpisode, Happenings, Moment, Outcome } from './overview.js';
@@ -150,7 +151,7 @@ export class HappeningsWatch {
       fromMicros: begins.at,
       toMicros: toMicros ?? run.simMicros,
       hosts: [...new Set(named)].filter((name) => this.#hosts.has(name) || name === OTHER_HOST),
-      fired: run.faults.some((report) => report.id === id && report.fired > 0 && report.idleEpisodes?.includes(label) !== true),
+      fired: hasFired(run.faults, begins.body),
     };
   }
 }

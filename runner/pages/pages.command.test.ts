@@ -84,7 +84,7 @@ describe.skipIf(!hasChromium)('the page of a failure', () => {
 
   test('follows causes, searches and filters', async () => {
     const page = await opened('race.html');
-    await page.locator('.row').nth(1).click();
+    await page.locator('.row', { hasText: 'calls' }).first().click();
     expect(await page.locator('.details h2').innerText()).toContain('calls');
     await page.keyboard.press('f');
     const [, second = ''] = /^(n[13]) takes agents:g1 with token 2$/.exec(await page.locator('.details h2').innerText()) ?? [];

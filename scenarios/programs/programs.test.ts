@@ -54,6 +54,10 @@ describe('generated programs', () => {
     ).toEqual([]);
   });
 
+  it('pass with a deadline of 0, to which shrinking takes them', async () => {
+    expect(await outcomeOf(caseOf([call([], { deadlineMicros: 0 }), call([], { deadlineMicros: 0, from: 'n1' })]))).toBe('pass');
+  });
+
   it('name the place of a mistake in a saved case', () => {
     expect(wrongInWorkload(caseOf([call([{ do: 'sleep', micros: 'long' }])]), generatedActors)).toMatch(
       /^workload\.operations\.0 is wrong at steps\.0\.micros/,

@@ -190,4 +190,11 @@ export const verdicts: readonly MutantVerdict[] = [
   { key: '6037265d', kind: 'equivalent', why: 'it changes only what happens at a buggify point, which production never takes' },
   { key: '061d0b23', kind: 'equivalent', why: 'a promise of undefined never rejects' },
   { key: '2183cbec', kind: 'equivalent', why: 'a new entry is pending and equals its request' },
+  { key: '1357db5e', kind: 'telemetry', why: 'the text of an error' },
+  { key: 'dc539860', kind: 'telemetry', why: 'the text of an error' },
+  { key: '394436a3', kind: 'telemetry', why: 'the text of an error' },
+  { key: '28923dcd', kind: 'telemetry', why: 'the name of a transaction in errors' },
+  { key: 'f5b1ff51', kind: 'telemetry', why: 'the name of a transaction in errors' },
+  { key: 'a32232b9', kind: 'telemetry', why: 'an intact segment is cut to its own size' },
+  { key: '2810f9a5', kind: 'telemetry', why: 'an empty directory is synced' },
 ];
