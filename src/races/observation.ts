@@ -12,7 +12,9 @@ export interface Message extends Operation, Access {
   /** Since the request was sent. */
   readonly atMs: number;
   /** Whether an effect may become permanent with it: it writes outside a transaction, or ends one that has written. */
-  readonly commits: boolean;
+  commits: boolean;
+  /** The status in its reply corrects this and `commits`. */
+  transaction?: Operation['transaction'];
   /** The same for messages on one connection. */
   readonly connection: number;
   /** It begins a transaction on a connection that is in one. */

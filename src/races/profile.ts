@@ -46,9 +46,9 @@ function touchesOf(messages: readonly Message[], hidden: readonly string[]): rea
   let transactionAt = 0;
   for (const message of messages) {
     const mayHide = message.writes.size > 0 || message.reads.has(ANY);
-    if (message.transaction === 'end') touches.push({ ...message, ...joined(touches.slice(transactionAt)) });
-    else touches.push(mayHide ? { ...message, writes: new Set([...message.writes, ...hidden]) } : message);
+    const touch = mayHide ? { ...message, writes: new Set([...message.writes, ...hidden]) } : message;
     if (message.transaction === 'begin') transactionAt = touches.length;
+    touches.push(message.transaction === 'end' ? { ...touch, ...joined([...touches.slice(transactionAt), touch]) } : touch);
   }
   return touches;
 }

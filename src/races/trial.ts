@@ -12,6 +12,8 @@ const SENT = z.strictObject({
   holdAt: MESSAGE_NAME.optional(),
   /** That message travels, and its reply is held back instead. */
   holdsReply: z.literal(true).optional(),
+  /** That message is a query string. It travels, and the server stops before its statement with this index. */
+  holdsStatement: z.int().min(1).optional(),
   /** It is sent without its body and headers, to provoke a rejection. */
   isSpoiled: z.literal(true).optional(),
   /** Only the first half of its body is sent. */

@@ -3,6 +3,7 @@ import type { Access } from '../core/observed.js';
 import type { Caveat } from '../core/run.js';
 import { cutSql } from '../wire/cut-sql.js';
 import { plainName, queriedTables, writtenTables } from '../wire/sql.js';
+import { statementsIn } from '../wire/sql-statements.js';
 
 const LENGTH_MAX = 160;
 const COLUMNS_LENGTH_MAX = 50;
@@ -38,7 +39,7 @@ export function shortSql(sql: string, values: readonly (string | null)[]): strin
 }
 
 /** Whether the service would not work if the statement were invalid. */
-export const usesOwnData = (sql: string): boolean => USES_DATA.test(sql) && !PROBE.test(sql);
+export const usesOwnData = (sql: string): boolean => statementsIn(sql).some((statement) => USES_DATA.test(statement)) && !PROBE.test(sql);
 
 export const invalidSql = (maker: string, product: string, reason: string): Caveat => ({
   id: `${maker}/invalid-sql/${reason}`,

@@ -32,6 +32,10 @@ export interface Operation {
   readonly hasGapWithin?: boolean;
   /** It has an effect that no store shows, as a published message does. */
   readonly leavesNoState?: boolean;
+  /** Those of a query string that has several. The other fields say what any of them does. */
+  readonly statements?: readonly Operation[] | undefined;
+  /** The indexes of its statements before which another session can make a difference. */
+  readonly gaps?: readonly number[];
   /** It follows others in one write, and the server may serve another client before it. */
   readonly pipelined?: Pipelined | undefined;
 }
@@ -45,12 +49,22 @@ export interface Pipelined {
 
 export const changesStore = ({ isWrite, changesSchema }: Operation): boolean => isWrite || changesSchema === true;
 
+/** The next query string with this signature stops within the server, and other sessions run meanwhile. */
+export interface Pause {
+  readonly signature: string;
+  /** One of its `gaps`. */
+  readonly before: number;
+  readonly ms: number;
+}
+
 /** Follows one connection. */
 export interface Reader {
   /** Returns the operations that begin in these bytes of the client. */
   sent(bytes: Buffer): readonly Operation[];
   /** Returns true if these bytes of the server say that the last operation found nothing to change. */
   received?(bytes: Buffer): boolean;
+  /** What the server's own status says. Undefined while it owes a reply, or if its last reply had no status. */
+  readonly isInTransaction?: boolean | undefined;
 }
 
 /** @param peer the host that the client has connected to */

@@ -4,6 +4,7 @@
  */
 import { RollingHash } from '../core/trace.js';
 import type { Operation, Verb } from './protocol.js';
+import { statementsIn } from './sql-statements.js';
 
 const SIGNATURE_LENGTH = 60;
 const BLOCK_COMMENT = /\/\*[\s\S]*?\*\//g;
@@ -12,7 +13,8 @@ const VALUE_OR_COMMENT = /'(?:[^']|'')*'|(?<!\$)\b\d+(?:\.\d+)?\b|\/\*[\s\S]*?\*
 
 const NAME = String.raw`(?:only\s+)?(?:(?:"[^"]+"|\w+)\.)?("[^"]+"|[a-z_]\w*)`;
 const UPDATE = String.raw`(?<!\b(?:for|do|on|key|or|after|before)\s+)update`;
-const CHANGES_ROWS = String.raw`insert\s+into|merge\s+into|delete\s+from|${UPDATE}|truncate(?:\s+table)?`;
+const REFRESH = String.raw`refresh\s+materialized\s+view(?:\s+concurrently)?`;
+const CHANGES_ROWS = String.raw`insert\s+into|merge\s+into|delete\s+from|${UPDATE}|truncate(?:\s+table)?|${REFRESH}`;
 const CHANGES_TABLE = String.raw`(?:create|alter|drop)\s+table(?:\s+if(?:\s+not)?\s+exists)?`;
 const CALLS_FUNCTION = String.raw`call\b|select\s+[\w."]+\s*\(`;
 /** These only look like the call of a function that could write. */
@@ -29,8 +31,13 @@ const READS_WHILE_WRITING = [
   new RegExp(String.raw`^(?!${AGGREGATES})(?:do\b|merge\b|${CALLS_FUNCTION})`, 'i'),
 ];
 const LOCKS = /\bfor (?:no key )?update\b/i;
-const BEGINS = /^(?:begin|start)\b(?!.*\bcommit\b)/i;
-const ENDS = /^(?:commit|end|rollback)\b(?!.*\bto\b)/i;
+const BEGINS = /^(?:begin|start)\b/i;
+const ENDS = /^(?:commit|end|rollback|abort)\b(?!.*\bto\b)/i;
+const CHAINS = /\band chain\b/i;
+/** `SELECT INTO` creates a table in PostgreSQL. In MySQL it sets variables. */
+const CHANGES_SCHEMA = /^(?:create|alter|drop|rename)\b|^select\b.*\binto [^@]/i;
+/** A query string counts as the first of these that it has. */
+const VERBS: readonly Verb[] = ['update', 'insert', 'delete', 'lock', 'read'];
 /** Drivers also look types up when they connect. */
 const PREPARES = /^(?:$|(?:set|show|begin|start|deallocate|discard|listen|savepoint)\b[^;]*;?$)|\bpg_type\b/i;
 /** The SET of a key-value store has another form. */
@@ -66,7 +73,7 @@ export const readsRelation = (sql: string): boolean => READS_A_RELATION.test(key
 /** Whether drivers send it by themselves, and it says nothing about a race. */
 export const isRoutineSql = (sql: string): boolean => ROUTINE.test(sql) && !RAISES_ISOLATION.test(sql);
 
-function signatureOf(sql: string): string {
+export function signatureOf(sql: string): string {
   const bare = oneLine(sql.replace(VALUE_OR_COMMENT, '?'));
   if (bare.length <= SIGNATURE_LENGTH) return bare;
   const hash = new RollingHash();
@@ -88,10 +95,11 @@ function transactionEdgeOf(keywords: string): Operation['transaction'] {
   return ENDS.test(keywords) ? 'end' : undefined;
 }
 
-export function sqlOperation(protocol: string, sql: string): Operation {
+/** Takes all of the SQL for one statement. */
+export function statementOperation(protocol: string, sql: string): Operation {
   const keywords = keywordsOf(sql);
   const isWrite = WRITES.test(keywords);
-  return {
+  const operation: Operation = {
     protocol,
     text: oneLine(sql.replace(BLOCK_COMMENT, '')),
     signature: signatureOf(sql),
@@ -101,8 +109,46 @@ export function sqlOperation(protocol: string, sql: string): Operation {
     isStep: !PREPARES.test(keywords),
     transaction: transactionEdgeOf(keywords),
     takesSnapshot: /\brepeatable read\b/i.test(keywords),
-    changesSchema: /^(?:create|alter|drop)\b/i.test(keywords),
+    changesSchema: CHANGES_SCHEMA.test(keywords),
     hasQuery: isWrite && /\bselect\b/i.test(keywords),
     hasGapWithin: READS_WHILE_WRITING.some((pattern) => pattern.test(keywords)),
   };
+  if (operation.transaction !== 'end' || !CHAINS.test(keywords)) return operation;
+  return { ...operation, statements: [operation, statementOperation(protocol, 'begin')] };
+}
+
+/** `end` if they end a transaction that was open before them, and otherwise `begin` if they leave one open. */
+export function edgeOfAll(statements: readonly Operation[]): Operation['transaction'] {
+  const edges = statements.flatMap(({ transaction }) => transaction ?? []);
+  if (edges[0] === 'end') return 'end';
+  return edges.at(-1) === 'begin' ? 'begin' : undefined;
+}
+
+/**
+ * The operation of a query string.
+ * @param whole all of it taken for one statement, which gives its text and its signature
+ */
+export function withStatements(whole: Operation, statements: readonly Operation[]): Operation {
+  if (statements.length < 2) return whole;
+  const any = (flag: 'isWrite' | 'isStep' | 'changesSchema' | 'hasGapWithin'): boolean =>
+    whole[flag] === true || statements.some((statement) => statement[flag] === true);
+  const firstWithData = statements.findIndex(({ verb }) => verb !== 'none');
+  const flat = statements.flatMap((statement) => statement.statements ?? [statement]);
+  return {
+    ...whole,
+    verb: VERBS.find((verb) => statements.some((statement) => statement.verb === verb)) ?? 'none',
+    isWrite: any('isWrite'),
+    isStep: any('isStep'),
+    changesSchema: any('changesSchema'),
+    hasGapWithin: any('hasGapWithin'),
+    transaction: edgeOfAll(flat),
+    statements: flat,
+    gaps: statements.flatMap(({ isStep }, at) => (isStep && firstWithData !== -1 && at > firstWithData ? [at] : [])),
+  };
+}
+
+export function sqlOperation(protocol: string, sql: string): Operation {
+  const statements = statementsIn(sql);
+  const several = statements.length < 2 ? [] : statements.map((statement) => statementOperation(protocol, statement));
+  return withStatements(statementOperation(protocol, sql), several);
 }

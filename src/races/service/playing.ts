@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { HostHandle } from '../../core/hosts.js';
 import type { Step } from '../../core/steps.js';
-import type { AppStep, Observation } from '../observation.js';
+import type { AppStep, Message, Observation } from '../observation.js';
 import type { Plan } from '../plan.js';
 import { playerOf } from '../trials/lookup.js';
 import type { TrialStage } from './stage.js';
@@ -40,16 +40,24 @@ function stepOf(
   if (kind === 'disk' || kind === 'timer') return { ...common, kind, object };
   if (kind !== 'send') return undefined;
   const message = tap.sending.find(({ isStep }) => isStep);
-  const isRevocable = !tap.sending.some(({ commits }) => commits);
-  if (message !== undefined) return { ...common, kind: 'message', object: message.signature, isRevocable };
+  if (message !== undefined) return { ...common, kind: 'message', object: message.signature };
   return peer === 'test' ? { ...common, kind: 'response', object } : undefined;
 }
+
+/** A step with the messages that it has sent. Only their replies say for sure whether they have committed. */
+interface Taken {
+  readonly step: AppStep;
+  readonly sent: readonly Message[];
+}
+
+const withRevocability = ({ step, sent }: Taken): AppStep =>
+  step.kind === 'message' ? { ...step, isRevocable: !sent.some(({ commits }) => commits) } : step;
 
 export class Playing {
   readonly stage: TrialStage;
   #observation: Observation | undefined;
-  #steps: AppStep[] = [];
-  #workerSteps: AppStep[] = [];
+  #steps: Taken[] = [];
+  #workerSteps: Taken[] = [];
   #receivedMicros: number | undefined;
 
   constructor(stage: TrialStage) {
@@ -59,7 +67,12 @@ export class Playing {
   /** Of the last trial. */
   get played(): Played {
     const output = outputOf(this.stage.service.hosts.apps);
-    return { observation: this.#observation, steps: this.#steps, workerSteps: this.#workerSteps, output };
+    return {
+      observation: this.#observation,
+      steps: this.#steps.map(withRevocability),
+      workerSteps: this.#workerSteps.map(withRevocability),
+      output,
+    };
   }
 
   async play({ trial, habits }: Plan): Promise<Observation> {
@@ -79,7 +92,7 @@ export class Playing {
     if (!isRacing || !(isApp || tap.workers.has(step.host))) return;
     if (step.operation.kind === 'receive' && step.operation.peer === 'test') this.#receivedMicros ??= step.atMicros;
     const own = stepOf(step, tap, this.#receivedMicros ?? step.atMicros);
-    if (own !== undefined && isApp) this.#steps.push(own);
-    else if (own?.kind === 'message') this.#workerSteps.push(own);
+    if (own !== undefined && isApp) this.#steps.push({ step: own, sent: tap.sending });
+    else if (own?.kind === 'message') this.#workerSteps.push({ step: own, sent: tap.sending });
   }
 }

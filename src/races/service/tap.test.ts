@@ -19,9 +19,15 @@ function tappedApp(habits = {}) {
   const connection = { remote: { node: 'db' }, send: nothing, end: nothing };
   const app = { node: 'app', isAlive: () => true, tcp: { connect: () => connection, listen: nothing } };
   tap.attach(app as never);
-  const { send } = app.tcp.connect('app', 'db', { data: nothing });
+  const handler = { data: (_bytes: Buffer) => undefined };
+  const { send } = app.tcp.connect('app', 'db', handler);
+  const reply = (status: string, ...tags: string[]) => {
+    const bytes = Buffer.concat([...tags.map((tag) => message('C', `${tag}\0`)), message('Z', status)]);
+    for (const byte of bytes) handler.data(Buffer.of(byte));
+  };
   send(message('', '\0\u0003\0\0user\0app\0\0'));
-  return { tap, app, query: (sql: string) => send(message('Q', `${sql}\0`)) };
+  reply('I');
+  return { tap, app, reply, query: (sql: string) => send(message('Q', `${sql}\0`)) };
 }
 
 test('a transaction ends with its process', () => {
@@ -51,4 +57,74 @@ test.each([
   const { tap, query } = tappedApp(habits);
   query('delete from reports');
   expect(tap.strayWrites.size).toBe(count);
+});
+
+test.each<[string, [sql: string, status: string][], string]>([
+  [
+    'ends in a later statement',
+    [
+      ['begin', 'T'],
+      ['delete from reports; commit', 'I'],
+      ['begin', 'T'],
+    ],
+    'begin, end commits, begin',
+  ],
+  [
+    'stays open after an error',
+    [
+      ['begin; select 1 / 0; commit', 'E'],
+      ['begin', 'E'],
+    ],
+    'begin, begin nested',
+  ],
+  [
+    'is ended by what no text shows',
+    [
+      ['begin', 'T'],
+      ['delete from reports', 'T'],
+      ['call p()', 'I'],
+    ],
+    'begin, -, end commits',
+  ],
+  [
+    'is chained',
+    [
+      ['begin', 'T'],
+      ['commit and chain', 'T'],
+      ['delete from reports', 'T'],
+    ],
+    'begin, end, -',
+  ],
+])('a transaction that %s', (_what, exchanges, expected) => {
+  const { tap, query, reply } = tappedApp();
+  const messages = tap.begin();
+  for (const [sql, status] of exchanges) {
+    query(sql);
+    reply(status);
+    expect(tap.hasOpenTransaction).toBe(status !== 'I');
+  }
+  const words = messages.map(
+    ({ transaction = '-', commits, isNested }) => `${transaction}${commits ? ' commits' : ''}${isNested ? ' nested' : ''}`,
+  );
+  expect(words.join(', ')).toBe(expected);
+});
+
+test('the status of an earlier reply says nothing about a later statement', () => {
+  const { tap, query, reply } = tappedApp();
+  query('select 1');
+  query('begin');
+  reply('I');
+  expect(tap.hasOpenTransaction).toBe(true);
+});
+
+test.each([
+  [['UPDATE 0'], true],
+  [['BEGIN', 'DELETE 0', 'COMMIT'], true],
+  [['INSERT 0 1', 'UPDATE 0'], undefined],
+])('whether a query string with the tags %j changes nothing', (tags, changesNothing) => {
+  const { tap, query, reply } = tappedApp();
+  const messages = tap.begin();
+  query('delete from reports');
+  reply('I', ...tags);
+  expect(messages[0]?.changesNothing).toBe(changesNothing);
 });

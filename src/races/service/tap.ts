@@ -2,7 +2,7 @@
 import type { RunningProcess } from '../../core/environment.js';
 import type { TcpConnection, TcpHandler } from '../../core/tcp.js';
 import { changesStore, type Operation, type Protocol, type Reader } from '../../wire/protocol.js';
-import { type Access, ANY } from '../access.js';
+import { type Access, ANY, joined } from '../access.js';
 import type { Habits } from '../habits.js';
 import type { Message } from '../observation.js';
 import { type Call, callsIn, type Conversation } from '../stores/calls/calls.js';
@@ -46,18 +46,46 @@ interface Session {
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 type Followed = Omit<Message, 'occurrence' | 'atMs'>;
+type Effect = Access & Pick<Message, 'commits' | 'isNested'>;
 
-/** Keeps track of the session's transaction. */
-function follow(tapped: Tapped, session: Session, operation: Operation): Followed {
-  const access = tapped.peer.accessOf(operation);
+/** Predicts from the text what a statement does to the session's transaction. `correct` has the last word. */
+function followStatement(tapped: Tapped, session: Session, statement: Operation): Effect {
+  const access = tapped.peer.accessOf(statement);
   // A function may write too.
-  const mayWrite = changesStore(operation) || (operation.isStep && access.reads.has(ANY));
-  const isNested = operation.transaction === 'begin' && tapped.session.transaction !== 'none';
-  if (operation.transaction === 'begin') session.transaction = 'reading';
+  const mayWrite = changesStore(statement) || (statement.isStep && access.reads.has(ANY));
+  const isNested = statement.transaction === 'begin' && tapped.session.transaction !== 'none';
+  if (statement.transaction === 'begin') session.transaction = 'reading';
   if (mayWrite && session.transaction === 'reading') session.transaction = 'writing';
-  const commits = operation.transaction === 'end' ? session.transaction === 'writing' : mayWrite && session.transaction === 'none';
-  if (operation.transaction === 'end') session.transaction = 'none';
-  return { ...operation, ...access, commits, isNested, connection: tapped.number };
+  const commits = statement.transaction === 'end' ? session.transaction === 'writing' : mayWrite && session.transaction === 'none';
+  if (statement.transaction === 'end') session.transaction = 'none';
+  return { ...access, commits, isNested };
+}
+
+function joinedEffects(effects: readonly Effect[]): Effect {
+  const any = (flag: 'commits' | 'isNested' | 'isGuarded'): boolean => effects.some((effect) => effect[flag] === true);
+  return { ...joined(effects), isGuarded: any('isGuarded'), commits: any('commits'), isNested: any('isNested') };
+}
+
+function follow(tapped: Tapped, session: Session, { statements, ...operation }: Operation): Followed {
+  const effect =
+    statements === undefined
+      ? followStatement(tapped, session, operation)
+      : joinedEffects(statements.map((statement) => followStatement(tapped, session, statement)));
+  return { ...operation, ...effect, connection: tapped.number };
+}
+
+/** The server may disagree with the text: a procedure can begin or commit, and an error can roll back or skip a COMMIT. */
+function correct({ session, last }: Tapped, isInTransaction: boolean): void {
+  if (isInTransaction === (session.transaction !== 'none')) return;
+  const hasWritten = session.transaction === 'writing' || last?.commits === true;
+  const inside = hasWritten ? 'writing' : 'reading';
+  session.transaction = isInTransaction ? inside : 'none';
+  if (last === undefined) return;
+
+  const edge = isInTransaction ? 'begin' : 'end';
+  // An edge that was predicted has not happened.
+  last.transaction = last.transaction === undefined ? edge : undefined;
+  last.commits ||= hasWritten;
 }
 
 export class Tap {
@@ -244,6 +272,9 @@ export class Tap {
     tapped.conversation?.received.push(bytes);
     const changesNothing = tapped.reader.received?.(bufferOf(bytes)) === true;
     if (changesNothing && tapped.last !== undefined) tapped.last.changesNothing = true;
+    if (tapped.reader.isInTransaction === undefined) return;
+    correct(tapped, tapped.reader.isInTransaction);
+    this.#noteTransaction(tapped, tapped.session);
   }
 
   #sends(tapped: Tapped, bytes: Uint8Array, done: Done): void {
@@ -275,9 +306,13 @@ export class Tap {
     this.hasUsedStore ||= operation.isStep && tapped.conversation === undefined;
     const session = this.#sessionOf(tapped, operation);
     const followed = follow(tapped, session, operation);
+    this.#noteTransaction(tapped, session);
+    return followed;
+  }
+
+  #noteTransaction(tapped: Tapped, session: Session): void {
     if (session.transaction === 'none') this.#inTransaction.delete(session);
     else this.#inTransaction.set(session, tapped);
-    return followed;
   }
 
   #sessionOf(tapped: Tapped, { session: name }: Operation): Session {

@@ -1,6 +1,6 @@
 /** Contract: a store reads and restores the state of one server, without network or faults. `index.ts` lists the kinds. */
 import type { HostHandle } from '../../core/hosts.js';
-import type { Operation, Protocol } from '../../wire/protocol.js';
+import type { Operation, Pause, Protocol } from '../../wire/protocol.js';
 import type { Access } from '../access.js';
 import type { Fact } from '../facts.js';
 import type { Habits } from '../habits.js';
@@ -28,6 +28,8 @@ export interface Store<Saved = unknown> {
   expire?(): readonly string[];
   /** Makes the operations that arrive next run at the same time. */
   overlap?(): void;
+  /** Replaces a pause that no query string has met. */
+  pause?(pause: Pause | null): void;
 }
 
 export interface StorePlace {

@@ -24,7 +24,8 @@ const freeBridges = new Map<string, Bridge[]>();
 /** Which sessions have got a reply or wait. Another version of the server may differ in all else. */
 function courseOf(answer: string): string {
   const { replies, waits } = (JSON.parse(answer) ?? {}) as Partial<Settled>;
-  return JSON.stringify([replies?.map(({ session }) => session), waits?.map(({ session }) => session)]);
+  const complete = replies?.filter(({ hasMore }) => hasMore !== true);
+  return JSON.stringify([complete?.map(({ session }) => session), waits?.map(({ session }) => session)]);
 }
 
 export class Lockstep<Own extends Relay = Relay> {

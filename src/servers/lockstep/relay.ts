@@ -40,6 +40,8 @@ export interface Reply {
   readonly bytes: Bytes;
   /** Undefined for a handshake or a heartbeat, which reports do not show. */
   readonly outcome?: Outcome;
+  /** It is the outcome of one statement, and the command goes on. */
+  readonly hasMore?: true;
   /** The server closes the connection after it. */
   readonly isLast?: true;
 }

@@ -139,10 +139,10 @@ export class Sessions {
     }
   }
 
-  #deliver({ session: number, bytes, outcome, isLast }: Reply): Session | undefined {
+  #deliver({ session: number, bytes, outcome, hasMore, isLast }: Reply): Session | undefined {
     const session = this.#open.get(number);
     if (session === undefined) return undefined;
-    session.isBusy = false;
+    session.isBusy = hasMore === true;
     if (outcome !== undefined) this.#reportOutcome(session, outcome, bytes);
 
     const { socket } = session;

@@ -1,5 +1,6 @@
 /** What the relay of MySQL offers besides lockstep: queries of checks, and what `races` needs to read and restore the data. */
 import type { JsonValue } from '../../simulation/sim.js';
+import type { Pause } from '../../wire/protocol.js';
 import type { Moment, Relay } from '../lockstep/relay.js';
 
 export type Row = Readonly<Record<string, JsonValue>>;
@@ -88,4 +89,6 @@ export interface MysqlRelay extends Relay<Image> {
   contents(known: Readonly<Record<string, string>>): Promise<Readonly<Record<string, Contents>>>;
   /** The next statement of each session pauses between its reads and its commit. */
   overlap(): Promise<void>;
+  /** Replaces a pause that no query string has met. */
+  pause(pause: Pause | null): Promise<void>;
 }

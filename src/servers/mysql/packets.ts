@@ -22,6 +22,13 @@ export const COMMAND = {
 /** The first byte of a reply. */
 export const MARK = { ok: 0, null: 0xfb, end: 0xfe, error: 0xff } as const;
 
+/** The flags with which a result ends. */
+export const STATUS = { inTransaction: 1, autocommit: 2, moreResults: 8 } as const;
+/** A row may begin with the same byte as the end of a list, but is then longer. */
+const END_BYTES_MAX = 8;
+/** After the mark and the number of warnings. */
+const END_STATUS_AT = 3;
+
 /** By the first byte of a length-encoded integer. */
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 0xfc: 2, 0xfd: 3, 0xfe: 8 };
 
@@ -125,3 +132,24 @@ export class Fields {
     return this.#payload.subarray(this.#at);
   }
 }
+
+export const isEnd = (payload: Buffer): boolean => payload[0] === MARK.end && payload.length <= END_BYTES_MAX;
+
+/** @param payload an OK, or the end of a list */
+export function offsetOfStatus(payload: Buffer): number {
+  if (isEnd(payload)) return END_STATUS_AT;
+  const fields = new Fields(payload, 1);
+  // The number of affected rows, and the id of the inserted one.
+  fields.encodedInteger();
+  fields.encodedInteger();
+  return payload.length - fields.rest().length;
+}
+
+export const statusIn = (payload: Buffer): number => new Fields(payload, offsetOfStatus(payload)).integer(2);
+
+/** @param first the first packet of the reply to a command that prepares */
+export const preparedIn = (first: Buffer): { readonly id: number; readonly columns: number; readonly parameters: number } => ({
+  id: first.readUInt32LE(1),
+  columns: first.readUInt16LE(5),
+  parameters: first.readUInt16LE(7),
+});

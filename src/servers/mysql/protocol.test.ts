@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { writtenTables } from '../../wire/sql.js';
-import { COMMAND, commandOf, packetsOf } from './packets.js';
+import { COMMAND, commandOf, errorPayload, packetsOf, STATUS } from './packets.js';
 import { mysqlOperation, mysqlProtocol } from './protocol.js';
 import { literalOf, standardSql, withLiterals } from './sql-text.js';
 
@@ -38,10 +38,10 @@ test('a prepared statement begins at its execution, and a write may find nothing
   const reader = mysqlProtocol('db');
   expect(reader.sent(packetsOf([commandOf(COMMAND.query, 'not a command, but a login')], 1))).toEqual([]);
   expect(reader.sent(packetsOf([commandOf(COMMAND.prepare, 'delete from t where k = ?')]))).toEqual([]);
-  reader.received(packetsOf([Buffer.of(0, 7, 0, 0, 0)], 1));
+  reader.received(packetsOf([Buffer.of(0, 7, 0, 0, 0, 0, 0, 0, 0)], 1));
   for (const affected of [0, 1]) {
     expect(reader.sent(packetsOf([Buffer.of(COMMAND.execute, 7, 0, 0, 0)]))).toMatchObject([{ verb: 'delete', isStep: true }]);
-    expect(reader.received(packetsOf([Buffer.of(0, affected, 0)], 1))).toBe(affected === 0);
+    expect(reader.received(packetsOf([Buffer.of(0, affected, 0, STATUS.autocommit, 0)], 1))).toBe(affected === 0);
   }
 });
 
@@ -56,4 +56,36 @@ test.each([
   const reader = mysqlProtocol('db');
   const operations = statements.flatMap((sql) => reader.sent(packetsOf([commandOf(COMMAND.query, sql)])));
   expect(operations.map(({ transaction = '-' }) => transaction).join(' ')).toBe(edges);
+});
+
+const ok = (status: number): Buffer => Buffer.of(0, 0, 0, status, 0, 0, 0);
+const end = (status: number): Buffer => Buffer.of(0xfe, 0, 0, status, 0);
+const { inTransaction, autocommit, moreResults } = STATUS;
+
+test.each([
+  ['call opens()', [ok(inTransaction | autocommit)], true],
+  [
+    'begin; select ""; commit',
+    [ok(inTransaction | moreResults), Buffer.of(1), Buffer.of(3), end(0), Buffer.of(0), end(inTransaction | moreResults), ok(0)],
+    false,
+  ],
+  ['begin; select missing; commit', [ok(inTransaction | moreResults), errorPayload(1_054, '42S22', '')], true],
+  ['begin; delete from t; commit', [ok(inTransaction | moreResults), errorPayload(1_213, '40001', '')], false],
+  ['select missing', [errorPayload(1_054, '42S22', '')], undefined],
+])('the reply to `%s` has the state of the transaction', (sql, payloads, isInTransaction) => {
+  const reader = mysqlProtocol('db');
+  reader.sent(packetsOf([commandOf(COMMAND.query, sql)]));
+  for (const byte of packetsOf(payloads, 1)) {
+    expect(reader.isInTransaction).toBeUndefined();
+    reader.received(Buffer.of(byte));
+  }
+  expect(reader.isInTransaction).toBe(isInTransaction);
+});
+
+test('a query string keeps the signature of its whole text', () => {
+  expect(mysqlOperation("use a; select ';' into @b; replace t values (@b)")).toMatchObject({
+    signature: 'use a; select ? into @b; insert into t values (@b)',
+    verb: 'update',
+    gaps: [2],
+  });
 });

@@ -283,6 +283,29 @@ describe.skipIf(!hasServer)('waits', () => {
   });
 });
 
+describe.skipIf(!hasServer)('a query string', () => {
+  test('lets other sessions run between its statements', async () => {
+    const count = await resultIn(async (db) => {
+      const clients = [await connect({ multipleStatements: true }), await connect({ multipleStatements: true })];
+      const increment = (client) => client.query('select v into @v from t where k = 1; update t set v = @v + 1 where k = 1');
+      for (let nth = 0; nth < 20; nth++) await Promise.all(clients.map(increment));
+      return db.query('select v from t where k = 1')[0].v;
+    });
+    expect(count).toBeGreaterThanOrEqual(20);
+    expect(count).toBeLessThan(40);
+  });
+
+  test('goes on after a wait, and each statement has its own time and timeout', async () => {
+    const seen = await resultIn(async () => {
+      await holding('update t set v = 1');
+      const client = await connect({ multipleStatements: true });
+      const [results] = await client.query('set @begun = unix_timestamp(); do sleep(5); select unix_timestamp() - @begun s');
+      return [results[2], await timed(answer(client, 'set innodb_lock_wait_timeout = 2; delete from t; select 1'))];
+    });
+    expect(seen).toEqual([[{ s: 5 }], ['ER_LOCK_WAIT_TIMEOUT', 2]]);
+  });
+});
+
 describe.skipIf(!hasServer)('faults', () => {
   test('a crash keeps what is committed, and no waiting statement commits after it', async () => {
     const { result, trace } = await runOf(

@@ -19,6 +19,26 @@ export function codeOf(sql: string): string {
   });
 }
 
+/** Its body may have semicolons, and only the server knows where it ends. */
+const STORED_PROGRAM = /^\s*(?:create|alter)\s+(?:definer\s*=\s*\S+\s+)?(?:procedure|function|trigger|event)\b/i;
+
+/**
+ * Divides a query string after each semicolon that more code follows, so the parts add up to all of it. The definition of a stored program
+ * keeps the rest of the string.
+ */
+export function statementsOf(sql: string): readonly string[] {
+  if (!sql.includes(';')) return [sql];
+  const code = codeOf(sql);
+  const statements: string[] = [];
+  let start = 0;
+  for (const { index } of code.matchAll(/;(?=[\s;]*[^\s;])/g)) {
+    if (STORED_PROGRAM.test(code.slice(start, index))) break;
+    statements.push(sql.slice(start, index + 1));
+    start = index + 1;
+  }
+  return [...statements, sql.slice(start)];
+}
+
 export const withoutComments = (sql: string): string =>
   sql.replace(TOKEN, (_token: string, string?: string, name?: string) => string ?? name ?? ' ');
 

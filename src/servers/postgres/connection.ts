@@ -3,6 +3,7 @@ import type net from 'node:net';
 import type { RunningProcess } from '../../core/environment.js';
 import type { Micros, Random } from '../../core/ports.js';
 import type { SqlOperation, SqlVerdict } from '../../core/seams.js';
+import type { Pause } from '../../wire/protocol.js';
 import { createUser, provideDatabase, UNKNOWN_DATABASE, UNKNOWN_USER } from './accounts.js';
 import { caveatOf } from './caveats.js';
 import type { Cluster } from './engine/cluster.js';
@@ -23,7 +24,8 @@ const DELAY = { writes: 3, reads: 12, micros: [250, 1_000, 4_000, 16_000] };
 const DELAYS_MAX = 2;
 /** Longer than two messages that were sent together arrive apart, and in sum shorter than a usual `statement_timeout`. */
 const LOCKSTEP = { micros: 16_000, delaysMax: 16 };
-const WRITE_TAG = /^(?:COMMIT|INSERT|UPDATE|DELETE|MERGE|COPY)\b/;
+const WRITE_TAG = /^(?:COMMIT|INSERT|UPDATE|DELETE|MERGE|COPY|REFRESH)\b/;
+const LEAVES_DATA = /^(?:SELECT|SHOW|SET|RESET|NOTIFY)\b/;
 
 /** These fail while another session is connected to the database, or to its template. */
 export const NEEDS_UNUSED_DATABASE = /\b(?:create|drop|alter)\s+database\b/i;
@@ -40,6 +42,8 @@ export interface Shared {
   /** The databases that exist only because a client has named them. */
   readonly provided: Set<string>;
   nextTransaction(): number;
+  /** The one that is meant for this query string, if any. */
+  takePause(sql: string): Pause | undefined;
   /** Closes the sessions of `query()`. */
   closeDirectSessions(): void;
   /** Closes them if they would take the place of a client. */
@@ -63,6 +67,8 @@ export class Connection {
   #delays = 0;
   #slowMicros: Micros = 0;
   #lockstep: 'next' | 'current' | undefined;
+  /** A query string that is to stop, with the number of its statements that have begun. */
+  #paused: { readonly sql: string; readonly pause: Pause; begun: number } | undefined;
   #blockers = '';
 
   constructor(shared: Shared, socket: net.Socket) {
@@ -133,6 +139,8 @@ export class Connection {
     if (verdict?.kind === 'terminate') this.terminate();
     this.#slowMicros = verdict?.kind === 'delay' ? verdict.micros : 0;
     this.#delays = 0;
+    const pause = this.#shared.takePause(sql);
+    if (pause !== undefined) this.#paused = { sql, pause, begun: 0 };
     this.#lockstep = this.#lockstep === 'next' ? 'current' : undefined;
     return true;
   }
@@ -179,6 +187,7 @@ export class Connection {
       },
       blocked: (pids) => this.#blocked(pids),
       delayMicros: (isWrite) => this.#delayMicros(isWrite),
+      pauseMicros: () => this.#pauseMicros(),
     });
     this.#session = session;
     connections.set(session.pid, this);
@@ -210,6 +219,14 @@ export class Connection {
     return random.pick(DELAY.micros);
   }
 
+  #pauseMicros(): Micros {
+    const paused = this.#paused;
+    if (paused === undefined || paused.sql !== this.#statements.current?.sql) return 0;
+    if (paused.begun++ < paused.pause.before) return 0;
+    this.#paused = undefined;
+    return paused.pause.ms * 1_000;
+  }
+
   #blocked(pids: readonly number[]): void {
     // It also wakes to check for a deadlock, and then waits for the same again.
     if (pids.join() === this.#blockers) return;
@@ -228,7 +245,7 @@ export class Connection {
       if (outcome !== undefined) {
         const begins = outcome.tags.some((tag) => tag === 'BEGIN' || tag === 'START TRANSACTION');
         if (begins) this.#transaction ||= this.#shared.nextTransaction();
-        this.#hasWritten = outcome.error === undefined && WRITE_TAG.test(outcome.tags.at(-1) ?? '');
+        this.#hasWritten = outcome.error === undefined && WRITE_TAG.test(outcome.tags.findLast((tag) => !LEAVES_DATA.test(tag)) ?? '');
         this.#blockers = '';
         this.#shared.events.ended(this.origin, outcome);
       }

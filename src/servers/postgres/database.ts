@@ -4,6 +4,8 @@ import type { RunningProcess } from '../../core/environment.js';
 import { UsageError } from '../../core/usage-error.js';
 import { unwatched } from '../../sim/guard/gate.js';
 import { NotReadyError } from '../../simulation/sim.js';
+import type { Pause } from '../../wire/protocol.js';
+import { signatureOf } from '../../wire/sql.js';
 import { MAIN_DATABASE, nameOfMainDatabase, UNKNOWN_DATABASE } from './accounts.js';
 import { Connection, NEEDS_UNUSED_DATABASE, type Shared } from './connection.js';
 import { DirectSession, type Result, type Row } from './direct-session.js';
@@ -17,6 +19,8 @@ import { WalWriter } from './wal-writer.js';
 export class Database {
   /** See `Shared.provided`. */
   readonly provided = new Set<string>();
+  /** Until a query string meets it. */
+  pause: Pause | null = null;
   readonly #cluster: Cluster;
   readonly #shiftMicros: number;
   /** For `query()`, by the names of the database and the session that it was given. */
@@ -62,6 +66,7 @@ export class Database {
       closeDirectSessions: () => this.#closeSessions(),
       makeRoom: () => this.#makeRoom(),
       nextTransaction: () => ++this.#transactions,
+      takePause: (sql) => this.#takePause(sql),
     };
     server.on('connection', (socket) => void new Connection(shared, socket));
     // A fast shutdown. Shared memory stays for the next process, which has the same effect as writing it out and reading it again.
@@ -80,6 +85,13 @@ export class Database {
 
   overlapNextStatements(): void {
     for (const connection of this.#connections.values()) connection.slowDownNext();
+  }
+
+  #takePause(sql: string): Pause | undefined {
+    const { pause } = this;
+    if (pause === null || pause.signature !== signatureOf(sql)) return undefined;
+    this.pause = null;
+    return pause;
   }
 
   #closeSessions(): void {

@@ -53,6 +53,8 @@ function elementOf(value: unknown): string {
 
 export const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
+export const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
+
 export class DirectSession {
   readonly session: Session;
   readonly #reader = new MessageReader('server');

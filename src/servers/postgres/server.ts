@@ -10,6 +10,7 @@ import { fileOfCaller } from '../../node/loader/entry-file.js';
 import { afterRun, beginRun } from '../../node/previous-run.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
+import type { Pause } from '../../wire/protocol.js';
 import { type Build, INSTALL } from './binary/builds.js';
 import { Database } from './database.js';
 import type { FileTree } from './engine/files.js';
@@ -110,6 +111,11 @@ const hostsByHandle = new WeakMap<object, Host>();
 export function overlapNextStatements(handle: PostgresMethods): void {
   const server = hostsByHandle.get(handle)?.server;
   if (server instanceof Database) server.overlapNextStatements();
+}
+
+export function pauseNextQuery(handle: PostgresMethods, pause: Pause | null): void {
+  const server = hostsByHandle.get(handle)?.server;
+  if (server instanceof Database) server.pause = pause;
 }
 
 /** The data of a running host, for `startFrom` in a later run. */

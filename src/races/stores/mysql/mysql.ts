@@ -2,31 +2,24 @@
 import type { HostHandle } from '../../../core/hosts.js';
 import { lockstepOf, startFrom } from '../../../servers/lockstep/host.js';
 import type { Lockstep } from '../../../servers/lockstep/lockstep.js';
-import type { Contents, Image, Layout, MysqlRelay, Row } from '../../../servers/mysql/contract.js';
+import type { Contents, Image, Layout, MysqlRelay } from '../../../servers/mysql/contract.js';
 import { MYSQL, mysqlProtocol } from '../../../servers/mysql/protocol.js';
 import { standardSql } from '../../../servers/mysql/sql-text.js';
-import type { Operation } from '../../../wire/protocol.js';
+import type { Operation, Pause } from '../../../wire/protocol.js';
 import { identifiersIn } from '../../../wire/sql.js';
 import type { Access } from '../../access.js';
 import type { Fact } from '../../facts.js';
 import type { Habits } from '../../habits.js';
 import { FIRST_RANGE, startOfSequence } from '../../id-ranges.js';
 import { patternOf } from '../../sources.js';
+import { earlierOf, withOthersCounted } from '../large-tables.js';
 import { accessOfSql, bareNameOf, type Catalog } from '../sql-access.js';
 import type { Store, StoreKind, StorePlace } from '../store.js';
 import { REMEDIES } from './remedies.js';
 
-/** Of a larger table, only the rows that were written after the setup are facts. The others are counted. */
-const ROWS_READ_MAX = 200;
 const NO_CATALOG: Catalog = { sources: [], indirect: [], triggering: [], guarded: [] };
 /** Such a statement may write each table that it names. */
 const WRITES_JOINED = /^(?:update\b(?:(?!\bset\b).)*(?:,|\bjoin\b)|delete\b(?:(?!\bwhere\b).)*(?:,|\bjoin\b))/i;
-
-function withOthersCounted(rows: readonly Row[], earlier: ReadonlySet<string> | undefined): readonly Row[] {
-  if (earlier === undefined) return rows;
-  const written = rows.filter((row) => !earlier.has(JSON.stringify(row)));
-  return [...written, { 'other rows': rows.length - written.length }];
-}
 
 class MysqlStore implements Store<Image> {
   readonly #host: HostHandle<unknown>;
@@ -36,7 +29,7 @@ class MysqlStore implements Store<Image> {
   /** As last read, by the path of the table. */
   #contents: Readonly<Record<string, Required<Contents>>> = {};
   /** The rows of the large tables after the setup, as JSON. */
-  #earlier = new Map<string, ReadonlySet<string>>();
+  #earlier = new Map<string, ReadonlySet<string> | undefined>();
   #catalog = NO_CATALOG;
 
   constructor(host: HostHandle<unknown>, place: StorePlace) {
@@ -65,8 +58,7 @@ class MysqlStore implements Store<Image> {
 
     const guarded = tables.filter(({ isGuarded }) => isGuarded).map(({ path }) => bareNameOf(path));
     this.#catalog = { sources: tables.map(({ path }) => this.#prefix + path), indirect, triggering, guarded };
-    const large = Object.entries(this.#read()).filter(([, { rows }]) => rows.length > ROWS_READ_MAX);
-    this.#earlier = new Map(large.map(([path, { rows }]) => [path, new Set(rows.map((row) => JSON.stringify(row)))]));
+    this.#earlier = new Map(Object.entries(this.#read()).map(([path, { rows }]) => [path, earlierOf(rows)]));
   }
 
   accessOf({ text, isWrite }: Operation): Access {
@@ -103,6 +95,10 @@ class MysqlStore implements Store<Image> {
 
   overlap(): void {
     this.#server.ask('overlap');
+  }
+
+  pause(pause: Pause | null): void {
+    this.#server.ask('pause', pause);
   }
 
   #layout(): Layout {

@@ -3,13 +3,13 @@ import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
 import { identifier } from '../../../servers/postgres/direct-session.js';
 import { type OwnQueryOptions, type PostgresMethods, SESSION } from '../../../servers/postgres/server.js';
 import { END_OF_RANGES, FIRST_RANGE } from '../../id-ranges.js';
+import { ROWS_READ_MAX } from '../large-tables.js';
 import { type Query, runPrepared } from './prepared.js';
 
-/** Of a larger table, only the rows that were written after the setup are read. The others are counted. */
-const ROWS_READ_MAX = 200;
 const DATABASES = 'select datname as name from pg_database where not datistemplate and datallowconn order by oid';
-const TABLES = `select n.nspname as schema, c.relname as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
-  where c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
+const TABLES = `select n.nspname as schema, c.relname as name, c.relkind as kind, c.relispopulated as "isPopulated"
+  from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where c.relkind in ('r', 'p', 'm') and not c.relispartition and c.relpersistence <> 't' and n.nspname !~ '^(pg_|information_schema$)' order by 1, 2`;
 /** A function that names no relation and calls nothing, such as one that sets `updated_at`, is left out. */
 const INDIRECT = String.raw`with own as (select p.oid, proname, prosrc from pg_proc p join pg_language l on l.oid = prolang
     where pronamespace::regnamespace::text !~ '^(pg_|information_schema$)' and lanname in ('sql', 'plpgsql')),
@@ -17,6 +17,7 @@ const INDIRECT = String.raw`with own as (select p.oid, proname, prosrc from pg_p
     or exists (select from own g where strpos(lower(f.prosrc), lower(g.proname) || '(') > 0))
   select viewname as name, false as "isTable" from pg_views where schemaname !~ '^(pg_|information_schema$)'
   union select proname, false from querying
+  union select matviewname, true from pg_matviews
   union select relname, true from pg_class where oid in (
     select coalesce(tgrelid, adrelid, conrelid) from querying f join pg_depend d on refclassid = 'pg_proc'::regclass and refobjid = f.oid
     left join pg_trigger t on t.oid = objid left join pg_attrdef a on a.oid = objid left join pg_constraint c on c.oid = objid)
@@ -28,19 +29,34 @@ const SEQUENCES = `select quote_literal(seqrelid::regclass::text) as literal fro
 const SMALL_SEQUENCES =
   'select quote_literal(seqrelid::regclass::text) as literal from pg_sequence where seqincrement > 0 and seqmax = 32767 order by 1';
 
-export interface Table {
-  readonly source: string;
+interface Relation {
+  readonly name: string;
   /** As SQL names it. */
   readonly path: string;
+  /** What follows FROM for its own rows: with its partitions, and without the tables that inherit from it. */
+  readonly from: string;
+  /** A materialized one. */
+  readonly isView: boolean;
+  /** A view that is not cannot be read. */
+  readonly isPopulated: boolean;
+}
+
+export interface Table extends Pick<Relation, 'path' | 'from'> {
+  readonly source: string;
+  /** Only its rows that were written after the setup are read. */
   readonly isLarge: boolean;
 }
 
 export interface Layout {
   readonly database: string;
+  /** Of its sources. */
+  readonly prefix: string;
   readonly tables: readonly Table[];
+  /** The materialized ones. */
+  readonly views: readonly Omit<Table, 'isLarge'>[];
   /** Names, without schemas, through which a statement can reach any table: views and functions. */
   readonly indirect: readonly string[];
-  /** The tables that call such functions when they are written. */
+  /** The tables that call such functions when they are written, and the materialized views. */
   readonly triggering: readonly string[];
   /** Tables with a unique index besides their primary key, without schemas and in lower case. */
   readonly guarded: readonly string[];
@@ -55,23 +71,37 @@ export function queryIn(server: PostgresMethods, database: string): Query {
   return (sql, values = []) => server.query(sql, values, options);
 }
 
-export function tablesIn(query: Query): readonly { readonly name: string; readonly path: string }[] {
-  return runPrepared<{ schema: string; name: string }>(query, { name: 'tables', sql: TABLES }).map(({ schema, name }) => ({
-    name: schema === 'public' ? name : `${schema}/${name}`,
-    path: `${identifier(schema)}.${identifier(name)}`,
-  }));
+export function relationsIn(query: Query): readonly Relation[] {
+  const rows = runPrepared<{ schema: string; name: string; kind: string; isPopulated: boolean }>(query, { name: 'tables', sql: TABLES });
+  return rows.map(({ schema, name, kind, isPopulated }) => {
+    const path = `${identifier(schema)}.${identifier(name)}`;
+    const from = kind === 'p' ? path : `only ${path}`;
+    return { name: schema === 'public' ? name : `${schema}/${name}`, path, from, isView: kind === 'm', isPopulated };
+  });
 }
+
+/** Those of these views that can be read now. */
+export function populatedIn(query: Query, views: Layout['views']): Layout['views'] {
+  const relations = views.length === 0 ? [] : relationsIn(query);
+  return views.filter((view) => relations.some(({ path, isPopulated }) => path === view.path && isPopulated));
+}
+
+/** An expression whose value changes with the rows. It is null without any. */
+export const hashOf = (from: string): string => `(select sum(hashtextextended((t.*)::text, 0))::text from ${from} t)`;
 
 /** Undefined for a database without tables. */
 function layoutOf(server: PostgresMethods, database: string, prefix: string): Layout | undefined {
   const query = queryIn(server, database);
-  const isLarge = (path: string): boolean => query(`select from ${path} offset ${ROWS_READ_MAX} limit 1`).length > 0;
-  const tables = tablesIn(query).map(({ name, path }) => ({ source: prefix + name, path, isLarge: isLarge(path) }));
+  const isLarge = (from: string): boolean => query(`select from ${from} offset ${ROWS_READ_MAX} limit 1`).length > 0;
+  const relations = relationsIn(query).map(({ name, path, from, isView }) => ({ source: prefix + name, path, from, isView }));
+  const tables = relations.filter(({ isView }) => !isView).map((table) => ({ ...table, isLarge: isLarge(table.from) }));
   if (tables.length === 0) return undefined;
   const reaching = query<{ name: string; isTable: boolean }>(INDIRECT);
   return {
     database,
+    prefix,
     tables,
+    views: relations.filter(({ isView }) => isView),
     indirect: reaching.filter(({ isTable }) => !isTable).map(({ name }) => name),
     triggering: reaching.filter(({ isTable }) => isTable).map(({ name }) => name),
     guarded: query<{ name: string }>(GUARDED).map(({ name }) => name),

@@ -2,8 +2,8 @@
 import type { HostHandle } from '../../../core/hosts.js';
 import { MAIN_DATABASE } from '../../../servers/postgres/accounts.js';
 import type { FileTree } from '../../../servers/postgres/engine/files.js';
-import { overlapNextStatements, type PostgresMethods, savedData, startFrom } from '../../../servers/postgres/server.js';
-import type { Operation } from '../../../wire/protocol.js';
+import { overlapNextStatements, pauseNextQuery, type PostgresMethods, savedData, startFrom } from '../../../servers/postgres/server.js';
+import type { Operation, Pause } from '../../../wire/protocol.js';
 import { identifiersIn } from '../../../wire/sql.js';
 import type { Access } from '../../access.js';
 import type { Fact } from '../../facts.js';
@@ -16,6 +16,7 @@ import { withBossJob } from './pg-boss.js';
 import { POSTGRES, postgresProtocol } from './protocol.js';
 import { rowsOf, rowsOfNewTables } from './rows.js';
 import { restoreDatabase, saveDatabase, type SavedDatabase } from './snapshot.js';
+import { Views } from './views.js';
 
 const CURRENT_TRANSACTION = 'select txid_current() % 4294967296 as id';
 const ID_COLUMNS = `select lower(relname) as "table", attname as "column" from pg_attribute a join pg_class c on c.oid = attrelid
@@ -30,7 +31,7 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   /** Of its tables, where a service has several servers. */
   readonly #prefix: string;
   /** Each database with the transaction that ends the setup. */
-  #databases: readonly { readonly layout: Layout; readonly since: number }[] = [];
+  #databases: readonly { readonly layout: Layout; readonly since: number; readonly views: Views }[] = [];
   collections: readonly string[] = [];
 
   constructor(server: Server, place: StorePlace) {
@@ -47,9 +48,10 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
       const spread = starts.length === 0 ? [] : [`select count(setval(s, n)) from (values ${starts.join()}) as starts (s, n);`];
       // These only differ between seeds, so that their ids are masked.
       const shifted = layout.smallSequences.map((name) => `select setval(${name}, nextval(${name}) + ${firstId - FIRST_RANGE});`);
-      return { layout, since: this.#transactionAfter([...spread, ...shifted], layout.database) };
+      const since = this.#transactionAfter([...spread, ...shifted], layout.database);
+      return { layout, since, views: new Views(queryIn(this.#server, layout.database), layout) };
     });
-    this.collections = this.#layouts().flatMap(({ tables }) => tables.map(({ source }) => source));
+    this.collections = this.#layouts().flatMap(({ tables, views }) => [...tables, ...views].map(({ source }) => source));
   }
 
   accessOf({ text, isWrite }: Operation): Access {
@@ -60,8 +62,8 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
   }
 
   facts(): readonly Fact[] {
-    const known = this.#databases.flatMap(({ layout, since }) => rowsOf(this.#server, layout, since));
-    const layouts = this.#databases.length === 0 ? [{ database: MAIN_DATABASE, tables: [] }] : this.#layouts();
+    const known = this.#databases.flatMap(({ layout, since, views }) => [...rowsOf(this.#server, layout, since), ...views.facts()]);
+    const layouts = this.#databases.length === 0 ? [{ database: MAIN_DATABASE, tables: [], views: [] }] : this.#layouts();
     const created = layouts.flatMap((layout) => rowsOfNewTables(this.#server, layout, this.#prefix));
     return [...known.flatMap(withBossJob), ...created];
   }
@@ -89,6 +91,10 @@ class PostgresStore implements Store<readonly SavedDatabase[]> {
 
   overlap(): void {
     overlapNextStatements(this.#server);
+  }
+
+  pause(pause: Pause | null): void {
+    pauseNextQuery(this.#server, pause);
   }
 
   #layouts(): readonly Layout[] {

@@ -1,49 +1,77 @@
 /** The statements of a PostgreSQL client. One begins with Parse or Bind, because a query takes its snapshot before Execute. */
-import { Fields, type Message, MessageReader } from '../../../servers/postgres/messages.js';
-import type { Protocol } from '../../../wire/protocol.js';
+import { Fields, type Message, MessageReader, statusAfter } from '../../../servers/postgres/messages.js';
+import type { Operation, Protocol, Reader } from '../../../wire/protocol.js';
 import { sqlOperation } from '../../../wire/sql.js';
 
 export const POSTGRES = 'PostgreSQL';
 
-/** The tag of CommandComplete, which only ReadyForQuery follows. */
-const NO_ROWS = /(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b/;
-const TAG_BYTES_MAX = 20;
+/** Tags of CommandComplete. */
+const NO_ROWS = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0$/;
+const NO_WRITE = /^(?:SELECT|BEGIN|START|COMMIT|SAVEPOINT|RELEASE|SET|LOCK)\b/;
+/** The server replies to each of these with ReadyForQuery: the startup message, Query, Sync and FunctionCall. */
+const ENDS_COMMAND = ['begin', 'Q', 'S', 'F'];
+/** The reply to these is one byte, and no message. */
+const NEGOTIATES = ['ssl', 'gss'];
 
-export const postgresProtocol: Protocol = () => {
-  const reader = new MessageReader('client');
-  const prepared = new Map<string, string>();
+class PostgresReader implements Reader {
+  isInTransaction: boolean | undefined;
+  readonly #requests = new MessageReader('client');
+  readonly #replies = new MessageReader('server');
+  readonly #prepared = new Map<string, string>();
   /** What the last Parse has begun, until its Bind. */
-  let unbound: string | undefined;
+  #unbound: string | undefined;
+  #lastType = '';
+  #owedReplies = 0;
+  readonly #tags: string[] = [];
 
-  function parse(fields: Fields): string {
-    const name = fields.string();
-    unbound = fields.string();
-    prepared.set(name, unbound);
-    return unbound;
+  sent(bytes: Buffer): readonly Operation[] {
+    const messages = this.#requests.read(bytes);
+    this.isInTransaction = undefined;
+    this.#owedReplies += messages.filter(({ type }) => ENDS_COMMAND.includes(type)).length;
+    // The data of COPY belongs to the command before it.
+    this.#lastType = messages.findLast(({ type }) => !'dcf'.includes(type))?.type ?? this.#lastType;
+    return messages.flatMap((message) => this.#begunBy(message) ?? []).map((sql) => sqlOperation(POSTGRES, sql));
   }
 
-  function bind(fields: Fields): string | undefined {
+  received(bytes: Buffer): boolean {
+    if (NEGOTIATES.includes(this.#lastType)) return false;
+    let changesNothing = false;
+    for (const reply of this.#replies.read(bytes)) {
+      if (reply.type === 'C') this.#tags.push(new Fields(reply).string());
+      if (reply.type !== 'Z') continue;
+      const writes = this.#tags.splice(0).filter((tag) => !NO_WRITE.test(tag));
+      changesNothing = writes.length > 0 && writes.every((tag) => NO_ROWS.test(tag));
+      const isLast = --this.#owedReplies === 0 && ENDS_COMMAND.includes(this.#lastType) && this.#unbound === undefined;
+      if (isLast) this.isInTransaction = statusAfter(reply.message) !== 'idle';
+    }
+    return changesNothing;
+  }
+
+  #begunBy(message: Message): string | undefined {
+    const fields = new Fields(message);
+    if (message.type === 'P') return this.#parse(fields);
+    if (message.type === 'B') return this.#bind(fields);
+    if (message.type !== 'Q') return undefined;
+    this.#unbound = undefined;
+    return fields.string();
+  }
+
+  #parse(fields: Fields): string {
+    const name = fields.string();
+    this.#unbound = fields.string();
+    this.#prepared.set(name, this.#unbound);
+    return this.#unbound;
+  }
+
+  #bind(fields: Fields): string | undefined {
     // The name of the portal.
     fields.string();
     const name = fields.string();
-    const sql = prepared.get(name) ?? `execute ${name}`;
-    const hasBegun = unbound === sql;
-    unbound = undefined;
+    const sql = this.#prepared.get(name) ?? `execute ${name}`;
+    const hasBegun = this.#unbound === sql;
+    this.#unbound = undefined;
     return hasBegun ? undefined : sql;
   }
+}
 
-  function begunBy(message: Message): string | undefined {
-    const fields = new Fields(message);
-    if (message.type === 'Q') return fields.string();
-    if (message.type === 'P') return parse(fields);
-    return message.type === 'B' ? bind(fields) : undefined;
-  }
-
-  return {
-    sent(bytes) {
-      const statements = reader.read(bytes).flatMap((message) => begunBy(message) ?? []);
-      return statements.map((sql) => sqlOperation(POSTGRES, sql));
-    },
-    received: (bytes) => NO_ROWS.test(bytes.subarray(-TAG_BYTES_MAX).toString('latin1')),
-  };
-};
+export const postgresProtocol: Protocol = () => new PostgresReader();

@@ -3,15 +3,17 @@ import type { PostgresMethods } from '../../../servers/postgres/server.js';
 import type { JsonValue } from '../../../simulation/sim.js';
 import type { Fact } from '../../facts.js';
 import { patternOf } from '../../sources.js';
-import { type Layout, queryIn, type Table, tablesIn } from './layout.js';
+import { type Layout, queryIn, relationsIn, type Table } from './layout.js';
 import { runPrepared } from './prepared.js';
 
 const STRING_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?[\d.]{16,}(?:e[+-]?\d+)?/gi;
 /** The condition for the rows of `t` that are younger than the transaction `$1`. */
 const IS_WRITTEN = 't.xmin::text::bigint > $1';
+/** The content of each large object, without its id, which depends on the order of the requests. */
+const LARGE_OBJECTS = `(select json_agg(o) from (select md5(lo_get(oid)) as md5 from pg_largeobject_metadata) o)`;
 
 /** A `numeric` or `bigint` that JavaScript would round becomes a string, or amounts with 18 decimals could differ unseen. */
-function parseExactly(json: string): JsonValue {
+export function parseExactly(json: string): JsonValue {
   const exact = json.replace(STRING_OR_LONG_NUMBER, (token) => {
     if (!/^[-\d.]+$/.test(token)) return token;
     const digits = token.includes('.') ? token.replace(/\.?0*$/, '') : token;
@@ -21,29 +23,34 @@ function parseExactly(json: string): JsonValue {
   return JSON.parse(exact) as JsonValue;
 }
 
-function rowsAsJson({ path, isLarge }: Table): string {
-  if (!isLarge) return `(select json_agg(t.*) from ${path} t)`;
-  const written = `select to_json(t.*) as r from ${path} t where ${IS_WRITTEN}`;
-  const others = `select json_build_object('other rows', count(*)) from ${path} t where not ${IS_WRITTEN}`;
+function rowsAsJson({ from, isLarge }: Table): string {
+  if (!isLarge) return `(select json_agg(t.*) from ${from} t)`;
+  const written = `select to_json(t.*) as r from ${from} t where ${IS_WRITTEN}`;
+  const others = `select json_build_object('other rows', count(*)) from ${from} t where not ${IS_WRITTEN}`;
   return `(select json_agg(r) from (${written} union all ${others}) u)`;
 }
 
 /** @param since a transaction that ends the setup */
-export function rowsOf(server: PostgresMethods, { database, tables }: Layout, since: number): readonly Fact[] {
-  const sql = `select to_json(array[${tables.map(rowsAsJson).join()}])::text as rows`;
+export function rowsOf(server: PostgresMethods, { database, tables, prefix }: Layout, since: number): readonly Fact[] {
+  const sql = `select to_json(array[${[...tables.map(rowsAsJson), LARGE_OBJECTS].join()}])::text as rows`;
   const value = tables.some(({ isLarge }) => isLarge) ? since : undefined;
   const [dump] = runPrepared<{ rows: string }>(queryIn(server, database), { name: 'rows', sql, value });
   const rows = parseExactly(dump?.rows ?? '[]') as readonly (readonly JsonValue[] | null)[];
-  return tables.flatMap(({ source }, at) => (rows[at] ?? []).map((row): Fact => [source, row]));
+  const sources = [...tables.map(({ source }) => source), `${prefix}pg_largeobject`];
+  return sources.flatMap((source, at) => (rows[at] ?? []).map((row): Fact => [source, row]));
 }
 
 /** The rows of the tables that requests have created, as for a new tenant. Their names may have ids. */
-export function rowsOfNewTables(server: PostgresMethods, layout: Pick<Layout, 'database' | 'tables'>, prefix: string): readonly Fact[] {
+export function rowsOfNewTables(
+  server: PostgresMethods,
+  layout: Pick<Layout, 'database' | 'tables' | 'views'>,
+  prefix: string,
+): readonly Fact[] {
   const query = queryIn(server, layout.database);
-  const known = new Set(layout.tables.map(({ path }) => path));
-  const created = tablesIn(query).filter(({ path }) => !known.has(path));
-  return created.flatMap(({ name, path }) => {
-    const rows = query<{ row: string }>(`select to_json(t.*)::text as row from ${path} t`);
+  const known = new Set([...layout.tables, ...layout.views].map(({ path }) => path));
+  const created = relationsIn(query).filter(({ path, isPopulated }) => isPopulated && !known.has(path));
+  return created.flatMap(({ name, from }) => {
+    const rows = query<{ row: string }>(`select to_json(t.*)::text as row from ${from} t`);
     return rows.map(({ row }): Fact => [prefix + patternOf(name), parseExactly(row)]);
   });
 }

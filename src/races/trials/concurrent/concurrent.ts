@@ -48,6 +48,8 @@ function overlapText(race: Race): string {
   if (first?.holdAt === undefined) return `${first?.name} ran together with ${names}`;
   const message = shownMessage(race, first.holdAt);
   if (isOverlapping(race.trial.sent)) return `${first.name} ran ${message} at the same time as a statement of ${names}`;
+  if (first.holdsStatement !== undefined)
+    return `${first.name} was held before statement ${first.holdsStatement + 1} of ${message} while ${names} ran`;
   return `${first.name} was held before ${first.holdsReply === true ? 'the reply to ' : ''}${message} while ${names} ran`;
 }
 

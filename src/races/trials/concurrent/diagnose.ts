@@ -10,7 +10,7 @@ import type { Diagnosis, Objection } from '../experiment.js';
 import { FOR_NO_RESPONSE, FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
 import { RACE_PROBLEMS } from './assess.js';
 import { isPlainRead, type Race } from './pairs.js';
-import { isOverlapping } from './play.js';
+import { isHeldWithin, isOverlapping } from './play.js';
 
 const REMEDIES = {
   'lost update':
@@ -27,7 +27,7 @@ const REMEDIES = {
     'Fill the cache only if the version is unchanged, or let entries expire soon. A slow read can put an old value back after an invalidation.',
   'race in the app': 'Do not await between reading and writing shared memory or a file, or queue the requests that use it.',
   'race within a statement':
-    'A statement, function or trigger cannot see the uncommitted rows of another transaction. Add a unique or exclusion constraint, or take a lock before it reads.',
+    'A statement, query string, function or trigger cannot see the uncommitted rows of another transaction. Add a unique or exclusion constraint, or take a lock before it reads.',
   'lock released by another':
     'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
   race: 'Make the steps of the first request atomic with a transaction or a lock.',
@@ -128,7 +128,7 @@ function gapOf({ trial, profiles }: Race, evidence: Evidence): Gap {
   const upserted = joined(
     held.touches.filter(({ hasGapWithin, collections }) => hasGapWithin === true && collections !== undefined),
   ).writes;
-  const isWithin = isOverlapping(trial.sent) || evidence.grown.some((source) => upserted.has(source));
+  const isWithin = isOverlapping(trial.sent) || isHeldWithin(trial.sent) || evidence.grown.some((source) => upserted.has(source));
   return { kind: isWithin ? 'race within a statement' : 'race', culprit: held };
 }
 

@@ -13,6 +13,7 @@ const HOLD_MS = 300;
 const OFFSETS_MAX = 6;
 export const READ_HOLDS_MAX = 5;
 const PIPELINE_HOLDS_MAX = 4;
+const STATEMENT_HOLDS_MAX = 12;
 
 export type Race = Experiment<Concurrent>;
 export type Timing = Omit<Sent, 'name'>;
@@ -103,6 +104,12 @@ function overlaps(a: Profile, b: Profile): readonly Timing[][] {
   });
 }
 
+/** Holds between the statements of a query string, which is not atomic. */
+function withinQueries(held: Profile, other: Profile): readonly Timing[][] {
+  const strings = held.touches.filter((touch) => touch.isStep && conflict(touch, other));
+  return strings.flatMap((touch) => spread(touch.gaps ?? [], STATEMENT_HOLDS_MAX).map((at) => [{ ...heldAt(touch), holdsStatement: at }]));
+}
+
 /** Holds between the commands of a pipeline, which is not atomic. */
 function withinPipelines(held: Profile, other: Profile, before: readonly string[]): readonly Race[] {
   const { touches } = held;
@@ -125,6 +132,7 @@ export function interleavings(a: Profile, b: Profile, before: readonly string[] 
     ...[holds, heldReplies, offsets].flatMap(inBothOrders),
     raceOf([a, b], [], before),
     ...overlaps(a, b).map((timings) => raceOf([a, b], timings, before)),
+    ...inBothOrders(withinQueries),
     ...withinPipelines(a, b, before),
     ...(a === b ? [] : withinPipelines(b, a, before)),
   ];

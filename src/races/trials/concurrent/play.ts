@@ -6,7 +6,7 @@ import type { Aim } from '../../service/tap.js';
 import { sleep, until } from '../../service/waiting.js';
 import { type Sent, TRIAL_FIELDS } from '../../trial.js';
 
-/** After a response, while another request is held. */
+/** After a response while another request is held, and for a query string to reach its pause. */
 const AFTERMATH_MS = 20;
 
 export const CONCURRENT = z.strictObject({
@@ -21,8 +21,17 @@ export type Concurrent = z.infer<typeof CONCURRENT>;
 
 export const isOverlapping = (sent: readonly Sent[]): boolean => sent.every(({ holdAt }) => holdAt !== undefined);
 
+export const isHeldWithin = (sent: readonly Sent[]): boolean => sent.some(({ holdsStatement }) => holdsStatement !== undefined);
+
 export function aimOf({ holdAt, holdsReply }: Sent): Aim | undefined {
   return holdAt && { at: holdAt, act: (line) => (holdsReply === true ? line.holdReply() : line.hold()) };
+}
+
+/** Only the server can stop between the statements of a query string. It does so for as long as any hold may last. */
+function aimWithin({ holdAt, holdsStatement: before }: Sent, { service }: TrialStage, holdMs: number): Aim | undefined {
+  if (holdAt === undefined || before === undefined) return undefined;
+  const pause = { signature: holdAt.signature, before, ms: AFTERMATH_MS + holdMs };
+  return { at: holdAt, act: () => service.stores.forEach((store) => store.pause?.(pause)) };
 }
 
 /** Lets a request run until it is held, has ended, or waits for a held one. Returns whether it is held. */
@@ -44,12 +53,13 @@ export async function playConcurrent(trial: Concurrent, stage: TrialStage): Prom
   for (const sent of trial.sent) {
     const { afterMs = 0, holdAt } = sent;
     if (afterMs > 0) await sleep(afterMs);
-    const started = stage.start(sent, aimOf(sent));
+    const started = stage.start(sent, aimWithin(sent, stage, trial.holdMs) ?? aimOf(sent));
     all.push(started);
     if (holdAt === undefined && !isHolding) continue;
     // Work that polling picks up may come a whole period later than in the study.
     const limitMs = trial.holdMs + (isHolding ? 0 : tap.habits.settleMs);
     if (await advance(stage, sent, started, limitMs)) isHolding = true;
+    if (sent.holdsStatement !== undefined) await sleep(AFTERMATH_MS);
     // A later request may wait for a held one instead.
     stage.hasMissed ||= !isHolding;
   }
@@ -61,5 +71,6 @@ export async function playConcurrent(trial: Concurrent, stage: TrialStage): Prom
   tap.release();
 
   const results = await Promise.all(all.map(({ result }) => result));
+  if (isHeldWithin(trial.sent)) for (const store of service.stores) store.pause?.(null);
   return { ...(await stage.outcomeOf(results)), isBlockedInApp };
 }

@@ -52,6 +52,8 @@ export const OWN_LOGIN: Login = {
   database: '',
 };
 
+export const allowsSeveralStatements = ({ capabilities }: Login): boolean => (capabilities & CAN.sendSeveralStatements) !== 0;
+
 const afterVersion = (greeting: Buffer): number => greeting.indexOf(0, 1) + 1;
 
 export const threadIn = (greeting: Buffer): number => greeting.readUInt32LE(afterVersion(greeting));

@@ -1,24 +1,27 @@
 /** Drives a private mysqld in lockstep. */
 import type { Caveat } from '../../../core/run.js';
+import type { Pause } from '../../../wire/protocol.js';
 import type { Bytes, Moment, Settled, Start } from '../../lockstep/relay.js';
 import { type Script, SETUP_MICROS } from '../../schema/schema.js';
 import type { Contents, IdRanges, Image, Layout, MysqlRelay, Queried } from '../contract.js';
 import { COMMAND, commandOf, packetsOf, payloadOf, sequenceOf } from '../packets.js';
 import { MAIN_DATABASE } from '../product.js';
-import { codeOf, identifier, unquoted } from '../sql-text.js';
+import { mysqlOperation } from '../protocol.js';
+import { codeOf, identifier, statementsOf, unquoted } from '../sql-text.js';
 import { Connection, lastRowsOf } from './connection.js';
 import { LOADING_MODE } from './database.js';
 import { Databases } from './databases.js';
 import { CREATE_FUNCTIONS } from './functions.js';
 import { asksForTls, databaseOfChangeUser, greetingFor, loginIn } from './login.js';
 import { startMysqld } from './mysqld.js';
+import { QueryString } from './query-string.js';
 import { atRest, Running } from './rest.js';
 import { bytesOf, failureOf } from './results.js';
 import { pinning, rewrite } from './rewriting.js';
 import { runScript } from './scripts.js';
 import type { Session } from './session.js';
 import { Sessions } from './sessions.js';
-import { Statement, statementIn } from './statement.js';
+import { sqlIn, Statement, statementOf } from './statement.js';
 import { WITHOUT_TIMEOUTS } from './timeouts.js';
 
 /** No client moves while the relay reads or loads data, so a lock in its way stays there. */
@@ -54,6 +57,7 @@ class Relay implements MysqlRelay {
   #sessions: Sessions;
   /** That of `query()`, with the database that it uses. */
   #direct: { readonly connection: Connection; database?: string } | undefined;
+  #pause: Pause | null = null;
 
   constructor(own: Connections) {
     this.#own = own;
@@ -66,6 +70,7 @@ class Relay implements MysqlRelay {
     await this.#direct?.connection.exchange(commandOf(COMMAND.resetConnection));
     this.#direct?.connection.close();
     this.#direct = undefined;
+    this.#pause = null;
     this.#sessions = new Sessions(this.#own.admin, this.#own.gatekeeper);
 
     const { image, caveats } = 'image' in start ? { image: start.image, caveats: [] } : await this.#schemaOf(start.scripts);
@@ -73,7 +78,7 @@ class Relay implements MysqlRelay {
     for (const caveat of caveats) this.#sessions.caveat(caveat);
   }
 
-  async open(number: number): Promise<Settled> {
+  async open(number: number, _address: string, moment: Moment): Promise<Settled> {
     const connection = await Connection.open(this.#own.socketPath);
     const greeting = connection.isRejected ? connection.greeting : greetingFor(number, connection.greeting);
     if (!connection.isRejected) await this.#sessions.add(number, connection);
@@ -82,7 +87,7 @@ class Relay implements MysqlRelay {
       bytes: packetsOf([greeting]).toString('latin1'),
       ...(connection.isRejected && { isLast: true }),
     });
-    return this.#settle();
+    return this.#settle(moment);
   }
 
   async send(number: number, bytes: Bytes, moment: Moment): Promise<Settled> {
@@ -90,17 +95,17 @@ class Relay implements MysqlRelay {
     const message = Buffer.from(bytes, 'latin1');
     if (session.timeouts === undefined) await this.#logIn(session, message);
     else await this.#command(session, payloadOf(message), moment);
-    return this.#settle();
+    return this.#settle(moment);
   }
 
-  async close(number: number): Promise<Settled> {
+  async close(number: number, moment: Moment): Promise<Settled> {
     await this.#sessions.remove(this.#sessions.find(number) as Session);
-    return this.#settle();
+    return this.#settle(moment);
   }
 
   async expire(timer: string, moment: Moment): Promise<Settled> {
     await this.#sessions.expire(timer, moment);
-    return this.#settle();
+    return this.#settle(moment);
   }
 
   crash(): Promise<void> {
@@ -158,11 +163,23 @@ class Relay implements MysqlRelay {
     if (this.#sessions.all.every(({ current }) => current === undefined)) await this.#databases.pauseProcedures();
   }
 
-  /** A statement that has waited may change the structure only now. */
-  async #settle(): Promise<Settled> {
-    const waiting = this.#sessions.all.flatMap(({ current }) => (current?.running.wait === undefined ? [] : (current.statement ?? [])));
-    for (const { code } of waiting) await this.#databases.notice(code);
-    return this.#sessions.settle();
+  pause(pause: Pause | null): Promise<void> {
+    this.#pause = pause;
+    return Promise.resolve();
+  }
+
+  /** Resolves to all that has happened, when every session is idle, waits or pauses. */
+  async #settle(moment: Moment): Promise<Settled> {
+    for (;;) {
+      // A statement that has waited may change the structure only now.
+      const waiting = this.#sessions.all.flatMap(({ current }) => (current?.running.wait === undefined ? [] : (current.statement ?? [])));
+      for (const { code } of waiting) await this.#databases.notice(code);
+      await this.#sessions.comeToRest();
+
+      const session = this.#sessions.takeReady();
+      if (session?.string === undefined) return this.#sessions.report();
+      await this.#runStatement(session, session.string.current, moment);
+    }
   }
 
   async #schemaOf(scripts: readonly Script[]): Promise<Schema> {
@@ -212,9 +229,9 @@ class Relay implements MysqlRelay {
     const [command = 0] = payload;
     switch (command) {
       case COMMAND.query:
-        return session.query(await this.#admitted(await this.#withoutKill(session, payload)), moment);
+        return this.#beginQuery(session, sqlIn(payload), moment);
       case COMMAND.prepare:
-        return session.prepare(statementIn(payload));
+        return session.prepare(statementOf(sqlIn(payload)));
       case COMMAND.execute: {
         const statement = session.preparedFor(payload);
         return statement === undefined ? session.pass(payload) : session.execute(payload, await this.#admitted(statement), moment);
@@ -236,6 +253,22 @@ class Relay implements MysqlRelay {
     }
   }
 
+  #beginQuery(session: Session, sql: string, moment: Moment): Promise<void> {
+    const statements = session.takesSeveral ? statementsOf(sql) : [];
+    if (statements.length < 2) return this.#runStatement(session, sql, moment);
+
+    const { signature, gaps = [], isStep } = mysqlOperation(Buffer.from(sql, 'latin1').toString());
+    const pause = this.#pause?.signature === signature ? this.#pause : undefined;
+    if (pause !== undefined) this.#pause = null;
+    session.string = new QueryString(statements, { gaps, pause, isOverlapping: session.overlapsNext, moment });
+    if (isStep) session.overlapsNext = false;
+    return this.#runStatement(session, session.string.current, moment);
+  }
+
+  async #runStatement(session: Session, sql: string, moment: Moment): Promise<void> {
+    await session.query(await this.#admitted(await this.#withoutKill(session, statementOf(sql))), moment);
+  }
+
   /** The user stays root. */
   async #changeUser(session: Session, database: string): Promise<void> {
     await this.#databases.provide(database);
@@ -244,8 +277,7 @@ class Relay implements MysqlRelay {
   }
 
   /** KILL names a session by its simulated id, so the relay carries it out. */
-  async #withoutKill(session: Session, payload: Buffer): Promise<Statement> {
-    const statement = statementIn(payload);
+  async #withoutKill(session: Session, statement: Statement): Promise<Statement> {
     const [, isQuery, number] = KILLS.exec(statement.code) ?? [];
     if (number === undefined) return statement;
     const target = this.#sessions.find(Number(number));
@@ -258,7 +290,7 @@ class Relay implements MysqlRelay {
   async #admitted(statement: Statement): Promise<Statement> {
     const { sql, code, rewritten } = statement;
     if (/(?:^|;)\s*kill\b/i.test(code) && !KILLS.test(code))
-      throw new Error('KILL is simulated only as a single statement with a literal id');
+      throw new Error('KILL is simulated only with a literal id, and not in a stored program');
     const [, database] = USES.exec(sql) ?? ENSURES_DATABASE.exec(sql) ?? [];
     if (database !== undefined) await this.#databases.provide(unquoted(database));
     await this.#databases.notice(code);

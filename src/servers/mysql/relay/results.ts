@@ -1,10 +1,18 @@
 /** The response to one command, as results that can be changed and written again. */
 import type { Wire } from '../../lockstep/wire.js';
-import { COMMAND, Fields, MARK, packetsOf, payloadOf, sequenceOf } from '../packets.js';
-
-export const STATUS = { inTransaction: 1, autocommit: 2, moreResults: 8 } as const;
-/** A row may begin with the same byte as the end of a list, but is then longer. */
-const END_BYTES_MAX = 8;
+import {
+  COMMAND,
+  Fields,
+  isEnd,
+  MARK,
+  offsetOfStatus,
+  packetsOf,
+  payloadOf,
+  preparedIn,
+  sequenceOf,
+  STATUS,
+  statusIn,
+} from '../packets.js';
 
 export interface Done {
   readonly kind: 'done';
@@ -48,16 +56,9 @@ export function failureIn(payload: Buffer): Failure {
   return { kind: 'failure', payload, errno, sqlState, message: fields.rest().toString() };
 }
 
-const isEnd = (payload: Buffer): boolean => payload[0] === MARK.end && payload.length <= END_BYTES_MAX;
-const statusOfEnd = (payload: Buffer): number => payload.readUInt16LE(3);
-
 function doneIn(payload: Buffer): Done {
-  if (isEnd(payload)) return { kind: 'done', payload, affectedRows: 0, status: statusOfEnd(payload) };
-  const fields = new Fields(payload, 1);
-  const affectedRows = fields.encodedInteger();
-  // The id of the inserted row.
-  fields.encodedInteger();
-  return { kind: 'done', payload, affectedRows, status: fields.integer(2) };
+  const affectedRows = isEnd(payload) ? 0 : new Fields(payload, 1).encodedInteger();
+  return { kind: 'done', payload, affectedRows, status: statusIn(payload) };
 }
 
 type Next = () => Promise<Buffer>;
@@ -75,15 +76,9 @@ async function readRows(first: Buffer, next: Next): Promise<readonly Result[]> {
   const columns = await readList(next);
   const rows = await readList(next);
   const table = { kind: 'table', head: [first], columns: columns.items, afterColumns: [columns.last], rows: rows.items } as const;
-  if (isEnd(rows.last)) return [{ ...table, afterRows: [rows.last], status: statusOfEnd(rows.last) }];
+  if (isEnd(rows.last)) return [{ ...table, afterRows: [rows.last], status: statusIn(rows.last) }];
   return [{ ...table, afterRows: [], status: 0 }, failureIn(rows.last)];
 }
-
-export const preparedIn = (first: Buffer): { readonly id: number; readonly columns: number; readonly parameters: number } => ({
-  id: first.readUInt32LE(1),
-  columns: first.readUInt16LE(5),
-  parameters: first.readUInt16LE(7),
-});
 
 async function readPrepared(first: Buffer, next: Next): Promise<Table> {
   const counts = preparedIn(first);
@@ -124,6 +119,22 @@ export async function readResponse(wire: Wire, command: number): Promise<Respons
 export function failureOf({ results }: Response): Failure | undefined {
   const last = results.at(-1);
   return last?.kind === 'failure' ? last : undefined;
+}
+
+/** Changes the flags of every result. */
+export function withStatus(response: Response, change: (status: number) => number): Response {
+  const changed = (payload: Buffer): Buffer => {
+    const copy = Buffer.from(payload);
+    copy.writeUInt16LE(change(statusIn(payload)), offsetOfStatus(payload));
+    return copy;
+  };
+  const results = response.results.map((result): Result => {
+    if (result.kind === 'failure') return result;
+    const status = change(result.status);
+    if (result.kind === 'done') return { ...result, status, payload: changed(result.payload) };
+    return { ...result, status, afterColumns: result.afterColumns.map(changed), afterRows: result.afterRows.map(changed) };
+  });
+  return { ...response, results };
 }
 
 export function bytesOf({ results, firstSequence }: Response): Buffer {

@@ -63,7 +63,7 @@ const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
 
 const INNER_TIMEOUT: Caveat = {
   id: 'mysql/inner-timeout',
-  text: 'A timeout was set in a stored program or together with other statements, and had no effect. Set it in a statement of its own.',
+  text: 'A timeout was set in a stored program, in a schema or in query(), and had no effect. Let the client set it in a statement of its own.',
 };
 
 export interface Rewritten {
@@ -75,10 +75,13 @@ export interface Rewritten {
   restore(response: Response, isText: boolean): Response;
 }
 
-/** Runs before each statement. */
-export function pinning({ wallMicros, random }: Moment, session: number): string {
+export const settingClock = ({ wallMicros }: Moment): string => `set timestamp = ${(wallMicros / 1_000_000).toFixed(6)}`;
+
+/** Runs before each command. */
+export function pinning(moment: Moment, session: number): string {
+  const { random } = moment;
   const seeds = `rand_seed1 = ${random % SEED_RANGE}, rand_seed2 = ${Math.floor((random / 2 ** 48) * SEED_RANGE)}`;
-  return `set timestamp = ${(wallMicros / 1_000_000).toFixed(6)}, ${seeds}, pseudo_thread_id = ${session}`;
+  return `${settingClock(moment)}, ${seeds}, pseudo_thread_id = ${session}`;
 }
 
 function refuseUnpinned(code: string): void {

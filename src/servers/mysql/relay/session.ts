@@ -1,23 +1,26 @@
 /** The real connection of one simulated client, with the command that it runs. */
 import type { Caveat } from '../../../core/run.js';
 import type { Command, Moment, Outcome, Reply } from '../../lockstep/relay.js';
-import { COMMAND, commandOf, errorPayload, Fields } from '../packets.js';
+import { COMMAND, commandOf, errorPayload, Fields, preparedIn, STATUS } from '../packets.js';
+import { codeOf } from '../sql-text.js';
 import { type Connection, LOCK_WAIT_TIMEOUT } from './connection.js';
 import { EXPIRED_VARIABLE, OVERLAP_VARIABLE } from './functions.js';
-import type { Login } from './login.js';
+import { allowsSeveralStatements, type Login } from './login.js';
+import type { QueryString } from './query-string.js';
 import { Running } from './rest.js';
-import { bytesOf, failureIn, failureOf, preparedIn, type Response, STATUS } from './results.js';
-import { pinning } from './rewriting.js';
+import { bytesOf, failureIn, failureOf, type Response, withStatus } from './results.js';
+import { pinning, settingClock } from './rewriting.js';
 import type { Statement } from './statement.js';
 import { assignmentsOf, mentionsTimeouts, takeTimeouts, type Timeouts } from './timeouts.js';
 import { Parameters } from './values.js';
 
 /** A statement before these would change their result. */
 const READS_DIAGNOSTICS =
-  /^show\s+(?:count\(\*\)\s+)?(?:warnings|errors)\b|^get\b|^(?:select|set)\b[^;]*(?:\b(?:row_count|found_rows)\s*\(|@@(?:session\.)?(?:warning|error)_count\b)/i;
+  /^show\s+(?:count\(\*\)\s+)?(?:warnings|errors)\b|^get\b|^(?!create\b)[^;]*(?:\b(?:row_count|found_rows)\s*\(|@@(?:session\.)?(?:warning|error)_count\b)/i;
 /** BEGIN would release these. */
 const TABLE_LOCKS = /\b(un)?lock\s+tables?\b/gi;
 const IS_CALL = /^call\b/i;
+const SEVERAL_STATEMENTS_ON = 0;
 
 export const TIMEOUT_ERRORS = {
   lock: errorPayload(LOCK_WAIT_TIMEOUT, 'HY000', 'Lock wait timeout exceeded; try restarting transaction'),
@@ -53,6 +56,10 @@ export class Session {
   /** Undefined before the login. */
   timeouts: Timeouts | undefined;
   overlapsNext = false;
+  /** Whether a query string may have several statements. */
+  takesSeveral = false;
+  /** Until the last of its statements has ended. */
+  string: QueryString | undefined;
   current: Current | undefined;
   readonly #shared: Shared;
   readonly #prepared = new Map<number, { readonly statement: Statement; readonly parameters: Parameters }>();
@@ -73,12 +80,14 @@ export class Session {
 
   async logIn(login: Login): Promise<Response> {
     const response = await this.connection.logIn(login);
+    this.takesSeveral = allowsSeveralStatements(login);
     if (failureOf(response) === undefined) this.timeouts = await takeTimeouts(this.connection);
     return response;
   }
 
   /** For a command without SQL. */
   pass(payload: Buffer): void {
+    if (payload[0] === COMMAND.setOption) this.takesSeveral = payload[1] === SEVERAL_STATEMENTS_ON;
     this.current = { payload, running: this.#run(payload) };
   }
 
@@ -125,11 +134,17 @@ export class Session {
     running.response = { results: [...results.slice(0, -1), failureIn(error)], firstSequence };
   }
 
-  /** Ends the command that has its response. */
-  async finish(current: Current, real: Response): Promise<Reply> {
-    const { payload, statement, literals } = current;
+  /** Ends the statement or command that has its response. Undefined if the statement is to run again. */
+  async finish(current: Current, real: Response): Promise<Reply | undefined> {
+    const { payload, statement, literals, isWrapped } = current;
+    if (statement !== undefined && this.string?.joinsRest(statement, real) === true) {
+      this.current = undefined;
+      return undefined;
+    }
+
     const isBinary = payload[0] === COMMAND.execute;
-    const response = statement?.rewritten.restore(real, !isBinary) ?? real;
+    const unwrapped = isWrapped === true ? withStatus(real, (status) => status & ~STATUS.inTransaction) : real;
+    const response = statement?.rewritten.restore(unwrapped, !isBinary) ?? unwrapped;
     const [first] = response.results;
     if (payload[0] === COMMAND.prepare && first?.kind === 'table' && statement !== undefined) {
       const { id, parameters } = preparedIn(first.head[0] as Buffer);
@@ -145,7 +160,10 @@ export class Session {
     if (caveat !== undefined) this.#shared.caveat(caveat);
     const outcome = statement === undefined || literals === undefined ? undefined : await this.#outcomeOf(current, statement, response);
     this.current = undefined;
-    return { session: this.number, bytes: bytesOf(response).toString('latin1'), ...(outcome && { outcome }) };
+    const whole = this.string === undefined ? response : this.string.end(response);
+    if (whole === undefined) return { session: this.number, bytes: '', ...(outcome && { outcome }), hasMore: true };
+    this.string = undefined;
+    return { session: this.number, bytes: bytesOf(whole).toString('latin1'), ...(outcome && { outcome }) };
   }
 
   #run(payload: Buffer, before?: string): Running {
@@ -154,16 +172,24 @@ export class Session {
 
   async #begin(payload: Buffer, statement: Statement, literals: readonly string[], moment: Moment): Promise<void> {
     const { code, operation, isSingle } = statement;
-    const overlaps = this.overlapsNext && operation.isStep;
+    const overlaps = (this.overlapsNext || this.string?.isOverlapping === true) && operation.isStep;
     if (overlaps) this.overlapsNext = false;
     // A procedure commits by itself, so it pauses before its writes instead.
     const commitsAtOnce = this.transaction === 0 && this.#commitsAutomatically && isSingle && !IS_CALL.test(code);
+    const isFollowedByReader = READS_DIAGNOSTICS.test(codeOf(this.string?.following ?? '').trim());
     const isWrapped =
-      overlaps && commitsAtOnce && !this.#hasTableLocks && operation.transaction === undefined && operation.changesSchema !== true;
+      overlaps &&
+      commitsAtOnce &&
+      !isFollowedByReader &&
+      !this.#hasTableLocks &&
+      operation.transaction === undefined &&
+      operation.changesSchema !== true;
     if (isWrapped) await this.connection.run('begin');
     for (const [, isUnlock] of code.matchAll(TABLE_LOCKS)) this.#hasTableLocks = isUnlock === undefined;
 
-    const settings = [pinning(moment, this.number), `${EXPIRED_VARIABLE} = 0`, `${OVERLAP_VARIABLE} = ${Number(overlaps && !isWrapped)}`];
+    // The moment of a later statement may be that of another session, which has drawn from its randomness.
+    const pins = this.string?.hasBegun === true ? settingClock(moment) : pinning(moment, this.number);
+    const settings = [pins, `${EXPIRED_VARIABLE} = 0`, `${OVERLAP_VARIABLE} = ${Number(overlaps && !isWrapped)}`];
     if (this.timeouts !== undefined && mentionsTimeouts(code)) settings.push(assignmentsOf(this.timeouts));
     const before = READS_DIAGNOSTICS.test(code) ? undefined : settings.join(', ');
     this.current = { payload, statement, literals, isWrapped, running: this.#run(payload, before) };
@@ -177,10 +203,10 @@ export class Session {
       : last.status;
   }
 
-  async #outcomeOf({ payload, literals = [], isWrapped }: Current, statement: Statement, response: Response): Promise<Outcome> {
+  async #outcomeOf({ payload, literals = [] }: Current, statement: Statement, response: Response): Promise<Outcome> {
     const { operation, code } = statement;
     const status = await this.#statusAfter(response);
-    const isInside = (status & STATUS.inTransaction) !== 0 && isWrapped !== true;
+    const isInside = (status & STATUS.inTransaction) !== 0;
     const hasFailed = failureOf(response) !== undefined;
     this.#commitsAutomatically = (status & STATUS.autocommit) !== 0;
 

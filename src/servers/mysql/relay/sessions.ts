@@ -40,12 +40,15 @@ export class Sessions implements Shared {
   readonly #timers = new Map<Session, Timer>();
   /** Those whose statement has run, and whose commit is delayed. */
   readonly #uncommitted = new Set<Session>();
+  /** Those whose query string goes on now. */
+  readonly #ready = new Set<Session>();
   /** When the server was last at rest. */
   #edges: readonly Edge[] = [];
   #transactions = 0;
   #timerCount = 0;
   /** What the next step reports. */
   #replies: Reply[] = [];
+  readonly #waits = new Map<Session, Wait>();
   #abandoned: Party[] = [];
   #caveats: Caveat[] = [];
 
@@ -59,7 +62,7 @@ export class Sessions implements Shared {
   }
 
   get hasOpenTransaction(): boolean {
-    return this.all.some(({ transaction, current }) => transaction !== 0 || current !== undefined);
+    return this.all.some(({ transaction, current, string }) => transaction !== 0 || current !== undefined || string !== undefined);
   }
 
   find(number: number): Session | undefined {
@@ -105,6 +108,7 @@ export class Sessions implements Shared {
     this.#open.delete(number);
     this.#timers.delete(session);
     this.#uncommitted.delete(session);
+    this.#ready.delete(session);
     if (transaction !== 0) this.#abandoned.push({ session: number, transaction });
 
     await this.#gatekeeper.run(
@@ -139,8 +143,8 @@ export class Sessions implements Shared {
     await timer?.expire(moment);
   }
 
-  /** Resolves to all that has happened since the last call. */
-  async settle(): Promise<Settled> {
+  /** Resolves when every statement has ended or waits. */
+  async comeToRest(): Promise<void> {
     const busy = this.all.filter((session) => session.current !== undefined && !this.#uncommitted.has(session));
     const commands = busy.flatMap(({ current }) => current?.running ?? []);
     const mayWait = busy.length > 1 || this.all.some((session) => session.transaction !== 0 && !busy.includes(session));
@@ -149,21 +153,29 @@ export class Sessions implements Shared {
     const waitOf = (thread: number): Edge | undefined => edges.find(({ waiter }) => waiter === thread);
 
     const woken = commands.filter(({ thread, wait }) => wait !== undefined && wait.wanted !== waitOf(thread)?.wanted);
-    // A procedure or a list of statements goes on after it has released a lock.
+    // A procedure goes on after it has released a lock.
     const goingOn = busy.filter(({ current }) => current?.running.wait === undefined && current?.statement?.hasSeveralParts === true);
     if (woken.length > 0 && woken.length + goingOn.length > 1) this.caveat(WOKE_SEVERAL);
     if (hasOverlookedCycle) this.caveat(OVERLOOKED_CYCLE);
 
-    const waits: Wait[] = [];
     for (const session of busy) {
       const edge = waitOf(session.connection.thread);
       if (edge === undefined) await this.#responded(session);
-      else if (edge.wanted !== session.current?.running.wait?.wanted) waits.push(...(await this.#beganWait(session, edge, edges)));
+      else if (edge.wanted !== session.current?.running.wait?.wanted) await this.#beganWait(session, edge, edges);
     }
-    return this.#report(waits);
   }
 
-  #report(waits: readonly Wait[]): Settled {
+  /** The next session whose query string goes on. */
+  takeReady(): Session | undefined {
+    const [session] = this.#ready;
+    if (session !== undefined) this.#ready.delete(session);
+    return session;
+  }
+
+  /** All that has happened since the last call. */
+  report(): Settled {
+    const waits = [...this.#waits.values()];
+    this.#waits.clear();
     const timers = Object.fromEntries([...this.#timers.values()].map(({ name, ms }) => [name, ms]));
     return { replies: this.#replies.splice(0), waits, timers, abandoned: this.#abandoned.splice(0), caveats: this.#caveats.splice(0) };
   }
@@ -191,26 +203,33 @@ export class Sessions implements Shared {
   async #finish(session: Session): Promise<void> {
     const { current } = session;
     if (current?.running.response === undefined) return;
-    this.reply(await session.finish(current, current.running.response));
-    this.#setTimer(session, 1_000 * (session.timeouts?.wait_timeout ?? Infinity), () => this.disconnect(session));
+    const reply = await session.finish(current, current.running.response);
+    if (reply !== undefined) this.reply(reply);
+    this.#waits.delete(session);
+    if (session.string !== undefined) this.#goOn(session, reply === undefined ? 0 : session.string.delayMs(this.#open.size > 1));
+    else this.#setTimer(session, 1_000 * (session.timeouts?.wait_timeout ?? Infinity), () => this.disconnect(session));
   }
 
-  /** Empty for a sleep, which waits for nobody. */
-  async #beganWait(session: Session, edge: Edge, edges: readonly Edge[]): Promise<readonly Wait[]> {
+  #goOn(session: Session, afterMs: number): void {
+    this.#timers.delete(session);
+    if (afterMs === 0) this.#ready.add(session);
+    else this.#setTimer(session, afterMs, async () => void this.#ready.add(session));
+  }
+
+  async #beganWait(session: Session, edge: Edge, edges: readonly Edge[]): Promise<void> {
     session.current?.running.beganWait(edge);
     if (edge.kind === 'user') await this.#timeUserLock(session, edge.wanted);
     else this.#timeLock(session, edge);
-    if (edge.kind === 'user' && isGate(edge.wanted)) return [];
+    // A sleep waits for nobody.
+    if (edge.kind === 'user' && isGate(edge.wanted)) return;
 
     const threads = edges.filter(({ waiter }) => waiter === edge.waiter).map(({ blocker }) => blocker);
     const blockers = this.all.filter(({ connection }) => threads.includes(connection.thread));
-    return [
-      {
-        ...session.command,
-        session: session.number,
-        blockers: blockers.map(({ number, transaction }) => ({ session: number, transaction })),
-      },
-    ];
+    this.#waits.set(session, {
+      ...session.command,
+      session: session.number,
+      blockers: blockers.map(({ number, transaction }) => ({ session: number, transaction })),
+    });
   }
 
   /** Like the real timeouts, these undo the statement and keep its transaction. */

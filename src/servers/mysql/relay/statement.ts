@@ -82,7 +82,7 @@ export class Statement {
   }
 }
 
-const statementOf = remembered((bytes) => new Statement(bytes));
+export const statementOf = remembered((bytes) => new Statement(bytes));
 
-/** @param payload of a command to run or to prepare one */
-export const statementIn = (payload: Buffer): Statement => statementOf(payload.toString('latin1', 1));
+/** @param payload of a command to run or to prepare SQL */
+export const sqlIn = (payload: Buffer): string => payload.toString('latin1', 1);

@@ -2,7 +2,7 @@
  * One server process. PGlite has unrolled PostgreSQL's main loop, so an idle backend has no stack and is only an image of private memory. Apart from
  * effects, everything in `#call` must do the same when it is replayed.
  */
-import type { Timer } from '../../../core/ports.js';
+import type { Micros, Timer } from '../../../core/ports.js';
 import { UsageError } from '../../../core/usage-error.js';
 import { EMSCRIPTEN_PID } from '../binary/edits.js';
 import { sync, terminate } from '../messages.js';
@@ -25,6 +25,8 @@ const LATCH_OWNER_OFFSET = 12;
 const PRNG_STATE_BYTES = 16;
 const STARTUP_DATA_BYTES = 24;
 const CMD_SELECT = 1;
+/** Of `p_sourcetext` in a `ParseState`. */
+const SOURCE_TEXT_OFFSET = 4;
 const PG_BLOCKING_PIDS_OID = 2_561;
 const FMGR_INFO_BYTES = 64;
 /** Offsets in an `ArrayType` with one dimension. */
@@ -186,15 +188,23 @@ export class Backend {
   /** A real statement takes time, in which others commit what its snapshot does not show. */
   startExecutor(query: number, flags: number): void {
     const { memory, exports } = this.#machine;
-    const micros = this.effect(
-      'delay',
-      () => (this.#log?.canWait === true && this.client.delayMicros?.(memory.word(query) !== CMD_SELECT)) || 0,
-    );
-    if (micros > 0) {
-      this.wait(micros / 1_000);
-      if (memory.word(exports.InterruptPending.value) !== 0) exports.ProcessInterrupts();
-    }
+    this.#letOthersRun(() => this.client.delayMicros?.(memory.word(query) !== CMD_SELECT));
     exports.standard_ExecutorStart(query, flags);
+  }
+
+  /** The statements of functions and triggers have another source than the client's query string. */
+  analyzed(parseState: number): void {
+    const { memory, exports } = this.#machine;
+    const isOfClient = memory.word(parseState + SOURCE_TEXT_OFFSET) === memory.word(exports.debug_query_string.value);
+    if (isOfClient) this.#letOthersRun(() => this.client.pauseMicros?.());
+  }
+
+  #letOthersRun(microsOf: () => Micros | undefined): void {
+    const { memory, exports } = this.#machine;
+    const micros = this.effect('delay', () => (this.#log?.canWait === true && microsOf()) || 0);
+    if (micros === 0) return;
+    this.wait(micros / 1_000);
+    if (memory.word(exports.InterruptPending.value) !== 0) exports.ProcessInterrupts();
   }
 
   #call(): void {

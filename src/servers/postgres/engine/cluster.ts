@@ -44,6 +44,7 @@ export class Cluster implements System, Scheduler {
       receive: machine.pointerTo('iii', (at, bytesMax) => cluster.#running?.receive(at, bytesMax)),
       send: machine.pointerTo('iii', (at, length) => cluster.#running?.send(at, length) ?? length),
       startExecutor: machine.pointerTo('vii', (query, flags) => cluster.#running?.startExecutor(query, flags)),
+      analyzed: machine.pointerTo('viii', (parseState) => cluster.#running?.analyzed(parseState)),
     });
     cluster.#removeData = machine.files.snapshot();
     return cluster;

@@ -31,7 +31,15 @@ const ENVIRONMENT = {
 const STACK_BYTES = 8 << 20;
 const LOG_LINES_MAX = 10;
 
-type Variable = 'MyProcPid' | 'MyLatch' | 'InterruptPending' | 'pg_global_prng_state' | 'shmem_startup_hook' | 'ExecutorStart_hook';
+type Variable =
+  | 'MyProcPid'
+  | 'MyLatch'
+  | 'InterruptPending'
+  | 'pg_global_prng_state'
+  | 'shmem_startup_hook'
+  | 'ExecutorStart_hook'
+  | 'post_parse_analyze_hook'
+  | 'debug_query_string';
 
 /** What is used of the exports of the binary. A variable is exported as its address. */
 export interface PostgresExports extends Readonly<Record<Variable | '__heap_base', { readonly value: number }>> {

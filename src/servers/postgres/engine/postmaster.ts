@@ -50,6 +50,7 @@ export interface Callbacks {
   readonly receive: number;
   readonly send: number;
   readonly startExecutor: number;
+  readonly analyzed: number;
 }
 
 export class Postmaster {
@@ -107,6 +108,7 @@ export class Postmaster {
     // A backend then does a checkpoint itself, as CHECKPOINT and DROP DATABASE need one, instead of waiting for the checkpointer.
     memory.write(addresses.variables.IsPostmasterEnvironment, [0]);
     memory.setWord(exports.ExecutorStart_hook.value, this.#callbacks.startExecutor);
+    memory.setWord(exports.post_parse_analyze_hook.value, this.#callbacks.analyzed);
     const socket = exports.calloc(1, CLIENT_SOCKET.bytes);
     for (const [offset, value] of Object.entries(CLIENT_SOCKET.words)) memory.setWord(socket + Number(offset), value);
     memory.setWord(addresses.variables.MyClientSocket, socket);

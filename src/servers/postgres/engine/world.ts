@@ -17,6 +17,8 @@ export interface Client {
   blocked?(pids: readonly number[]): void;
   /** Called inside the backend when a statement has its snapshot and is about to run. Returns how long others run first. */
   delayMicros?(isWrite: boolean): Micros;
+  /** The same before each statement that the client itself has sent, when it is parsed and has no snapshot for its rows yet. */
+  pauseMicros?(): Micros;
 }
 
 /** The end of a connection that its client has. */
