@@ -1,4 +1,5 @@
-/** Commands for users to paste into a POSIX shell (sh, bash, zsh). Every printed command is quoted here. */
+/** Commands for users to paste into a POSIX shell (sh, bash, zsh). Every printed command is quoted here, and no mask changes it. */
+import { exact } from '../src/core/secrets/exact-text.js';
 
 /** Characters that no shell interprets. zsh expands a leading `=`. */
 const PLAIN = /^(?!=)[\w@%+=:,./-]+$/;
@@ -15,7 +16,7 @@ function quoted(word: string): string {
 }
 
 /** A command line from which a shell reads exactly these words. A leading `NAME=value` without special characters stays an assignment. */
-export const shellCommand = (words: readonly string[]): string => words.map(quoted).join(' ');
+export const shellCommand = (words: readonly string[]): string => exact(words.map(quoted).join(' '));
 
 /** The same for PowerShell, which has no assignments for one command. It removes the variables afterwards, or later commands would see them. */
 export function powerShellCommand(words: readonly string[]): string {
@@ -24,11 +25,12 @@ export function powerShellCommand(words: readonly string[]): string {
   const start = words.findIndex((word) => !/^\w+=/.test(word));
   const variables = words.slice(0, start).map((word) => word.split(/=(.*)/s));
   const command = words.slice(start).map((word) => (/^[\w./-]+$/.test(word) ? word : literal(word)));
-  return [
+  const statements = [
     ...variables.map(([name, value = '']) => `$env:${name}=${literal(value)}`),
     command.join(' '),
     ...variables.map(([name]) => `$env:${name}=$null`),
-  ].join('; ');
+  ];
+  return exact(statements.join('; '));
 }
 
 /** A command of this tool, as it is run in a project. */
@@ -49,8 +51,9 @@ const DIRECTORIES = /^('?)(?:[A-Za-z]:)?[\\/].*(?:\/|\\(?!'))(?=.)/s;
 /** The command for readers on other machines. An absolute path becomes relative if it is below `directory`, and else the name of its file. */
 export function withoutLocalPaths(command: string, directory: string): string {
   const below = `${directory.replaceAll("'", "'\\''")}/`;
-  return command.replace(WORD, (word) => {
+  const portable = command.replace(WORD, (word) => {
     const quote = word.startsWith("'") ? "'" : '';
     return word.startsWith(below, quote.length) ? `${quote}./${word.slice(quote.length + below.length)}` : word.replace(DIRECTORIES, '$1');
   });
+  return exact(portable);
 }

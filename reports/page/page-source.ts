@@ -11,7 +11,7 @@ import type { PageFacts } from './page-facts.js';
 
 /** The values of events are masked already, but not the names of their fields and hosts. */
 const maskedLine = (line: string): string =>
-  withoutSecrets(line) === line ? line : JSON.stringify(mapStrings(JSON.parse(line), withoutSecrets));
+  withoutSecrets(line) === line ? line : JSON.stringify(mapStrings(JSON.parse(line), (text) => withoutSecrets(text)));
 
 /** Lines: the facts, and then the events. */
 export const pageSource = (failure: Failure): string =>

@@ -4,7 +4,7 @@ import { maskedData } from '../../reports/credentials.js';
 import { printable } from '../../reports/text.js';
 import { PROFILES, type Run, USES, VERDICTS } from '../../src/core/run.js';
 import { FORMER_INVARIANT_IDS } from '../../src/core/former-fields.js';
-import { withoutReferences } from '../../src/core/secrets/case-references.js';
+import { withoutReferences } from '../../src/core/secrets/references.js';
 import { canonical, type TraceEvent } from '../../src/core/trace.js';
 import { parseJson, readText } from '../../src/real/text-file.js';
 import { UsageError } from '../../src/core/usage-error.js';
@@ -12,6 +12,7 @@ import { useSavedAnswers } from '../../src/servers/lockstep/saved-answers.js';
 import { writeResult } from '../files/write-whole.js';
 import type { CaseFile } from './case.js';
 import { SEED_SCHEMA } from '../campaigns/storm/plan.js';
+import { exact } from '../../src/core/secrets/exact-text.js';
 
 const FORMAT = 'kelpie-dst-case';
 const VERSION = 1;
@@ -124,7 +125,8 @@ export const recordedPartsOf = (
 
 /** Writes the file whole or not at all. Throws UsageError when it cannot be written. */
 export async function writeCaseFile(path: string, saved: Omit<CaseFile, 'format' | 'version'>): Promise<void> {
-  const file: CaseFile = { format: FORMAT, version: VERSION, ...maskedData(saved), serverAnswers: saved.serverAnswers };
+  const { reproduce, files, serverAnswers } = saved;
+  const file: CaseFile = { format: FORMAT, version: VERSION, ...maskedData(saved), reproduce, files, serverAnswers };
   await writeResult(path, 'case', `${JSON.stringify(file, undefined, 2)}\n`);
 }
 
@@ -154,6 +156,7 @@ export async function readCaseFile(path: string): Promise<CaseFile> {
   }
   // The schema accepts what the type describes. They differ in `undefined`, which JSON does not have.
   const file = parsed.data as CaseFile;
+  for (const text of [file.reproduce, ...Object.keys(file.files ?? {})]) exact(text);
   if (file.serverAnswers !== undefined) useSavedAnswers(file.serverAnswers);
   return { ...file, case: withoutReferences(file.case, `'${path}'`) };
 }

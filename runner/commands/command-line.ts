@@ -12,6 +12,7 @@ import { COMMANDS } from './commands.js';
 import { Interrupted } from './interrupt.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { withSourceFiles } from '../runs/source-frames.js';
+import { keepPathsExact } from '../output/secret-sources.js';
 
 /** What @types/yargs lacks. */
 interface Untyped {
@@ -83,6 +84,7 @@ async function parseAndCall(): Promise<void> {
       // yargs prints these itself.
       if (help !== true && version !== true) catchOutput();
     })
+    .middleware(keepPathsExact)
     .exitProcess(false)
     .fail((message: string | null, error: Error | undefined) => {
       throw error ?? new UsageError(withSuggestion(message ?? 'wrong usage'));

@@ -21,13 +21,14 @@ import type { Spec } from '../spec-checking/model-checkers/spec-catalogue.js';
 import { formatState } from '../spec-checking/model-checkers/tla-value.js';
 import { UsageError } from '../../src/core/usage-error.js';
 import { jsonDocument } from '../../reports/json-document.js';
-import { printJson, printText } from '../output/print.js';
+import { printError, printJson, printText } from '../output/print.js';
 import type { Model } from '../../src/core/tla.js';
 import { DEFAULT_SCENARIO, loadBuiltIn } from '../cases/built-in.js';
 import { onlyScenario, openProject, type Project } from '../cases/project.js';
 import { mappingsOf, projectWithSpecs, specsOfMappings } from './spec-names.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Invariant } from '../../src/core/invariant.js';
+import { TraceSecrets } from '../spec-checking/traces/trace-secrets.js';
 
 export const TRACE_FLAGS = {
   scenario: {
@@ -73,8 +74,19 @@ export const specTraceCommand: CommandModule<object, Arguments> = {
 
 async function trace(args: Arguments, signal: AbortSignal): Promise<number> {
   const engine = oneOf('engine', ENGINES, args.engine ?? 'embedded');
+  const source = await sourceOf(args.file ?? '', args, signal);
+  let code: number | undefined;
+  try {
+    code = await check(source, engine, args, signal);
+    return code;
+  } finally {
+    const caveat = source.secrets.caveat();
+    if (code !== EXIT.clean && caveat !== undefined) printError(caveat);
+  }
+}
+
+async function check(source: Source, engine: (typeof ENGINES)[number], args: Arguments, signal: AbortSignal): Promise<number> {
   const { file = '', instance, out } = args;
-  const source = await sourceOf(file, args, signal);
   const { modules, rerun, violations } = await instancesOf(source, file, specsOf(source, args.module), instance);
   const { json } = args;
   if (rerun !== undefined && !json) printText(`${rerunText(rerun)}\n`);
@@ -124,6 +136,7 @@ interface Source {
   readonly scenario: string;
   readonly invariants: readonly Invariant[];
   readonly mappings: readonly Mapping[];
+  readonly secrets: TraceSecrets;
   read(take: TraceListener): Promise<Rerun | undefined>;
 }
 
@@ -150,11 +163,16 @@ async function sourceOf(file: string, { scenario: named, module }: Arguments, si
     mappings.some(({ module: name, model }) => model !== undefined && spec?.startsWith(`${name}!`));
   const ofUser = catalogue.scenarios.find(({ id }) => id === scenario)?.invariants.filter(isOwn) ?? [];
   const builtIn = mappings.some(({ model }) => model === undefined) ? (await loadBuiltIn()).invariants : [];
+  const secrets = new TraceSecrets(mappings);
+  const readTrace = async (take: TraceListener): Promise<undefined> => {
+    await readStoredTrace(file, (event) => take(secrets.restore(event)));
+  };
   return {
     scenario,
+    secrets,
     invariants: [...builtIn, ...ofUser],
     mappings,
-    read: (take) => (saved === undefined ? readStoredTrace(file, take).then(() => undefined) : rerunCase(file, saved, take, signal)),
+    read: (take) => (saved === undefined ? readTrace(take) : rerunCase(file, saved, take, signal)),
   };
 }
 

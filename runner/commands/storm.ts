@@ -65,6 +65,7 @@ import { openWithNotice, printBuiltInNotice } from './built-in-notice.js';
 import { replayCommandOf } from '../cases/case-module.js';
 import type { Stopped } from '../campaigns/storm/storm-options.js';
 import { codeCoverageText } from '../../reports/code-coverage.js';
+import { exact } from '../../src/core/secrets/exact-text.js';
 
 const SEEDS_DEFAULT = 1_000;
 const SEEDS_MAX = 100_000_000;
@@ -385,10 +386,11 @@ async function storeOf(args: StormArguments, plan: Plan, onBatch: (batch: Stored
 }
 
 function savedText(folder: string, saved: readonly string[], shrinkers: readonly string[], isInterrupted: boolean): string {
-  if (saved.length === 0) return `\nReports are in ${folder}\n`;
+  const place = exact(`Reports are in ${folder}`);
+  if (saved.length === 0) return `\n${place}\n`;
   return [
     '',
-    `Reports are in ${folder}. The smallest failure of each group; ${isInterrupted ? 'its replay' : 'the .txt beside it'} explains it:`,
+    `${place}. The smallest failure of each group; ${isInterrupted ? 'its replay' : 'the .txt beside it'} explains it:`,
     ...saved.map((command) => `  ${command}`),
     ...(shrinkers.length === 0
       ? []

@@ -4,6 +4,7 @@ import { renameSync, rmSync, type Stats, writeFileSync } from 'node:fs';
 import { open, realpath, rename, stat, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
+import { exact } from '../../src/core/secrets/exact-text.js';
 
 export type FileContent = string | Uint8Array | Iterable<string | Uint8Array>;
 
@@ -25,7 +26,7 @@ function removeUnfinished(): void {
  * no folder. The package write-file-atomic does not notice a short write, and ends the process when `ulimit -f` is reached.
  */
 export async function writeWhole(path: string, content: FileContent): Promise<void> {
-  const target = await realpath(path).catch(() => path);
+  const target = await realpath(exact(path)).catch(() => path);
   const before = await stat(target).catch(() => undefined);
   if (isStream(before)) return writeFile(path, content);
   const temporary = temporaryFor(target);
@@ -111,7 +112,7 @@ async function openExisting(path: string): Promise<void> {
 
 /** What happened, why, and what to do. */
 export const unwritten = (path: string, what: string, error: unknown): UsageError =>
-  new UsageError(`the ${what} cannot be written to '${path}': ${(error as Error).message}; ${remedyOf(error)}`);
+  new UsageError(`the ${what} cannot be written to '${exact(path)}': ${(error as Error).message}; ${remedyOf(error)}`, { cause: error });
 
 const FULL = 'free some space, or name a file on another disk';
 const TOO_LARGE = "raise the limit on file sizes with 'ulimit -f', or name a file on another disk";
@@ -121,3 +122,6 @@ const REMEDIES: Readonly<Record<string, string>> = { ENOSPC: FULL, EDQUOT: FULL,
 /** What to do about an error of the system. */
 export const remedyOf = (error: unknown): string =>
   REMEDIES[(error as NodeJS.ErrnoException).code ?? ''] ?? 'name a file in a writable directory';
+
+/** Whether `unwritten` has made this error for a lack of space. */
+export const isOutOfSpace = (error: Error): boolean => [FULL, TOO_LARGE].includes(remedyOf(error.cause ?? {}));

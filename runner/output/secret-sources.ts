@@ -1,14 +1,17 @@
 /** Collects the credentials of the real environment, and brings those that runs have seen to the thread that writes the reports. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { BroadcastChannel, isMainThread, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
-import { noteVariable } from '../../src/core/secrets/case-references.js';
+import { noteVariable } from '../../src/core/secrets/references.js';
 import { addSecret, exchangeSecrets, noteSecrets } from '../../src/core/secrets/known-secrets.js';
 import { isEnvFile, variablesIn } from '../../src/node/env-files.js';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
 import { unguarded } from '../../src/sim/guard/gate.js';
+import { exact, findFilesBy } from '../../src/core/secrets/exact-text.js';
+import { WORKING_DIRECTORY } from '../../src/node/loader/places.js';
 
 const CHANNEL = 'kelpie-dst-secrets';
+const PATH_FLAGS = ['file', 'folder', 'folders', 'what', 'scenario', 'out', 'trace', 'html', 'races'];
 
 let hasNotedVariables = false;
 
@@ -36,6 +39,20 @@ export function noteEnvironment(): void {
   hasNotedVariables = true;
   const directories = new Set([process.cwd(), projectFolder(process.cwd())]);
   for (const [name, value] of [...directories].flatMap(variablesOfFiles)) noteVariable(name, value);
+  for (const directory of directories) exact(directory);
+  findFilesBy((path) => existsIn([...directories], path));
+}
+
+/** @param path may be a URL, or a path as a simulated program sees it */
+function existsIn(directories: readonly string[], path: string): boolean {
+  const plain = path.replace(/^file:\/\//, '');
+  const forms = plain.startsWith(`${WORKING_DIRECTORY}/`) ? [plain, `.${plain.slice(WORKING_DIRECTORY.length)}`] : [plain];
+  return unguarded(() => directories.some((directory) => forms.some((form) => existsSync(resolve(directory, form)))));
+}
+
+/** Messages repeat the paths of the command line, whether or not they exist. */
+export function keepPathsExact(flags: Readonly<Record<string, unknown>>): void {
+  for (const path of PATH_FLAGS.flatMap((name) => flags[name])) if (typeof path === 'string') exact(path);
 }
 
 /** A channel that stayed open would get the messages of all other workers during runs. */

@@ -4,6 +4,7 @@ import type { Run } from '../../src/core/run.js';
 import type { Recheck } from '../campaigns/recheck/recheck.js';
 import { type Expected, failsAlike, verdictOf } from './case-verdict.js';
 import { signatureOf, unmaskedSignatureOf } from './signature.js';
+import { MASK } from '../../src/core/secrets/known-secrets.js';
 
 /**
  * `reproduced`: the same events and the same verdict. `drifted`: the same verdict after other events. `changed`: it fails in another way.
@@ -82,7 +83,9 @@ const withoutLine = (failure: Expected): Expected => ({ ...failure, signature: f
 
 /** The first line in which two logs differ. `saved` may be cut at its end, and masked. */
 export function firstDifference(saved: readonly string[], now: readonly string[]): FirstDifference | undefined {
-  const line = saved.findIndex((text, index) => text !== now[index] && masked(text) !== masked(now[index] ?? ''));
+  // The log may come from a machine on which other paths exist.
+  const bare = (text: string): string => masked(text, () => MASK);
+  const line = saved.findIndex((text, index) => text !== now[index] && bare(text) !== bare(now[index] ?? ''));
   if (line >= 0) return { line: line + 1, before: saved[line] ?? null, now: now[line] ?? null };
   return undefined;
 }

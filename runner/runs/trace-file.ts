@@ -1,6 +1,6 @@
 /** The file of a recorded trace: one canonical JSON line for each event, written completely or not at all. */
-import { masked } from '../../reports/credentials.js';
-import { MASK } from '../../src/core/secrets/known-secrets.js';
+import { referring } from '../../reports/credentials.js';
+import { referenceTo } from '../../src/core/secrets/references.js';
 import { canonical, encodeEvent, type TraceEvent } from '../../src/core/trace.js';
 import { mapStrings } from '../../src/core/values.js';
 import { probeWritable, writeResult } from '../files/write-whole.js';
@@ -26,15 +26,16 @@ export class TraceFile {
   }
 }
 
-/** Narrower than in reports: `spec trace` reads the file, and must still tell the tokens of locks and the ids of sessions apart. */
+/** Narrower than in reports, so that the tokens of locks and the ids of sessions stay readable. */
 const CREDENTIAL_FIELD = /(?:authorization|cookie|password|secret|api[_-]?key|(?:access|refresh)[_-]?token)$/i;
 
-function maskedLine(line: string): string {
-  if (masked(line) === line) return line;
+/** `spec trace` reads the file back. */
+function storedLine(line: string): string {
+  if (referring(line) === line) return line;
   const event: unknown = JSON.parse(line, (name, value: unknown) =>
-    typeof value === 'string' && CREDENTIAL_FIELD.test(name) ? MASK : value,
+    typeof value === 'string' && CREDENTIAL_FIELD.test(name) ? referenceTo(value) : value,
   );
-  return canonical(mapStrings(event, masked));
+  return canonical(mapStrings(event, referring));
 }
 
 /** One string may not be longer than 512 MB. */
@@ -42,7 +43,7 @@ function* pieces(trace: readonly TraceEvent[]): Iterable<string> {
   for (let at = 0; at < trace.length; at += LINES_PER_PIECE) {
     yield trace
       .slice(at, at + LINES_PER_PIECE)
-      .map((event) => `${maskedLine(encodeEvent(event))}\n`)
+      .map((event) => `${storedLine(encodeEvent(event))}\n`)
       .join('');
   }
 }

@@ -9,6 +9,7 @@ import { checkOptions, knownOptions, type OptionNames } from '../../src/core/opt
 import { UsageError } from '../../src/core/usage-error.js';
 import { fileOfRaces } from '../../src/races/definition.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
+import { exact } from '../../src/core/secrets/exact-text.js';
 
 /** As the flags of `kelpie-dst races`. */
 export interface CheckRacesOptions {
@@ -48,6 +49,7 @@ export async function runRaces(races: string | object, options: CheckRacesOption
   process.off('exit', end);
   if (!output.includes('"findings"')) throw new UsageError(errors.replace(/^kelpie-dst: /, '').trim());
   const report = JSON.parse(output) as RacesReport;
+  for (const text of [report.acceptedFile, ...report.findings.flatMap(({ reproduce }) => reproduce ?? [])]) exact(text);
   if (report.verdict === 'pass') {
     for (const caveat of report.caveats) console.warn(`${report.file}: caveat: ${caveat.text}`);
     for (const note of report.unmatched) console.warn(`${report.file}: note: ${note}`);

@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { isObject, messageOf } from '../../../src/core/values.js';
 import { parseJson, readText } from '../../../src/real/text-file.js';
+import { exact } from '../../../src/core/secrets/exact-text.js';
 
-export const acceptedPathOf = (file: string): string => `${file.replace(/\.[cm]?[jt]s$/, '')}.accepted.json`;
+export const acceptedPathOf = (file: string): string => exact(`${file.replace(/\.[cm]?[jt]s$/, '')}.accepted.json`);
 
 /** Throws UsageError for a file with another form, and for an entry without a reason. */
 export async function readAccepted(path: string): Promise<ReadonlyMap<string, string>> {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Job } from 'bullmq';
 import { z } from 'zod';
-import { maskedData } from '../../../reports/credentials.js';
+import { storedData } from '../../../reports/credentials.js';
 import { VisitCounts, type Visits } from '../../spec-checking/conformance/visits.js';
 import type { Batch } from '../storm/batches.js';
 import { areOf, type Plan, runsOf } from '../storm/plan.js';
@@ -12,6 +12,7 @@ import type { Code } from './code.js';
 import { differenceOf, headerIn, headerOf } from './header.js';
 import { type QueuePlace, RedisQueue, type Task, type Wording } from './redis-queue.js';
 import type { SharedBatch, SharedStorm } from './shared-storm.js';
+import { restored } from '../../../src/core/secrets/references.js';
 
 /** Larger storms have larger batches, because each batch is a job in the queue. */
 const BATCHES_MAX = 16_384;
@@ -90,7 +91,7 @@ export class RedisStorm implements SharedStorm {
   }
 
   async put(results: readonly SeedResult[], visits: readonly Visits[]): Promise<void> {
-    const entry: SharedBatch = { machine: this.machine, results: maskedData(results), visits: this.#visits.add(visits) };
+    const entry: SharedBatch = { machine: this.machine, results: storedData(results), visits: this.#visits.add(visits) };
     if (results.length === 0 && entry.visits.length === 0) return;
     await this.#queue.append(entry);
   }
@@ -149,7 +150,7 @@ export class RedisStorm implements SharedStorm {
   }
 
   #accept(data: unknown): boolean {
-    const batch = ENTRY.safeParse(data).data;
+    const batch = restored(ENTRY.safeParse(data).data);
     if (batch === undefined || !areOf(this.#options.plan, batch.results)) return false;
     this.#visits.add(batch.visits);
     this.#options.onBatch(batch);

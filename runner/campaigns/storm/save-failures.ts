@@ -8,7 +8,7 @@ import { masked } from '../../../reports/credentials.js';
 import { explain } from '../../../reports/explain.js';
 import type { Explanation } from '../../../reports/explanation.js';
 import type { Seed } from '../../../src/core/run.js';
-import { withoutReferences } from '../../../src/core/secrets/case-references.js';
+import { withoutReferences } from '../../../src/core/secrets/references.js';
 import { withoutSecrets } from '../../../src/core/secrets/known-secrets.js';
 import { CasePool } from '../../runs/case-pool.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';

@@ -7,7 +7,7 @@ import { mkdir, readFile, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
-import { maskedData } from '../../../reports/credentials.js';
+import { storedData } from '../../../reports/credentials.js';
 import { VISITS_SCHEMA, type Visits } from '../../spec-checking/conformance/visits.js';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { remedyOf, unwritten, writeWhole } from '../../files/write-whole.js';
@@ -16,6 +16,8 @@ import { SEED_RESULT_SCHEMA, type SeedResult } from './seed-result.js';
 import { flagWords, pathWord, toolCommand } from '../../../reports/shell-command.js';
 import type { ProjectDigests } from '../shared-storm/code.js';
 import type { Caveat } from '../../../src/core/run.js';
+import { restored } from '../../../src/core/secrets/references.js';
+import { MASK } from '../../../src/core/secrets/known-secrets.js';
 
 const VERSION = 2;
 const RESULTS = 'results.jsonl';
@@ -107,7 +109,7 @@ export class Store {
   append(results: readonly SeedResult[], visits: readonly Visits[]): void {
     const descriptor = this.#descriptor;
     if (descriptor === undefined) throw new Error('the store is closed');
-    const line = Buffer.from(`${JSON.stringify({ results: maskedData(results), visits })}\n`);
+    const line = Buffer.from(`${JSON.stringify({ results: storedData(results), visits })}\n`);
     const { size } = fstatSync(descriptor);
     try {
       // One call may write only a part.
@@ -167,7 +169,7 @@ async function readBatches(folder: string, plan: Plan, onBatch: (batch: StoredBa
     if (!areOf(plan, parsed.data.results)) {
       throw new UsageError(`line ${number} of '${path}' has a run of another storm; delete it, and --resume runs what is missing`);
     }
-    onBatch(parsed.data);
+    onBatch(line.includes(MASK) ? restored(parsed.data) : parsed.data);
     whole = end;
   }
   return whole;

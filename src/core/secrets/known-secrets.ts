@@ -1,8 +1,12 @@
 /** The credentials that this thread has seen. Only output depends on them: a run and its trace hash never do. */
+import { isExactAt } from './exact-text.js';
 import { credentialsIn } from './named-values.js';
-import { SecretFinder } from './secret-finder.js';
+import { type Mask, SecretFinder } from './secret-finder.js';
 
 export const MASK = '***';
+
+/** For text that people read. */
+export const shownMask: Mask = (found, text, at) => (isExactAt(found, text, at) ? found : MASK);
 
 /** Only runs that generate tokens reach it. Real credentials are the same in every run, so they come first. */
 const SECRETS_MAX = 5_000;
@@ -36,8 +40,8 @@ export function noteSecrets(name: string, value: unknown): void {
   if (typeof value === 'string') for (const secret of credentialsIn(name, value)) addSecret(secret);
 }
 
-export function withoutSecrets(text: string, replacement: (found: string) => string = () => MASK): string {
+export function withoutSecrets(text: string, mask: Mask = shownMask): string {
   for (const secret of exchange.receive?.() ?? []) addSecret(secret);
   for (const secret of unindexed.splice(0)) finder.add(secret);
-  return finder.replace(text, replacement);
+  return finder.replace(text, mask);
 }

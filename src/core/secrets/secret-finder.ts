@@ -1,5 +1,8 @@
 /** Finds known secrets in a string, even when they are encoded or cut. */
 
+/** What to write for a credential that was found at this position of the text. */
+export type Mask = (found: string, text: string, at: number) => string;
+
 /** Spellings are indexed by so many characters. It is also the shortest beginning that is masked before an ellipsis. */
 const HEAD_LENGTH = 5;
 /** A beginning without an ellipsis is masked from this length, unless it consists of ordinary words. */
@@ -57,14 +60,14 @@ export class SecretFinder {
     }
   }
 
-  replace(text: string, replacement: (found: string) => string): string {
+  replace(text: string, mask: Mask): string {
     if (this.#byHead.size === 0) return text;
     let result = '';
     let copied = 0;
     for (let at = 0; at + HEAD_LENGTH <= text.length; at++) {
       const length = this.#filter[slotAt(text, at)] === 1 ? this.#longestAt(text, at) : 0;
       if (length === 0) continue;
-      result += text.slice(copied, at) + replacement(text.slice(at, at + length));
+      result += text.slice(copied, at) + mask(text.slice(at, at + length), text, at);
       copied = at + length;
       at = copied - 1;
     }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { noteVariable, withoutReferences, withReferences } from './case-references.js';
+import { noteVariable, withoutReferences, withReferences } from './references.js';
 import { credentialsIn } from './named-values.js';
 import { SecretFinder } from './secret-finder.js';
 

@@ -8,11 +8,12 @@ import { parseJson, readText } from '../../../../src/real/text-file.js';
 import { moduleFor, replayCommandOf } from '../../../cases/case-module.js';
 import { writeResult } from '../../../files/write-whole.js';
 import { acceptedPathOf, readAccepted } from '../accepted.js';
-import { reportOf, type Saved } from '../report-of.js';
+import { type Accepted, reportOf, type Saved } from '../report-of.js';
 import { casePathOf, makeDirectory, writeReport } from '../reporting.js';
 import { firstDifference, SAME_SEARCH } from './identity.js';
 import { mergedFindings, mergedSearch, type Shards } from './merge.js';
 import { readShard, type StoredShard } from './shard-file.js';
+import { mayStandFor } from '../../../../src/core/secrets/references.js';
 
 interface Located extends StoredShard {
   readonly directory: string;
@@ -72,6 +73,14 @@ async function copiedTo(out: string, findings: readonly Saved[], file: string): 
   return [...copies.values()];
 }
 
+/** The file may spell out a credential that this machine lacks. The findings then have a reference, as the shard's copy of that entry does. */
+async function acceptedFor([{ searched, accepted }]: Shards): Promise<Accepted> {
+  if (!existsSync(searched.file)) return new Map(Object.entries(accepted));
+  const current = [...(await readAccepted(acceptedPathOf(searched.file)))];
+  const storedIdOf = (id: string): string => (id in accepted ? id : (Object.keys(accepted).find((one) => mayStandFor(one, id)) ?? id));
+  return new Map(current.map(([id, reason]) => [storedIdOf(id), reason]));
+}
+
 /** Throws UsageError unless all directories are shards of one search. @param out gets the cases, report.json and junit.xml */
 export async function mergedReport(directories: readonly string[], out: string | undefined): Promise<RacesReport> {
   if (out !== undefined && directories.some((directory) => resolve(directory) === resolve(out)))
@@ -79,7 +88,7 @@ export async function mergedReport(directories: readonly string[], out: string |
   const shards = await shardsIn(directories);
   const searched = mergedSearch(shards);
   const { file } = searched;
-  const accepted = existsSync(file) ? await readAccepted(acceptedPathOf(file)) : new Map(Object.entries(shards[0].accepted));
+  const accepted = await acceptedFor(shards);
 
   const findings = mergedFindings(shards);
   if (out === undefined) return reportOf(searched, findings, accepted);

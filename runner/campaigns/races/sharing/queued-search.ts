@@ -3,7 +3,7 @@
  * again, in their order. So all arrive at the same findings and have their cases, and no data of the service goes to Redis.
  */
 import { z } from 'zod';
-import { maskedData } from '../../../../reports/credentials.js';
+import { storedData } from '../../../../reports/credentials.js';
 import type { Experiment } from '../../../../src/races/trials/experiment.js';
 import { expiryAfter } from '../../shared-storm/header.js';
 import { type QueuePlace, RedisQueue, type Task, type Wording } from '../../shared-storm/redis-queue.js';
@@ -13,6 +13,7 @@ import { chunksOf, pursueAll } from '../search/explorer.js';
 import type { Pursued } from '../search/trying.js';
 import { behaviorOf, digestOfData, firstDifference, type Identity, SAME_SEARCH } from './identity.js';
 import type { PlannedRound, Share } from './share.js';
+import { restored } from '../../../../src/core/secrets/references.js';
 
 /** Each batch ends with a check of the app's memory, and a lost one is played again. */
 const BATCH_SIZE = 8;
@@ -68,13 +69,13 @@ export class QueuedSearch implements Share {
     await queue.begin({
       create: (nowSeconds) => ({
         format: FORMAT,
-        identity: maskedData(identity),
+        identity: storedData(identity),
         begunBy: queue.machine,
         expiresAt: expiryAfter(nowSeconds),
       }),
       parse: (data) => HEADER.safeParse(data).data,
       differenceOf(header) {
-        const name = firstDifference(header.identity, maskedData(identity));
+        const name = firstDifference(header.identity, storedData(identity));
         if (name === undefined) return undefined;
         return { name, there: header.identity[name] ?? '', here: identity[name] ?? '', remedy: SAME_SEARCH };
       },
@@ -109,7 +110,7 @@ export class QueuedSearch implements Share {
   }
 
   #accept(data: unknown): boolean {
-    const entry = ENTRY.safeParse(data).data;
+    const entry = restored(ENTRY.safeParse(data).data);
     if (entry === undefined) return false;
     if (this.#entries.has(entry.batch)) return true;
     this.#entries.set(entry.batch, entry);
@@ -158,7 +159,7 @@ export class QueuedSearch implements Share {
   }
 
   #send(batch: string, pursued: readonly Pursued[], { runs }: Lane): Promise<void> {
-    const { results, caveats } = maskedData({ results: pursued.map(passedOf), caveats: [...runs.caveats.all()] });
+    const { results, caveats } = storedData({ results: pursued.map(passedOf), caveats: [...runs.caveats.all()] });
     return this.#queue.append({ batch, results, caveats, unmatched: runs.ignored.unmatched.map(digestOfData) } satisfies Entry);
   }
 }

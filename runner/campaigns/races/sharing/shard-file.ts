@@ -3,13 +3,15 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { maskedData } from '../../../../reports/credentials.js';
+import { storedData } from '../../../../reports/credentials.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
 import { parseJson, readText } from '../../../../src/real/text-file.js';
 import { unwritten, writeResult } from '../../../files/write-whole.js';
 import type { Likeness } from '../findings.js';
 import type { Saved, Searched } from '../report-of.js';
 import { digestOfData, type Identity } from './identity.js';
+import { restored } from '../../../../src/core/secrets/references.js';
+import { exact } from '../../../../src/core/secrets/exact-text.js';
 
 const FORMAT = { format: 'kelpie-dst-races-shard', version: 1 } as const;
 const ENVELOPE = z.object({ format: z.literal(FORMAT.format), version: z.literal(FORMAT.version), digest: z.string(), shard: z.unknown() });
@@ -51,9 +53,14 @@ export async function removeShard(directory: string): Promise<void> {
 }
 
 export async function writeShard(directory: string, stored: StoredShard): Promise<void> {
-  const shard = maskedData(stored);
+  const shard = storedData(stored);
   const digest = digestOfData(JSON.stringify(shard));
   await writeResult(pathIn(directory), 'shard', `${JSON.stringify({ ...FORMAT, digest, shard })}\n`);
+}
+
+function withExactPath(shard: StoredShard): StoredShard {
+  exact(shard.searched.file);
+  return shard;
 }
 
 /** Throws UsageError if it is missing or damaged. */
@@ -63,6 +70,6 @@ export async function readShard(directory: string): Promise<StoredShard> {
     .then(parseJson)
     .catch(() => undefined);
   const { data } = ENVELOPE.safeParse(content);
-  if (data !== undefined && data.digest === digestOfData(JSON.stringify(data.shard))) return data.shard as StoredShard;
+  if (data !== undefined && data.digest === digestOfData(JSON.stringify(data.shard))) return withExactPath(restored(data.shard as StoredShard));
   throw new UsageError(`'${pathIn(directory)}' is damaged, or of a newer version of kelpie-dst; run that shard again`);
 }
