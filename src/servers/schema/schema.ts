@@ -60,7 +60,7 @@ export const SETUP_MICROS = WALL_EPOCH_MICROS - DAY_MICROS;
 
 const OPTIONS: OptionNames<SchemaProgram> = { files: true, program: true, args: true, env: true, modules: true, addons: true };
 /** It has no way back, but its rows may look like the mark of one. */
-const DUMP = /^--\s+-- PostgreSQL database dump|^-- MySQL dump/;
+const DUMP = /^--\s+-- PostgreSQL database dump|^-- (?:MySQL|MariaDB) dump|^\/\*M!/;
 const MARK_START = String.raw`^[ \t]*--[- \t]*`;
 const OF_NODE_PG_MIGRATE = new RegExp(String.raw`${MARK_START}up[ \t]+migration`, 'im');
 /** Those of Flyway and Postgrator. */
@@ -130,7 +130,7 @@ function notRun(given: string, names: readonly string[], maker: string): Caveat 
 
 const guessedEncoding = (file: string, maker: string): Caveat => ({
   id: `${maker}/schema-encoding/${file}`,
-  text: `The schema file ${file} is not in UTF-8, and was read as Windows-1252 (Latin-1). In another encoding, its letters are wrong. Save it as UTF-8.`,
+  text: `The schema file ${file} is not in UTF-8, and was read as Windows-1252 (Latin-1). In another encoding, its letters are wrong. Save it as UTF-8${maker === 'mysql' ? ', or dump it with --hex-blob if it has binary values' : ''}.`,
 });
 
 function filesAt(given: string, owner: SchemaOwner, onCaveat: OnCaveat): readonly string[] {
@@ -166,7 +166,7 @@ const forwardSql = (text: string): string => text.replace(downSectionIn(text), (
 function scriptAt(path: string, { maker, directory }: SchemaOwner, onCaveat: OnCaveat): Script {
   const file = relative(directory, path);
   const name = `the schema file ${file}`;
-  const { text, isGuessed } = scriptText(readFileSync(path), `${name} of ${maker}()`);
+  const { text, isGuessed } = scriptText(readFileSync(path), `${name} of ${maker}()`, maker);
   if (isGuessed) onCaveat(guessedEncoding(file, maker));
   return { name, sql: DUMP.test(text) ? text : forwardSql(text) };
 }

@@ -3,6 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
 import { decodeText } from '../../real/text-file.js';
+import { withHexLiterals } from './mysql-literals.js';
 
 const CLIENT_ENCODING = /^set client_encoding *(?:=|to) *'?([\w-]+)'?;/gim;
 const GUESS = 'windows-1252';
@@ -36,16 +37,29 @@ function unzipped(bytes: Buffer, name: string): Buffer {
   }
 }
 
-/** Throws UsageError for an archive. @param name of the file in messages */
-export function scriptText(content: Buffer, name: string): ScriptText {
+function unicodeOf(bytes: Buffer): string | undefined {
+  try {
+    return decodeText(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Throws UsageError for an archive.
+ * @param name of the file in messages
+ * @param maker the function that was given the file
+ */
+export function scriptText(content: Buffer, name: string, maker: string): ScriptText {
   const bytes = unzipped(content, name);
   if (/^(?:PGDMP|toc\.dat)/.test(bytes.toString('latin1', 0, 7)))
     throw new UsageError(`${name} is an archive of pg_dump, not SQL; convert it with 'pg_restore --file dump.sql'`);
-  try {
-    return { text: decodeText(bytes), isGuessed: false };
-  } catch {
-    const { text, isGuessed } = inLegacyEncoding(bytes);
-    // The server gets UTF-8.
-    return { text: text.replace(CLIENT_ENCODING, ''), isGuessed };
-  }
+  const text = unicodeOf(bytes);
+  if (text !== undefined) return { text, isGuessed: false };
+  const withoutBinary = maker === 'mysql' ? withHexLiterals(bytes) : bytes;
+  const rest = unicodeOf(withoutBinary);
+  if (rest !== undefined) return { text: rest, isGuessed: false };
+  const legacy = inLegacyEncoding(withoutBinary);
+  // The server gets UTF-8.
+  return { ...legacy, text: legacy.text.replace(CLIENT_ENCODING, '') };
 }
