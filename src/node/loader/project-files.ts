@@ -6,6 +6,7 @@ import type { LowerDirectory, LowerEntry } from '../../sim/disk/tree.js';
 import { loading } from '../../sim/guard/gate.js';
 import { isEnvFile, variablesIn } from '../env-files.js';
 import { isWithin } from './places.js';
+import type { Manner } from './resolution.js';
 
 /** What tools write while they run. A program that listed these would differ from run to run. */
 const CHANGING = /^(?:\.git|\.kelpie-dst|kelpie-dst-failures)$/;
@@ -23,6 +24,21 @@ let pathsProbed: Set<string> | undefined;
 
 /** From now on, the result gets the real paths of the directories that programs list, and of what they look for in vain. */
 export const noteProbedPaths = (): ReadonlySet<string> => (pathsProbed ??= new Set());
+
+/** The search for a module, with real paths. */
+export interface Lookup {
+  readonly specifier: string;
+  readonly from: string;
+  readonly manner: Manner;
+  readonly found: string | undefined;
+}
+
+let lookups: Lookup[] | undefined;
+
+/** From now on, the result gets each search for a module. */
+export const noteLookups = (): readonly Lookup[] => (lookups ??= []);
+
+export const noteLookup = (lookup: Lookup): void => void lookups?.push(lookup);
 
 export function readProjectFile(real: string): Buffer {
   filesRead.add(real);

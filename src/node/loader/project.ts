@@ -6,7 +6,7 @@ import { Declarations } from './declarations.js';
 import { library } from './libraries.js';
 import { type ModuleFile, moduleFile } from './module-file.js';
 import { isWithin, Places } from './places.js';
-import { ProjectFiles, readProjectFile } from './project-files.js';
+import { noteLookup, ProjectFiles, readProjectFile } from './project-files.js';
 import { type Failure, type Manner, Resolution } from './resolution.js';
 import { TransformCache } from './transform-cache.js';
 import type { CompilerOptions } from './typescript.js';
@@ -82,7 +82,9 @@ export class Project {
       // Packages take the path of their caller from a stack trace, where it is real.
       const isReal = isWithin(specifier, this.places.root);
       const wanted = posix.isAbsolute(specifier) ? (this.places.real(specifier) ?? (isReal ? specifier : undefined)) : specifier;
-      const found = wanted === undefined ? undefined : this.#resolution.find(wanted, this.#real(from), manner);
+      if (wanted === undefined) return undefined;
+      const found = this.#resolution.find(wanted, this.#real(from), manner);
+      noteLookup({ specifier: wanted, from: this.#real(from), manner, found });
       return found === undefined ? undefined : this.places.seen(found);
     });
   }

@@ -22,9 +22,8 @@ await runProgram<MigrationData>(order, async () => {
       lockstep.ask('begin', { scripts: [] });
       new Sessions(product, lockstep, running).listen(order.port);
     },
-    data: (inputs, caveats) => ({
+    data: (caveats) => ({
       image: lockstep?.ask('image'),
-      inputs,
       // The others are about the run of the program, and not about what it leaves.
       caveats: caveats.filter(({ id }) => LASTING_CAVEATS.test(id)),
     }),

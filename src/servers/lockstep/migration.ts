@@ -1,51 +1,69 @@
 /** The data that a schema program leaves in a real server. It is kept in the thread, on disk and in case files. */
-import { relative, resolve } from 'node:path';
+import { realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Caveat, ServerAnswers } from '../../core/run.js';
-import { cachedData, type FileTree } from '../schema/data-cache.js';
-import { digestOf } from '../schema/inputs.js';
+import { digestOf, type Input, inputsOf } from '../schema/inputs.js';
+import { cachedProgramData, jsonInTree, type ProgramData, treeOfJson } from '../schema/program-cache.js';
 import { type Place, type PreparedProgram, prepareProgram } from '../schema/program.js';
 import type { SchemaProgram } from '../schema/schema.js';
 import { cacheDirectory } from './bridge.js';
 import type { Product } from './product.js';
-import { savedAnswer, sealed } from './saved-answers.js';
+import { hasSavedAnswers, savedAnswer, sealed } from './saved-answers.js';
 
 const ENTRY = 'migrated.json';
 
 /** What the thread posts. */
 export interface MigrationData {
   readonly image: unknown;
-  readonly inputs: readonly string[];
   readonly caveats: readonly Caveat[];
 }
 
-/** With paths that are the same on another machine. */
-interface Kept extends Omit<MigrationData, 'inputs'> {
-  readonly digests: readonly (readonly [path: string, digest: string])[];
-}
-
-export interface Migrated extends Kept {
+export interface Migrated extends MigrationData {
   readonly answers: () => ServerAnswers;
 }
 
-/** By the options. To read the lock file takes too long for every run. */
+interface Kept {
+  /** Of the `MigrationData`. */
+  readonly json: string;
+  readonly inputs: readonly Input[];
+  readonly key: string;
+}
+
+/** As cases of 0.4.0 have it. */
+interface FormerData extends MigrationData {
+  readonly digests: readonly (readonly [path: string, digest: string])[];
+}
+
+/** By the options. To read the inputs takes too long for every run. */
 const known = new Map<string, Migrated>();
 
-const keptIn = (json: string): Kept => JSON.parse(json) as Kept;
-const jsonIn = (tree: FileTree): string => new TextDecoder().decode(tree.get(ENTRY));
+function keptInCase(program: PreparedProgram): Kept | undefined {
+  const list = savedAnswer(program.key);
+  if (list === undefined) return undefined;
+  const inputs = JSON.parse(list) as readonly Input[];
+  const key = program.keyWith(inputs);
+  const json = savedAnswer(key);
+  return json === undefined ? undefined : { json, inputs, key };
+}
 
-async function keptJson(product: Product, program: PreparedProgram, { directory }: Place): Promise<string> {
-  const isCurrent = (json: string): boolean =>
-    keptIn(json).digests.every(([path, digest]) => digestOf(resolve(directory, path)) === digest);
-  const saved = savedAnswer(program.key);
-  if (saved !== undefined && isCurrent(saved)) return saved;
+function keptInFormerCase(program: PreparedProgram, place: Place): Kept | undefined {
+  const former = hasSavedAnswers() ? savedAnswer(program.formerKey()) : undefined;
+  if (former === undefined) return undefined;
+  const { digests, ...data } = JSON.parse(former) as FormerData;
+  const directory = realpathSync(place.directory);
+  if (digests.some(([path, digest]) => digestOf(resolve(directory, path)) !== digest)) return undefined;
+  const inputs = inputsOf({ lookups: [], paths: digests.map(([path]) => resolve(directory, path)) }, program.project);
+  return { json: JSON.stringify(data), inputs, key: program.keyWith(inputs) };
+}
 
-  const migrate = async (): Promise<FileTree> => {
+async function keptOnDisk(program: PreparedProgram, product: Product): Promise<Kept> {
+  const migrate = async (): Promise<ProgramData> => {
     const thread = new URL('./migration-thread.js', import.meta.url);
-    const { inputs, ...data } = await program.run<MigrationData>(thread, { productUrl: product.moduleUrl.href });
-    const kept: Kept = { ...data, digests: inputs.map((path) => [relative(directory, path), digestOf(path)]) };
-    return new Map([[ENTRY, Buffer.from(JSON.stringify(kept))]]);
+    const { data, inputs } = await program.run<MigrationData>(thread, { productUrl: product.moduleUrl.href });
+    return { data: treeOfJson(ENTRY, JSON.stringify(data)), inputs };
   };
-  return jsonIn(await cachedData(cacheDirectory(), [directory, program.key], migrate, (tree) => isCurrent(jsonIn(tree))));
+  const { data, inputs, key } = await cachedProgramData(cacheDirectory(), product.name, program, migrate);
+  return { json: jsonInTree(ENTRY, data), inputs, key };
 }
 
 /** Throws UsageError if the program fails. */
@@ -55,8 +73,9 @@ export async function migrated(product: Product, schema: SchemaProgram, place: P
   if (earlier !== undefined) return earlier;
 
   const program = prepareProgram(schema, place, { DATABASE_URL: product.urlOf(`${place.host}:${place.port}`) });
-  const json = await keptJson(product, program, place);
-  const result: Migrated = { ...keptIn(json), answers: () => Object.fromEntries([sealed(program.key, json)]) };
+  const { json, inputs, key } = keptInCase(program) ?? keptInFormerCase(program, place) ?? (await keptOnDisk(program, product));
+  const answers = (): ServerAnswers => Object.fromEntries([sealed(program.key, JSON.stringify(inputs)), sealed(key, json)]);
+  const result: Migrated = { ...(JSON.parse(json) as MigrationData), answers };
   known.set(options, result);
   return result;
 }

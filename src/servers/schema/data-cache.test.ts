@@ -1,6 +1,7 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { cachedData } from './data-cache.js';
 
@@ -24,4 +25,16 @@ test('makes the data once for equal inputs, and again if the file is damaged or 
   const file = join(directory, readdirSync(directory)[0] ?? '');
   writeFileSync(file, 'damaged');
   expect([await madeAfter(directory, 'a'), await madeAfter(directory, 'b'), await madeAfter(join(file, 'below'), 'a')]).toEqual([2, 3, 4]);
+});
+
+test('an entry is encrypted, and the plain ones of earlier versions are removed', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'kelpie-dst-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'earlier.gz'), '');
+  await cachedData(directory, ['madeUpKey'], async () => new Map([['admins', Buffer.from('madeUpKey')]]));
+  const [name = '', ...others] = readdirSync(directory);
+  const content = readFileSync(join(directory, name));
+  expect(others).toEqual([]);
+  expect(content.includes('madeUpKey')).toBe(false);
+  for (const start of [0, 16]) expect(() => gunzipSync(content.subarray(start))).toThrow('header');
 });

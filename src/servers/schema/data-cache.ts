@@ -1,5 +1,8 @@
-/** Data directories and the edited binary on disk, by a hash of what they were made from. A cache that is missing, damaged or not writable only costs time. */
-import { createHash, randomUUID } from 'node:crypto';
+/**
+ * Data directories and the edited binary on disk, found and encrypted by what they were made from. CI systems share caches, and a schema may seed
+ * credentials, which only those who have them can read back. A cache that is missing, damaged or not writable only costs time.
+ */
+import { createCipheriv, createDecipheriv, createHash, randomBytes, randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -9,9 +12,13 @@ export type FileTree = ReadonlyMap<string, Uint8Array | undefined>;
 
 /** Raise it when the same inputs give other data, such as after a change of the settings, the setup or the edits. */
 const FORMAT = 1;
-/** Files of about 3 MB. Those that were used last are kept. */
-const ENTRIES_MAX = 32;
+/** Files of up to about 3 MB. Those that were used last are kept. */
+const ENTRIES_MAX = 48;
 const LENGTH_BYTES = 4;
+const CIPHER = 'aes-256-ctr';
+const COUNTER_BYTES = 16;
+/** The entries of versions before 0.5.0, which are not encrypted. */
+const PLAIN_ENDING = '.gz';
 
 /** The path, and for a file where its content lies. Files with equal contents share it, as most in the template databases do. */
 type IndexEntry = readonly [path: string, at?: number, length?: number];
@@ -49,11 +56,26 @@ function unpack(packed: Buffer): FileTree {
   );
 }
 
-function read(file: string): FileTree | undefined {
+/** The name of an entry, and the key of its content. Neither tells the other. */
+function entryOf(directory: string, inputs: readonly string[]): { readonly file: string; readonly key: Buffer } {
+  const digest = sha256(JSON.stringify([FORMAT, ...inputs]));
+  return { file: join(directory, `${sha256(`name ${digest}`)}.data`), key: Buffer.from(sha256(`key ${digest}`), 'hex') };
+}
+
+function encrypted(key: Buffer, content: Buffer): Buffer {
+  const counter = randomBytes(COUNTER_BYTES);
+  return Buffer.concat([counter, createCipheriv(CIPHER, key, counter).update(content)]);
+}
+
+const decrypted = (key: Buffer, content: Buffer): Buffer =>
+  createDecipheriv(CIPHER, key, content.subarray(0, COUNTER_BYTES)).update(content.subarray(COUNTER_BYTES));
+
+export function readCached(directory: string, inputs: readonly string[]): FileTree | undefined {
+  const { file, key } = entryOf(directory, inputs);
   let tree: FileTree | undefined;
   try {
     // The checksum of gzip finds damage.
-    tree = unpack(gunzipSync(readFileSync(file), { chunkSize: 1 << 20 }));
+    tree = unpack(gunzipSync(decrypted(key, readFileSync(file)), { chunkSize: 1 << 20 }));
     utimesSync(file, new Date(), new Date());
   } catch {
     // Without the tree it is made again.
@@ -61,33 +83,35 @@ function read(file: string): FileTree | undefined {
   return tree;
 }
 
-function write(directory: string, file: string, packed: Buffer): void {
+function prune(directory: string): void {
+  const paths = readdirSync(directory).map((name) => join(directory, name));
+  const isPlain = (path: string): boolean => path.endsWith(PLAIN_ENDING);
+  const entries = paths.filter((path) => !isPlain(path)).map((path) => ({ path, usedMs: statSync(path).mtimeMs }));
+  const unused = entries.sort((a, b) => b.usedMs - a.usedMs).slice(ENTRIES_MAX);
+  for (const path of [...paths.filter(isPlain), ...unused.map((one) => one.path)]) rmSync(path, { force: true });
+}
+
+/** Returns the tree as `readCached` would. */
+export function writeCached(directory: string, inputs: readonly string[], tree: FileTree): FileTree {
+  const { file, key } = entryOf(directory, inputs);
+  const packed = pack(tree);
+  // Other threads may write the same file, or read it.
+  const unfinished = `${file}.${randomUUID()}`;
   try {
     mkdirSync(directory, { recursive: true });
-    // Other threads may write the same file, or read it.
-    const unfinished = `${file}.${randomUUID()}`;
-    writeFileSync(unfinished, gzipSync(packed, { level: 1 }));
-    renameSync(unfinished, file);
-    const entries = readdirSync(directory).map((name) => ({
-      path: join(directory, name),
-      usedMs: statSync(join(directory, name)).mtimeMs,
-    }));
-    for (const { path } of entries.sort((a, b) => b.usedMs - a.usedMs).slice(ENTRIES_MAX)) rmSync(path, { force: true });
+    try {
+      writeFileSync(unfinished, encrypted(key, gzipSync(packed, { level: 1 })));
+      renameSync(unfinished, file);
+    } finally {
+      rmSync(unfinished, { force: true });
+    }
+    prune(directory);
   } catch {
     // The next thread makes the data again.
   }
+  return unpack(packed);
 }
 
-export async function cachedData(
-  directory: string,
-  inputs: readonly string[],
-  make: () => Promise<FileTree>,
-  isCurrent?: (cached: FileTree) => boolean,
-): Promise<FileTree> {
-  const file = join(directory, `${sha256(JSON.stringify([FORMAT, ...inputs]))}.gz`);
-  const cached = read(file);
-  if (cached !== undefined && isCurrent?.(cached) !== false) return cached;
-  const packed = pack(await make());
-  write(directory, file, packed);
-  return unpack(packed);
+export async function cachedData(directory: string, inputs: readonly string[], make: () => Promise<FileTree>): Promise<FileTree> {
+  return readCached(directory, inputs) ?? writeCached(directory, inputs, await make());
 }

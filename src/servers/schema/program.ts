@@ -3,15 +3,17 @@
  * thread can have only one simulation at a time, so that one gets another thread, which calls `run-program.ts`.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { ProgramOptions } from '../../core/environment.js';
 import { serverError } from '../../core/real-servers.js';
 import { UsageError } from '../../core/usage-error.js';
 import { pathOf } from '../../node/loader/commonjs.js';
 import { projectFolder } from '../../node/loader/project-folder.js';
+import { isTyped } from '../../node/loader/resolution.js';
+import { loading } from '../../sim/guard/gate.js';
 import { SHAPES } from '../../simulation/host-options.js';
-import { digestOf } from './inputs.js';
+import { digestOf, type Input, inputsOf, keyOfInputs, type Reads } from './inputs.js';
 import { existingPath, type SchemaOwner, type SchemaProgram } from './schema.js';
 import { resultOfThread } from './thread.js';
 
@@ -29,14 +31,25 @@ export interface ProgramOrder extends Pick<Place, 'host' | 'port'> {
   readonly options: ProgramOptions;
 }
 
-export type ProgramResult<Data> = { readonly data: Data } | { readonly problem: string } | { readonly serverProblem: string };
+export type ProgramResult<Data> =
+  | { readonly data: Data; readonly reads: Reads }
+  | { readonly problem: string }
+  | { readonly serverProblem: string };
 
 export interface PreparedProgram {
-  /** Of what the result is known to depend on before the program has run. It is the same on another machine. */
+  /** Of what the result is known to depend on before the program has run. Like the other keys, it is the same on another machine. */
   readonly key: string;
+  /** The directory of its package.json. */
+  readonly project: string;
+  /** Of all that the result depends on. Reads real files. */
+  keyWith(inputs: readonly Input[]): string;
+  /** The key of the data in cases of 0.4.0. Reads real files. */
+  formerKey(): string;
   /** Throws UsageError if the program fails. @param more what the thread gets besides the `ProgramOrder` */
-  run<Data>(thread: URL, more: object): Promise<Data>;
+  run<Data>(thread: URL, more: object): Promise<{ readonly data: Data; readonly inputs: readonly Input[] }>;
 }
+
+const hashOf = (parts: readonly unknown[]): string => createHash('sha256').update(JSON.stringify(parts)).digest('hex');
 
 function filesBelow(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
@@ -45,7 +58,7 @@ function filesBelow(path: string): readonly string[] {
     .flatMap((name) => filesBelow(join(path, name)));
 }
 
-/** It stands for the versions of all packages. In a monorepo it lies above the project. */
+/** In a monorepo it lies above the project. */
 function lockFileAbove(directory: string): string {
   const file = LOCK_FILES.map((name) => join(directory, name)).find((path) => existsSync(path));
   if (file !== undefined) return readFileSync(file, 'utf8');
@@ -71,6 +84,8 @@ export function prepareProgram(schema: SchemaProgram, place: Place, address: Rea
   const { program, files = [], args = [], env, modules, addons = [] } = schema;
   const path = entryOf(program, place);
   const project = projectFolder(dirname(path));
+  // The loader reports paths without links.
+  const realProject = realpathSync(project);
   const copied = [files].flat().flatMap((given) => filesBelow(existingPath(given, place)));
   const options = {
     args,
@@ -79,16 +94,22 @@ export function prepareProgram(schema: SchemaProgram, place: Place, address: Rea
     env: { ...address, ...env },
     files: Object.fromEntries(copied.map((file) => [relative(project, file).replaceAll('\\', '/'), readFileSync(file)])),
   };
-  const inputs = [schema, address, lockFileAbove(project), digestOf(join(project, 'tsconfig.json')), options.files];
   const order: ProgramOrder = { path, options, host: place.host, port: place.port };
+  const key = hashOf([schema, address, options.files, relative(project, path).replaceAll('\\', '/')]);
+  const tsconfig = join(realProject, 'tsconfig.json');
 
   return {
-    key: createHash('sha256').update(JSON.stringify(inputs)).digest('hex'),
-    async run<Data>(thread: URL, more: object): Promise<Data> {
+    key,
+    project: realProject,
+    keyWith: (inputs) => loading(() => keyOfInputs(key, inputs, realProject)),
+    formerKey: () => hashOf([schema, address, lockFileAbove(project), digestOf(tsconfig), options.files]),
+    async run<Data>(thread: URL, more: object) {
       const result = await resultOfThread<ProgramResult<Data>>(thread, { ...order, ...more });
       if ('serverProblem' in result) throw serverError(result.serverProblem);
       if ('problem' in result) throw new UsageError(`the schema program '${program}' of ${place.maker}() ${result.problem}`);
-      return result.data;
+      const { lookups, paths } = result.reads;
+      const settings = paths.some(isTyped) ? [tsconfig] : [];
+      return { data: result.data, inputs: inputsOf({ lookups, paths: [...paths, ...settings] }, realProject) };
     },
   };
 }

@@ -4,8 +4,7 @@ import { isServerError } from '../../core/real-servers.js';
 import type { Caveat } from '../../core/run.js';
 import { withoutSecrets } from '../../core/secrets/known-secrets.js';
 import { messageOf } from '../../core/values.js';
-import { noteProbedPaths, projectFilesRead } from '../../node/loader/project-files.js';
-import { isPackaged } from '../../node/loader/resolution.js';
+import { noteLookups, noteProbedPaths, projectFilesRead } from '../../node/loader/project-files.js';
 import { simulation } from '../../node/simulation.js';
 import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
 import { simulate } from '../../sim/simulate.js';
@@ -23,8 +22,8 @@ export const SETUP_OFFSET_MICROS = SETUP_MICROS - WALL_EPOCH_MICROS;
 export interface MigratedServer<Data> {
   /** The program of its host. */
   readonly serve: () => void;
-  /** Called after the run. @param inputs the files of the project that the program has read or looked for */
-  data(inputs: readonly string[], caveats: readonly Caveat[]): Data;
+  /** Called after the run. */
+  data(caveats: readonly Caveat[]): Data;
 }
 
 async function migrate<Data>(
@@ -32,6 +31,7 @@ async function migrate<Data>(
   start: () => Promise<MigratedServer<Data>>,
 ): Promise<ProgramResult<Data>> {
   const probed = noteProbedPaths();
+  const lookups = noteLookups();
   const migrated = await start();
   let printed: readonly string[] = [];
   let code: number | undefined;
@@ -45,13 +45,7 @@ async function migrate<Data>(
   });
   const { run } = await simulate(plainCase(scenario), { scenario, faults: [] });
   if (run.verdict === 'pass' && code === 0) {
-    // The lock file stands for the packages.
-    return {
-      data: migrated.data(
-        [...projectFilesRead(), ...probed].filter((one) => !isPackaged(one)),
-        run.caveats ?? [],
-      ),
-    };
+    return { data: migrated.data(run.caveats ?? []), reads: { lookups, paths: [...projectFilesRead(), ...probed] } };
   }
   const reason = run.violations[0]?.seen ?? run.reason ?? `exit code ${code}`;
   const output = withoutSecrets([`has not exited with 0: ${reason}`, ...printed.slice(-LINES_MAX)].join('\n'));

@@ -2,7 +2,6 @@
 import net from 'node:net';
 import { workerData } from 'node:worker_threads';
 import { currentProcess } from '../../../node/process/current-process.js';
-import { withInputs } from '../../schema/inputs.js';
 import type { ProgramOrder } from '../../schema/program.js';
 import { runProgram, SETUP_OFFSET_MICROS } from '../../schema/run-program.js';
 import type { Build } from '../binary/builds.js';
@@ -24,6 +23,6 @@ await runProgram(order, async () => {
       database.serve(currentProcess('postgres()'), listener);
       listener.listen(order.port);
     },
-    data: (inputs) => withInputs(finishSetup(cluster, new InstantWorld()), inputs),
+    data: () => finishSetup(cluster, new InstantWorld()),
   };
 });

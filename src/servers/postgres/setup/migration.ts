@@ -1,11 +1,12 @@
 /** A schema program as the setup of a cluster. */
-import { hasSameInputs } from '../../schema/inputs.js';
+import { cachedProgramData, type ProgramData } from '../../schema/program-cache.js';
 import { type Place, prepareProgram } from '../../schema/program.js';
 import type { SchemaProgram } from '../../schema/schema.js';
+import { cacheOf } from '../binary/builds.js';
 import type { FileTree } from '../engine/files.js';
 import type { Setup } from './scripts.js';
 
-/** By the options. To read the lock file takes too long for every run. */
+/** By the options. To read the copied files takes too long for every run. */
 const setups = new Map<string, Setup>();
 
 function newSetup(schema: SchemaProgram, place: Place): Setup {
@@ -19,8 +20,11 @@ function newSetup(schema: SchemaProgram, place: Place): Setup {
   });
   return {
     key: place.directory + program.key,
-    isCurrent: hasSameInputs,
-    apply: (empty, _cluster, build) => program.run<FileTree>(new URL('./migration-thread.js', import.meta.url), { build, empty }),
+    async dataAfter(empty, _cluster, build) {
+      const thread = new URL('./migration-thread.js', import.meta.url);
+      const run = async (): Promise<ProgramData> => program.run<FileTree>(thread, { build, empty: await empty() });
+      return (await cachedProgramData(cacheOf(build), build.version, program, run)).data;
+    },
   };
 }
 

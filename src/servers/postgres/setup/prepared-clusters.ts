@@ -40,7 +40,7 @@ export class PreparedCluster {
   #dataAfter(setup: Setup): Promise<FileTree> {
     const [build, cluster] = [this.#build, this.cluster];
     const empty = (): Promise<FileTree> => cachedData(cacheOf(build), [build.version], () => initdb(build));
-    return cachedData(cacheOf(build), [build.version, setup.key], async () => setup.apply(await empty(), cluster, build), setup.isCurrent);
+    return setup.dataAfter(empty, cluster, build);
   }
 
   #open(data: FileTree): () => void {

@@ -2,7 +2,8 @@
 import { UsageError } from '../../../core/usage-error.js';
 import { messageOf } from '../../../core/values.js';
 import { MAIN_DATABASE, nameOfMainDatabase, SCHEMA_TEMPLATE } from '../accounts.js';
-import type { Build } from '../binary/builds.js';
+import { cachedData } from '../../schema/data-cache.js';
+import { type Build, cacheOf } from '../binary/builds.js';
 import { DirectSession, identifier } from '../direct-session.js';
 import type { Cluster } from '../engine/cluster.js';
 import type { FileTree } from '../engine/files.js';
@@ -14,10 +15,8 @@ import { scriptError } from './script-error.js';
 export interface Setup {
   /** What the result is known to depend on before it is made. */
   readonly key: string;
-  /** Whether a cached result with that key still fits. */
-  readonly isCurrent?: (data: FileTree) => boolean;
-  /** @param cluster one that it may use. */
-  apply(empty: FileTree, cluster: Cluster, build: Build): FileTree | Promise<FileTree>;
+  /** From the cache on disk, if that has it. @param cluster one that it may use. */
+  dataAfter(empty: () => Promise<FileTree>, cluster: Cluster, build: Build): Promise<FileTree>;
 }
 
 /** Each costs another attempt. */
@@ -68,7 +67,13 @@ function applyScripts(scripts: readonly SplitScript[], roles: readonly string[],
   return finishSetup(cluster, world);
 }
 
-export const scriptSetup = (scripts: readonly Script[]): Setup => ({
-  key: JSON.stringify(scripts.map(({ sql }) => sql)),
-  apply: (empty, cluster) => applyScripts(withQueries(scripts), [], empty, cluster),
-});
+export function scriptSetup(scripts: readonly Script[]): Setup {
+  const key = JSON.stringify(scripts.map(({ sql }) => sql));
+  return {
+    key,
+    dataAfter(empty, cluster, build) {
+      const apply = async (): Promise<FileTree> => applyScripts(withQueries(scripts), [], await empty(), cluster);
+      return cachedData(cacheOf(build), [build.version, key], apply);
+    },
+  };
+}
