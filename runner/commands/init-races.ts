@@ -1,6 +1,6 @@
 /** `init --races`: a first description of a service, from what its project shows: packages, migrations, an OpenAPI document and routes. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, extname, join, relative, resolve } from 'node:path';
+import { basename, extname, join, relative, resolve, sep } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
 import { MONGOD, MYSQLD, type ServerBinary } from '../../src/servers/lockstep/programs.js';
 import { servicePackages } from './service-packages.js';
@@ -65,7 +65,7 @@ export interface FirstRaces {
 
 /** As a literal in single quotes. */
 const quoted = (text: string): string => `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
-const near = (path: string): string => quoted(`./${path.replaceAll('\\', '/')}`);
+const near = (path: string): string => quoted(`./${path.replaceAll(sep, '/')}`);
 
 function requestLines(source: string): readonly string[] {
   const routes = new Map(
@@ -91,6 +91,13 @@ function partsOf(server: Server, isFirst: boolean, options: string): Readonly<Re
   };
 }
 
+const serversOf = (packages: ReadonlySet<string>): readonly Server[] =>
+  [...DATABASES, REDIS].filter(({ clients }) => clients.some((name) => packages.has(name)));
+
+/** The programs of the real servers whose clients are among the packages. */
+export const serverBinaries = (packages: ReadonlySet<string>): readonly ServerBinary[] =>
+  serversOf(packages).flatMap(({ binary }) => binary ?? []);
+
 /** Throws UsageError if the entry module does not exist. */
 export function firstRaces(project: string, entry: string): FirstRaces {
   const real = [resolve(entry), resolve(project, entry)].find((path) => extname(path) !== '' && existsSync(path));
@@ -100,7 +107,7 @@ export function firstRaces(project: string, entry: string): FirstRaces {
   const hasSql =
     schema !== undefined &&
     (schema.endsWith('.sql') || readdirSync(join(project, schema), { recursive: true }).some((name) => String(name).endsWith('.sql')));
-  const servers = [...DATABASES, REDIS].filter(({ clients }) => clients.some((name) => packages.has(name)));
+  const servers = serversOf(packages);
   const withSchema = servers.find((server) => server.hasSql);
   const parts = servers.map((server, at) =>
     partsOf(server, at === 0, server === withSchema && hasSql ? `{ schema: { files: ${near(schema)} } }` : ''),
@@ -142,6 +149,6 @@ export function firstRaces(project: string, entry: string): FirstRaces {
     path: `${basename(real, extname(real))}.races.${real.endsWith('ts') ? 'ts' : 'js'}`,
     text: lines.join('\n'),
     needsPglite: servers.some(({ maker }) => maker === 'postgres'),
-    binaries: servers.flatMap(({ binary }) => binary ?? []),
+    binaries: serverBinaries(packages),
   };
 }

@@ -1,15 +1,16 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { projectWith } from '../../src/node/loader/fixtures/projects.js';
 import { MYSQLD } from '../../src/servers/lockstep/programs.js';
-import { racesJob, repositoryOf, STORM_JOB, workflowOf } from './init-workflow.js';
+import { racesJob, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
 
 test('packages whose paths give the same name each get a workflow, and keep it', () => {
   const root = projectWith({ '.git/HEAD': '' });
   const written = ['apps/web-api', 'apps/web/api', 'apps/web-api', 'apps/web/api'].map((directory) => {
-    const { path, text } = workflowOf(join(root, directory), repositoryOf(join(root, directory)), STORM_JOB);
+    const { path, text } = workflowOf(join(root, directory), repositoryOf(join(root, directory)), stormJob());
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
     return basename(path);
@@ -19,7 +20,7 @@ test('packages whose paths give the same name each get a workflow, and keep it',
 });
 
 test.each([
-  [STORM_JOB, 'npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found'],
+  [stormJob(), 'npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found'],
   [racesJob('shop #2.races.js'), "npx kelpie-dst races './shop #2.races.js' --budget 20m --out found"],
 ])('the workflow of $name restores the caches after the installation, and saves them after its command', (job, run) => {
   const root = projectWith({ '.git/HEAD': '', 'pnpm-lock.yaml': '' });
@@ -46,4 +47,30 @@ test('the workflow installs a real server before its command', () => {
       run: 'micromamba create -y -p ~/mysqld -c conda-forge mysql-server=8.4 && echo "KELPIE_DST_MYSQLD=$HOME/mysqld/bin/mysqld" >> "$GITHUB_ENV"',
     },
   ]);
+});
+
+test.each([
+  ["it's #1: $HOME", "it's #1: $HOME"],
+  ['#a', './#a'],
+  ['[id]*', '[[]id][*]'],
+  ['null', 'null'],
+  ['a:', 'a:'],
+  ['a\nb', 'a?b'],
+  ['"a\u2028', '"a?'],
+])('the name %j stays text', (name, glob) => {
+  const root = projectWith({ '.git/HEAD': '', [`${name}/package-lock.json`]: '' });
+  const project = join(root, name);
+  const { steps } = parse(workflowOf(project, repositoryOf(project), racesJob(`${name}.races.js`)).text).jobs.races;
+  const [install, restore, command, , upload] = steps.slice(2);
+  expect([install['working-directory'], command['working-directory']]).toEqual([name, name]);
+  expect(execFileSync('sh', ['-c', `npx() { printf %s "$3"; }; ${command.run}`], { encoding: 'utf8' })).toBe(`./${name}.races.js`);
+  expect([restore.with.path.split('\n')[0], upload.with.path]).toEqual([`${glob}/node_modules/.cache/kelpie-dst*`, `${glob}/found`]);
+});
+
+test('GitHub evaluates no expression in a name', () => {
+  const root = projectWith({ '.git/HEAD': '' });
+  const name = '${{ github.ref }}';
+  const { text } = workflowOf(join(root, name), repositoryOf(root), racesJob(`${name}.races.js`));
+  expect(text).not.toContain(name);
+  expect(parse(text).jobs.races.steps[4]['working-directory']).toBe("${{ '${{' }} github.ref }}");
 });

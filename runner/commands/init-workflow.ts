@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { toolCommand } from '../../reports/shell-command.js';
 import { installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
+import { expressionString, globOf, withoutExpressions, yamlOf } from './workflow-text.js';
 
 interface PackageManager {
   readonly lock: string;
@@ -53,20 +54,19 @@ export function repositoryOf(project: string): Repository {
   return { root, manager: { ...NPM, install: 'npm install' }, installIn: project };
 }
 
-/** A JSON string is also a YAML string. */
-const yaml = (text: string): string => (/^[a-z][\w./-]*$/i.test(text) ? text : JSON.stringify(text));
-/** For a string that begins with a letter. */
-const yamlLine = (text: string): string => (/: | #|\n/.test(text) ? JSON.stringify(text) : text);
+const yamlText = (text: string): string => yamlOf(withoutExpressions(text));
 
 const pathOf = (name: string, root: string): string => join(root, '.github', 'workflows', `${name}.yml`);
 
 /** `apps/web-api` and `apps/web/api` would have the same name, so the later one gets a number. */
 function nameOf(kind: string, directory: string, root: string): string {
   const flat = (path: string): string => `${kind}-${path.replace(UNSAFE_IN_NAME, '-')}`;
+  const unquoted = (yaml: string): string => yaml.replace(/^"|"$/g, '');
   const isOfOther = (path: string): boolean =>
     existsSync(path) &&
-    [...readFileSync(path, 'utf8').matchAll(/working-directory: "?([^"\r\n]+)/g)].some(
-      ([, other = '']) => other !== directory && flat(other) === flat(directory),
+    [...readFileSync(path, 'utf8').matchAll(/working-directory: (.+)/g)].some(
+      ([, other = '']) =>
+        ![directory, JSON.stringify(directory), yamlText(directory)].includes(other) && flat(unquoted(other)) === flat(directory),
     );
   let name = flat(directory);
   for (let nth = 2; isOfOther(pathOf(name, root)); nth++) name = `${flat(directory)}-${nth}`;
@@ -80,15 +80,16 @@ export interface Job {
   readonly comment: string;
   readonly command: string;
   /** The real servers that it needs. */
-  readonly binaries?: readonly ServerBinary[];
+  readonly binaries: readonly ServerBinary[];
 }
 
-export const STORM_JOB: Job = {
+export const stormJob = (binaries: readonly ServerBinary[] = []): Job => ({
+  binaries,
   workflow: 'simulation',
   name: 'storm',
   comment: 'Runs all simulations with new seeds for every commit. A failure names the seed that repeats it.',
   command: 'npx kelpie-dst storm --seeds 1000 --budget 20m --from-git --out found',
-};
+});
 
 /** Each description gets a workflow of its own. @param description its file name */
 export const racesJob = (description: string, binaries: readonly ServerBinary[] = []): Job => ({
@@ -101,14 +102,15 @@ export const racesJob = (description: string, binaries: readonly ServerBinary[] 
 
 /** Compiled modules, prepared databases and graphs of specs. The arguments are relative to the repository. */
 function cachePaths(project: string, installIn: string, manager: PackageManager): string {
-  const packages = [project, installIn].map((directory) => posix.join(directory, 'node_modules'));
+  const below = (directory: string, glob: string): string => (directory === '' ? glob : `${withoutExpressions(globOf(directory))}/${glob}`);
+  const packages = [project, installIn].map((directory) => below(directory, 'node_modules'));
   // The databases lie beside the real path of PGlite.
-  if (manager.pgliteIn !== undefined) packages.push(posix.join(installIn, manager.pgliteIn));
+  if (manager.pgliteIn !== undefined) packages.push(below(installIn, manager.pgliteIn));
   const paths = [...new Set(packages)].map((directory) => `${directory}/.cache/kelpie-dst*`);
   return ['|', ...paths, '~/.cache/kelpie-dst'].join('\n            ');
 }
 
-function serverSteps({ binaries = [] }: Job): string {
+function serverSteps({ binaries }: Job): string {
   if (binaries.length === 0) return '';
   const installs = binaries
     .map(installationOf)
@@ -123,10 +125,12 @@ export function workflowOf(
   job: Job,
 ): { readonly path: string; readonly text: string } {
   const fromRoot = (directory: string): string => relative(root, directory).replaceAll(sep, '/');
-  const workingIn = (directory: string): string => (directory === root ? '' : `\n        working-directory: ${yaml(fromRoot(directory))}`);
+  const workingIn = (directory: string): string =>
+    directory === root ? '' : `\n        working-directory: ${yamlText(fromRoot(directory))}`;
   const name = project === root ? job.workflow : nameOf(job.workflow, fromRoot(project), root);
   const paths = cachePaths(fromRoot(project), fromRoot(installIn), manager);
-  const key = `kelpie-dst-${name}-\${{ hashFiles('${posix.join(fromRoot(installIn), manager.lock).replaceAll("'", "''")}') }}-`;
+  const lock = globOf(posix.join(fromRoot(installIn), manager.lock));
+  const key = `kelpie-dst-${name}-\${{ hashFiles(${expressionString(lock)}) }}-`;
   const text = `# ${job.comment}
 name: ${name}
 on: [push, pull_request]
@@ -149,19 +153,19 @@ jobs:
       - uses: actions/cache/restore@v5
         with:
           path: ${paths}
-          key: ${yamlLine(`${key}\${{ github.sha }}`)}
-          restore-keys: ${yamlLine(key)}
-      - run: ${yamlLine(job.command)}${workingIn(project)}
+          key: ${yamlOf(`${key}\${{ github.sha }}`)}
+          restore-keys: ${yamlOf(key)}
+      - run: ${yamlText(job.command)}${workingIn(project)}
       - uses: actions/cache/save@v5
         if: \${{ !cancelled() }}
         with:
           path: ${paths}
-          key: ${yamlLine(`${key}\${{ github.sha }}`)}
+          key: ${yamlOf(`${key}\${{ github.sha }}`)}
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: ${job.name}
-          path: ${yaml(posix.join(fromRoot(project), 'found'))}
+          path: ${yamlText(globOf(posix.join(fromRoot(project), 'found')))}
 `;
   return { path: pathOf(name, root), text };
 }

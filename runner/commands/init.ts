@@ -12,8 +12,11 @@ import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { findProgram, installationOf, type ServerBinary } from '../../src/servers/lockstep/programs.js';
 import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
 import { once } from './flags.js';
-import { firstRaces } from './init-races.js';
-import { racesJob, repositoryOf, STORM_JOB, workflowOf } from './init-workflow.js';
+import { missingText, type Source } from './init-missing.js';
+import { firstRaces, serverBinaries } from './init-races.js';
+import { type Job, racesJob, type Repository, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
+import { servicePackages } from './service-packages.js';
+import { exact } from '../../src/core/secrets/exact-text.js';
 
 const SIMULATION = `import { type HostContext, simulation } from 'kelpie-dst';
 
@@ -50,6 +53,7 @@ as in node_modules/kelpie-dst/docs/simulations/test-runners.md.
 interface Manifest {
   readonly version?: string;
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
 
@@ -84,33 +88,76 @@ function installCommands(binary: ServerBinary): Promise<readonly string[]> {
   );
 }
 
-async function initRaces(directory: string, entry: string): Promise<string> {
-  const { dependencies, devDependencies } = manifestOf(directory);
-  const packages = Object.keys({ ...dependencies, ...devDependencies });
-  const { path, text, needsPglite, binaries } = firstRaces(resolve(directory), entry);
+function packagesOf(directory: string): Readonly<Record<string, string>> {
+  const { dependencies, devDependencies, optionalDependencies } = manifestOf(directory);
+  return { ...dependencies, ...optionalDependencies, ...devDependencies };
+}
+
+/** In a workspace, the root may list it. */
+function sourceOf(project: string, { installIn }: Repository): Source | undefined {
+  for (const directory of [project, installIn].filter((one) => existsSync(join(one, 'package.json')))) {
+    const version = packagesOf(directory)['kelpie-dst'];
+    if (typeof version === 'string') return { directory, version };
+  }
+  return undefined;
+}
+
+interface Preparation {
+  /** What a fresh runner would lack. */
+  readonly missing: string;
+  /** They lead to the project, and install what it lacks. */
+  readonly commands: readonly string[];
+}
+
+/** Call it after writing the workflow. @param packages those to install besides kelpie-dst */
+function preparationOf(folder: string, job: Job, workflow: string, packages: readonly string[]): Preparation {
+  const project = resolve(folder);
+  const repository = repositoryOf(project);
+  const source = sourceOf(project, repository);
+  const isInstalled = source !== undefined;
+  // The package is in no registry, so a project without it gets a tarball of the copy that is running.
+  const tarball = `./kelpie-dst-${manifestOf(packageRoot()).version}.tgz`;
+  const added = isInstalled ? packages : [tarball, ...packages];
   const commands = [
-    ...(resolve(directory) === process.cwd() ? [] : [shellCommand(['cd', pathWord(directory)])]),
-    ...(needsPglite && !packages.includes('@electric-sql/pglite') ? [INSTALL] : []),
-    ...(await Promise.all(binaries.map(installCommands))).flat(),
-    toolCommand('races', `./${path}`),
+    ...(project === process.cwd() ? [] : [['cd', pathWord(folder)]]),
+    ...(isInstalled ? [] : [['npm', 'pack', '--silent', packageRoot()]]),
+    ...(added.length === 0 ? [] : [[...repository.manager.add, ...added]]),
   ];
-  const advice = path.endsWith('.ts') ? buildAdvice(directory, JSON.stringify(path)) : '';
+  return {
+    missing: missingText({ repository, job, workflow, isInstalled, source: source ?? { directory: project, version: tarball } }),
+    commands: commands.map(shellCommand),
+  };
+}
+
+const indented = (commands: readonly string[]): string => commands.map((one) => `  ${one}\n`).join('');
+
+async function initRaces(directory: string, entry: string): Promise<string> {
+  const installed = packagesOf(directory);
   const project = resolve(directory);
-  const workflow = workflowOf(project, repositoryOf(project), racesJob(path, binaries));
+  const { path, text, needsPglite, binaries } = firstRaces(project, entry);
+  const advice = path.endsWith('.ts') ? buildAdvice(directory, JSON.stringify(path)) : '';
+  const job = racesJob(path, binaries);
+  const workflow = workflowOf(project, repositoryOf(project), job);
   const files = [
     { path, text },
     { ...workflow, path: relative(project, workflow.path) },
   ];
-  const lines = files.map((file) => `  ${write(join(directory, file.path), file.text)}  ${file.path}\n`);
-  return `${lines.join('')}${advice}\nComplete its requests, and try it:\n${commands.map((one) => `  ${one}\n`).join('')}`;
+  const lines = files.map((file) => `  ${write(join(directory, file.path), file.text)}  ${exact(file.path)}\n`);
+  const preparation = preparationOf(directory, job, workflow.path, []);
+  const commands = [
+    ...preparation.commands,
+    ...(needsPglite && installed['@electric-sql/pglite'] === undefined ? [INSTALL] : []),
+    ...(await Promise.all(binaries.map(installCommands))).flat(),
+    toolCommand('races', `./${path}`),
+  ];
+  return `${lines.join('')}${advice}${preparation.missing}\nComplete its requests, and try it:\n${indented(commands)}`;
 }
 
 function init(folder: string): string {
-  const { dependencies, devDependencies } = manifestOf(folder);
-  const installed = { ...dependencies, ...devDependencies };
+  const installed = packagesOf(folder);
   const project = resolve(folder);
-  const repository = repositoryOf(project);
-  const workflow = workflowOf(project, repository, STORM_JOB);
+  const job = stormJob(serverBinaries(servicePackages(project)));
+  const workflow = workflowOf(project, repositoryOf(project), job);
   const files = [
     ['sim/counter.sim.ts', SIMULATION, 'a server with a counter, and two clients'],
     ['sim/counter.test.ts', TEST, 'the same simulation as a test of Vitest'],
@@ -118,26 +165,15 @@ function init(folder: string): string {
     [relative(project, workflow.path), workflow.text, '1000 new seeds of each simulation for every commit'],
   ] as const;
   const width = Math.max(...files.map(([path]) => path.length));
-  const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${path.padEnd(width)}  ${summary}\n`);
-  // The package is in no registry, so a project without it gets a tarball of the copy that is running.
-  const hasTool = installed['kelpie-dst'] !== undefined;
-  const missing = [
-    ...(hasTool ? [] : [`./kelpie-dst-${manifestOf(packageRoot()).version}.tgz`]),
-    ...(installed['vitest'] === undefined ? ['vitest'] : []),
-  ];
-  const commands = [
-    ...(project === process.cwd() ? [] : [['cd', pathWord(folder)]]),
-    ...(hasTool ? [] : [['npm', 'pack', '--silent', packageRoot()]]),
-    ...(missing.length === 0 ? [] : [[...repository.manager.add, ...missing]]),
-    ['npx', 'kelpie-dst', 'run', '--scenario', './sim/counter.sim.ts'],
-    ['npx', 'vitest', 'run', 'sim'],
-  ];
+  const lines = files.map(([path, text, summary]) => `  ${write(join(folder, path), text)}  ${exact(path).padEnd(width)}  ${summary}\n`);
+  const { missing, commands } = preparationOf(folder, job, workflow.path, installed['vitest'] === undefined ? ['vitest'] : []);
   return [
     ...lines,
     buildAdvice(folder, '"sim" and "kelpie-dst.config.ts"'),
     installed['jest'] === undefined ? '' : JEST_ADVICE,
+    missing,
     '\nTry it:\n',
-    ...commands.map((words) => `  ${shellCommand(words)}\n`),
+    indented([...commands, toolCommand('run', '--scenario', './sim/counter.sim.ts'), 'npx vitest run sim']),
   ].join('');
 }
 

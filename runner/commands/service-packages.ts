@@ -36,14 +36,14 @@ function neededBy({ dependencies, optionalDependencies, peerDependencies, peerDe
 }
 
 /** What the project and the entry's package list, and all that those need. Development tools are followed only if the entry names them. */
-export function servicePackages(project: string, entry: string): ReadonlySet<string> {
-  const source = readFileSync(entry, 'utf8');
+export function servicePackages(project: string, entry?: string): ReadonlySet<string> {
+  const source = entry === undefined ? '' : readFileSync(entry, 'utf8');
   const tools = Object.keys({ ...manifestIn(project).devDependencies });
   const imported = tools.filter((name) => source.includes(`'${name}`) || source.includes(`"${name}`));
   const names = new Set(tools);
   const directories = new Set([
     project,
-    projectFolder(dirname(realpathSync(entry))),
+    entry === undefined ? undefined : projectFolder(dirname(realpathSync(entry))),
     ...imported.map((name) => installedAt(name, project)),
   ]);
   for (const directory of directories) {
