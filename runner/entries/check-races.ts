@@ -1,5 +1,5 @@
 /** `checkRaces`: races in a test of any runner. */
-import type { RacesReport } from '../../reports/races-report.js';
+import type { WholeRacesReport } from '../../reports/released-races-report.js';
 import { fileOfCaller } from '../../src/node/loader/entry-file.js';
 import type { RacesDefinition } from '../../src/races/definition.js';
 import type { CheckRacesOptions } from '../testing/check-races.js';
@@ -11,7 +11,11 @@ import type { CheckRacesOptions } from '../testing/check-races.js';
  * @example
  * test('the shop has no races', () => checkRaces('./shop.races.js'), 120_000);
  */
-export async function checkRaces<Setup>(races: string | RacesDefinition<Setup>, options: CheckRacesOptions = {}): Promise<RacesReport> {
+export async function checkRaces<Setup>(
+  races: string | RacesDefinition<Setup>,
+  options: CheckRacesOptions = {},
+): Promise<WholeRacesReport> {
   const test = fileOfCaller(checkRaces);
-  return (await import('../testing/check-races.js')).runRaces(races, options, test);
+  const { runRaces } = await import('../testing/check-races.js');
+  return { ...(await runRaces(races, options, test)) };
 }
