@@ -156,7 +156,7 @@ export async function readCaseFile(path: string): Promise<CaseFile> {
   }
   // The schema accepts what the type describes. They differ in `undefined`, which JSON does not have.
   const file = parsed.data as CaseFile;
-  for (const text of [file.reproduce, ...Object.keys(file.files ?? {})]) exact(text);
+  for (const named of [file.reproduce, ...Object.keys(file.files ?? {})]) exact(named);
   if (file.serverAnswers !== undefined) useSavedAnswers(file.serverAnswers);
   return { ...file, case: withoutReferences(file.case, `'${path}'`) };
 }

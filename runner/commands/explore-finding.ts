@@ -43,11 +43,11 @@ export async function keepFinding(
   const { case: run, verdict } = found;
   const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
   const file = { case: run, expected: expectedOf(verdict), reproduce, ...moduleFor(path, project, run.scenario) };
-  const unwritten = await errorOf(writeCaseFile(path, file));
+  let unwritten = await errorOf(writeCaseFile(path, file));
   // Even after an interruption: it is one run.
   const again = await runCase(run, { ...project.workers, record: true });
   const { serverAnswers } = again.run;
-  if (serverAnswers !== undefined && unwritten === undefined) await writeCaseFile(path, { ...file, serverAnswers });
+  if (serverAnswers !== undefined && unwritten === undefined) unwritten = await errorOf(writeCaseFile(path, { ...file, serverAnswers }));
   const explanation = await new Explainer(run, project.workers).explain(again);
   const outcome = { ...again, explanation, ...(await specStateOf(again, project.catalogue)), reproduce };
   if (again.run.traceHash === verdict.traceHash && again.run.verdict === verdict.verdict) return { outcome, unwritten };

@@ -140,7 +140,8 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
     const report = await search(args, { settings, project, reporting, isOver, shard, queued }, signal);
     if (args.json) printJson(jsonDocument(report));
     else printText(summaryText(report));
-    await writeReport(out, report);
+    await reporting.writes.attempt(writeReport(out, report));
+    reporting.writes.throwFirst();
     queued?.lost.throwIfAborted();
     return signal.aborted ? EXIT.interrupted : EXIT_OF_VERDICT[report.verdict];
   } finally {
@@ -166,7 +167,7 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
     share: shard ?? queued,
     async onFinding(found) {
       const finding = await reporting.save(found);
-      await writeInterim();
+      await reporting.writes.attempt(writeInterim());
       if (finding.accepted !== undefined) return;
       progress.clear();
       if (!args.json) printText(findingText(finding, colour));
@@ -177,7 +178,7 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
 
   let stoppedBecause: string | undefined;
   try {
-    await writeInterim();
+    await reporting.writes.attemptFirst(writeInterim());
     await explorer.explore();
   } catch (error) {
     if (signal.aborted) stoppedBecause = 'the command was interrupted';

@@ -19,6 +19,7 @@ import { printJson, printText } from '../output/print.js';
 import { printableStorm } from '../output/printable-reporters.js';
 import { writeStormPage } from '../pages/storm-file.js';
 import type { Command } from './command.js';
+import { LaterErrors } from '../files/later-errors.js';
 
 const REPORT_FLAGS = {
   out: {
@@ -62,11 +63,13 @@ async function reportRaces({ folders, out, scenario, verbose, json, color }: Rep
   if (scenario !== undefined || verbose)
     throw new UsageError("--scenario and --verbose are for storms, and these are shards of 'races'; leave them out");
   const { mergedReport } = await import('../campaigns/races/sharing/merged-report.js');
-  const merged = await mergedReport(folders, out);
+  const writes = new LaterErrors();
+  const merged = await mergedReport(folders, out, writes);
   const colour = wantsColour(color, process.stdout, process.env);
   const open = merged.findings.filter(({ accepted }) => accepted === undefined);
   if (json) printJson(jsonDocument(merged));
   else printText([...open.map((finding) => findingText(finding, colour)), summaryText(merged)].join(''));
+  writes.throwFirst();
   return EXIT_OF_VERDICT[merged.verdict];
 }
 

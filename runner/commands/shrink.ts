@@ -112,11 +112,12 @@ async function shrinkWhat(args: ShrinkArguments, signal: AbortSignal): Promise<n
       : await explainRun(outcome, pool, { when: whenBudget(args.when), signal });
     const repeats = unwritten === undefined ? reproduce : commandOf(args);
     const input = { ...outcome, explanation, ...(await specStateOf(outcome, catalogue)), reproduce: repeats };
-    await page?.write({ outcome, reproduce: repeats, explanation }, project);
+    const withoutPage = page && (await errorOf(page.write({ outcome, reproduce: repeats, explanation }, project)));
+    const ofPage = page === undefined || withoutPage !== undefined ? '' : pageText(page.path);
     if (args.json) printJson(documentOf(shrunk, rows, input, path));
-    else
-      printText(`${textOf(shrunk, rows, input, style)}${caseCode(shrunk.case, scenario)}${page === undefined ? '' : pageText(page.path)}`);
+    else printText(`${textOf(shrunk, rows, input, style)}${caseCode(shrunk.case, scenario)}${ofPage}`);
     if (unwritten !== undefined) throw unwritten;
+    if (withoutPage !== undefined) throw withoutPage;
     return signal.aborted ? EXIT.interrupted : EXIT.bug;
   } finally {
     await pool.end();

@@ -66,6 +66,7 @@ import { replayCommandOf } from '../cases/case-module.js';
 import type { Stopped } from '../campaigns/storm/storm-options.js';
 import { codeCoverageText } from '../../reports/code-coverage.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
+import { isOutOfSpace } from '../files/write-whole.js';
 
 const SEEDS_DEFAULT = 1_000;
 const SEEDS_MAX = 100_000_000;
@@ -253,9 +254,16 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
       ...(coverage === undefined ? {} : { onCodeCounts: (counts) => coverage.add(counts) }),
       async onResults(batch, visits) {
         const results = caveat === undefined ? batch : batch.map((one) => ({ ...one, caveats: [...(one.caveats ?? []), caveat] }));
-        if (plan.guided !== undefined) await saveGuidedFailures(args.out ?? '', results, project);
-        // Before they go to the Redis, so that losing it loses no results.
-        gathered.add(results, visits);
+        try {
+          if (plan.guided !== undefined) await saveGuidedFailures(args.out ?? '', results, project);
+        } catch (error) {
+          // The report shows them, but a resumed storm must run them again to get their cases.
+          gathered.keepIn(undefined);
+          throw error;
+        } finally {
+          // Before they go to the Redis, so that losing it loses no results.
+          gathered.add(results, visits);
+        }
         view.update(tally.runs, tally.failed);
         if (shared === undefined) return;
         try {
@@ -268,12 +276,18 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
       },
     });
   let stopped: Stopped | undefined;
+  let unwritten: UsageError | undefined;
   let faultEffects: readonly FaultEffect[] | undefined;
   try {
     try {
       // A resumed storm may already have its first failure.
       stopped = failFast && tally.failed > 0 ? 'fail-fast' : await running();
       if (shared !== undefined) stopped = await stoppedOf(shared, stopped, plan, gathered, signal);
+    } catch (error) {
+      // A full disk ends the storm, but does not hide its failures.
+      if (!(error instanceof UsageError && isOutOfSpace(error)) || tally.failed === 0) throw error;
+      unwritten = error;
+      stopped = 'interrupted';
     } finally {
       clearInterval(showing);
       view.end();
@@ -296,8 +310,12 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
     ...(shared === undefined ? {} : { machines: gathered.machines() }),
     ...(faultEffects === undefined ? {} : { faultEffects }),
   });
-  const report = withCrossCheck(tallied, await crossChecked(prepared, workers, signal));
-  const codeCoverage = await coverage?.write(join(args.out ?? COVERAGE_DIRECTORY, 'lcov.info'));
+  const report = withCrossCheck(tallied, unwritten === undefined ? await crossChecked(prepared, workers, signal) : undefined);
+  const codeCoverage = await coverage?.write(join(args.out ?? COVERAGE_DIRECTORY, 'lcov.info')).catch((error: unknown) => {
+    if (!(error instanceof UsageError)) throw error;
+    unwritten ??= error;
+    return undefined;
+  });
   if (args.json) printJson(stormJson.report(codeCoverage === undefined ? report : { ...report, codeCoverage }));
   else
     printText(
@@ -305,6 +323,7 @@ async function stormOn(args: StormArguments, prepared: Prepared, signal: AbortSi
     );
   if (!args.json && codeCoverage !== undefined) printText(codeCoverageText(codeCoverage));
   if (!args.json && process.env['GITHUB_ACTIONS'] === 'true') ownStream(process.stdout).write(printableStorm(github).report(report));
+  if (unwritten !== undefined) throw unwritten;
   if (store !== undefined) {
     await writeReports(store.folder, report);
     const shrinkers = shared === undefined ? undefined : new Shrinkers(shared);

@@ -1,6 +1,6 @@
 /** Under a limit on file sizes, the system writes a part of the data and reports success, as it does on a disk that fills up. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -32,12 +32,31 @@ test.each([
 
 test('a storm keeps only whole results, and can be resumed', () => {
   const storm = `storm ${FAILING} --seeds 1 --workers 1 --no-shrink --out found`;
-  expect(limited(1, storm)).toMatchObject(REFUSED);
+  expect(limited(1, storm)).toMatchObject({ ...REFUSED, stdout: expect.stringContaining('npx kelpie-dst run') as string });
   expect(readFileSync(join(folder, 'found/results.jsonl'), 'utf8')).toBe('');
   expect(limited('unlimited', `${storm} --resume`).status).toBe(1);
   const report = readFileSync(join(folder, 'found/report.json'), 'utf8');
   expect(limited(1, 'report found')).toMatchObject(REFUSED);
   expect(readFileSync(join(folder, 'found/report.json'), 'utf8')).toBe(report);
+});
+
+test('races prints a finding that it cannot save, and leaves no earlier report', () => {
+  writeFileSync(join(folder, 'shop.races.mjs'), "export default { app: './server.mjs', instances: 1, requests: { take: ['POST', '/'] } };");
+  writeFileSync(
+    join(folder, 'server.mjs'),
+    `import { readFile, writeFile } from 'node:fs/promises';
+    import http from 'node:http';
+    http.createServer(async (request, response) => {
+      await writeFile('count', String(Number(await readFile('count', 'utf8').catch(() => '0')) + 1));
+      response.end();
+    }).listen(80);`,
+  );
+  // The first command keeps the compiled description there.
+  mkdirSync(join(folder, 'node_modules'));
+  const races = 'races shop.races.mjs --workers 1 --triples 0 --fail-fast --out found';
+  limited('unlimited', `${races} --budget 1ms`);
+  expect(limited(1, races)).toMatchObject({ ...REFUSED, stdout: expect.stringContaining('race in the app in take') as string });
+  expect(readdirSync(join(folder, 'found'))).toEqual([]);
 });
 
 test('redirected output that is cut is an error', () => {

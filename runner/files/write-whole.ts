@@ -74,7 +74,7 @@ export async function writeResult(path: string, what: string, content: FileConte
 }
 
 /** The error of a result that could not be written, for commands that print their findings before they end with it. */
-export async function errorOf(writing: Promise<void>): Promise<UsageError | undefined> {
+export async function errorOf(writing: Promise<unknown>): Promise<UsageError | undefined> {
   try {
     await writing;
     return undefined;

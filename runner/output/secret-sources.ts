@@ -11,7 +11,7 @@ import { exact, findFilesBy } from '../../src/core/secrets/exact-text.js';
 import { WORKING_DIRECTORY } from '../../src/node/loader/places.js';
 
 const CHANNEL = 'kelpie-dst-secrets';
-const PATH_FLAGS = ['file', 'folder', 'folders', 'what', 'scenario', 'out', 'trace', 'html', 'races'];
+const PATH_FLAGS = ['file', 'files', 'folder', 'folders', 'what', 'scenario', 'out', 'trace', 'html', 'races'];
 
 let hasNotedVariables = false;
 

@@ -31,7 +31,8 @@ function leaksIn(directory: string, output: string): readonly string[] {
 test('a storm, a trace and logs show no secret, and the saved case replays', () => {
   const storm = shell('npx kelpie-dst storm --seeds 1 --workers 1 --out found');
   const run = shell('npx kelpie-dst run --seed 0 --json --logs --trace found/trace.jsonl');
-  for (const text of [storm, run, project.read('found/trace.jsonl')]) expect(text).toContain(MESSAGE);
+  for (const text of [storm, run]) expect(text).toContain(MESSAGE);
+  expect(project.read('found/trace.jsonl')).toMatch(/lost with \*{3}\{#\w+\} \*{3}\{DATABASE_URL\} \*{3}\{SHOP_TOKEN\}/);
   expect(leaksIn('found', storm + run)).toEqual([]);
   expect(shell('npx kelpie-dst replay found/failures/01-assert-lost-with.json')).toMatch(/^reproduced/m);
 });
@@ -66,4 +67,52 @@ test('races shows no secret of a HAR file, and a case that needs a variable repl
   expect(output).toContain('gets 401 *** ***');
   expect(leaksIn('raced', output)).toEqual([]);
   expect(shell('npx kelpie-dst replay raced/shop-*.json')).toMatch(/^reproduced/m);
+});
+
+test('a password that is the name of the project leaves the commands of a shard and its report usable', () => {
+  project.write({
+    'tea_house.races.js':
+      "export default { app: './counter.js', instances: 1, requests: { 'tea_house add': ['POST', '/'], count: ['GET', '/'] } };",
+    'counter.js': `import http from 'node:http';
+      let count = 0;
+      http.createServer((request, response) => {
+        const next = count + 1;
+        if (request.method === 'GET') response.end(String(count));
+        else setTimeout(() => response.end(void (count = next)), 5);
+      }).listen(80);`,
+  });
+  const shard = shell('DB_PASSWORD=tea_house npx kelpie-dst races tea_house.races.js --triples 0 --workers 1 --shard 1/1 --out tea_house');
+  expect(shard).toContain('in *** add');
+  expect(shard).toContain('tea_house.races.accepted.json');
+  // The machine that merges has no credentials.
+  const { findings } = JSON.parse(shell('npx kelpie-dst report tea_house --json'));
+  expect(shard).toContain(findings[0].reproduce);
+  expect(shell(`DB_PASSWORD=tea_house ${findings[0].reproduce}`)).toMatch(/^reproduced/m);
+  project.write({ 'tea_house.races.accepted.json': JSON.stringify({ [findings[0].id.replace('***', 'tea_house')]: 'known' }) });
+  shell('DB_PASSWORD=tea_house npx kelpie-dst races tea_house.races.js --triples 0 --workers 1 --shard 1/1 --out tea_house');
+  expect(shell('npx kelpie-dst report tea_house')).toContain('1 accepted');
+});
+
+test('spec trace gets back the values that a trace refers to', () => {
+  project.write({
+    'lock/Lock.tla': `---- MODULE Lock ----
+CONSTANT Clients
+VARIABLE holder
+Init == holder = "none"
+Grant(c) == holder # c /\\ holder' = c
+Next == \\E c \\in Clients : Grant(c)
+====`,
+    'lock/Lock.cfg': 'CONSTANT Clients = {"client-one", "client-two"}\nINIT Init\nNEXT Next\n',
+    'lock/client.js': "console.log(JSON.stringify({ action: 'Grant', args: [process.env.SESSION_ID] }));",
+    'lock/lock.js': `import { simulation } from 'kelpie-dst';
+      const start = (instances) => ({
+        observe: ({ text = '' }) => text.startsWith('{') && instances.see('the lock', { key: text, steps: [JSON.parse(text)] }),
+      });
+      export default simulation('lock', { specs: [{ module: './Lock.tla', mapping: { eventTypes: ['log'], start } }] }, async (sim) => {
+        for (const name of ['one', 'two']) await sim.host(name, './client.js', { env: { SESSION_ID: 'client-' + name } }).finished;
+      });`,
+  });
+  shell('npx kelpie-dst run --scenario ./lock/lock.js --seed 0 --trace lock.jsonl');
+  expect(project.read('lock.jsonl')).not.toContain('client-one');
+  expect(shell('npx kelpie-dst spec trace lock.jsonl --scenario ./lock/lock.js')).toContain('all allowed');
 });

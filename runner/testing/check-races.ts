@@ -49,7 +49,7 @@ export async function runRaces(races: string | object, options: CheckRacesOption
   process.off('exit', end);
   if (!output.includes('"findings"')) throw new UsageError(errors.replace(/^kelpie-dst: /, '').trim());
   const report = JSON.parse(output) as RacesReport;
-  for (const text of [report.acceptedFile, ...report.findings.flatMap(({ reproduce }) => reproduce ?? [])]) exact(text);
+  for (const named of [report.acceptedFile, ...report.findings.flatMap(({ reproduce }) => reproduce ?? [])]) exact(named);
   if (report.verdict === 'pass') {
     for (const caveat of report.caveats) console.warn(`${report.file}: caveat: ${caveat.text}`);
     for (const note of report.unmatched) console.warn(`${report.file}: note: ${note}`);

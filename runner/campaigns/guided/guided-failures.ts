@@ -8,6 +8,7 @@ import { expectedOf } from '../../runs/case-verdict.js';
 import type { SeedResult } from '../storm/seed-result.js';
 import { pathWord, toolCommand } from '../../../reports/shell-command.js';
 import { moduleFor } from '../../cases/case-module.js';
+import { unwritten } from '../../files/write-whole.js';
 
 const pathOf = (folder: string, scenario: string, seed: Seed): string =>
   join(folder, 'guided', `${encodeURIComponent(scenario)}-${seed}.json`);
@@ -23,7 +24,9 @@ export async function saveGuidedFailures(
   for (const { case: run, signature, ...result } of results) {
     if (run === undefined || signature === null) continue;
     const path = pathOf(folder, result.scenario, result.seed);
-    await mkdir(dirname(path), { recursive: true });
+    await mkdir(dirname(path), { recursive: true }).catch((error: unknown) => {
+      throw unwritten(path, 'case', error);
+    });
     const reproduce = guidedCommandOf(folder, result.scenario, result.seed);
     await writeCaseFile(path, {
       case: run,

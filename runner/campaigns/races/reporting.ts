@@ -1,5 +1,5 @@
 /** Saves the cases of a search, and makes its report at any moment. */
-import { mkdir } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { masked, maskedData } from '../../../reports/credentials.js';
 import { jsonDocument } from '../../../reports/json-document.js';
@@ -17,6 +17,8 @@ import type { Found } from './findings.js';
 import { type Accepted, reportOf, type Saved, type Searched, withAcceptance } from './report-of.js';
 import type { Runs } from './running/runs.js';
 import type { Explorer, SearchProgress } from './search/explorer.js';
+import { LaterErrors } from '../../files/later-errors.js';
+import { exact } from '../../../src/core/secrets/exact-text.js';
 
 const ID_LENGTH_MAX = 120;
 
@@ -26,17 +28,21 @@ export interface ReportingOptions extends Pick<Searched, 'file' | 'seed' | 'isPa
   readonly begunMs: number;
 }
 
-async function saveCase({ finding, recorded }: Found, path: string, project: Project): Promise<Pick<RaceFinding, 'saved' | 'reproduce'>> {
+type CaseFields = Pick<RaceFinding, 'saved' | 'reproduce'>;
+
+/** Resolves to no fields if the case cannot be written. */
+async function saveCase({ finding, recorded }: Found, path: string, project: Project, writes: LaterErrors): Promise<CaseFields> {
   const { run, recording } = recorded;
   const reproduce = replayCommandOf(path, project.moduleOf(run.scenario));
-  await writeCaseFile(path, {
+  const writing = writeCaseFile(path, {
     case: run.case,
     expected: expectedOf(verdictOf(run)),
     reproduce,
     ...moduleFor(path, project, run.scenario),
     ...recordedPartsOf(run, recording?.log ?? []),
   });
-  if (run.verdict !== 'pass') return { saved: path, reproduce };
+  const isSaved = await writes.attempt(writing);
+  if (run.verdict !== 'pass') return isSaved ? { saved: path, reproduce } : {};
   throw new UsageError(
     `the finding ${finding.id} does not repeat, so the service takes something from outside the simulation, or keeps state between runs; 'kelpie-dst run --check-determinism' on a simulation of it shows where`,
   );
@@ -53,7 +59,7 @@ export function casePathOf(id: string, { file, out }: Pick<ReportingOptions, 'fi
   const name = masked(id).replace(/[^\w.-]+/g, '-');
   const path = join(out, `${stem}-${name.slice(0, ID_LENGTH_MAX)}.json`);
   const isTaken = taken.some((other) => other.toLowerCase() === path.toLowerCase());
-  return isTaken ? path.replace(/\.json$/, `-${taken.length}.json`) : path;
+  return exact(isTaken ? path.replace(/\.json$/, `-${taken.length}.json`) : path);
 }
 
 /** Throws UsageError. */
@@ -64,15 +70,24 @@ export async function makeDirectory(out: string): Promise<void> {
 }
 
 export async function writeReport(out: string, report: RacesReport): Promise<void> {
-  await writeResult(join(out, 'report.json'), 'report', jsonDocument(report));
-  await writeResult(join(out, 'junit.xml'), 'report', racesJunit(maskedData(report)));
+  const json = join(out, 'report.json');
+  const junit = join(out, 'junit.xml');
+  try {
+    await writeResult(json, 'report', jsonDocument(report));
+    await writeResult(junit, 'report', racesJunit(maskedData(report)));
+  } catch (error) {
+    // An earlier pass must not stand for this search.
+    await Promise.allSettled([rm(json), rm(junit)]);
+    throw error;
+  }
 }
 
 export class Reporting {
   readonly accepted: Accepted;
   readonly out: string;
+  readonly writes = new LaterErrors();
   readonly #options: ReportingOptions;
-  readonly #cases = new Map<Found, Pick<RaceFinding, 'saved' | 'reproduce'>>();
+  readonly #cases = new Map<Found, CaseFields>();
 
   private constructor(options: ReportingOptions, accepted: Accepted) {
     this.accepted = accepted;
@@ -83,8 +98,9 @@ export class Reporting {
   /** Throws UsageError for a wrong file of accepted findings, or a directory that cannot be made. */
   static async open(options: ReportingOptions): Promise<Reporting> {
     const accepted = await readAccepted(acceptedPathOf(options.file));
-    await makeDirectory(options.out);
-    return new Reporting(options, accepted);
+    const reporting = new Reporting(options, accepted);
+    await reporting.writes.attemptFirst(makeDirectory(options.out));
+    return reporting;
   }
 
   async save(found: Found): Promise<RaceFinding> {
@@ -122,6 +138,6 @@ export class Reporting {
 
   async #saveAs(id: string, found: Found): Promise<void> {
     const taken = [...this.#cases.values()].flatMap(({ saved }) => saved ?? []);
-    this.#cases.set(found, await saveCase(found, casePathOf(id, this.#options, taken), this.#options.project));
+    this.#cases.set(found, await saveCase(found, casePathOf(id, this.#options, taken), this.#options.project, this.writes));
   }
 }

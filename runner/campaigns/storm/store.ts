@@ -119,6 +119,7 @@ export class Store {
       ftruncateSync(descriptor, size);
       throw new UsageError(
         `the storm ends, because its results cannot be written to '${this.path(RESULTS)}': ${(error as Error).message}\nFree some space, and add --resume to the same command. To see the results so far: ${toolCommand('report', pathWord(this.folder))}`,
+        { cause: error },
       );
     }
   }

@@ -14,19 +14,26 @@ import { firstDifference, SAME_SEARCH } from './identity.js';
 import { mergedFindings, mergedSearch, type Shards } from './merge.js';
 import { readShard, type StoredShard } from './shard-file.js';
 import { mayStandFor } from '../../../../src/core/secrets/references.js';
+import type { LaterErrors } from '../../../files/later-errors.js';
+import { exact } from '../../../../src/core/secrets/exact-text.js';
 
 interface Located extends StoredShard {
   readonly directory: string;
 }
 
 function movedTo(path: string, { finding, ...rest }: Saved, file: string): Saved {
-  return { ...rest, finding: { ...finding, saved: path, reproduce: replayCommandOf(path, file) } };
+  return { ...rest, finding: { ...finding, saved: exact(path), reproduce: replayCommandOf(path, file) } };
 }
 
 /** The directory may have had another name on its machine, which may have run Windows. */
 async function shardIn(directory: string): Promise<Located> {
   const shard = await readShard(directory);
-  const here = (saved: Saved): Saved => movedTo(join(directory, win32.basename(saved.finding.saved ?? '')), saved, shard.searched.file);
+  const here = (saved: Saved): Saved => {
+    const path = saved.finding.saved;
+    // The disk of the shard was full.
+    if (path === undefined) return saved;
+    return movedTo(join(directory, win32.basename(path)), saved, shard.searched.file);
+  };
   const sightings = shard.sightings.map((one) => ({ ...one, confirmed: one.confirmed && here(one.confirmed) }));
   return { ...shard, sightings, directory };
 }
@@ -62,13 +69,14 @@ async function copyCase(from: string, to: string, file: string): Promise<void> {
   await writeResult(to, 'case', `${JSON.stringify(copy, undefined, 2)}\n`);
 }
 
-async function copiedTo(out: string, findings: readonly Saved[], file: string): Promise<readonly Saved[]> {
-  await makeDirectory(out);
+async function copiedTo(out: string, findings: readonly Saved[], file: string, writes: LaterErrors): Promise<readonly Saved[]> {
+  await writes.attemptFirst(makeDirectory(out));
   const copies = new Map<string, Saved>();
   for (const saved of findings) {
     const path = casePathOf(saved.finding.id, { file, out }, [...copies.keys()]);
-    await copyCase(saved.finding.saved ?? '', path, file);
-    copies.set(path, movedTo(path, saved, file));
+    const from = saved.finding.saved;
+    const isCopied = from !== undefined && (await writes.attempt(copyCase(from, path, file)));
+    copies.set(path, isCopied ? movedTo(path, saved, file) : saved);
   }
   return [...copies.values()];
 }
@@ -82,7 +90,7 @@ async function acceptedFor([{ searched, accepted }]: Shards): Promise<Accepted> 
 }
 
 /** Throws UsageError unless all directories are shards of one search. @param out gets the cases, report.json and junit.xml */
-export async function mergedReport(directories: readonly string[], out: string | undefined): Promise<RacesReport> {
+export async function mergedReport(directories: readonly string[], out: string | undefined, writes: LaterErrors): Promise<RacesReport> {
   if (out !== undefined && directories.some((directory) => resolve(directory) === resolve(out)))
     throw new UsageError(`--out '${out}' is the directory of a shard, whose cases would be overwritten; name another one`);
   const shards = await shardsIn(directories);
@@ -92,7 +100,7 @@ export async function mergedReport(directories: readonly string[], out: string |
 
   const findings = mergedFindings(shards);
   if (out === undefined) return reportOf(searched, findings, accepted);
-  const report = reportOf(searched, await copiedTo(out, findings, file), accepted);
-  await writeReport(out, report);
+  const report = reportOf(searched, await copiedTo(out, findings, file, writes), accepted);
+  await writes.attempt(writeReport(out, report));
   return report;
 }

@@ -70,6 +70,7 @@ export async function readShard(directory: string): Promise<StoredShard> {
     .then(parseJson)
     .catch(() => undefined);
   const { data } = ENVELOPE.safeParse(content);
-  if (data !== undefined && data.digest === digestOfData(JSON.stringify(data.shard))) return withExactPath(restored(data.shard as StoredShard));
+  if (data !== undefined && data.digest === digestOfData(JSON.stringify(data.shard)))
+    return withExactPath(restored(data.shard as StoredShard));
   throw new UsageError(`'${pathIn(directory)}' is damaged, or of a newer version of kelpie-dst; run that shard again`);
 }

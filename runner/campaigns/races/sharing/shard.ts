@@ -63,7 +63,7 @@ export class Shard implements Share {
   /** Writes the file for `report`. Returns the search as the shard's own report shows it. */
   async store(searched: Searched): Promise<Searched> {
     const reporting = this.#reporting;
-    await writeShard(reporting.out, {
+    const writing = writeShard(reporting.out, {
       ...this.#number,
       identity: this.#identity,
       requests: this.#requests,
@@ -71,6 +71,7 @@ export class Shard implements Share {
       searched,
       sightings: this.observer.stored((found) => reporting.savedOf(found)),
     });
+    await reporting.writes.attempt(writing);
     const { index, of } = this.#number;
     if (of === 1) return searched;
     const text = `This is only shard ${index}/${of}. Merge all with 'kelpie-dst report DIR...', and take the ids to accept from there.`;
