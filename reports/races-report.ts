@@ -13,6 +13,8 @@ export interface RaceStep {
 export interface RaceFinding {
   /** Its kind and its first request, such as `lost-update/withdraw`. */
   readonly id: string;
+  /** The id with the wrong data, such as `lost-update/withdraw@accounts.balance`. Accepting it covers no later finding about other data. */
+  readonly exactId?: string;
   readonly level: 'error' | 'warning';
   readonly kind: string;
   /** The first is the one whose code has the gap. */

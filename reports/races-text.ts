@@ -112,7 +112,7 @@ export function summaryText({
       ? []
       : [
           '',
-          `To accept a finding, add its id and a reason to ${printable(acceptedFile)}: { ${printable(JSON.stringify(open.at(-1)?.id))}: "why" }`,
+          `To accept a finding, add its id and a reason to ${printable(acceptedFile)}: { ${printable(JSON.stringify(open.at(-1)?.exactId ?? open.at(-1)?.id))}: "why" }`,
         ]),
     '',
   ].join('\n');

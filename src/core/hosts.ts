@@ -38,8 +38,11 @@ export interface HostHandle<T> {
    * by itself and is not restarted.
    */
   listening(port?: number): Promise<void>;
-  /** Sends SIGTERM, and kills the process after 60 s. Resolves when it has ended. After this or `crash`, only `restart` starts it again. */
-  stop(): Promise<void>;
+  /**
+   * Sends SIGTERM, and kills the process after `killAfterMs`, by default 60 s. Resolves when it has ended. After this or `crash`, only `restart`
+   * starts it again.
+   */
+  stop(options?: { readonly killAfterMs?: number }): Promise<void>;
   /** Kills the process immediately. It loses its memory, and may lose data on the disk that was not synced. */
   crash(): void;
   /** Starts the program again. Does nothing while it runs. */

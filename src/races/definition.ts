@@ -45,7 +45,7 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
       ) => Setup | Promise<Setup>);
   /**
    * The requests that race, by name. Each must succeed alone, but a GET may return 404 at first. Responses to read-only GETs count as
-   * state.
+   * state. A function is called again before each attempt if a request has a signature or an expired JWT.
    */
   readonly requests?: FromSetup<Setup, Readonly<Record<string, RaceRequest>>>;
   /** An OpenAPI or Swagger document in JSON or YAML, whose examples become requests. */
@@ -68,6 +68,16 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly bestEffort?: readonly string[];
   /** Webhooks among the requests. Each list names events in the order in which they happened. They are delivered twice and out of order. */
   readonly events?: readonly (readonly string[])[];
+  /**
+   * Whether a provider delivers a webhook again after the app has rejected it, by the name of its fake in `hosts`, or of a request in `events`.
+   * Stripe does, and GitHub does not. By default it does, and a caveat says so if that has mattered.
+   */
+  readonly redelivers?: Readonly<Record<string, boolean>>;
+  /**
+   * The simulated milliseconds from SIGTERM until the platform sends SIGKILL, at most an hour. A request that ends later is an error. Without
+   * this option, one that ends after 30,000 is a warning, since that is the default of Kubernetes.
+   */
+  readonly gracePeriodMs?: number;
   /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall` or `token`. */
   readonly skip?: readonly string[];
   /** 1 for a service that never runs twice at the same time; 2 by default. */
@@ -92,6 +102,8 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   parameters: true,
   ignore: true,
   events: true,
+  redelivers: true,
+  gracePeriodMs: true,
   skip: true,
   bestEffort: true,
   instances: true,
@@ -99,6 +111,7 @@ const OPTIONS: OptionNames<RacesDefinition> = {
 };
 
 const REQUEST_EXAMPLE = "['POST', '/orders', { sku: 'mug' }]";
+const GRACE_PERIOD_MS_MAX = 3_600_000;
 const declared = new WeakMap<object, string>();
 
 /** Whether an export is meant as a definition, even if it has mistakes. */
@@ -115,6 +128,15 @@ export function checkRequest(owner: string, request: unknown): RaceRequest {
 
 const isNames = (value: unknown): boolean => Array.isArray(value) && value.every((name) => typeof name === 'string');
 
+/** Throws UsageError. */
+function checkProviders({ redelivers = {}, hosts = {}, events = [] }: RacesDefinition): void {
+  const known = [...Object.keys(hosts), ...events.flat()];
+  const unknown = Object.keys(redelivers).find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  const remedy = known.length === 0 ? "add its fake to 'hosts', or its requests to 'events'" : `choose from ${known.join(', ')}`;
+  throw new UsageError(`the description of races: 'redelivers' names '${unknown}', which is no host and no event; ${remedy}`);
+}
+
 /** Returns its unknown options. Throws UsageError for a wrong value. */
 export function checkDefinition(definition: RacesDefinition): readonly Ignored[] {
   checkShape('the description of races', definition, OPTIONS);
@@ -130,8 +152,13 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   need(hasRequests || (requests === undefined && (openapi ?? har) !== undefined), 'requests', `like { order: ${REQUEST_EXAMPLE} }`);
   for (const name of ['openapi', 'har'] as const) need(typeof (definition[name] ?? '') === 'string', name, 'the path of a file');
   for (const name of ['ignore', 'bestEffort'] as const) need(isNames(definition[name] ?? []), name, "like ['audit', 'users.last_seen']");
-  const { events = [], skip = [] } = definition;
+  const { events = [], skip = [], redelivers = {}, gracePeriodMs = 1 } = definition;
   need(Array.isArray(events) && events.every(isNames), 'events', "like [['renewed', 'canceled']]");
+  const isByName = isObject(redelivers) && !Array.isArray(redelivers);
+  need(isByName && Object.values(redelivers).every((value) => typeof value === 'boolean'), 'redelivers', 'like { github: false }');
+  checkProviders(definition);
+  const isPeriod = typeof gracePeriodMs === 'number' && gracePeriodMs > 0 && gracePeriodMs <= GRACE_PERIOD_MS_MAX;
+  need(isPeriod, 'gracePeriodMs', `a number of milliseconds above 0 and up to ${GRACE_PERIOD_MS_MAX}`);
   need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');

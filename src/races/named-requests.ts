@@ -11,12 +11,16 @@ import { harRequests } from './imported/har.js';
 import { openApiRequests } from './imported/openapi.js';
 import type { RequestFacts } from './observation.js';
 import { plainHeaders } from './service/client.js';
-import { routeOf } from './sources.js';
+import { routeOf, structured } from './sources.js';
 import { isGraphQlQuery } from './stores/calls/call-facts.js';
 
 /** About one packet. */
 const SHORT_BODY_LENGTH = 1_400;
 const IDEMPOTENCY_KEY = /^(?:x-)?idempotency-key$/i;
+/** The fields, query parameters and headers by which OAuth, JSON-RPC, SOAP, forms and webhooks select a handler. */
+const OPERATION_FIELD =
+  /^_?(?:grant(?:_?type)?|action|op|operation(?:_?name)?|method|command|cmd|intent|event(?:_?(?:type|name))?|type|kind|topic)$/i;
+const OPERATION_HEADER = /-(?:event|topic|target)$|^soapaction$/;
 
 export interface NamedRequests {
   readonly requests: ReadonlyMap<string, RaceRequest>;
@@ -46,6 +50,24 @@ function sizeOf(body: unknown): RequestFacts['body'] {
   return (isJson || typeof body !== 'object') && exactJson(body).length <= SHORT_BODY_LENGTH ? 'short' : 'upload';
 }
 
+function fieldsOf(body: unknown, contentType: string | undefined): readonly (readonly [string, unknown])[] {
+  const content = typeof body === 'string' ? structured(body, contentType) : body;
+  if (!isObject(content) || ArrayBuffer.isView(content) || Array.isArray(content)) return [];
+  return Symbol.iterator in content ? [...(content as Iterable<readonly [string, unknown]>)] : Object.entries(content);
+}
+
+export function operationOf([, path, body, headers = {}]: RaceRequest): string {
+  const fields = [...new URLSearchParams(path.split('?')[1]), ...fieldsOf(body, headers['content-type'])];
+  const selecting = [
+    ...fields.filter(([name]) => OPERATION_FIELD.test(name)),
+    ...Object.entries(headers).filter(([name]) => OPERATION_HEADER.test(name)),
+  ];
+  return selecting
+    .flatMap(([name, value]) => (typeof value === 'string' ? [`${name}=${value}`] : []))
+    .sort()
+    .join('&');
+}
+
 /** Throws UsageError. */
 export function requestsOf(definition: RacesDefinition, setup: unknown, directory: string, url: URL): NamedRequests {
   const valueOf = <T extends object>(option: string, given: T | ((setup: unknown) => T) | undefined): Partial<T> => {
@@ -63,12 +85,13 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
     requests.set(name, [method, path, body, all]);
     const route = routeOf(method, path);
     // GraphQL and RPC have one path for everything.
-    const operation = isObject(body) && 'query' in body ? /\{\s*(\w+)/.exec(String(body.query))?.[1] : undefined;
+    const field = isObject(body) && 'query' in body ? /\{\s*(\w+)/.exec(String(body.query))?.[1] : undefined;
     const hasIdempotencyKey = Object.keys(all).some((header) => IDEMPOTENCY_KEY.test(header));
     facts.push({
       name,
       method: method.toUpperCase(),
-      route: operation === undefined ? route : `${route} ${operation}`,
+      route: field === undefined ? route : `${route} ${field}`,
+      operation: operationOf([method, path, body, all]),
       isQuery: isReadMethod(method) || isGraphQlQuery(body),
       body: sizeOf(body),
       content: typeof body === 'string' ? body : exactJson([body instanceof Uint8Array ? null : body, all]),

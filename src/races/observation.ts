@@ -59,6 +59,8 @@ export interface RequestFacts {
   readonly method: string;
   /** Method and path without ids. Requests with the same route run the same code. */
   readonly route: string;
+  /** What selects one of several handlers of a route, such as `grant_type=refresh_token`. Empty for most requests. */
+  readonly operation: string;
   /** Whether it is meant only to read: by its method, or as a query of GraphQL. */
   readonly isQuery: boolean;
   /** Its body and headers, as JSON. */
@@ -96,6 +98,7 @@ export interface Survey {
     readonly bestEffort: readonly string[];
     readonly instances: 1 | 2;
     readonly settleMs: number | undefined;
+    readonly gracePeriodMs: number | undefined;
     readonly hasSetup: boolean;
   };
 }
@@ -109,6 +112,8 @@ export interface Observation extends Outcome {
   readonly survey?: Survey;
   /** Whether the last request of a concurrent trial had to wait for something inside the app, and not for a server. */
   readonly isBlockedInApp?: boolean;
+  /** Whether a timeout of the app has ended a request during its hold. */
+  readonly hasTimedOut?: true;
   /** The ids of the run's caveats that the trial causes itself. The user cannot act on them. */
   readonly ownCaveats?: readonly string[];
 }

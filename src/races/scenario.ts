@@ -65,7 +65,6 @@ export interface Observed extends Played {
 }
 
 export interface WarmPlayed extends Played {
-  readonly hasMissed: boolean;
   /** Whether a transaction has stayed open, so that the data cannot be restored. */
   readonly isStuck: boolean;
   /** Why no trial can follow. */
@@ -138,7 +137,6 @@ async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
   for (;;) {
     const played = {
       ...playing.played,
-      hasMissed: stage.hasMissed,
       isStuck: stage.tap.hasOpenTransaction,
       obstacle: stage.service.obstacle,
       strayWrites: performance.now() - stage.openedMs < LONG_TRIAL_MS ? [...stage.tap.strayWrites] : [],

@@ -28,6 +28,13 @@ const RESTART_MICROS_MAX: Micros = 3_000_000;
 const BOOT_GAP_MICROS: Micros = 10;
 /** The last lines of a program's output say why it has ended. */
 const LOG_LINES_SHOWN = 5;
+
+/** Throws UsageError. */
+function stopBoundOf(killAfterMs: number | undefined): Micros | undefined {
+  if (killAfterMs === undefined) return undefined;
+  if (Number.isFinite(killAfterMs) && killAfterMs > 0) return Math.ceil(killAfterMs * 1_000);
+  throw new UsageError(`stop: 'killAfterMs' must be a number above 0, not ${killAfterMs}`);
+}
 const NAME = /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/i;
 
 export class HostControl implements Hosts {
@@ -247,7 +254,8 @@ export class HostControl implements Hosts {
       finished,
       logs: machine.logs,
       listening: (port) => this.#listening(machine, port),
-      stop: () => {
+      stop: (options) => {
+        const boundMicros = stopBoundOf(options?.killAfterMs);
         const caller = kernel.current;
         halt();
         if (machine.process === undefined) return Promise.resolve();
@@ -255,7 +263,7 @@ export class HostControl implements Hosts {
           const waiting = this.#down.get(machine.node) ?? [];
           this.#down.set(machine.node, [...waiting, () => kernel.after(0, caller, 'stopped', resolve)]);
         });
-        machine.stop();
+        machine.stop(boundMicros);
         return ended;
       },
       crash: () => {

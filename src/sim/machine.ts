@@ -200,7 +200,7 @@ export class Machine {
   }
 
   /** Asks the process to stop. Returns false if it is down or was asked before. */
-  stop(): boolean {
+  stop(boundMicros = STOP_BOUND_MICROS): boolean {
     const process = this.process;
     if (process === undefined || process.stopping) return false;
     const { kernel, crashed } = this.#options;
@@ -215,7 +215,7 @@ export class Machine {
         (error: unknown) => crashed(process, error),
       );
     });
-    kernel.after(STOP_BOUND_MICROS, undefined, 'stop bound', () => kernel.kill(process, 'did not stop within its bound'));
+    kernel.after(boundMicros, undefined, 'stop bound', () => kernel.kill(process, 'did not stop within its bound'));
     return true;
   }
 

@@ -45,6 +45,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/campaigns/races/mysql.command.test.ts': { seconds: 100, sample: /a saved case|private server|missing server/ },
   'runner/campaigns/races/options.command.test.ts': { seconds: 62, sample: /defineRaces has a case/ },
   'runner/campaigns/races/query-strings.command.test.ts': { seconds: 50, sample: /postgres.* falls into a gap/ },
+  'runner/campaigns/races/platform.test.ts': { seconds: 45, sample: /a signed webhook|45000|two lost updates/ },
   'runner/campaigns/races/queues.command.test.ts': { seconds: 133, sample: /is leased|added after a check/ },
   'runner/campaigns/races/races.command.test.ts': {
     seconds: 304,

@@ -1,24 +1,27 @@
 /**
  * Groups suspicions by their cause. A race is attributed to the request whose code has the gap. Two suspicions have one
- * cause if they have the same route, are both races or both interruptions, and concern the same data.
+ * cause if they have the same handler, are both races or both interruptions, and concern the same data.
  */
 import type { RaceFinding } from '../../../reports/races-report.js';
 import { canonical } from '../../../src/core/trace.js';
 import { compare } from '../../../src/races/comparison.js';
+import { type Change, changesBetween } from '../../../src/races/judge/changes.js';
 import type { Comparer } from '../../../src/races/judge/comparer.js';
 import type { Sides } from '../../../src/races/judge/excuses.js';
 import { Judge } from '../../../src/races/judge/judge.js';
 import type { Profile } from '../../../src/races/profile.js';
+import { isRead, patternOf } from '../../../src/races/sources.js';
 import { type Attempt, type Diagnosis, type Experiment, levelOf } from '../../../src/races/trials/experiment.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
 import type { Recorded } from './running/order.js';
+import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
 export interface Found {
   readonly finding: Omit<RaceFinding, 'count' | 'alsoWith'> & { count: number; readonly alsoWith: string[] };
   readonly recorded: Recorded;
-  /** Its id in 0.3.0. */
+  /** Its id in an earlier version. */
   readonly formerId: string;
   readonly round: number;
   /** Of the experiment that it shows. */
@@ -34,10 +37,12 @@ interface Cause extends Diagnosis {
   readonly routes: readonly string[];
   /** A finding of this route about the same data explains it too. It explains none of that route. */
   readonly otherRoute?: string | undefined;
+  /** The shards of 0.4.0 have none. */
+  readonly site?: Site | undefined;
 }
 
 /** What decides whether one cause explains another. */
-export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'scope' | 'level' | 'sources' | 'isRace' | 'routes' | 'otherRoute'>;
+export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'scope' | 'level' | 'sources' | 'isRace' | 'routes' | 'otherRoute' | 'site'>;
 
 /** Learns what becomes of each suspicion. */
 export interface FindingsObserver {
@@ -66,12 +71,25 @@ export function wrongSourcesOf(attempt: Attempt, comparer: Comparer): readonly s
   return attempt.objection?.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
 }
 
+/** How the state differs from the nearest serial one. GET responses repeat stored data, so they count only without that. */
+function wrongChangesOf(attempt: Attempt, comparer: Comparer): readonly Change[] {
+  const differences = sidesOf(attempt, comparer).map(({ own, serial }) => changesBetween(serial, own, comparer));
+  const [nearest = []] = differences.toSorted((a, b) => a.length - b.length);
+  const stored = nearest.filter(({ source }) => !isRead(source));
+  return stored.length > 0 ? stored : nearest;
+}
+
 function diagnosisOf({ experiment, objection, failure }: Attempt, sources: readonly string[]): Diagnosis {
   if (objection !== undefined) return trialKindOf(experiment.trial).diagnose(experiment, objection, sources);
   const culprit = experiment.profiles[0] as Profile;
   if (failure?.crash !== undefined) return { ...failure.crash, culprit };
   return failure?.isCrash === true
-    ? { kind: 'crash', culprit, remedy: FOR_CRASH }
+    ? {
+        kind: 'crash',
+        culprit,
+        remedy: FOR_CRASH,
+        subject: patternOf(failure.reason.split('\n')[0] ?? '').replace(/^.*?(?=\w*Error\b)/, ''),
+      }
     : { kind: 'no response', culprit, remedy: FOR_NO_RESPONSE };
 }
 
@@ -80,17 +98,35 @@ function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
   const sources = wrongSourcesOf(suspicion, comparer);
   const diagnosis = diagnosisOf(suspicion, sources);
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
+  const { culprit, alternative, subject } = diagnosis;
+  const { isRace } = trialKindOf(trial);
+  const suspects = isAttributed ? [culprit] : profiles;
+  // Two starts or a burst have no gap between a read and a write, and one remedy fixes all their data.
+  const hasGap = isRace && (diagnosis.scope === undefined || subject !== undefined);
+  const changes = hasGap ? wrongChangesOf(suspicion, comparer) : [];
+  const holdAt = culprit === profiles[0] ? trial.sent[0]?.holdAt : undefined;
   return {
     ...diagnosis,
     sources,
     level: levelOf(suspicion) ?? 'warning',
-    isRace: trialKindOf(trial).isRace,
-    routes: (isAttributed ? [diagnosis.culprit] : profiles).map(({ route }) => route),
-    ...(diagnosis.alternative && { otherRoute: diagnosis.alternative.route }),
+    isRace,
+    routes: suspects.map(({ route }) => route),
+    ...(alternative && { otherRoute: alternative.route }),
+    site: {
+      handlers: [...suspects, alternative ?? []].flat().map((profile) => handlerOf(profile, sources)),
+      ...(isAttributed ? gapOf(culprit, holdAt, changes) : { cells: cellsOf(changes) }),
+      subject,
+    },
   };
 }
 
+function isElsewhere({ site: known }: Likeness, { site, scope, level }: Likeness): boolean {
+  if (known === undefined || site === undefined || scope === 'service') return false;
+  return !shareHandler(known, site) || haveOtherSubjects(known, site) || (level === 'error' && haveOtherData(known, site));
+}
+
 export function explains(known: Likeness, cause: Likeness): boolean {
+  if (isElsewhere(known, cause)) return false;
   const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
   const sharesData = known.sources.some((source) => cause.sources.includes(source));
   const sharesRoute = known.routes.some((route) => cause.routes.includes(route) || (sharesData && route === cause.otherRoute));
@@ -98,7 +134,8 @@ export function explains(known: Likeness, cause: Likeness): boolean {
   if ((known.scope ?? cause.scope) !== undefined) return isAlike && (known.level === 'error' || cause.level === 'warning');
   if ([known, cause].some(({ kind }) => SEPARATE.includes(kind))) return isAlike;
   // Writes without a transaction also show as races.
-  if (known.kind === 'partial write' && ['race', 'visible intermediate state', 'read after the write'].includes(cause.kind)) return true;
+  if (known.kind === 'partial write' && ['race', 'visible intermediate state', 'read after the write'].includes(cause.kind))
+    return cause.level === 'warning' || sharesData || cause.sources.every(isRead);
   if (known.isRace !== cause.isRace) return isAlike;
   if (cause.level === 'warning')
     return isAlike || known.level === 'error' || ![known, cause].some(({ kind }) => OF_REJECTIONS.includes(kind));
@@ -140,8 +177,15 @@ export const rankOfWarning = ({ experiment: { trial }, objection }: Attempt): nu
 
 /** The second finding with one name ends in `#2`. */
 export function numbered(id: string, taken: readonly string[]): string {
-  const nth = taken.filter((one) => one.replace(/#\d+$/, '') === id).length + 1;
-  return nth === 1 ? id : `${id}#${nth}`;
+  let free = id;
+  for (let nth = 2; taken.includes(free); nth++) free = `${id}#${nth}`;
+  return free;
+}
+
+/** After a fix, an id passes to the next finding with that kind and request. This one names the data too, so it stays with its bug. */
+function exactIdOf(id: string, { level, site }: Cause): string {
+  const details = level === 'warning' ? [level, site?.subject ?? []] : [site?.subject ?? [], site?.cells ?? []];
+  return `${id}@${details.flat().join() || level}`;
 }
 
 export class Findings {
@@ -194,6 +238,7 @@ export class Findings {
         idOf(kind),
         this.all.map((earlier) => earlier.finding.id),
       ),
+      exactId: exactIdOf(idOf(kind), cause),
       level,
       kind,
       requests: [culprit, ...experiment.profiles.toSpliced(experiment.profiles.indexOf(culprit), 1)].map((one) => one.name),

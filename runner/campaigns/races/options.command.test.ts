@@ -45,6 +45,8 @@ const OF_DESCRIPTION: Cases = {
   ignore: [['*done*'], /changes nothing that is compared|no request writes/],
   bestEffort: [['file /app/dome'], /in 'bestEffort' matched nothing/],
   events: [[['one', 'two']], /webhook-out-of-order/],
+  redelivers: [{ nobody: false }, /'redelivers' names 'nobody'/],
+  gracePeriodMs: [-1, /'gracePeriodMs' must be/],
   skip: [['burst'], /burst, because of 'skip'/],
   instances: [1, /"onTwoInstances":0/],
   settleMs: [40_000, /work-lost-after-the-response\/late/, { requests: { one: ['POST', '/one'], late: ['POST', '/late'] } }],

@@ -13,7 +13,7 @@ export type Accepted = ReadonlyMap<string, string>;
 
 export interface Saved {
   readonly finding: RaceFinding;
-  /** Its id in 0.3.0. */
+  /** Its id in an earlier version. */
   readonly formerId: string;
 }
 
@@ -31,11 +31,22 @@ export interface Searched {
   readonly wallMs: number;
 }
 
-/** Those under which it may be accepted. */
-const idsOf = ({ finding, formerId }: Saved): readonly string[] => [finding.id, formerId].flatMap((id) => [id, masked(id)]);
+/** Those under which it may be accepted, the most exact first. */
+function idsOf({ finding: { id, exactId = id }, formerId }: Saved): readonly string[] {
+  const ids = [exactId, id, formerId];
+  return [...ids, ...ids.map((one) => masked(one))];
+}
 
-export function withAcceptance(saved: Saved, accepted: Accepted): RaceFinding {
-  const [reason] = idsOf(saved).flatMap((id) => accepted.get(id) ?? []);
+/** An id accepts one finding: that which it names most exactly, or else the first. */
+function ownerOf(id: string, all: readonly Saved[]): Saved | undefined {
+  const named = all.filter((one) => idsOf(one).includes(id));
+  return named.toSorted((a, b) => idsOf(a).indexOf(id) - idsOf(b).indexOf(id))[0];
+}
+
+/** @param all the findings so far, including this one */
+export function withAcceptance(saved: Saved, all: readonly Saved[], accepted: Accepted): RaceFinding {
+  const own = idsOf(saved).filter((id) => ownerOf(id, all)?.finding.id === saved.finding.id);
+  const [reason] = own.flatMap((id) => accepted.get(id) ?? []);
   return reason === undefined ? saved.finding : { ...saved.finding, accepted: reason };
 }
 
@@ -48,7 +59,7 @@ function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], 
 export function reportOf(searched: Searched, saved: readonly Saved[], accepted: Accepted): RacesReport {
   const { file, seed, isPartial, unfinished, wallMs } = searched;
   const { notes, notTried, ...explored } = searched.explored;
-  const findings = saved.map((one) => withAcceptance(one, accepted));
+  const findings = saved.map((one) => withAcceptance(one, saved, accepted));
   const hasErrors = findings.some((finding) => finding.level === 'error' && finding.accepted === undefined);
 
   const hasEnded = unfinished.length === 0;

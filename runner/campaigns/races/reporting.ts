@@ -105,7 +105,7 @@ export class Reporting {
 
   async save(found: Found): Promise<RaceFinding> {
     await this.#saveAs(found.finding.id, found);
-    return withAcceptance(this.savedOf(found), this.accepted);
+    return withAcceptance(this.savedOf(found), [...this.#cases.keys()], this.accepted);
   }
 
   /** For a finding that only the merged report of shards may show. */

@@ -72,8 +72,9 @@ export async function searchSameTrials(file: CaseFile, passed: Run, project: Pro
   const runs = new Runs({ seed, isOver: () => false, execute: (order, onBegin) => threads.execute(order, onBegin) });
 
   const hasSameProblem = ({ recorded }: Found): boolean => problemOf(verdictOf(recorded.run), names) === problemOf(file.expected, names);
-  const isOpenError = (found: Found): boolean => found.finding.level === 'error' && withAcceptance(found, accepted).accepted === undefined;
-  const explorer = new Explorer(runs, {
+  const isOpenError = (found: Found): boolean =>
+    found.finding.level === 'error' && withAcceptance(found, explorer.findings.all, accepted).accepted === undefined;
+  const explorer: Explorer = new Explorer(runs, {
     seed,
     only: [...new Set([...names, ...trial.before])],
     triples: trial.sent.length > 2 ? TRIPLES : 0,

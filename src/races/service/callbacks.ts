@@ -6,12 +6,14 @@ import { callProtocol } from '../stores/calls/protocol.js';
 import type { Line } from './line.js';
 
 export interface Callback extends Call {
+  /** The host that has sent it. */
+  readonly sender: string;
   readonly atMs: number;
 }
 
 export class Callbacks {
   /** Each request in the order of its first byte, with its place in its connection. */
-  #begun: { readonly conversation: Conversation; readonly nth: number; readonly atMs: number }[] = [];
+  #begun: { readonly conversation: Conversation; readonly nth: number; readonly sender: string; readonly atMs: number }[] = [];
   #held: number | undefined;
   #sinceMs = 0;
   readonly #nowMs: () => number;
@@ -34,10 +36,10 @@ export class Callbacks {
 
   /** Including a held one. */
   all(): readonly Callback[] {
-    return this.#begun.flatMap(({ conversation, nth, atMs }) =>
+    return this.#begun.flatMap(({ conversation, nth, sender, atMs }) =>
       callsIn(conversation)
         .slice(nth, nth + 1)
-        .map((call) => ({ ...call, atMs })),
+        .map((call) => ({ ...call, sender, atMs })),
     );
   }
 
@@ -47,7 +49,7 @@ export class Callbacks {
     return [...same.values()].flatMap((deliveries) => (deliveries.every(({ status = 0 }) => status >= 400) ? deliveries.slice(0, 1) : []));
   }
 
-  watch(connection: TcpConnection, handler: TcpHandler, line: Line): void {
+  watch(sender: string, connection: TcpConnection, handler: TcpHandler, line: Line): void {
     const conversation: Conversation = { peer: connection.remote.node, sent: [], received: [], earlier: 0 };
     const reader = callProtocol(conversation.peer);
     let count = 0;
@@ -58,7 +60,7 @@ export class Callbacks {
       if (request !== undefined) count++;
       if (request?.isWrite === true) {
         if (this.#held === this.#begun.length) line.hold();
-        this.#begun.push({ conversation, nth: count - 1, atMs: this.#nowMs() - this.#sinceMs });
+        this.#begun.push({ conversation, nth: count - 1, sender, atMs: this.#nowMs() - this.#sinceMs });
       }
       line.write((then) => send(bytes, then), done);
     };

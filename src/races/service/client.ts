@@ -9,6 +9,13 @@ import type { Sent } from '../trial.js';
 
 /** Longer than any lock timeout that a service is likely to have. */
 const RESPONSE_TIMEOUT_MS = 120_000;
+const HOLD_MARGIN = 1.5;
+
+/** The client of a held request waits longer, so that no hold causes a timeout. @param busyMs how long the holds and all requests may take */
+export function outlasting(busyMs: number, sent: Sent): Sent {
+  const timeoutMs = Math.ceil(HOLD_MARGIN * busyMs);
+  return timeoutMs > RESPONSE_TIMEOUT_MS ? { ...sent, timeoutMs } : sent;
+}
 
 /** With names in lower case. A `Headers` or a `Map` has no properties, and would otherwise count as empty. */
 export function plainHeaders(headers: RaceHeaders = {}): RaceHeaders {

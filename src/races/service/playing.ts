@@ -14,6 +14,8 @@ const LINES_READ_MAX = 400;
 export interface Played {
   /** Undefined if the run has failed before the end of the trial. */
   readonly observation: Observation | undefined;
+  /** Whether the app has not sent a message at which the trial was to hold or interrupt it. */
+  readonly hasMissed: boolean;
   readonly steps: readonly AppStep[];
   /** The messages that workers have sent meanwhile. */
   readonly workerSteps: readonly AppStep[];
@@ -21,7 +23,7 @@ export interface Played {
   readonly output: readonly string[];
 }
 
-export const NOT_PLAYED: Played = { observation: undefined, steps: [], workerSteps: [], output: [] };
+export const NOT_PLAYED: Played = { observation: undefined, hasMissed: false, steps: [], workerSteps: [], output: [] };
 
 /** Without colors, and with only the top of each stack. */
 function outputOf(apps: readonly HostHandle<number>[]): readonly string[] {
@@ -69,6 +71,7 @@ export class Playing {
     const output = outputOf(this.stage.service.hosts.apps);
     return {
       observation: this.#observation,
+      hasMissed: this.stage.hasMissed,
       steps: this.#steps.map(withRevocability),
       workerSteps: this.#workerSteps.map(withRevocability),
       output,

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
+import { currentProcess } from '../../node/process/current-process.js';
 import { changesStore } from '../../wire/protocol.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';
 import { type Excuse, type Fact, isAppendOnly, type Period, sourcesOf } from '../facts.js';
@@ -17,6 +18,7 @@ import type { Store } from '../stores/store.js';
 import type { Sent } from '../trial.js';
 import { contentOf, type Exchange, send } from './client.js';
 import { ServiceHosts, type Surroundings } from './hosts.js';
+import { SignedRequests } from './signed-requests.js';
 import type { Tap } from './tap.js';
 import { sleep, until } from './waiting.js';
 
@@ -63,6 +65,7 @@ export class Service {
   writesAtStart = false;
   #saved: Snapshot['stores'] | undefined;
   #setup: unknown;
+  #requests: SignedRequests | undefined;
   #filesAfterSetup = '';
   #setupPeriod: Period = { fromMs: 0, toMs: 0 };
   #sinceMs = Date.now();
@@ -97,6 +100,7 @@ export class Service {
       await this.#restore();
     }
     this.tap.forgetCalls();
+    this.#requests?.beginTrial();
   }
 
   /** Saves the data after the setup, for the next trials of this run. Returns it as a snapshot for other runs, unless it cannot replace the setup. */
@@ -111,16 +115,16 @@ export class Service {
   }
 
   send({ name, isSecond, isSpoiled, ...manner }: Sent): Exchange {
-    const request = this.named.requests.get(name);
+    const request = this.#requests?.attemptOf(name);
     if (request === undefined) throw new UsageError(`the description has no request '${name}' any more; run 'kelpie-dst races' again`);
     const [method, path] = request;
     return send(this.hosts.urlOf(isSecond === true ? 1 : 0), isSpoiled === true ? [method, path, {}] : request, manner);
   }
 
   /** Sends a request of another host again. */
-  async deliver({ method, path, headers, body }: Call): Promise<void> {
+  deliver({ method, path, headers, body }: Call): Promise<RaceResponse> {
     const own = [...headers].filter(([name]) => !/^(?:connection|content-length|content-encoding|transfer-encoding)$/.test(name));
-    await send(new URL('/', this.hosts.urlOf(0)), [method, path, body, Object.fromEntries(own)]).response;
+    return send(new URL('/', this.hosts.urlOf(0)), [method, path, body, Object.fromEntries(own)]).response;
   }
 
   /** Waits until the work that follows a response has ended. */
@@ -209,7 +213,13 @@ export class Service {
     await this.#warmUp();
     // The start may have changed the data.
     await this.#restore();
-    this.named = requestsOf(this.definition, this.#setup, this.#directory, this.hosts.urlOf(0));
+    const evaluate = (): NamedRequests => requestsOf(this.definition, this.#setup, this.#directory, this.hosts.urlOf(0));
+    this.named = evaluate();
+    this.#requests = new SignedRequests(
+      this.named.requests,
+      () => evaluate().requests,
+      (caveat) => currentProcess('races').caveat(caveat),
+    );
     await this.settle();
 
     this.#setupPeriod = { fromMs: snapshot === undefined ? this.#sinceMs : this.#runBeganMs, toMs: Date.now() };

@@ -1,6 +1,9 @@
 /** What a trial plays on: the running service, and the steps that all kinds of trial share. */
 import type { Platform, ProgramEvent, Random, Tracer } from '../../core/ports.js';
+import type { Caveat } from '../../core/run.js';
+import { currentProcess } from '../../node/process/current-process.js';
 import { FIRST_RANGE } from '../id-ranges.js';
+import { isSuccess } from '../judge/statuses.js';
 import type { Outcome, Result } from '../observation.js';
 import { routeOf } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
@@ -31,6 +34,11 @@ export interface Started {
   isDone(): boolean;
   disconnect(): void;
 }
+
+const assumedRedelivery = (provider: string): Caveat => ({
+  id: `races/redelivered/${provider}`,
+  text: `The app rejected a webhook of ${provider}, and accepted it when races delivered it again. Stripe does that, and GitHub does not. Say which applies, with 'redelivers: { ${JSON.stringify(provider)}: true }' or false in the description.`,
+});
 
 export class TrialStage {
   readonly service: Service;
@@ -95,11 +103,25 @@ export class TrialStage {
     return this.#send(sent, undefined).result;
   }
 
+  /**
+   * Delivers a rejected webhook again, unless the description says that its provider does not.
+   * @param provider the name of a host or an event
+   */
+  async redeliver(provider: string, deliver: () => Promise<{ readonly status: number }>): Promise<void> {
+    const { redelivers = {} } = this.service.definition;
+    if (redelivers[provider] === false) return;
+    const response = await deliver();
+    if (isSuccess(response) && redelivers[provider] !== true) currentProcess('races').caveat(assumedRedelivery(provider));
+  }
+
   /** Waits for the work of these requests, and reads the state. */
   async outcomeOf(results: readonly Result[], reads = this.tap.habits.reads): Promise<Outcome> {
     await this.service.settle();
-    // A real provider delivers these again, even if its fake does not.
-    for (const callback of this.tap.callbacks.rejected()) await this.service.deliver(callback).then(() => this.service.settle());
+    // Most providers deliver these again, even if their fakes do not.
+    for (const callback of this.tap.callbacks.rejected()) {
+      await this.redeliver(callback.sender, () => this.service.deliver(callback));
+      await this.service.settle();
+    }
     const callbacks = this.tap.callbacks.all().map(({ method, path, atMs }) => ({ route: routeOf(method, path), atMs }));
     const { logins, spent } = callFacts(this.tap.calls());
     this.isRacing = false;

@@ -220,7 +220,7 @@ export class Tap {
       if (connection.remote.node !== node) this.workers.delete(connection.remote.node);
       if (!this.apps.includes(connection.remote.node)) this.#watch(process, connection, handler);
       else if (!this.apps.includes(node) && !this.workers.has(node))
-        this.callbacks.watch(connection, handler, this.#lineOf(process, connection, handler));
+        this.callbacks.watch(node, connection, handler, this.#lineOf(process, connection, handler));
       return connection;
     };
 

@@ -51,11 +51,11 @@ export const abortKind: TrialKind<Abort> = {
   diagnose: ({ profiles }) => ({ kind: 'leftover of an aborted body', culprit: profiles[0] as Profile, remedy }),
 
   // A proxy usually reads a short body whole before it calls the app.
+  // All routes usually share the parser of those, while each has its own code for an upload.
   onCrash: ({ profiles: [profile] }) => ({
-    level: profile?.body === 'upload' ? 'error' : 'warning',
     kind: 'crash on an aborted body',
-    scope: 'service',
     remedy,
+    ...(profile?.body === 'upload' ? { level: 'error', scope: 'route' } : { level: 'warning', scope: 'service' }),
   }),
   describe: ({ trial }) => `${trial.sent[0]?.name} lost its client in the middle of its body`,
 };

@@ -69,13 +69,15 @@ export const levelOf = ({ objection, failure }: Attempt): Level | undefined =>
 export interface Diagnosis {
   /** Such as `lost update`. It is part of the finding's id, so it must never change. */
   readonly kind: string;
-  /** What 0.3.0 called it, so that an accepted id still matches. */
+  /** What an earlier version called it, so that an accepted id still matches. */
   readonly formerKind?: string;
   /** The request whose code has the gap. */
   readonly culprit: Profile;
   /** Another request whose gap would explain it as well. */
   readonly alternative?: Profile | undefined;
   readonly remedy: string;
+  /** The outside route, webhook or job that it is about. Findings with different subjects are different bugs. */
+  readonly subject?: string | undefined;
   /** Only a finding of the same kind explains it: one of its route, or any. Otherwise those about the same data do too. */
   readonly scope?: 'route' | 'service' | undefined;
 }

@@ -5,12 +5,16 @@ import { Comparer } from '../judge/comparer.js';
 import { groupedBy } from '../judge/paths.js';
 import type { Message, Observation } from '../observation.js';
 import { isWriter, type Profile } from '../profile.js';
-import { SHIFTS_MS_MAX, type TrialStage } from '../service/stage.js';
+import { outlasting } from '../service/client.js';
+import type { Line } from '../service/line.js';
+import { SHIFTS_MS_MAX, type Started, type TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
+import { patternOf } from '../sources.js';
 import { isToStore } from '../stores/lookup.js';
 import { BASELINE_FIELDS, inTurn, TRIAL_FIELDS } from '../trial.js';
 import { assessRace } from './concurrent/assess.js';
 import { heldAt, holdPoints } from './concurrent/pairs.js';
+import { watchForTimeout } from './concurrent/play.js';
 import { type Experiment, type Planning, quoted, shownMessage } from './experiment.js';
 import { sending } from './known-problem.js';
 import { remedyInStore } from './remedies.js';
@@ -128,11 +132,20 @@ async function play(trial: Job, stage: TrialStage): Promise<Observation> {
   stage.hasMissed = isHeld?.() === false;
   tap.onStep = undefined;
 
-  const started = sent && stage.start(sent, sent.holdAt && { at: sent.holdAt, act: (line) => line.hold() });
+  let isTimedOut: (() => boolean) | undefined;
+  const act = (line: Line): void => {
+    line.hold();
+    isTimedOut = started && watchForTimeout(started);
+  };
+  const busyMs = tick.toMs - tick.fromMs + 3 * requestMs + 2 * slackMs;
+  const started: Started | undefined = sent && stage.start(outlasting(busyMs, sent), sent.holdAt && { at: sent.holdAt, act });
   await sleepUntil(tick.toMs + requestMs + 2 * MARGIN_MS + slackMs);
+  stage.hasMissed ||= sent?.holdAt !== undefined && !tap.isHit;
+  const hasTimedOut = isTimedOut?.() === true;
   tap.release();
   tap.habits = habits;
-  return stage.outcomeOf(started === undefined ? [] : [await started.result]);
+  const outcome = await stage.outcomeOf(started === undefined ? [] : [await started.result]);
+  return { ...outcome, ...(hasTimedOut && { hasTimedOut }) };
 }
 
 export const jobKind: TrialKind<Job> = {
@@ -158,9 +171,15 @@ export const jobKind: TrialKind<Job> = {
   },
 
   assess: (_trial, observation, judge) => assessRace(observation, judge),
-  diagnose({ profiles }) {
+  diagnose({ trial, profiles }) {
     const culprit = profiles[0] as Profile;
-    return { kind: KIND, culprit, scope: 'route', remedy: remedyInStore(KIND, culprit.result.messages) ?? remedy };
+    return {
+      kind: KIND,
+      culprit,
+      scope: 'route',
+      subject: patternOf(trial.tick?.text ?? ''),
+      remedy: remedyInStore(KIND, culprit.result.messages) ?? remedy,
+    };
   },
 
   describe(experiment) {

@@ -10,9 +10,15 @@ import type { Baselines } from './trial-kind.js';
 export interface KnownProblem extends Problem, Omit<Diagnosis, 'culprit'> {}
 
 export function diagnoseKnown({ profiles }: Experiment, { problem }: Objection): Diagnosis {
-  const { kind, remedy, scope = 'route' } = problem as KnownProblem;
+  const { kind, formerKind, remedy, scope = 'route' } = problem as KnownProblem;
   const culprit = profiles[0] as Profile;
-  return { kind, remedy: remedyInStore(kind, culprit.result.messages) ?? remedy, scope, culprit };
+  return {
+    kind,
+    ...(formerKind !== undefined && { formerKind }),
+    remedy: remedyInStore(kind, culprit.result.messages) ?? remedy,
+    scope,
+    culprit,
+  };
 }
 
 export const NO_BASELINES: Baselines = { usual: [], others: [] };

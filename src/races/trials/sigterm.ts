@@ -6,6 +6,7 @@ import { type Habits, NAMES } from '../habits.js';
 import { isConflict } from '../judge/statuses.js';
 import type { Observation } from '../observation.js';
 import type { Profile } from '../profile.js';
+import type { Line } from '../service/line.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep, until } from '../service/waiting.js';
 import { inTurn, MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '../trial.js';
@@ -14,7 +15,10 @@ import { diagnoseKnown, type KnownProblem, oneOfEachRoute, sending, stepsBeforeR
 import type { TrialKind } from './trial-kind.js';
 
 const RELEASE_AFTER_MS = 100;
-const REACH_MS = 60_000;
+/** The default of Kubernetes and Amazon ECS. */
+const GRACE_PERIOD_MS = 30_000;
+/** The app may always go on for so long, which shows how late its work ends. */
+const KILL_AFTER_MS_MIN = 60_000;
 /** All routes share one shutdown. */
 const ROUTES_MAX = 2;
 /** The exit code of a process that the signal has ended. */
@@ -24,7 +28,8 @@ const AT_ONCE_MS = 0.5;
 const SIGTERM = z.strictObject({
   kind: z.literal('sigterm'),
   ...TRIAL_FIELDS,
-  holdAt: MESSAGE_NAME,
+  /** Without it, the signal comes just after the request. */
+  holdAt: MESSAGE_NAME.optional(),
   /** What the request writes before it responds. A shutdown may write elsewhere, and the next process does the later work. */
   written: NAMES,
 });
@@ -32,6 +37,16 @@ type Sigterm = z.infer<typeof SIGTERM>;
 
 interface Shutdown extends Observation {
   readonly ending: 'by the signal' | 'at once' | 'later';
+  /** Only if the app was still at work after the grace period. */
+  readonly overrun?: Overrun;
+}
+
+interface Overrun {
+  readonly gracePeriodMs: number;
+  /** Whether the description gives that period. */
+  readonly isDeclared: boolean;
+  /** Whether the response came after it. Otherwise only later work did. */
+  readonly isOfResponse: boolean;
 }
 
 const common = {
@@ -42,8 +57,24 @@ const common = {
 } as const;
 const PROBLEMS = {
   dropped: { ...common, level: 'error', says: 'was not finished, although the app handles the signal' },
+  givenUp: { ...common, level: 'warning', says: 'was not finished, and takes longer than the grace period' },
   exits: { ...common, level: 'warning', says: 'was not finished, because the handler of the signal exits at once' },
 } as const satisfies Record<string, KnownProblem>;
+
+function slowShutdown({ gracePeriodMs, isDeclared, isOfResponse }: Overrun, level: KnownProblem['level']): KnownProblem {
+  const what = isOfResponse ? 'had not responded' : 'had responded, but the app was still at work';
+  const when = isDeclared ? 'when the platform sends SIGKILL' : 'when Kubernetes sends SIGKILL by default';
+  return {
+    ...common,
+    level,
+    kind: 'slow shutdown',
+    // Earlier versions gave this name to a request that outlasted a minute.
+    ...(level === 'error' && { formerKind: common.kind }),
+    says: `${what} ${gracePeriodMs / 1_000} s later, ${when}`,
+    remedy:
+      "Move long work into a job that resumes after a restart. Or give the app more time in production, and declare it as 'gracePeriodMs'.",
+  };
+}
 
 function signalsOf(profile: Profile, { background }: Habits): readonly Experiment<Sigterm>[] {
   const steps = stepsBeforeResponse(profile);
@@ -64,6 +95,11 @@ async function plan(search: Planning): Promise<readonly Experiment<Sigterm>[]> {
   };
   const exposed = oneOfEachRoute(search.profiles).toSorted((a, b) => exposureOf(b) - exposureOf(a));
   const experiments = exposed.slice(0, ROUTES_MAX).flatMap((profile) => signalsOf(profile, search.habits));
+  // A signal at the last step of a long request would leave it too little to do.
+  const { gracePeriodMs = GRACE_PERIOD_MS } = search.survey.options;
+  const [slowest] = search.profiles.toSorted((a, b) => b.result.durationMs - a.result.durationMs);
+  if (slowest !== undefined && slowest.result.durationMs > gracePeriodMs)
+    experiments.push({ trial: { kind: 'sigterm', ...sending(slowest), written: [] }, profiles: [slowest] });
   const [first] = experiments;
   const shutdown = first && ((await search.observe(first.trial)) as Shutdown | undefined);
   if (shutdown?.ending !== 'by the signal') return experiments;
@@ -77,20 +113,46 @@ async function play(trial: Sigterm, stage: TrialStage): Promise<Shutdown> {
   service.hosts.isSupervised = true;
   await stage.open(trial);
   const app = service.hosts.apps[0] as HostHandle<number>;
-  const started = stage.start(trial.sent[0] as Sent, { at: trial.holdAt, act: (line) => line.hold() });
-  await until(() => tap.isHit || started.isDone(), REACH_MS);
-  stage.hasMissed = !tap.isHit;
+  const { holdAt } = trial;
+  const sentMs = performance.now();
+  const started = stage.start(trial.sent[0] as Sent, holdAt && { at: holdAt, act: (line: Line) => line.hold() });
+  if (holdAt === undefined) await sleep(RELEASE_AFTER_MS);
+  else await until(() => tap.isHit || started.isDone());
+  stage.hasMissed = holdAt !== undefined && !tap.isHit;
 
   let code = SIGNALLED;
   void app.finished.then((own) => (code = own));
   const signalledMs = performance.now();
-  const stopped = app.stop().then(() => performance.now() - signalledMs);
+  const { gracePeriodMs: declaredMs } = service.definition;
+  const gracePeriodMs = declaredMs ?? GRACE_PERIOD_MS;
+  // The time of the hold is not the app's.
+  const allowedMs = gracePeriodMs + RELEASE_AFTER_MS;
+  const killAfterMs = Math.max(KILL_AFTER_MS_MIN, allowedMs + RELEASE_AFTER_MS);
+  const stopped = app.stop({ killAfterMs }).then(() => performance.now() - signalledMs);
   await sleep(RELEASE_AFTER_MS);
   tap.release();
   const result = await started.result;
+  const isOfResponse = performance.now() - signalledMs > allowedMs;
   const isAtOnce = (await stopped) < AT_ONCE_MS;
   const atOnce = code === SIGNALLED ? 'by the signal' : 'at once';
-  return { ...(await stage.outcomeOf([result], [])), ending: isAtOnce ? atOnce : 'later' };
+  const writesLate = result.messages.some(({ isWrite, atMs }) => isWrite && sentMs + atMs - signalledMs > allowedMs);
+  const overrun = { gracePeriodMs, isDeclared: declaredMs !== undefined, isOfResponse };
+  return {
+    ...(await stage.outcomeOf([result], [])),
+    ending: isAtOnce ? atOnce : 'later',
+    ...((isOfResponse || writesLate) && { overrun }),
+  };
+}
+
+/** Undefined if the shutdown is right. @param isLost whether the request was neither finished nor declined */
+function problemOf({ holdAt }: Sigterm, { ending, overrun }: Shutdown, isLost: boolean): KnownProblem | undefined {
+  if (ending === 'by the signal') return undefined;
+  // Only a request that outlasts the grace period gets no hold, and an app may rightly give that one up.
+  const isDropped = isLost && holdAt !== undefined;
+  if (overrun?.isOfResponse === true) return slowShutdown(overrun, overrun.isDeclared || isDropped ? 'error' : 'warning');
+  if (isLost && ending === 'at once') return PROBLEMS.exits;
+  if (isLost) return isDropped ? PROBLEMS.dropped : PROBLEMS.givenUp;
+  return overrun && slowShutdown(overrun, 'warning');
 }
 
 export const sigtermKind: TrialKind<Sigterm> = {
@@ -103,21 +165,19 @@ export const sigtermKind: TrialKind<Sigterm> = {
   play,
   baselines: ({ sent }) => ({ usual: [inTurn(sent)], others: [inTurn([])] }),
 
-  assess({ sent, written }, outcome: Shutdown, judge) {
-    const { results, state, ending } = outcome;
+  assess(trial, outcome: Shutdown, judge) {
+    const { sent, written } = trial;
+    const { results, state } = outcome;
     const leniency = { hasAttempts: true, isLeftOut: (source: string): boolean => !written.includes(source) };
     const isFinished = judge.gets(results) && judge.leaves(sent, state, leniency);
     const isDeclined = results.every(isConflict) && judge.leaves([], state, leniency);
-    if (isFinished || isDeclined || ending === 'by the signal') return undefined;
-    return {
-      problem: ending === 'later' ? PROBLEMS.dropped : PROBLEMS.exits,
-      outcome,
-      expected: judge.baselinesOf(sent),
-      sources: written,
-    };
+    const problem = problemOf(trial, outcome, !isFinished && !isDeclined);
+    return problem && { problem, outcome, expected: judge.baselinesOf(sent), sources: written };
   },
 
   diagnose: diagnoseKnown,
-  describe: (experiment) =>
-    `${experiment.trial.sent[0]?.name} waited for ${shownMessage(experiment, experiment.trial.holdAt)} when the app got SIGTERM`,
+  describe(experiment) {
+    const { sent, holdAt } = experiment.trial;
+    return `${sent[0]?.name} ${holdAt === undefined ? 'had just begun' : `waited for ${shownMessage(experiment, holdAt)}`} when the app got SIGTERM`;
+  },
 };

@@ -38,7 +38,7 @@ function problemOf(outcome: Outcome | undefined): KnownProblem | undefined {
   return waitedMs < SILENCE_MS - 1_000 ? PROBLEMS.slow : PROBLEMS.never;
 }
 
-/** Each caller may set its own deadline. The worst one stands for all, since they may also share a client. */
+/** Each caller may set its own deadline, so each one without any is reported. Otherwise the slowest stands for all, since they may share a client. */
 async function worstOf(callers: readonly Caller[], afterHead: boolean, search: Planning): Promise<readonly Experiment<Stall>[]> {
   const experiments = callers.map(
     ({ call, profile }): Experiment<Stall> => ({
@@ -48,7 +48,8 @@ async function worstOf(callers: readonly Caller[], afterHead: boolean, search: P
   );
   if (experiments.length === 1) return experiments;
   const problems = await Promise.all(experiments.map(async ({ trial }) => problemOf(await search.observe(trial))));
-  const worstAt = [problems.indexOf(PROBLEMS.never), problems.indexOf(PROBLEMS.slow)].find((at) => at !== -1) ?? 0;
+  if (problems.includes(PROBLEMS.never)) return experiments.filter((_one, at) => problems[at] === PROBLEMS.never);
+  const worstAt = Math.max(0, problems.indexOf(PROBLEMS.slow));
   return experiments.slice(worstAt, worstAt + 1);
 }
 
@@ -93,7 +94,7 @@ export const stallKind: TrialKind<Stall> = {
     return problem && { problem, outcome, expected: [] };
   },
 
-  diagnose: diagnoseKnown,
+  diagnose: (experiment, objection) => ({ ...diagnoseKnown(experiment, objection), subject: experiment.trial.at.signature }),
 
   describe(experiment) {
     const { sent, at, afterHead } = experiment.trial;

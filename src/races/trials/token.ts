@@ -66,7 +66,11 @@ export const tokenKind: TrialKind<Token> = {
     return search.pursue(onTwoInstances(experiment));
   },
 
-  diagnose: (experiment, objection) => ({ ...diagnoseKnown(experiment, objection), scope: undefined }),
+  diagnose: (experiment, objection) => ({
+    ...diagnoseKnown(experiment, objection),
+    scope: undefined,
+    subject: experiment.trial.sent[0]?.holdAt?.signature,
+  }),
 
   describe(experiment) {
     const [held, other] = experiment.trial.sent;

@@ -54,7 +54,7 @@ const PROBLEMS: Readonly<Record<Webhook['delivery'], KnownProblem>> = {
     says,
     label: 'delivered early',
     remedy:
-      'Commit what the webhook looks for before the call, and never overwrite its result afterwards. Or respond to an unknown one with an error, so that it is delivered again.',
+      'Commit what the webhook looks for before the call, and never overwrite its result afterwards. If the provider delivers a rejected webhook again, you can also respond to an unknown one with an error.',
   },
   twice: REPEATED,
   'twice at once': REPEATED,
@@ -138,7 +138,13 @@ async function deliverEvents({ sent }: Webhook, stage: TrialStage): Promise<Obse
     results.push(await stage.start(event).result);
     await stage.service.settle();
   }
-  for (const { name } of results.filter((result) => !isAccepted(result))) results.push(await stage.retry({ name }));
+  for (const { name } of results.filter((result) => !isAccepted(result))) {
+    await stage.redeliver(name, async () => {
+      const result = await stage.retry({ name });
+      results.push(result);
+      return result;
+    });
+  }
   return stage.outcomeOf(results);
 }
 
@@ -250,6 +256,7 @@ export const webhookKind: TrialKind<Webhook> = {
   // An early webhook also explains what the pairs find in the same data.
   diagnose: (experiment, objection) => ({
     ...diagnoseKnown(experiment, objection),
+    subject: experiment.trial.callback?.route ?? 'events',
     ...(objection.problem === PROBLEMS.early && { scope: undefined }),
   }),
 

@@ -176,7 +176,7 @@ export class Explorer {
     if (skip.length > 0) this.#tally.notTried.add(`${skip.join(', ')}, because of 'skip'`);
     const rounds = ROUNDS.map((round) => (skip.includes(round.option ?? '') ? { ...round, option: undefined, plan: () => [] } : round));
     const plan = async (round: Round, observe: Planning['observe']): Promise<{ experiments: readonly Experiment[]; notes: Pursued }> => {
-      const notes: Pursued = { suspicions: [], counts: [], excuses: [], leads: [], notTried: [] };
+      const notes: Pursued = { suspicions: [], counts: [], untested: [], excuses: [], leads: [], notTried: [] };
       const experiments = await round.plan({
         ...whole,
         leads: this.#leads,

@@ -1,5 +1,6 @@
 /** What a search has tried, left out and excused so far. */
 import type { RacesReport } from '../../../../reports/races-report.js';
+import type { Caveat } from '../../../../src/core/run.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
 import { kindOf } from '../../../../src/races/sources.js';
@@ -38,15 +39,18 @@ export class Tally {
   readonly notTried = new Set<string>();
   readonly #counts = { pairs: 0, interleavings: 0, onTwoInstances: 0, limits: 0, crashPoints: 0, lostResponses: 0, triples: 0 };
   readonly #kinds: Record<string, number> = {};
+  /** The trials that have tested nothing, by the name of their count. */
+  readonly #untested = new Map<string, number>();
   readonly #excuses = new Map<string, Explored['excuses'][number]>();
 
   count(name: string, added: number): void {
-    const counts: Record<string, number> = OPTIONAL_KINDS.includes(name) ? this.#kinds : this.#counts;
+    const counts = this.#countsWith(name);
     counts[name] = (counts[name] ?? 0) + added;
   }
 
-  add({ counts, excuses, notTried }: Pursued): void {
+  add({ counts, untested, excuses, notTried }: Pursued): void {
     for (const name of counts) this.count(name, 1);
+    for (const name of untested) this.#untested.set(name, (this.#untested.get(name) ?? 0) + 1);
     for (const what of notTried) this.notTried.add(what);
     for (const excuse of excuses) this.#excuses.set(excuse.what, { ...excuse, trials: (this.#excuses.get(excuse.what)?.trials ?? 0) + 1 });
   }
@@ -56,8 +60,10 @@ export class Tally {
     const { counts, caveats, ignored } = lane.runs;
     const { profiles = [], notes = [], notTried = [], skipped = [] } = study ?? {};
     const repeated = profiles.filter(({ isRepeated, hasIdempotencyKey }) => isRepeated && !hasIdempotencyKey).map(({ name }) => name);
+    // A count of 0 would say that the kind did not apply.
+    const kinds = Object.fromEntries(Object.entries(this.#kinds).filter(([name, trials]) => trials > 0 || !this.#untested.has(name)));
     return {
-      tried: { requests: profiles.length, ...this.#counts, kinds: this.#kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
+      tried: { requests: profiles.length, ...this.#counts, kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
       notTried: [...notTried, ...this.notTried],
       notCompared: study === undefined ? [] : notComparedIn(study, rules ?? study.rules, ignored.unmatched),
       excuses: [...this.#excuses.values(), ...skipped],
@@ -66,7 +72,24 @@ export class Tally {
         ...notes,
         ...notesOnSpeed(lane),
       ],
-      caveats: [...caveats.all(), ...(study?.caveats ?? [])].map(({ id, text }) => ({ id, text })),
+      caveats: [...caveats.all(), ...(study?.caveats ?? []), ...this.#littleTested()].map(({ id, text }) => ({ id, text })),
     };
+  }
+
+  #countsWith(name: string): Record<string, number> {
+    return OPTIONAL_KINDS.includes(name) ? this.#kinds : this.#counts;
+  }
+
+  /** A caveat for each kind of which at least half of the trials have tested nothing. */
+  #littleTested(): readonly Caveat[] {
+    return [...this.#untested].flatMap(([name, untested]) => {
+      const tested = this.#countsWith(name)[name] ?? 0;
+      if (untested < tested) return [];
+      const trials = OPTIONAL_KINDS.includes(name) ? `${name} trials` : name.replace(/[A-Z]/, (letter) => ` ${letter.toLowerCase()}`);
+      const remedy =
+        "Let tokens and signatures last longer or make them in a function of 'requests', and raise the app's timeouts in 'env'.";
+      const text = `${untested} of ${untested + tested} ${trials} tested nothing; "not tried" says why. ${remedy}`;
+      return [{ id: `races/untested/${name}`, text }];
+    });
   }
 }

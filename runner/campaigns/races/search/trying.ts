@@ -10,6 +10,7 @@ import { serialOf, type Trial } from '../../../../src/races/trial.js';
 import { type Attempt, type Experiment, levelOf, type Pursuit } from '../../../../src/races/trials/experiment.js';
 import { serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
 import type { Answer, Lane } from '../running/lane.js';
+import { whyUntested } from './untested.js';
 
 /** What a search has learned so far. It changes only between batches, in their order. */
 export interface Knowledge {
@@ -25,6 +26,8 @@ export interface Pursued {
   readonly suspicions: readonly Attempt[];
   /** The names of counts, once for each trial. */
   readonly counts: string[];
+  /** The same for the trials that have tested nothing. They are not among `counts`. */
+  readonly untested: string[];
   /** Once for each trial that has passed with it. */
   readonly excuses: Excuse[];
   readonly leads: Experiment[];
@@ -66,7 +69,7 @@ export class Trying {
   }
 
   async pursue(planned: Experiment): Promise<Pursued> {
-    const pursued: Pursued = { suspicions: [], counts: [], excuses: [], leads: [], notTried: [] };
+    const pursued: Pursued = { suspicions: [], counts: [], untested: [], excuses: [], leads: [], notTried: [] };
     const answers = new Map<Experiment, Answer>();
     const answerTo = async (experiment: Experiment): Promise<Answer> => {
       const answer = answers.get(experiment) ?? (await this.play(experiment));
@@ -81,8 +84,14 @@ export class Trying {
       lead: (experiment) => void pursued.leads.push(experiment),
       async pursue(experiment) {
         const kind = trialKindOf(experiment.trial);
-        pursued.counts.push(...(kind.option === undefined ? (kind.countsAs?.(experiment.trial) ?? []) : [kind.option]));
+        const counts = kind.option === undefined ? (kind.countsAs?.(experiment.trial) ?? []) : [kind.option];
         const attempt = await pursuit.attempt(experiment);
+        const why = levelOf(attempt) === undefined ? whyUntested(experiment, await answerTo(experiment)) : undefined;
+        if (why === undefined) pursued.counts.push(...counts);
+        else {
+          pursued.untested.push(...counts.slice(0, 1));
+          pursued.notTried.push(`some ${experiment.trial.kind} trials of ${experiment.profiles[0]?.name}, because ${why}`);
+        }
         return (await kind.followUp?.(attempt, pursuit)) ?? [attempt];
       },
     };

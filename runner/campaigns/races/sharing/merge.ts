@@ -69,13 +69,14 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
 }
 
 function triedIn(shards: Shards): Tried {
-  const { kinds: ofFirst, ...tried } = shards[0].searched.explored.tried;
+  const { kinds: _ofFirst, ...tried } = shards[0].searched.explored.tried;
   for (const name of Object.keys(tried) as (keyof typeof tried)[]) {
     const counts = shards.map(({ searched }) => searched.explored.tried[name]);
     tried[name] = OF_THE_PLAN.includes(name) ? Math.max(...counts) : sum(counts);
   }
   const trialsOf = (kind: string): number => sum(shards.map(({ searched }) => searched.explored.tried.kinds[kind] ?? 0));
-  return { ...tried, kinds: Object.fromEntries(Object.keys(ofFirst).map((kind) => [kind, trialsOf(kind)])) };
+  const kinds = shards.flatMap(({ searched }) => Object.keys(searched.explored.tried.kinds));
+  return { ...tried, kinds: Object.fromEntries(kinds.map((kind) => [kind, trialsOf(kind)])) };
 }
 
 function excusesIn(all: Explored['excuses']): Explored['excuses'] {

@@ -32,7 +32,12 @@ const HEADER = z.strictObject({
   begunBy: z.string(),
   expiresAt: z.int(),
 });
-const PASSED = z.object({ counts: STRINGS, notTried: STRINGS, excuses: z.array(z.object({ what: z.string(), why: z.string() })) });
+const PASSED = z.object({
+  counts: STRINGS,
+  untested: STRINGS,
+  notTried: STRINGS,
+  excuses: z.array(z.object({ what: z.string(), why: z.string() })),
+});
 const ENTRY = z.strictObject({
   batch: z.string(),
   /** For each experiment. Null for one that every machine must play. */

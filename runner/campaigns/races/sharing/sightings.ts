@@ -20,7 +20,7 @@ interface Noted extends Omit<Sighting, 'cause' | 'confirmed'> {
   suspicion?: Attempt;
 }
 
-const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, routes, otherRoute }: Likeness): Likeness => ({
+const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, routes, otherRoute, site }: Likeness): Likeness => ({
   kind,
   formerKind,
   scope,
@@ -29,6 +29,7 @@ const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, ro
   isRace,
   routes,
   ...(otherRoute !== undefined && { otherRoute }),
+  ...(site && { site }),
 });
 
 /** Whether everything that explains the earlier one explains the later one too. */

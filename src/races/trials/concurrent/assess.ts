@@ -2,7 +2,7 @@
 import type { Habits } from '../../habits.js';
 import type { Judge } from '../../judge/judge.js';
 import { isConflict, isRejected, statusOf } from '../../judge/statuses.js';
-import type { Outcome } from '../../observation.js';
+import type { Observation, Outcome } from '../../observation.js';
 import { inTurn, type Sent, type Serial, type Trial } from '../../trial.js';
 import type { Objection, Problem } from '../experiment.js';
 import type { Baselines } from '../trial-kind.js';
@@ -78,7 +78,9 @@ function ofMismatch({ results, state }: Outcome, judge: Judge): Pick<Objection, 
   return { problem: fit === 'none' ? RACE_PROBLEMS.state : RACE_PROBLEMS.recorded, withoutRejected: judge.baselinesOf(accepted) };
 }
 
-export function assessRace(outcome: Outcome, judge: Judge): Objection | undefined {
+export function assessRace(outcome: Observation, judge: Judge): Objection | undefined {
+  // The hold has caused that failure, and the other request has not.
+  if (outcome.hasTimedOut === true) return undefined;
   const expected = judge.baselinesOf(outcome.results);
   const fit = judge.fitOf(outcome);
   const problems = fit === 'none' ? withoutRejections(outcome, judge) : [OF_FIT[fit]];

@@ -1,6 +1,8 @@
 /** Held messages are released together, when the last request has ended or has had `holdMs`. If all are held, their statements overlap. */
 import { z } from 'zod';
+import { isAccepted } from '../../judge/statuses.js';
 import type { Observation } from '../../observation.js';
+import { outlasting } from '../../service/client.js';
 import type { Started, TrialStage } from '../../service/stage.js';
 import type { Aim } from '../../service/tap.js';
 import { sleep, until } from '../../service/waiting.js';
@@ -8,6 +10,8 @@ import { type Sent, TRIAL_FIELDS } from '../../trial.js';
 
 /** After a response while another request is held, and for a query string to reach its pause. */
 const AFTERMATH_MS = 20;
+/** A request that fails sooner after its hold has another reason than a timeout. */
+const TIMEOUT_MS_MIN = 100;
 
 export const CONCURRENT = z.strictObject({
   kind: z.literal('concurrent'),
@@ -45,32 +49,47 @@ async function advance(stage: TrialStage, { name, holdAt, holdsReply }: Sent, st
   return tap.isHit;
 }
 
+/** Call it when a request is held. Returns the function that says whether the request has since failed by a timeout of the app. */
+export function watchForTimeout(started: Started): () => boolean {
+  const heldMs = performance.now();
+  let hasTimedOut = false;
+  void started.result.then((result) => (hasTimedOut = !isAccepted(result) && performance.now() - heldMs >= TIMEOUT_MS_MIN));
+  return () => hasTimedOut;
+}
+
 export async function playConcurrent(trial: Concurrent, stage: TrialStage): Promise<Observation> {
   await stage.open(trial);
   const { tap, service } = stage;
   const all: Started[] = [];
+  const timeouts: (() => boolean)[] = [];
+  // Each request may take its time once while others are held, and once after the release.
+  const busyMs = 2 * trial.sent.length * trial.holdMs + tap.habits.settleMs;
   let isHolding = false;
   for (const sent of trial.sent) {
     const { afterMs = 0, holdAt } = sent;
     if (afterMs > 0) await sleep(afterMs);
-    const started = stage.start(sent, aimWithin(sent, stage, trial.holdMs) ?? aimOf(sent));
+    const started = stage.start(outlasting(busyMs, sent), aimWithin(sent, stage, trial.holdMs) ?? aimOf(sent));
     all.push(started);
     if (holdAt === undefined && !isHolding) continue;
     // Work that polling picks up may come a whole period later than in the study.
     const limitMs = trial.holdMs + (isHolding ? 0 : tap.habits.settleMs);
-    if (await advance(stage, sent, started, limitMs)) isHolding = true;
+    const isHeld = await advance(stage, sent, started, limitMs);
+    isHolding ||= isHeld;
+    // A pause in the server ends by itself, so the request may then fail by the race.
     if (sent.holdsStatement !== undefined) await sleep(AFTERMATH_MS);
+    else if (isHeld) timeouts.push(watchForTimeout(started));
     // A later request may wait for a held one instead.
     stage.hasMissed ||= !isHolding;
   }
 
   const isLastWaiting = isHolding && all.at(-1)?.isDone() === false;
   const isBlockedInApp = isLastWaiting && (tap.isQueued || !tap.isWaitingForServer);
+  const hasTimedOut = timeouts.some((hasEnded) => hasEnded());
   if (isHolding) stage.emit({ type: 'races.release' });
   if (isOverlapping(trial.sent)) for (const store of service.stores) store.overlap?.();
   tap.release();
 
   const results = await Promise.all(all.map(({ result }) => result));
   if (isHeldWithin(trial.sent)) for (const store of service.stores) store.pause?.(null);
-  return { ...(await stage.outcomeOf(results)), isBlockedInApp };
+  return { ...(await stage.outcomeOf(results)), isBlockedInApp, ...(hasTimedOut && { hasTimedOut }) };
 }

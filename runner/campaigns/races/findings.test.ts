@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { explains, type Likeness, numbered } from './findings.js';
+import { type Saved, withAcceptance } from './report-of.js';
+import type { Site } from './sites.js';
+
+const handler = { route: 'POST /act', operation: '', writes: ['set views', 'set coins'] };
+
+function cause(site: Partial<Site> = {}, more: Partial<Likeness> = {}): Likeness {
+  const whole = { handlers: [handler], cells: ['users.views'], lateWrite: 'set views', ...site };
+  return { kind: 'lost update', level: 'error', isRace: true, routes: [handler.route], sources: ['users'], site: whole, ...more };
+}
+
+test.each([
+  ['another operation of the route', cause({ handlers: [{ ...handler, operation: 'grant_type=refresh_token' }] })],
+  ['a request of the route with other statements', cause({ handlers: [{ ...handler, writes: ['set name'] }] })],
+  ['another column in another statement', cause({ cells: ['users.coins'], lateWrite: 'set coins' })],
+  ['another table, without a hold', cause({ cells: ['orders'], lateWrite: undefined }, { sources: ['orders'] })],
+])('a finding does not explain %s', (_what, other) => expect(explains(cause(), other)).toBe(false));
+
+test.each([
+  ['the same cell at another hold', cause({ cells: ['users.coins', 'users.views'], lateWrite: 'set coins' })],
+  ['another cell that the same statement overwrites', cause({ cells: ['users.name'] })],
+  ['a sighting in a shard of 0.4.0', cause({}, { site: undefined })],
+])('a finding explains %s', (_what, other) => expect(explains(cause(), other)).toBe(true));
+
+test('calls to two providers without a timeout are two findings', () => {
+  const stalled = (subject: string): Likeness => cause({ cells: [], subject }, { kind: 'call without a timeout', scope: 'route' });
+  expect(explains(stalled('POST bank/'), stalled('POST bank/'))).toBe(true);
+  expect(explains(stalled('POST bank/'), stalled('POST mail/'))).toBe(false);
+});
+
+test('a partial write explains only a race in its own data', () => {
+  const partial = cause({ cells: [] }, { kind: 'partial write', isRace: false });
+  expect(explains(partial, cause({}, { kind: 'race' }))).toBe(true);
+  expect(explains(partial, cause({}, { kind: 'race', sources: ['orders'] }))).toBe(false);
+});
+
+test('a request whose name ends like a number gets an id of its own', () => {
+  expect(numbered('race/a#2', ['race/a', 'race/a#2'])).toBe('race/a#2#2');
+});
+
+const saved = (id: string, exactId: string, formerId = id): Saved => ({ finding: { id, exactId }, formerId }) as Saved;
+const acceptedBy = (id: string, all: readonly Saved[]): readonly string[] =>
+  all.flatMap((one) => (withAcceptance(one, all, new Map([[id, 'known']])).accepted === undefined ? [] : [one.finding.id]));
+
+test('a former id accepts its finding, unless that is the id of another one today', () => {
+  const renamed = saved('check-then-insert/a', 'check-then-insert/a@orders', 'lost-update/a');
+  expect(acceptedBy('lost-update/a', [renamed])).toEqual(['check-then-insert/a']);
+  expect(acceptedBy('lost-update/a', [renamed, saved('lost-update/a', 'lost-update/a@users.coins', 'lost-update/a#2')])).toEqual([
+    'lost-update/a',
+  ]);
+});
+
+test('an exact id stays with its data, whichever finding comes first', () => {
+  const coins = saved('lost-update/a', 'lost-update/a@users.coins');
+  expect(acceptedBy('lost-update/a@users.views', [coins])).toEqual([]);
+  expect(acceptedBy('lost-update/a@users.views', [coins, saved('lost-update/a#2', 'lost-update/a@users.views')])).toEqual([
+    'lost-update/a#2',
+  ]);
+});
