@@ -195,7 +195,9 @@ function traces({ results, state }: Outcome, serial: Outcome, judge: Judge): rea
     const hasMore = hasMoreIn(source);
     if (isCall(source)) return !hasMore;
     const writes = writesTo(source, results);
-    if (writes.length === 0 || consulted.has(source) || writes.some(({ verb }) => verb !== 'insert')) return false;
+    // An update that has found no row in this trial shows only in the serial run.
+    const isOnlyAppended = [...writes, ...writesTo(source, serial.results)].every(({ verb }) => verb === 'insert');
+    if (writes.length === 0 || consulted.has(source) || !isOnlyAppended) return false;
     const work = [...joined(handling).writes].filter((other) => other !== source);
     const isWorkOnce = work.some((other) => writesTo(other, results).length <= writesTo(other, serial.results).length);
     const comesFirst = handling[0]?.writes.has(source) === true && handling[0].commits;
