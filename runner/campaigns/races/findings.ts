@@ -114,7 +114,7 @@ function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
     ...(alternative && { otherRoute: alternative.route }),
     site: {
       handlers: [...suspects, alternative ?? []].flat().map((profile) => handlerOf(profile, sources)),
-      ...(isAttributed ? gapOf(culprit, holdAt, changes) : { cells: cellsOf(changes) }),
+      ...(suspects.every((one) => one === culprit) ? gapOf(culprit, holdAt, changes) : { cells: cellsOf(changes) }),
       subject,
     },
   };
