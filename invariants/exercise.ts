@@ -140,7 +140,8 @@ const SEQUENCES: Readonly<Record<string, readonly [Exercise, Exercise]>> = {
 export const LISTED: readonly string[] = [...Object.keys(EXERCISES), ...Object.keys(SEQUENCES)];
 
 export function withExercise(invariant: Invariant): Invariant {
-  const [single, sequence] = [EXERCISES[invariant.id], SEQUENCES[invariant.id]];
+  const single = EXERCISES[invariant.id];
+  const sequence = SEQUENCES[invariant.id];
   if (single === undefined && sequence === undefined) return invariant;
   return {
     ...invariant,

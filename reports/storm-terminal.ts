@@ -193,7 +193,8 @@ function briefFigures(storm: StormReport): (readonly [string, string])[] {
 
 function checkLines(checks: StormChecks): (readonly [string, string])[] {
   const unexercised = checks.invariants.filter(({ runsExercised }) => runsExercised === 0).map(({ id }) => id);
-  const [invariants, steps] = [stormInvariantsText(checks), stormStepsText(checks)];
+  const invariants = stormInvariantsText(checks);
+  const steps = stormStepsText(checks);
   return [
     ...(invariants === undefined ? [] : [['invariants', invariants] as const]),
     ...notCovered('never checked', unexercised, true),

@@ -289,7 +289,10 @@ function activeFaults(faults: readonly FaultDraw[], trace: readonly TraceEvent[]
 function invariantLines(run: Run): string[] {
   const results = resultsOf(run);
   const named = (wanted: CheckedInvariant['result']): string[] => having(results, wanted).map(({ id }) => id);
-  const [holding, violated, unknown, unexercised] = [named('holds'), named('violated'), named('unknown'), named('unexercised')];
+  const holding = named('holds');
+  const violated = named('violated');
+  const unknown = named('unknown');
+  const unexercised = named('unexercised');
   if (results.length === 0) return [];
   const ended = run.violations.length > 0 && unknown.length > 0;
   return [

@@ -2,7 +2,7 @@
 import type { Invariant } from '../../src/core/invariant.js';
 import type { Mapping } from '../../src/core/mapping.js';
 import type { Run } from '../../src/core/run.js';
-import type { CheckedInvariant, Checks } from './overview.js';
+import type { CheckedInvariant, CheckedSpec, Checks } from './overview.js';
 
 /** Reports the failures of the checks that a simulation states. Those are listed in its place. */
 export const STATED_CHECKS = 'stated-checks';
@@ -37,12 +37,17 @@ export function checksOf(run: Run, invariants: readonly Invariant[], mappings: r
   });
   const invariantsOf = (name: string): readonly CheckedInvariant[] =>
     all.filter(({ module }) => module === name).map(({ checked }) => checked);
+  const tlcInvariantsOf = (name: string): Pick<CheckedSpec, 'tlcInvariants'> => {
+    const tlcInvariants = mappings.find(({ module }) => module === name)?.invariants ?? [];
+    return tlcInvariants.length === 0 ? {} : { tlcInvariants };
+  };
   return {
     specs: ranked(Object.keys(run.spec), mappings).map((module) => ({
       module,
       steps: run.spec[module]?.steps ?? 0,
       instancesLeft: Object.values(run.spec[module]?.left ?? {}).reduce((sum, count) => sum + count, 0),
       invariants: invariantsOf(module),
+      ...tlcInvariantsOf(module),
     })),
     invariants: invariantsOf(''),
   };

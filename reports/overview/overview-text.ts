@@ -2,7 +2,7 @@
 import type { ChalkInstance } from 'chalk';
 import { counted, folded, grouped } from '../text.js';
 import type { CheckedInvariant, CheckedSpec, Checks, Overview } from './overview.js';
-import { checksText, having, invariantsText, kindsText, nameOf, outcomesText } from './sentences.js';
+import { checksText, having, invariantsText, kindsText, nameOf, outcomesText, tlcInvariantsText } from './sentences.js';
 import { episodeText, hostsText, shortened, type TimelineLine, timelineOf } from './timeline.js';
 
 const WIDTH = 120;
@@ -74,9 +74,10 @@ function namesText(invariants: readonly CheckedInvariant[], verbose: boolean): s
   return [...part('', 'holds'), ...part('nothing to check: ', 'unexercised'), ...part('not judged: ', 'unknown')].join('; ');
 }
 
-function specText({ invariants, instancesLeft }: CheckedSpec, verbose: boolean): string {
+function specText({ invariants, instancesLeft, tlcInvariants }: CheckedSpec, verbose: boolean): string {
   const left = instancesLeft === 0 ? '' : `${counted(instancesLeft, 'instance')} checked only in part`;
-  return [namesText(invariants, verbose), left].filter((text) => text !== '').join('; ');
+  const ofTlc = tlcInvariants === undefined ? '' : tlcInvariantsText(tlcInvariants);
+  return [namesText(invariants, verbose), ofTlc, left].filter((text) => text !== '').join('; ');
 }
 
 function checkLines({ specs, invariants }: Checks, verbose: boolean): string[] {

@@ -66,6 +66,8 @@ export interface CheckedSpec {
   /** Instances that were compared only up to a point, because the model is too small for them. */
   readonly instancesLeft: number;
   readonly invariants: readonly CheckedInvariant[];
+  /** Invariants in the configuration of a user's spec. TLC evaluates them, and the simulator does not. */
+  readonly tlcInvariants?: readonly string[];
 }
 
 export interface Checks {

@@ -69,3 +69,5 @@ export function nameOf({ id, operator = id, times }: CheckedInvariant): string {
   const name = id === 'assert' && times !== undefined ? 'sim.assert' : operator;
   return times !== undefined && times > 1 ? `${name} (${grouped(times)} times)` : name;
 }
+
+export const tlcInvariantsText = (names: readonly string[]): string => `checked only with --tlc: ${names.join(', ')}`;

@@ -27,17 +27,19 @@ import { jsonDocument } from '../../reports/json-document.js';
 import { printError, printJson, printText } from '../output/print.js';
 import { terminalReporter } from '../output/printable-reporters.js';
 import type { Command } from './command.js';
-import { flagWords, pathWord, toolCommand } from '../../reports/shell-command.js';
+import { flagWords, pathWord, shellCommand, toolCommand } from '../../reports/shell-command.js';
 import { DEBUG_FLAGS, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
 import { debugRun } from '../runs/debug-run.js';
 import { openOneWithNotice } from './built-in-notice.js';
 import { messageOf } from '../../src/core/values.js';
 import type { CaseFile } from '../cases/case.js';
 import { type Commands, recheckOf, saveNearby } from '../campaigns/recheck/recheck-case.js';
+import { crossChecked, crossCheckerOf, exitCodeOf, tlcFlags, wantsTlc } from './tlc-flags.js';
 
 const REPLAY_FLAGS = {
   ...SEED_CASE_FLAGS,
   ...FAILURE_REPORT_FLAGS,
+  ...tlcFlags('Have TLC confirm the steps of the run against the TLA+ specs; needs Java'),
   logs: LOGS_FLAG,
   ...DEBUG_FLAGS,
 } as const;
@@ -68,13 +70,15 @@ const NONDETERMINISTIC =
 async function replay(args: ReplayArguments, signal: AbortSignal): Promise<number> {
   const { what, scenario, bug, html, json, color, verbose, when, logs } = args;
   const debugging = debuggingOf(args);
+  const usesTlc = wantsTlc(args, debugging !== undefined);
   const page = html === undefined ? undefined : await FailureFile.probe(html);
   const before = await beforeOf(what, { scenario, bug, json }, signal);
   const { expected, file, project } = before;
   const { workers } = project;
+  const checker = await crossCheckerOf(args, project.catalogue, [before.run.scenario], signal);
   await exploreFirst(signal, project.catalogue);
   const ran = await (debugging === undefined
-    ? runCase(before.run, { ...workers, signal, record: logs, overview: true })
+    ? runCase(before.run, { ...workers, signal, record: logs || usesTlc, overview: true })
     : debugRun(before.run, project.catalogue, debugging));
   if (logs) printLogs(ran.trace, json);
   // That it differs elsewhere is seen only there.
@@ -86,18 +90,25 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   const judged = recheck === undefined ? judgeReplay(expected, first.run) : judgeRechecked(expected, first.run, recheck);
   const record = (one: Case): Promise<CaseOutcome> => runCase(one, { ...workers, signal, record: true });
   const explainer = first.run.verdict === 'pass' ? undefined : new Explainer(run, { ...workers, signal }, { when: whenBudget(when) });
-  const outcome = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
-  const commands = recheck?.failing === undefined ? before.commands : await saveNearby(what, outcome, project).catch(unsaved(before));
+  const simulated = explainer === undefined ? first : await withTrace(first, () => explainer.record(run));
+  const { outcome, tlc } = await crossChecked(checker, simulated);
+  const plain = recheck?.failing === undefined ? before.commands : await saveNearby(what, simulated, project).catch(unsaved(before));
+  const reproduce = checker === undefined ? plain.reproduce : `${plain.reproduce} ${shellCommand(checker.flags)}`;
+  const tlcDisagrees = outcome !== simulated;
+  // `shrink` does not start TLC.
+  const commands = tlcDisagrees ? { reproduce } : { ...plain, reproduce };
   const isNondeterministic = isWrittenAsSeed(what) && judged.outcome !== 'reproduced';
   const replayed: Replayed = {
     ...judged,
+    ...(tlcDisagrees && { explanation: `${judged.explanation}, but TLC disagrees` }),
     ...(isNondeterministic && { explanation: NONDETERMINISTIC }),
     ...(judged.outcome === 'reproduced' ? {} : await differenceFrom(file, first === own ? outcome : own, () => record(before.run))),
   };
   const style = { colour: wantsColour(color, process.stdout, process.env), verbose };
-  const explanation = await explainer?.explain(outcome);
+  const explanation = await explainer?.explain(simulated);
   const input = {
     ...outcome,
+    ...(tlc && { tlc }),
     ...(explanation === undefined ? {} : { explanation }),
     ...(await specStateOf(outcome, project.catalogue)),
     ...commands,
@@ -105,14 +116,15 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   // A run that passes has not been recorded yet.
   const recorded = page === undefined || !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run);
   const overview = outcome.overview && { overview: outcome.overview };
-  await page?.write({ outcome: recorded, ...commands, ...overview, ...(explanation === undefined ? {} : { explanation }) }, project);
+  await page?.write({ outcome: recorded, ...commands, ...overview, ...(tlc && { tlc }), ...(explanation === undefined ? {} : { explanation }) }, project);
   const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', project.catalogue.scenarios, run.scenario));
   if (json) printJson(documentOf(replayed, input));
   else printText(`${textOf(replayed, input, style)}${code}${page === undefined ? '' : pageText(page.path)}`);
   if (replayed.outcome === 'unknown') return EXIT.undecided;
   // A nearby case that fails only once is no pass either.
   if (recheck?.failing !== undefined) return EXIT.bug;
-  return outcome.run.verdict === 'pass' && replayed.outcome !== 'drifted' && !isNondeterministic ? EXIT.clean : EXIT.bug;
+  if (replayed.outcome === 'drifted' || isNondeterministic) return EXIT.bug;
+  return exitCodeOf(outcome.run, tlc);
 }
 
 /** A file that cannot be written does not hide the failure. The same command finds it again. */
@@ -186,6 +198,7 @@ function documentOf({ outcome, explanation, recheck, differs, changedFiles }: Re
     ...(changedFiles === undefined ? {} : { changedFiles }),
     ...judgedRun(ran),
     ...(ran.overview === undefined ? {} : { overview: ran.overview }),
+    ...(ran.tlc === undefined ? {} : { tlc: ran.tlc }),
     ...(ran.explanation === undefined ? {} : { explained: ran.explanation }),
     reproduce: ran.reproduce,
   };

@@ -2,8 +2,7 @@
 import type { InferredOptionTypes } from 'yargs';
 import { json } from '../../reports/json.js';
 import type { RunReporter } from '../../reports/reporter.js';
-import { type Case, EXIT, PROFILES, type Run } from '../../src/core/run.js';
-import { UsageError } from '../../src/core/usage-error.js';
+import { type Case, PROFILES, type Run } from '../../src/core/run.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { findProject, loadProject, namedBy, type Project } from '../cases/project.js';
 import { DRAWN_STRATEGIES } from '../cases/draw.js';
@@ -22,8 +21,7 @@ import type { Command } from './command.js';
 import { flagWords, toolCommand } from '../../reports/shell-command.js';
 import type { Explainer } from '../campaigns/explain/explain-run.js';
 import { DEBUG_FLAGS, type Debugging, debuggingOf, LOGS_FLAG, printLogs } from './debug-flags.js';
-import { crossCheckerOf, tlcFlags, wantsTlc } from './tlc-flags.js';
-import { type CrossCheck, whyUnconfirmed } from '../../reports/cross-check.js';
+import { crossChecked, crossCheckerOf, exitCodeOf, tlcFlags, wantsTlc } from './tlc-flags.js';
 import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
 import { noticeFallback, placeOfOne } from './built-in-notice.js';
 
@@ -98,9 +96,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   const hangTimeoutMs =
     args['hang-timeout'] === undefined ? HANG_TIMEOUT_MS : parseDuration('--hang-timeout', args['hang-timeout']) / 1_000;
   const debugging = debuggingOf(args);
-  const usesTlc = wantsTlc(args);
-  if (usesTlc && debugging !== undefined)
-    throw new UsageError('--tlc checks a finished run, and a debugger pauses it; leave one of the two out');
+  const usesTlc = wantsTlc(args, debugging !== undefined);
   const traceFile = args.trace === undefined ? undefined : await TraceFile.probe(args.trace);
   const page = args.html === undefined ? undefined : await (await import('../pages/failure-file.js')).FailureFile.probe(args.html);
   noticeFallback(asked.project, args.json);
@@ -198,19 +194,6 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
   if (unwritten !== undefined) throw unwritten;
   if (withoutPage !== undefined) throw withoutPage;
   return exitCodeOf(outcome.run, tlc);
-}
-
-async function crossChecked(
-  checker: CrossChecker | undefined,
-  outcome: CaseOutcome,
-): Promise<{ readonly outcome: CaseOutcome; readonly tlc?: CrossCheck }> {
-  if (checker === undefined || !outcome.completed) return { outcome };
-  return (await import('../spec-checking/cross-check/of-run.js')).crossCheckRun(checker, outcome);
-}
-
-function exitCodeOf({ verdict }: Run, tlc: CrossCheck | undefined): number {
-  if (verdict !== 'pass') return EXIT.bug;
-  return tlc !== undefined && whyUnconfirmed(tlc.specs) !== undefined ? EXIT.undecided : EXIT.clean;
 }
 
 /** Throws UsageError for a flag that is wrong, and for a module that does not compile. */

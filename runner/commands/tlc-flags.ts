@@ -1,6 +1,9 @@
-/** `--tlc`, which `run` and `storm` share. */
+/** `--tlc`, which `run`, `replay` and `storm` share. */
+import { type CrossCheck, whyUnconfirmed } from '../../reports/cross-check.js';
 import type { Catalogue } from '../../src/core/catalogue.js';
+import { EXIT, type Run } from '../../src/core/run.js';
 import { UsageError } from '../../src/core/usage-error.js';
+import type { CaseOutcome } from '../runs/run-case.js';
 import type { CrossChecker } from '../spec-checking/cross-check/cross-checker.js';
 import { once } from './flags.js';
 
@@ -15,8 +18,9 @@ export interface TlcArguments {
   readonly 'tlc-jar': string | undefined;
 }
 
-/** Throws UsageError for a jar that nothing would use. */
-export function wantsTlc({ tlc, 'tlc-jar': jar }: TlcArguments): boolean {
+/** Throws UsageError for a jar that nothing would use, and beside a debugger. */
+export function wantsTlc({ tlc, 'tlc-jar': jar }: TlcArguments, isDebugging = false): boolean {
+  if (tlc && isDebugging) throw new UsageError('--tlc checks a finished run, and a debugger pauses it; leave one of the two out');
   if (!tlc && jar !== undefined) throw new UsageError('--tlc-jar names the TLC for --tlc; add --tlc, or leave it out');
   return tlc;
 }
@@ -32,4 +36,18 @@ export async function crossCheckerOf(
   // It takes long to load.
   const { CrossChecker } = await import('../spec-checking/cross-check/cross-checker.js');
   return CrossChecker.probe(catalogue, scenarios, args['tlc-jar'], signal);
+}
+
+/** The outcome must have its trace. */
+export async function crossChecked(
+  checker: CrossChecker | undefined,
+  outcome: CaseOutcome,
+): Promise<{ readonly outcome: CaseOutcome; readonly tlc?: CrossCheck }> {
+  if (checker === undefined || !outcome.completed) return { outcome };
+  return (await import('../spec-checking/cross-check/of-run.js')).crossCheckRun(checker, outcome);
+}
+
+export function exitCodeOf({ verdict }: Run, tlc: CrossCheck | undefined): number {
+  if (verdict !== 'pass') return EXIT.bug;
+  return tlc !== undefined && whyUnconfirmed(tlc.specs) !== undefined ? EXIT.undecided : EXIT.clean;
 }

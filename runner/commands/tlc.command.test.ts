@@ -1,4 +1,4 @@
-/** `--tlc` of `run` and `storm`, with the real TLC and a spec of a user. */
+/** `--tlc` of `run`, `replay` and `storm`, with the real TLC and a spec of a user. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -64,6 +64,13 @@ describe.skipIf(tlcPlace === undefined)('with TLC', () => {
     const { status, stdout } = kelpie('run --scenario closes --seed 1 --tlc --json');
     expect(status).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', tlc: { specs: [{ module: 'Gate', result: 'confirmed', steps: 2 }] } });
+  });
+
+  test('names the invariants that only TLC checks, and a replay has it check them', () => {
+    expect(kelpie('replay 1 --scenario jams')).toMatchObject({ status: 0, stdout: expect.stringContaining('only with --tlc: Movable') });
+    const { status, stdout } = kelpie('replay 1 --scenario jams --tlc');
+    expect(status).toBe(1);
+    expect(stdout).toMatch(/Movable violated at Jam.*replay 1 --scenario \S+ --tlc.*but TLC disagrees/s);
   });
 
   test('fails a run whose steps TLC rejects and the simulator accepts', () => {

@@ -266,7 +266,7 @@ export class Simulation<Parts> {
     const begin = (): void => void this.#kernel.after(0, undefined, 'chaos', () => this.#chaos());
     if (setUp === undefined) begin();
     else this.#asClient(OBSERVER, 'set up', (platform) => setUp.call(this.#scenario, platform, this.#stage), begin);
-    this.#calendar.limit(this.#scenario.convergenceMicros, 'set-up bound', () => {
+    this.#calendar.limit(this.#scenario.convergenceMicros, 'setup bound', () => {
       if (this.#phase === 'setup') this.#endPending(['set-up has not completed']);
     });
   }

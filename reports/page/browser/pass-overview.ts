@@ -1,7 +1,7 @@
 /** The top of the page of a pass: the system, the chart of the whole run, what happened, and what was checked. */
 import { crossCheckLines, type SpecCrossCheck } from '../../cross-check.js';
 import type { CheckedInvariant, Checks, Outcome } from '../../overview/overview.js';
-import { checksText, invariantsText, kindsText, nameOf, OUTCOME_WORDS, outcomesText } from '../../overview/sentences.js';
+import { checksText, invariantsText, tlcInvariantsText, kindsText, nameOf, OUTCOME_WORDS, outcomesText } from '../../overview/sentences.js';
 import { timelineOf } from '../../overview/timeline.js';
 import { counted, grouped } from '../../text.js';
 import type { OpenedPage } from '../page-source.js';
@@ -71,7 +71,8 @@ export class PassOverview {
 function periodsOf({ faults, endMicros }: WholeRun): readonly (readonly [string, Period])[] {
   const whole = ['The whole run', [0, Math.max(1, endMicros)]] as const;
   const fired = faults.filter((fault) => fault.fired);
-  const [from, to] = [Math.min(...fired.map(({ fromMicros }) => fromMicros)), Math.max(...fired.map(({ toMicros }) => toMicros))];
+  const from = Math.min(...fired.map(({ fromMicros }) => fromMicros));
+  const to = Math.max(...fired.map(({ toMicros }) => toMicros));
   if (!(to > from)) return [whole];
   // Recovery follows the faults.
   return [whole, ['Around the faults', [Math.max(0, from - (to - from) / 10), Math.min(endMicros, to + (to - from) / 2)]]];
@@ -142,7 +143,7 @@ function storyOf(run: WholeRun, onPick: (index: number) => void): HTMLElement {
 function checksOf({ specs, invariants }: Checks, ofTlc: readonly SpecCrossCheck[]): HTMLElement {
   const namesOf = (some: readonly CheckedInvariant[]): HTMLElement[] =>
     some.map((one) => element('bdi', { class: `invariant ${one.result}`, title: `${one.id}: ${RESULT_WORDS[one.result]}` }, nameOf(one)));
-  const rows = specs.map(({ module, steps, instancesLeft, invariants: own }) => {
+  const rows = specs.map(({ module, steps, instancesLeft, invariants: own, tlcInvariants }) => {
     const tlc = ofTlc.find((spec) => spec.module === module);
     const notes = [
       ...(tlc === undefined ? [] : [`TLC: ${tlc.result}`]),
@@ -153,7 +154,7 @@ function checksOf({ specs, invariants }: Checks, ofTlc: readonly SpecCrossCheck[
       {},
       element('th', { scope: 'row' }, element('bdi', {}, module)),
       element('td', { class: 'steps' }, counted(steps, 'step'), ...notes.map((note) => element('div', { class: 'hint' }, note))),
-      element('td', {}, ...namesOf(own)),
+      element('td', {}, ...namesOf(own), ...(tlcInvariants === undefined ? [] : [element('bdi', { class: 'hint' }, tlcInvariantsText(tlcInvariants))])),
     );
   });
   const others = element(

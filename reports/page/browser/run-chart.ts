@@ -70,7 +70,8 @@ export class RunChart {
     this.root.addEventListener('pointerup', ({ clientX, target }) => {
       const from = down ?? clientX;
       down = undefined;
-      const [begin, end] = [this.#microsAt(Math.min(from, clientX)), this.#microsAt(Math.max(from, clientX))];
+      const begin = this.#microsAt(Math.min(from, clientX));
+      const end = this.#microsAt(Math.max(from, clientX));
       if (Math.abs(clientX - from) >= DRAG_MIN && end - begin >= 1) return onZoom([begin, end]);
       const marked = target instanceof Element ? target.closest('[data-event]')?.getAttribute('data-event') : undefined;
       onPick(marked === undefined || marked === null ? events.nearest(begin) : Number(marked));
@@ -175,7 +176,8 @@ export class RunChart {
     const episodes = this.#run.faults.filter((fault) => fault.id === id);
     const shapes = episodes.flatMap((fault) => {
       const period: Period = [fault.fromMicros, fault.toMicros];
-      const [title, marked] = [episodeText(fault), { 'data-event': fault.event }];
+      const title = episodeText(fault);
+      const marked = { 'data-event': fault.event };
       const isAlone = episodes.every((other) => other === fault || other.toMicros < period[0] || other.fromMicros > period[1]);
       const lanes = fault.hosts.flatMap((host) => this.#lanes.get(host) ?? []);
       return [

@@ -41,7 +41,8 @@ class SameTrials implements Share {
 
   #isSame(trial: Trial): boolean {
     if (trialKindOf(trial) !== trialKindOf(this.#saved) || trial.sent.length > Math.max(2, this.#saved.sent.length)) return false;
-    const [names, saved] = [namesOf(trial), namesOf(this.#saved)];
+    const names = namesOf(trial);
+    const saved = namesOf(this.#saved);
     // Races of three are planned from the pairs among them.
     return this.#saved.sent.length > 2 ? names.every((name) => saved.includes(name)) : names.join('\n') === saved.join('\n');
   }
