@@ -303,7 +303,7 @@ test('a run that ends with waiting requests names their connections and lines', 
   ]);
 });
 
-test('resolvers know the addresses of hosts, and no other records', async () => {
+test('resolvers know the addresses of hosts, and where a MongoDB would listen', async () => {
   const result = await resultOf(async (sim) => {
     sim.host('server', () => undefined);
     return sim.host('client', async () => {
@@ -312,6 +312,7 @@ test('resolvers know the addresses of hosts, and no other records', async () => 
       return [
         [resolver.getServers(), dns.getServers()],
         await resolver.resolve4('server', { ttl: true }),
+        await resolver.resolveSrv('_mongodb._tcp.server'),
         await dns.promises.reverse('10.0.0.2'),
         await dns.promises.lookupService(HOST, 80),
         await Promise.all([dns.promises.resolveTxt('server'), resolver.resolveSrv('nowhere')].map(codeOf)),
@@ -321,6 +322,7 @@ test('resolvers know the addresses of hosts, and no other records', async () => 
   expect(result).toEqual([
     [['10.0.0.2:5353'], ['127.0.0.11']],
     [{ address: '10.0.0.2', ttl: 30 }],
+    [{ name: 'server', port: 27017, priority: 0, weight: 0, type: 'SRV' }],
     ['server'],
     { hostname: 'localhost', service: 'http' },
     ['ENODATA', 'ENOTFOUND'],

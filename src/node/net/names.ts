@@ -24,6 +24,9 @@ const SERVICES: Readonly<Record<number, string>> = {
   5432: 'postgresql',
   6379: 'redis',
 };
+/** A `mongodb+srv://` URL asks for this record. */
+const MONGODB_SRV = /^_mongodb\._tcp\.(.+)$/i;
+const MONGODB_PORT = 27017;
 const RECORDS = ['A', 'Aaaa', 'Any', 'Caa', 'Cname', 'Mx', 'Naptr', 'Ns', 'Ptr', 'Soa', 'Srv', 'Tlsa', 'Txt'] as const;
 
 /** Node's object for one request to the resolver. It takes an error, or 0 and the results. */
@@ -77,7 +80,7 @@ function withNative(name: 'getaddrinfo' | 'getnameinfo', replacement: unknown, {
   }
 }
 
-/** Replaces the c-ares channel of a `Resolver`. Hosts have addresses and no other records. */
+/** Replaces the c-ares channel of a `Resolver`. Hosts have addresses, and the SRV record by which MongoDB's clients find them. */
 class Channel {
   readonly #process: RunningProcess;
   readonly #waiting = new Set<Request>();
@@ -129,8 +132,10 @@ class Channel {
   }
 
   #records(record: (typeof RECORDS)[number], name: string): Outcome {
-    const found = find(this.#process, name);
+    const target = record === 'Srv' ? MONGODB_SRV.exec(name)?.[1] : undefined;
+    const found = find(this.#process, target ?? name);
     if (typeof found === 'string') return [found === 'failed' ? 'ETIMEOUT' : 'ENOTFOUND'];
+    if (target !== undefined) return [0, [{ name: target, port: MONGODB_PORT, priority: 0, weight: 0, type: 'SRV' }]];
     if (record === 'A') return [0, [found.address], [TTL_SECONDS]];
     return record === 'Any' ? [0, [{ address: found.address, ttl: TTL_SECONDS, type: 'A' }]] : ['ENODATA'];
   }

@@ -189,3 +189,15 @@ test.each<[RedisOptions, string]>([
   [{ replicaLagMs: -1 }, 'replicaLagMs must be a number from 0'],
   [{ replicaLagMs: 1, appendOnly: 'no' }, 'appendOnly would have no effect'],
 ])('%j is refused', (options, message) => expect(() => redis(options)).toThrow(message));
+
+test('any user can log in with the password of the server', async () => {
+  const result = await resultOf(async (sim) => {
+    await sim.host('redis', redis({ config: { requirepass: 'secret' } })).listening();
+    const ping = (password: string): Promise<unknown> => {
+      const client = new Redis(`redis://app:${password}@redis`, { retryStrategy: () => null }).on('error', () => undefined);
+      return messageOf(client.ping()).finally(() => client.disconnect());
+    };
+    return sim.host('client', async () => [await ping('secret'), await ping('wrong')]).finished;
+  });
+  expect(result).toEqual(['PONG', expect.stringContaining('WRONGPASS')]);
+});

@@ -1,4 +1,5 @@
 /** What clients ask when they connect, and about the server. */
+import type { Caveat } from '../../../core/run.js';
 import { syntaxError } from '../arguments.js';
 import { type Call, command, type Commands, container, WAITING } from '../command.js';
 import { notingGaps } from '../gaps.js';
@@ -16,12 +17,16 @@ const HELLO_WITHOUT_PASSWORD =
   'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the ' +
   'client and select the RESP protocol version at the same time';
 
-/** There is only the default user. Without `requirepass`, every password is right. */
+const ACL_USER: Caveat = {
+  id: 'redis/acl-user',
+  text: "A client logged in to redis() as a user other than 'default'. ACLs are not simulated, so it may run every command on every key.",
+};
+
+/** Every user exists, and has the password of `requirepass`. Without that setting, every password is right. */
 function authenticate({ session, state }: Call, user: string, password: string): Reply {
   const { requirepass } = state.settings.values;
-  if (user !== 'default' || (requirepass !== '' && password !== requirepass)) {
-    throw new ReplyError('WRONGPASS invalid username-password pair or user is disabled.');
-  }
+  if (requirepass !== '' && password !== requirepass) throw new ReplyError('WRONGPASS invalid username-password pair or user is disabled.');
+  if (user !== 'default') state.process.caveat(ACL_USER);
   session.isAuthenticated = true;
   return OK;
 }
