@@ -36,6 +36,7 @@ import type { EventDescription } from '../core/event-descriptions.js';
 import type { Handled } from '../simulation/simulation-events.js';
 import { injectServiceFaults, warnOfNoServiceFaults } from './http/service-faults.js';
 import { ownProcessOf } from './process/own-process.js';
+import { locksOf } from './process/web-locks.js';
 
 /** What Node keeps for a process, made when it is first used. */
 class NodeProcess {
@@ -208,6 +209,7 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
   [DISPATCHER]: (own, { receiver, args }) => own.dispatcher(args[0] as symbol, receiver as object),
   [REFUSAL]: ({ process, program }, { args }) => (program === undefined ? NOT_PROVIDED : refusalOf(process, String(args[0]))),
   [CURRENT_PROCESS]: ({ process }) => process,
+  'navigator.locks': ({ process }) => locksOf(process),
   'process.pid': ({ process }) => process.pid,
   fetch: fetched,
   Request: ({ web }) => web.Request,

@@ -21,12 +21,26 @@ import { localeSections } from './guard/locale.js';
 import { outsideSections } from './guard/outside.js';
 import { poolSections } from './guard/pool.js';
 import { realDiskSection } from './guard/real-disk.js';
-import { Swap } from './guard/swap.js';
+import { type Section, Swap } from './guard/swap.js';
 import { timerSections } from './guard/timers.js';
 import type { Ambient, GuardMode } from '../core/ambient.js';
 
 export { type AmbientUse, AmbientUseError, NOT_PROVIDED } from './guard/gate.js';
 export type { Ambient, GuardMode } from '../core/ambient.js';
+
+/** Everything that the guard replaces. */
+export const guardSections: readonly Section[] = [
+  ...dateSections,
+  ...localeSections,
+  ...timerSections,
+  ...clockSections,
+  ...chanceSections,
+  ...poolSections,
+  ...channelSections,
+  ...outsideSections,
+  realDiskSection,
+  consoleSection,
+];
 
 /** Shared by the whole thread, because a storm installs a guard for every run and creating the stand-ins is slow. */
 let swap: Swap | undefined;
@@ -35,18 +49,7 @@ function prepared(): Swap {
   if (swap === undefined) {
     // Node creates its output streams on first use, with the file functions of that moment. Create them now, with the real ones.
     for (const name of ['stdout', 'stderr']) memberOf(globalObject('process'), name);
-    swap = new Swap([
-      ...dateSections,
-      ...localeSections,
-      ...timerSections,
-      ...clockSections,
-      ...chanceSections,
-      ...poolSections,
-      ...channelSections,
-      ...outsideSections,
-      realDiskSection,
-      consoleSection,
-    ]);
+    swap = new Swap(guardSections);
   }
   return swap;
 }

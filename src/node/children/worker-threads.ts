@@ -4,10 +4,12 @@ import { posix } from 'node:path';
 import type { Writable } from 'node:stream';
 import nodes from 'node:worker_threads';
 import { SimulatedPort } from '../../sim/guard/channel.js';
+import { unguarded } from '../../sim/guard/gate.js';
 import { pathOf } from '../fs/arguments.js';
 import { typeError, wrongType } from '../fs/errors.js';
 import type { OwnProcess } from '../process/own-process.js';
 import { Input } from '../process/standard-streams.js';
+import { locksOf } from '../process/web-locks.js';
 import { refuse } from '../refusals.js';
 import { pipeTo, sinkTo } from './child.js';
 import { commandLineOf } from './command-line.js';
@@ -175,8 +177,9 @@ const mainThread = (): Thread => ({
 export function workerThreadsModule(family: Family, thread: Thread = mainThread()): object {
   const { threadId, parentPort, workerData, resourceLimits, environmentData } = thread;
   return {
-    ...nodes,
+    ...unguarded(() => ({ ...nodes })),
     ...{ isMainThread: parentPort === null, threadId, parentPort, workerData, resourceLimits },
+    ...('locks' in nodes && { locks: locksOf(family.own.running, threadId) }),
     Worker: class Worker extends SimulatedWorker {
       constructor(file: unknown, options: WorkerOptions = {}) {
         super(family, thread, file, options);

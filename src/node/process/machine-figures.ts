@@ -27,6 +27,7 @@ export const FIGURES: Readonly<Record<string, (process: RunningProcess) => unkno
   'os.availableParallelism': () => CPUS,
   'navigator.hardwareConcurrency': () => CPUS,
   'navigator.language': ({ ambient }) => localeOf(ambient),
+  'navigator.languages': ({ ambient }) => Object.freeze([localeOf(ambient)]),
   'os.cpus': () => Array.from({ length: CPUS }, cpu),
   'os.freemem': () => MEMORY_BYTES / 2,
   'os.totalmem': () => MEMORY_BYTES,

@@ -271,8 +271,9 @@ export const outsideSections: readonly Section[] = [
   rules(
     'Navigator.prototype',
     () => prototypeOf(globalObject('navigator')),
-    eachRule(['hardwareConcurrency', 'language'], (name) => provided(`navigator.${name}`, true)),
+    eachRule(['hardwareConcurrency', 'language', 'languages', 'locks'], (name) => provided(`navigator.${name}`, true)),
   ),
+  rules('worker_threads', () => builtin('worker_threads'), { locks: provided('navigator.locks', true) }),
   providedAll('util', () => builtin('util'), ['parseArgs', 'deprecate', 'debuglog', 'debug']),
   providedAll('vm', () => builtin('vm'), ['createContext']),
   providedAll('vm.Script', () => classPrototype('vm', 'Script'), ['runInContext']),
