@@ -29,7 +29,10 @@ export interface Config {
   readonly bugs?: readonly KnownBug[];
   /** Describes the events of the project for reports. */
   readonly events?: EventDescriptions;
-  /** Makes an unknown or unused option an error instead of a caveat, in every simulation that does not set `strict` itself. */
+  /**
+   * Makes an unknown or unused option an error instead of a caveat, and fails a run in which a host dies of an uncaught error and restarts.
+   * It applies to every simulation that does not set `strict` itself.
+   */
   readonly strict?: boolean;
 }
 

@@ -80,3 +80,12 @@ test('popular packages answer each other while servers are killed', () => {
   const fired = report.faults.filter(({ seedsFired }) => seedsFired > 0).map(({ id }) => id);
   expect(fired).toEqual(expect.arrayContaining(['crash/kill', 'network/loss']));
 });
+
+test.each(['run --seed 1', 'storm --seeds 20'])('%s exits with 2 for a program that dies of a refused function', (command) => {
+  writeFileSync(join(folder, 'refused.cjs'), "setTimeout(() => require('child_process').execSync('hostname'), 10);");
+  const start = "(sim) => sim.host('app', './refused.cjs', { restart: 'always' }).listening()";
+  writeFileSync(join(folder, 'refused.sim.ts'), `import { simulation } from 'kelpie-dst'; export default simulation('refused', ${start});`);
+  const { code, stderr } = node(bin, ...command.split(' '), '--scenario', './refused.sim.ts');
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/host app used child_process\.execSync.*refused\.cjs:1/);
+});

@@ -116,7 +116,10 @@ async function replay(args: ReplayArguments, signal: AbortSignal): Promise<numbe
   // A run that passes has not been recorded yet.
   const recorded = page === undefined || !outcome.completed || outcome.trace.length > 0 ? outcome : await record(run);
   const overview = outcome.overview && { overview: outcome.overview };
-  await page?.write({ outcome: recorded, ...commands, ...overview, ...(tlc && { tlc }), ...(explanation === undefined ? {} : { explanation }) }, project);
+  await page?.write(
+    { outcome: recorded, ...commands, ...overview, ...(tlc && { tlc }), ...(explanation === undefined ? {} : { explanation }) },
+    project,
+  );
   const code = outcome.run.verdict === 'pass' ? '' : caseCode(run, find('scenario', project.catalogue.scenarios, run.scenario));
   if (json) printJson(documentOf(replayed, input));
   else printText(`${textOf(replayed, input, style)}${code}${page === undefined ? '' : pageText(page.path)}`);

@@ -3,6 +3,8 @@ import type { InferredOptionTypes } from 'yargs';
 import { json } from '../../reports/json.js';
 import type { RunReporter } from '../../reports/reporter.js';
 import { type Case, PROFILES, type Run } from '../../src/core/run.js';
+import { UsageError } from '../../src/core/usage-error.js';
+import { refusedRunText } from '../runs/refused-run.js';
 import { type AskedCase, drawAsked } from '../cases/asked-case.js';
 import { findProject, loadProject, namedBy, type Project } from '../cases/project.js';
 import { DRAWN_STRATEGIES } from '../cases/draw.js';
@@ -148,6 +150,7 @@ async function run(args: RunArguments, signal: AbortSignal): Promise<number> {
 
   const first = await firstRun();
   if (args.logs) printLogs(first.trace, args.json);
+  if (first.refusal !== undefined) throw new UsageError(refusedRunText(first.run, first.refusal));
   const drawn = first.run.case;
   // Loaded only here, because most runs pass.
   const explainerOf = async (): Promise<Explainer> => {

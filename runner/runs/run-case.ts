@@ -43,6 +43,8 @@ export interface CaseOutcome {
    * information.
    */
   readonly completed: boolean;
+  /** See `Simulated.refusal`. */
+  readonly refusal?: string;
 }
 
 export const HEAP_MB_MAX = 2_048;

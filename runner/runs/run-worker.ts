@@ -24,7 +24,13 @@ export interface WorkOrder {
 
 export type FromWorker =
   | { readonly kind: 'drawn'; readonly run: Case }
-  | { readonly kind: 'simulated'; readonly run: Run; readonly trace: readonly TraceEvent[]; readonly overview?: Overview }
+  | {
+      readonly kind: 'simulated';
+      readonly run: Run;
+      readonly trace: readonly TraceEvent[];
+      readonly overview?: Overview;
+      readonly refusal?: string;
+    }
   /** The catalogue does not have the parts of the case, or the package is damaged. */
   | { readonly kind: 'refused'; readonly reason: string };
 
@@ -67,7 +73,8 @@ async function perform(work: WorkOrder['work']): Promise<FromWorker> {
   });
   if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
   const overview = simulated.run.verdict === 'pass' ? watch?.overviewOf(simulated.run) : undefined;
-  return { kind: 'simulated', run: simulated.run, trace: simulated.trace, ...(overview && { overview }) };
+  const { refusal } = simulated;
+  return { kind: 'simulated', run: simulated.run, trace: simulated.trace, ...(overview && { overview }), ...(refusal && { refusal }) };
 }
 
 const message = await perform(order.work).catch((error: unknown): FromWorker => {

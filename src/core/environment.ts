@@ -82,6 +82,8 @@ export interface RunningProcess {
   onUncaught(handler: UncaughtHandler): void;
   /** Adds a caveat to the result of the run, once for each id. It is no event, so the trace hash stays the same. */
   caveat(caveat: Caveat): void;
+  /** Notes that the program gets an error for a function that cannot be simulated. */
+  wasRefused(): void;
   /** Notes a file of the project that the program has read. The digest is computed only for a recorded run. */
   reads(path: string, digest: () => string): void;
   /**

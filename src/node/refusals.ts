@@ -3,6 +3,7 @@
  * feature. Packages probe for optional features in this way. The run then has a caveat, since the program may have skipped something.
  */
 import type { RunningProcess } from '../core/environment.js';
+import { refusalText } from '../core/refusal.js';
 
 const REMEDIES: readonly (readonly [api: RegExp, remedy: string])[] = [
   [
@@ -38,7 +39,8 @@ export function refusalOf(process: RunningProcess, api: string): Error {
     id: `refused/${api}`,
     text: `A program used ${api}, which cannot be simulated, and got an error. If it needs that: ${remedy}.`,
   });
-  return Object.assign(new Error(`host ${process.platform.node} used ${api}, which cannot be simulated; ${remedy}`), {
+  process.wasRefused();
+  return Object.assign(new Error(refusalText(process.platform.node, api, remedy)), {
     code: 'ERR_FEATURE_UNAVAILABLE_ON_PLATFORM',
   });
 }

@@ -215,8 +215,8 @@ test.each<[string, () => net.Server, HostProgram<unknown>]>([
 test.each([
   [10, Infinity, ['crash']],
   [10_000, Infinity, ['crash']],
-  [10, 1, ['restarted/payer']],
-  [10, 25, ['restarted/payer']],
+  [10, 1, ['restarted/payer', 'uncaught/payer/Error: broken']],
+  [10, 25, ['restarted/payer', 'uncaught/payer/Error: broken']],
 ])('a host that fails %d ms after each of %d starts gives %j', async (afterMs, failures, expected) => {
   const run = await runOf(async (sim) => {
     let starts = 0;

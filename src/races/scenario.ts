@@ -249,6 +249,7 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
     serve: base.serve as never,
     // Trials leave requests unanswered on purpose, and judge the responses themselves.
     auditBaseline: undefined,
+    judgesRestarts: true,
     prepare: () => Promise.resolve(),
     preparedAnswers: () => (prepared?.answers === 'warm' ? undefined : prepared?.answers),
     draw() {

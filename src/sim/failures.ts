@@ -1,22 +1,27 @@
 /** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
 import type { NodeId } from '../core/ports.js';
+import { refusalIn } from '../core/refusal.js';
 import type { Caveat } from '../core/run.js';
+import type { Scenario } from '../core/scenario.js';
 import type { TraceListener } from '../core/trace.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Ledger } from './audit/ledger.js';
 import { crashOf, FailedStarts } from './crashes.js';
+import { textOf } from './error-text.js';
 import type { FaultPlan } from './fault-plan.js';
 import { type AmbientUse, REFUSED_IMPORT } from './guard/gate.js';
 import type { HostControl } from './hosts.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
 import type { Process } from './process.js';
-import { type Ignored, strictError } from '../core/ignored-input.js';
+import { restarted, UncaughtErrors } from './restart-caveats.js';
+import { type Ignored, isOn, strictError } from '../core/ignored-input.js';
 
 export interface FailuresOptions {
   readonly kernel: Kernel;
   readonly hosts: HostControl;
   readonly plan: FaultPlan;
+  readonly scenario: Pick<Scenario, 'strict' | 'judgesRestarts'>;
   readonly ledger: Ledger | undefined;
   readonly machines: ReadonlyMap<NodeId, Machine>;
   readonly caveat: (caveat: Caveat) => void;
@@ -28,11 +33,6 @@ export interface FailuresOptions {
 const failedExit = (node: NodeId): Caveat => ({
   id: `exit-code/${node}`,
   text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
-});
-
-export const restarted = (node: NodeId): Caveat => ({
-  id: `restarted/${node}`,
-  text: `The program of '${node}' failed before any fault had acted, and was restarted. To see the error, leave out its option 'restart'.`,
 });
 
 /** An error of a check reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked. */
@@ -47,13 +47,21 @@ export function failingOnError(check: TraceListener, failRun: FailuresOptions['f
   };
 }
 
+/** A printed error has its message above its stack and its properties. */
+const PRINTED_ERROR_LINES_MAX = 30;
+
 export class Failures {
+  /** The message of a refused function, if a program has died of it. */
+  refusal: string | undefined;
   /** The message of a server that cannot start with what it was given, or of a refused `import()`. */
   #badInput: string | undefined;
   /** The message of any other UsageError that has ended the run. */
   #misuse: string | undefined;
   readonly #options: FailuresOptions;
   readonly #failedStarts = new FailedStarts();
+  readonly #uncaught = new UncaughtErrors();
+  /** The latest error that a process has got in a handler such as `uncaughtException`, which often logs it and exits. */
+  readonly #handled = new WeakMap<Process, string>();
 
   constructor(options: FailuresOptions) {
     this.#options = options;
@@ -66,8 +74,9 @@ export class Failures {
 
   /** Nothing has caught an error. That of a dead process is ignored, unless it comes from the step in which its function returned. */
   crashed(process: Process, thrown: unknown, rejected?: Promise<unknown>): void {
-    const { kernel, hosts, machines, failRun } = this.#options;
+    const { kernel, hosts, machines, scenario, failRun } = this.#options;
     let error = thrown;
+    this.#handled.set(process, textOf(thrown));
     try {
       if (process.alive && process.uncaught?.(thrown, rejected) === true) return;
     } catch (fromHandler) {
@@ -78,7 +87,11 @@ export class Failures {
     kernel.emit(process, event, () => ({ error: text }));
     this.#options.ledger?.failed(process, whole);
     const machine = machines.get(process.node);
-    if (machine !== undefined && hosts.failed(process, machine)) return this.#restarts(process, whole);
+    this.refusal ??= refusalIn(text);
+    if (this.refusal === undefined && machine !== undefined && hosts.failed(process, machine)) {
+      if (isOn(scenario.strict) && scenario.judgesRestarts !== true) return failRun(`${process.node} crashed: ${whole}`);
+      return this.#restarts(process, whole, text);
+    }
     if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
     // A Node program has no `sim`, so its errors are those of the system.
     else if (error instanceof UsageError && process.idle === undefined) this.#misuse ??= error.message;
@@ -94,10 +107,10 @@ export class Failures {
   }
 
   /** A call got input that has no effect. Returns false if no process made it. A strict run fails even if the program catches the error. */
-  ignored(input: Ignored, isStrict: boolean): boolean {
-    const { kernel, caveat, failRun } = this.#options;
+  ignored(input: Ignored): boolean {
+    const { kernel, scenario, caveat, failRun } = this.#options;
     if (kernel.current === undefined) return false;
-    if (isStrict) {
+    if (isOn(scenario.strict)) {
       const error = strictError(input);
       this.#badInput = error.message;
       failRun(error.message);
@@ -113,13 +126,27 @@ export class Failures {
     if (code === 0) return staysDown;
     const why = `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`;
     if (!process.stopping) this.#options.ledger?.failed(process, why);
-    if (!staysDown) this.#restarts(process, why);
+    if (!staysDown) this.#restartsAfterExit(process, machine, why);
     else if (!process.stopping) this.#options.caveat(failedExit(process.node));
     return staysDown;
   }
 
-  #restarts(process: Process, why: string): void {
-    const { plan, caveat, failRun } = this.#options;
+  #restartsAfterExit(process: Process, { logs }: Machine, why: string): void {
+    const handled = this.#handled.get(process);
+    // A program may print a refusal and do without the function. It has died of one only if it exits in the same step.
+    const printed = process.refusedInStep === process.steps ? logs.slice(-PRINTED_ERROR_LINES_MAX) : [];
+    this.refusal ??= refusalIn([handled ?? '', ...printed].join('\n'));
+    if (this.refusal === undefined) this.#restarts(process, why, handled);
+    else this.#options.failRun(`${process.node} ended with ${why}`);
+  }
+
+  /** @param uncaught the error of which the process has died, if any */
+  #restarts(process: Process, why: string, uncaught: string | undefined): void {
+    const { plan, scenario, caveat, failRun } = this.#options;
+    if (scenario.judgesRestarts !== true) {
+      const named = uncaught === undefined ? undefined : this.#uncaught.caveatOf(process.node, uncaught);
+      if (named !== undefined) caveat(named);
+    }
     if (!plan.hasFired) caveat(restarted(process.node));
     const reason = plan.actsOn('disk') ? undefined : this.#failedStarts.add(process, why);
     if (reason !== undefined) failRun(reason);

@@ -343,6 +343,7 @@ export class Machine {
         process.uncaught = handler;
       },
       caveat: this.#options.caveat,
+      wasRefused: () => void (process.refusedInStep = process.steps),
       reads: this.#options.reads,
       step: (verb, text) => {
         kernel.steps?.before(process, 'statement', verb, text);

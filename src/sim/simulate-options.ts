@@ -89,6 +89,8 @@ export interface Simulated {
   readonly timeouts?: readonly Micros[];
   /** The message of the UsageError with which a server such as `postgres()` has ended the run, or of a refused `import()`. */
   readonly badInput?: string;
+  /** The message of a function that cannot be simulated, if a program has died of it. The verdict is then `crash`. */
+  readonly refusal?: string;
   /** Only if the run has used a real server, such as `mysql()`. */
   readonly serverAnswers?: () => ServerAnswers;
 }

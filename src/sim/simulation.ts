@@ -35,7 +35,7 @@ import { OutputHash } from '../core/printed-output.js';
 import type { Simulated, SimulateOptions, Tracking } from './simulate-options.js';
 import type { Watching } from '../core/watching.js';
 import { BuggifyPoints } from './buggify-points.js';
-import { isOn, listenForIgnored } from '../core/ignored-input.js';
+import { listenForIgnored } from '../core/ignored-input.js';
 
 export class Simulation<Parts> {
   readonly #case: Case;
@@ -152,6 +152,7 @@ export class Simulation<Parts> {
     this.#failures = new Failures({
       ...parts,
       plan: this.#plan,
+      scenario,
       ledger: this.#audit?.ledger,
       caveat: (caveat) => this.#stage.caveat(caveat),
       failRun: (reason) => this.#crash(reason),
@@ -194,7 +195,7 @@ export class Simulation<Parts> {
     let ending: Ending;
     let badInput: string | undefined;
     this.#rejections.install();
-    listenForIgnored((input) => this.#failures.ignored(input, isOn(this.#scenario.strict)));
+    listenForIgnored((input) => this.#failures.ignored(input));
     try {
       this.#options.calls?.begin();
       this.#guard.install();
@@ -218,6 +219,7 @@ export class Simulation<Parts> {
       trace: correctCauses(this.#recording?.trace ?? []),
       ...(timeouts && { timeouts }),
       ...(badInput !== undefined && { badInput }),
+      ...(this.#failures.refusal !== undefined && { refusal: this.#failures.refusal }),
     };
   }
 

@@ -146,7 +146,10 @@ export interface SimulationOptions {
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
   /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */
   readonly specs?: readonly SpecOptions[];
-  /** Makes an unknown or unused option an error instead of a caveat. By default, `strict` of the project's config decides. */
+  /**
+   * Makes an unknown or unused option an error instead of a caveat, and fails a run in which a host dies of an uncaught error and restarts.
+   * By default, `strict` of the project's config decides.
+   */
   readonly strict?: boolean;
 }
 

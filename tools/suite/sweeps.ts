@@ -73,7 +73,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   'runner/commands/check-history.command.test.ts': { seconds: 15, sample: /accepts EDN|a wrong key/ },
   'runner/commands/cli.command.test.ts': { seconds: 82, sample: /^help/ },
   'runner/commands/interrupt.command.test.ts': { seconds: 42, sample: /still reports its results/ },
-  'runner/commands/node-programs.command.test.ts': { seconds: 39, sample: /simTest finds it too/ },
+  'runner/commands/node-programs.command.test.ts': { seconds: 39, sample: /simTest finds it too|a refused function/ },
   'runner/commands/own-system.command.test.ts': { seconds: 67, sample: /shows the lines of the code/ },
   'runner/commands/report.command.test.ts': { seconds: 26, sample: /several shards/ },
   'runner/commands/slow-recovery.command.test.ts': { seconds: 8, sample: /a recovery of 800 ms/ },

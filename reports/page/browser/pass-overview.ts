@@ -154,7 +154,12 @@ function checksOf({ specs, invariants }: Checks, ofTlc: readonly SpecCrossCheck[
       {},
       element('th', { scope: 'row' }, element('bdi', {}, module)),
       element('td', { class: 'steps' }, counted(steps, 'step'), ...notes.map((note) => element('div', { class: 'hint' }, note))),
-      element('td', {}, ...namesOf(own), ...(tlcInvariants === undefined ? [] : [element('bdi', { class: 'hint' }, tlcInvariantsText(tlcInvariants))])),
+      element(
+        'td',
+        {},
+        ...namesOf(own),
+        ...(tlcInvariants === undefined ? [] : [element('bdi', { class: 'hint' }, tlcInvariantsText(tlcInvariants))]),
+      ),
     );
   });
   const others = element(

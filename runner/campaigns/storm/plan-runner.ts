@@ -2,6 +2,7 @@
  * Runs a plan on worker threads, in small batches. When a run hangs, uses too much memory or ends its worker, it is run alone in a new
  * worker, and the rest of its batch is run again. So the verdict of a run never depends on the other runs of its worker.
  */
+import { UsageError } from '../../../src/core/usage-error.js';
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
 import { runCase } from '../../runs/run-case.js';
 import { DeterminismCheck } from '../determinism/determinism-check.js';
@@ -196,7 +197,7 @@ class PlanRunner {
     });
     if (attempt.kind === 'died') return attempt;
     const { answer } = attempt;
-    if (answer.kind === 'refused') throw new Error(answer.reason);
+    if (answer.kind === 'refused') throw new UsageError(answer.reason);
     if (answer.codeCounts !== undefined) this.#options.onCodeCounts?.(answer.codeCounts);
     return { kind: 'answered', answer };
   }

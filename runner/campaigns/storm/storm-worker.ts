@@ -3,6 +3,7 @@ import { keepStandIns } from '../../../src/sim/guard.js';
 import type { Batch } from './batches.js';
 import { type Signal, SignalWatch } from '../guided/signal.js';
 import { MeansWatch } from './means.js';
+import { refusedRunText } from '../../runs/refused-run.js';
 import { find } from '../../cases/catalogue.js';
 import { type PackedVisits, VisitCounts } from '../../spec-checking/conformance/visits.js';
 import { keepAlive, startOrder } from '../../runs/pool-thread.js';
@@ -75,6 +76,7 @@ export default async function runBatch(order: BatchOrder): Promise<BatchAnswer> 
       batched: !failed,
     });
     if (typeof simulated === 'string') return { kind: 'refused', reason: simulated };
+    if (simulated.refusal !== undefined) return { kind: 'refused', reason: refusedRunText(simulated.run, simulated.refusal) };
     failed = simulated.run.verdict !== 'pass';
     const signal = guide?.signalOf(simulated.run);
     if (signal !== undefined) signals.set(position, signal);

@@ -1,6 +1,6 @@
 /** Two instances start together, as in a deploy. Their migrations and seeding must leave what two starts in turn leave. */
 import { z } from 'zod';
-import { restarted } from '../../sim/failures.js';
+import { restarted } from '../../sim/restart-caveats.js';
 import type { JsonValue } from '../../simulation/sim.js';
 import { changesStore } from '../../wire/protocol.js';
 import type { Fact } from '../facts.js';

@@ -1,0 +1,79 @@
+/** What a run says about a program that dies and is restarted. */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { faults } from '../../faults/index.js';
+import { draw } from '../../runner/cases/draw.js';
+import { prepareHere, runHere } from '../../runner/testing/run-here.js';
+import { projectWith } from './loader/fixtures/projects.js';
+import { simulation } from './simulation.js';
+
+/** Runs the program beside a peer, under connection resets. */
+async function runsOf(program, options = {}, seeds = 1) {
+  const entry = join(projectWith({ 'main.cjs': program }), 'main.cjs');
+  const peer = join(projectWith({ 'peer.cjs': PEER }), 'peer.cjs');
+  const scenario = simulation('restarts', { faults: ['network/connection-reset'], ...options }, async (sim) => {
+    await sim.host('peer', peer).listening();
+    sim.host('node', entry, { restart: 'always' });
+    await sim.sleep(10_000);
+  });
+  await prepareHere(scenario);
+  const results = [];
+  for (let seed = 0; seed < seeds; seed++)
+    results.push(await runHere(draw(seed, scenario, { faults }), { scenario, faults, record: true }));
+  return results;
+}
+
+const PEER = "require('net').createServer((socket) => socket.on('error', () => {}).resume()).listen(7000)";
+const client = (onError) => `require('http').createServer().listen(80);
+const peer = require('net').connect(7000, 'peer').on('error', ${onError});
+setInterval(() => peer.write('ping'), 200);`;
+const THROWS = client('() => { throw new Error(`lost the peer at ${Date.now()}`); }');
+const crashesOf = ({ trace }) => trace.filter(({ body }) => body.type === 'crash').length;
+const idsOf = ({ run }) => (run.caveats ?? []).map(({ id }) => id);
+
+test('an uncaught error after a fault is one caveat that names it, in every run that has one', async () => {
+  const results = await runsOf(THROWS, {}, 4);
+  expect(results.some(crashesOf)).toBe(true);
+  for (const result of results) {
+    expect(result.run.verdict).toBe('pass');
+    expect(idsOf(result)).toEqual(crashesOf(result) === 0 ? [] : ['uncaught/node/Error: lost the peer at N']);
+  }
+});
+
+test('with strict, it fails the run', async () => {
+  const failed = (await runsOf(THROWS, { strict: true }, 4)).filter(crashesOf);
+  expect(failed.length).toBeGreaterThan(0);
+  for (const { run } of failed) expect(run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('lost the peer') });
+});
+
+test('a handler that logs the error and exits does not hide it', async () => {
+  const results = await runsOf(`${THROWS}; process.on('uncaughtException', () => setTimeout(process.exit, 5, 1))`, { strict: true }, 4);
+  expect(results.map(({ run }) => run.verdict)).toEqual(['pass', 'pass', 'pass', 'pass']);
+  expect(results.flatMap(idsOf)).toContain('uncaught/node/Error: lost the peer at N');
+});
+
+test('a program that exits on purpose after a fault has no caveat', async () => {
+  const results = await runsOf(client('() => process.exit(1)'), { strict: true }, 4);
+  expect(results.some(({ trace }) => trace.filter(({ node, body }) => node === 'node' && body.type === 'boot').length > 1)).toBe(true);
+  expect(results.flatMap(idsOf)).toEqual([]);
+});
+
+const REFUSED = "require('child_process').execSync('hostname')";
+
+test.each([
+  ['throws it', `setTimeout(() => ${REFUSED}, 10)`],
+  ['wraps it', `setTimeout(() => { try { ${REFUSED} } catch (cause) { throw new Error('no start', { cause }) } }, 10)`],
+  ['prints it and exits', `setTimeout(() => { try { ${REFUSED} } catch (error) { console.error(error); process.exit(1) } }, 10)`],
+  ['exits in its handler', `process.on('uncaughtException', () => process.exit(1)); setTimeout(() => ${REFUSED}, 10)`],
+])('a program that gets a refusal and %s starts once', async (_name, program) => {
+  const [{ run, trace, refusal }] = await runsOf(program);
+  expect(run.verdict).toBe('crash');
+  expect(refusal).toContain('used child_process.execSync');
+  expect(trace.filter(({ node, body }) => node === 'node' && body.type === 'boot')).toHaveLength(1);
+});
+
+test('a program that does without a refused function, and exits later, is restarted', async () => {
+  const [{ refusal, trace }] = await runsOf(`try { ${REFUSED} } catch (error) { console.error(error) } setTimeout(process.exit, 3000, 1)`);
+  expect(refusal).toBeUndefined();
+  expect(trace.filter(({ node, body }) => node === 'node' && body.type === 'boot').length).toBeGreaterThan(1);
+});
