@@ -68,6 +68,8 @@ export interface TcpConnection {
   /** Never reads two writes of the peer at once, so that each has its own cause in the trace. For the servers of this package. */
   keepWritesApart(): void;
   keepAlive(settings: KeepAlive | undefined): void;
+  /** TCP_USER_TIMEOUT: the connection fails when data has been lost for so long. */
+  limitRetransmission(micros: Micros | undefined): void;
 }
 
 export interface ListenOptions {

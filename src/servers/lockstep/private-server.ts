@@ -40,7 +40,7 @@ export class PrivateServer {
     this.directory = mkdtempSync(join(parent, 'kelpie-dst-server-'));
     const args = ['-c', KEEPER, 'kelpie-dst-keeper', this.directory, program, ...argsIn(this.directory)];
     // In a process group of its own, it outlives a signal to that of the owner.
-    this.#keeper = spawn('/bin/sh', args, { detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
+    this.#keeper = spawn('/bin/sh', args, { detached: true, env: { ...process.env, TZ: 'UTC' }, stdio: ['pipe', 'pipe', 'ignore'] });
     this.#keeper.stdin.on('error', () => undefined);
 
     let output = '';

@@ -1,11 +1,10 @@
 /** Seeded schedules give the same answers and waits through the simulation as directly against a server with its default settings. */
-import { join } from 'node:path';
 import { type ClientSession, type Collection, type Db, type Document, MongoClient, type MongoBulkWriteError } from 'mongodb';
 import seedrandom from 'seedrandom';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { PrivateServer, until } from '../lockstep/private-server.js';
-import { MONGOD, requireProgram } from '../lockstep/programs.js';
+import { type PrivateServer, until } from '../lockstep/private-server.js';
 import { codeOf, hasServer, type Item, ITEMS, itemsOf, resultIn, sleep } from './fixtures/clients.js';
+import { startPlainServer } from './fixtures/plain-server.js';
 
 const STEPS = 16;
 const KEYS = 5;
@@ -95,19 +94,9 @@ describe.skipIf(!hasServer)('schedules', () => {
   let real: MongoClient;
 
   beforeAll(async () => {
-    const socketIn = (directory: string): string => join(directory, 'mongod.sock');
-    server = new PrivateServer((await requireProgram(MONGOD)).path, (directory) => [
-      ...['--dbpath', directory, '--bind_ip', socketIn(directory), '--unixSocketPrefix', directory],
-      ...['--replSet', 'rs0', '--oplogSize', '64', '--wiredTigerCacheSizeGB', '0.25'],
-    ]);
-    server.start();
-    const path = socketIn(server.directory);
-    const url = `mongodb://${encodeURIComponent(path)}/app?directConnection=true&serverSelectionTimeoutMS=100000`;
-    const first = await MongoClient.connect(url);
-    await first.db('admin').command({ replSetInitiate: { _id: 'rs0', members: [{ _id: 0, host: `${path}:27017` }] } });
-    await until('become primary', async () => (await first.db('admin').command({ hello: 1 }))['isWritablePrimary'] === true);
-    await first.close();
-    real = await MongoClient.connect(url);
+    const started = await startPlainServer();
+    server = started.server;
+    real = await MongoClient.connect(started.url);
   });
 
   afterAll(async () => {

@@ -123,3 +123,10 @@ export function changesIn(reply: Reply): number {
   const { n = 0, nModified, upserted } = { ...reply, ...asDocument(reply['lastErrorObject']) };
   return nModified === undefined ? Number(n) : Number(nModified) + asDocuments(upserted).length;
 }
+
+/** The parameters of the Stable API. The server demands the same in every command of a cursor or a transaction. */
+export const apiOf = ({ apiVersion, apiStrict, apiDeprecationErrors }: Command): Document => ({
+  apiVersion,
+  apiStrict,
+  apiDeprecationErrors,
+});

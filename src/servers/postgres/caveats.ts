@@ -23,10 +23,22 @@ const FAILED_COMMIT: Caveat = {
   text: 'A client sent COMMIT after an error in its transaction, so PostgreSQL rolled all of it back without a further error. Use a savepoint around a statement whose error is caught.',
 };
 
+export const OWN_COLLATION: Caveat = {
+  id: 'postgres/collation',
+  text: 'A collation needs locale data of ICU or libc, which postgres() lacks, so it may compare and sort wrongly. A case-insensitive unique index may accept duplicates. Use citext, or an index on lower().',
+};
+
+/** The collations of the schema that need locale data. */
+export const OWN_COLLATIONS = `select from pg_collation c where collprovider <> 'b' and coalesce(collcollate, '') !~ '^(C|POSIX)\\M'
+  and (collnamespace <> 'pg_catalog'::regnamespace or collprovider = 'c' and c.oid in (select refobjid from pg_depend where refclassid = c.tableoid))`;
+
+export const needsLocale = (sql: string): boolean => /\bcreate\s+collation\b|\bicu_locale\b|\bcollate\s+(?:\w+\.)?"en_US/i.test(sql);
+
 /** @param outcome of the statement that the message ends, if any */
 export function caveatOf(message: Message, outcome: Outcome | undefined): Caveat | undefined {
   if (outcome === undefined) return message.type === 'N' && errorIn(message).code === ACTIVE_TRANSACTION ? NESTED_BEGIN : undefined;
   const { sql, tags, error } = outcome;
+  if (error === undefined && needsLocale(sql)) return OWN_COLLATION;
   if (error === undefined) return tags[0] === 'ROLLBACK' && COMMITS.test(sql) ? FAILED_COMMIT : undefined;
   if (!INVALID_SQL.includes(error.code) || !usesOwnData(sql)) return undefined;
   // The message of a syntax error quotes the SQL, which may contain data.

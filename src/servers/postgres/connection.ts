@@ -11,6 +11,7 @@ import { CONNECTIONS_MAX } from './engine/postmaster.js';
 import type { Session } from './engine/world.js';
 import type { Origin } from '../session-events.js';
 import type { ServerEvents } from './events.js';
+import { LostClient } from './lost-client.js';
 import { errorOf, fatal, type Message, MessageReader, startup, startupOf, statusAfter } from './messages.js';
 import { type Statement, Statements } from './statements.js';
 import type { WalWriter } from './wal-writer.js';
@@ -57,6 +58,7 @@ export class Connection {
   readonly #requests = new MessageReader('client');
   readonly #answers = new MessageReader('server');
   readonly #statements = new Statements();
+  readonly #lostClient: LostClient;
   #session: Session | undefined;
   /** Messages that the backend has yet to get. */
   #unsent: Buffer[] = [];
@@ -75,7 +77,9 @@ export class Connection {
     this.#shared = shared;
     this.#socket = socket;
     this.#from = peerOf(shared.process, socket);
-    handleOf(socket)?.connection?.keepWritesApart();
+    const connection = handleOf(socket)?.connection;
+    connection?.keepWritesApart();
+    this.#lostClient = new LostClient(connection, shared.process.ambient);
     socket.on('data', (bytes) => this.#receive(bytes));
     // A connection that broke is closed, and its client connects again.
     socket.on('error', () => undefined);
@@ -185,6 +189,7 @@ export class Connection {
         }
         this.#end();
       },
+      configure: (settings) => this.#lostClient.apply(settings),
       blocked: (pids) => this.#blocked(pids),
       delayMicros: (isWrite) => this.#delayMicros(isWrite),
       pauseMicros: () => this.#pauseMicros(),
@@ -269,5 +274,6 @@ export class Connection {
     this.#isClosed = true;
     this.#flush();
     this.#session?.close();
+    if (this.#shared.connections.has(this.origin.pid)) this.#lostClient.closed(() => this.terminate());
   }
 }

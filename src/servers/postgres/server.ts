@@ -12,6 +12,7 @@ import { currentProcess } from '../../node/process/current-process.js';
 import { NotReadyError, type ServerProgram } from '../../simulation/sim.js';
 import type { Pause } from '../../wire/protocol.js';
 import { type Build, INSTALL } from './binary/builds.js';
+import { needsLocale, OWN_COLLATION } from './caveats.js';
 import { Database } from './database.js';
 import type { FileTree } from './engine/files.js';
 import { concurrentBuild } from './setup/concurrent-build.js';
@@ -91,7 +92,7 @@ async function openServer(running: RunningProcess, schema: Schema | undefined, p
     const setup = isProgram(schema) ? migrationSetup(schema, place) : scriptSetup(scriptsOf(schema, place, onCaveat));
     const prepared = freeClusters.shift() ?? (await PreparedCluster.start(build));
     afterRun(run, () => freeClusters.push(prepared));
-    await prepared.reset(setup, data);
+    for (const caveat of await prepared.reset(setup, data)) onCaveat(caveat);
     return () => new Database(prepared.cluster);
   });
   return create();
@@ -178,6 +179,7 @@ export function postgres(options: PostgresOptions = {}): ServerProgram<PostgresM
         // A paused host is not up either, but its sessions go on.
         if (!handle.isUp && host.process?.tcp.isListening() !== true) server.recover();
         if (queryOptions.database === undefined && server.provided.size > 1) host.process?.caveat(severalDatabases(handle.name));
+        if (needsLocale(sql)) host.process?.caveat(OWN_COLLATION);
         return server.query(sql, values, queryOptions.database, queryOptions[SESSION]) as Row[];
       },
     };

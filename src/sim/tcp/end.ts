@@ -200,6 +200,10 @@ export class End implements TcpConnection, OutboxOwner, Probed {
     if (this.isOpen && !this.isLoopback) this.#keepAlive.set(settings);
   }
 
+  limitRetransmission(micros: Micros | undefined): void {
+    this.#outbox.limitRetransmission(micros);
+  }
+
   // Called by its machine.
 
   /** The listener has responded. */

@@ -25,6 +25,8 @@ const TOGETHER_MICROS: Micros = 100;
 
 /** The retransmission timer. */
 export class Backoff {
+  /** In place of the machine's patience. */
+  limitMicros: Micros | undefined;
   readonly #wire: Wire;
   readonly #node: NodeId;
   readonly #patience: Patience;
@@ -49,7 +51,7 @@ export class Backoff {
     if (!this.isActive) this.#since = now;
     const doubled = Math.max(this.#patience.firstMicros, this.#waitMicros * 2);
     this.#waitMicros = Math.min(doubled, isByFault ? WAIT_MICROS_MAX_UNDER_FAULTS : WAIT_MICROS_MAX);
-    const left = this.#since + (this.#wire.timeoutMicros ?? this.#patience.totalMicros) - now;
+    const left = this.#since + (this.limitMicros ?? this.#wire.timeoutMicros ?? this.#patience.totalMicros) - now;
     const isLast = left <= this.#waitMicros;
     this.#timer = machineTimer(this.#wire, this.#node, Math.max(0, Math.min(left, this.#waitMicros)), () => {
       this.#timer = undefined;
@@ -106,6 +108,10 @@ export class Outbox {
 
   get isRetransmitting(): boolean {
     return this.#backoff.isActive;
+  }
+
+  limitRetransmission(micros: Micros | undefined): void {
+    this.#backoff.limitMicros = micros;
   }
 
   /** @param joins asked if the segment could share the last packet, with the bytes of that */

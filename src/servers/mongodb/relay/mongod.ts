@@ -4,13 +4,15 @@ import { PrivateServer, until } from '../../lockstep/private-server.js';
 import { MONGOD, requireProgram } from '../../lockstep/programs.js';
 import { Wire } from '../../lockstep/wire.js';
 import type { Document } from '../bson.js';
-import { batchOf, type Command, failureOf, isOk, type Reply } from '../commands.js';
+import { apiOf, batchOf, type Command, failureOf, isOk, type Reply } from '../commands.js';
 import { bodyOf, commandMessage, messageLength } from '../messages.js';
 
 export type Ask = (command: Command) => Promise<Reply>;
 
 const NEVER = 2_000_000_000;
-const PARAMETERS = {
+/** A transaction must fit into a part of it. It takes only the memory that it uses. */
+const CACHE_GIGABYTES = 2;
+export const PARAMETERS = {
   // What would happen after some real time is simulated, or does not happen.
   ttlMonitorEnabled: false,
   transactionLifetimeLimitSeconds: 1_000_000,
@@ -35,7 +37,7 @@ const socketIn = (directory: string): string => join(directory, 'mongod.sock');
 
 const argsIn = (directory: string): readonly string[] => [
   ...['--dbpath', directory, '--bind_ip', socketIn(directory), '--unixSocketPrefix', directory],
-  ...['--replSet', 'rs0', '--oplogSize', '64', '--wiredTigerCacheSizeGB', '0.25', '--quiet'],
+  ...['--replSet', 'rs0', '--oplogSize', '64', '--wiredTigerCacheSizeGB', String(CACHE_GIGABYTES), '--quiet'],
   ...Object.entries(PARAMETERS).flatMap(([name, value]) => ['--setParameter', `${name}=${value}`]),
 ];
 
@@ -46,7 +48,7 @@ export async function askForAll(ask: Ask, command: Command): Promise<Reply> {
   let documents = batchOf(reply);
   while (reply.cursor !== undefined && !reply.cursor.id.isZero()) {
     const { id, ns } = reply.cursor;
-    reply = await ask({ getMore: id, collection: ns.slice(ns.indexOf('.') + 1), $db, lsid, txnNumber, autocommit });
+    reply = await ask({ getMore: id, collection: ns.slice(ns.indexOf('.') + 1), $db, lsid, txnNumber, autocommit, ...apiOf(command) });
     documents = documents.concat(batchOf(reply));
   }
   return reply.cursor === undefined ? reply : { ...reply, cursor: { id: reply.cursor.id, ns: reply.cursor.ns, firstBatch: documents } };

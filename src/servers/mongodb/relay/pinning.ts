@@ -2,21 +2,12 @@
 import type { Timestamp } from 'bson';
 import { asDocument, asDocuments, type Document, isDocument, mapFields, typeOf, without } from '../bson.js';
 import { type Command, endsTransaction, isInTransaction, isMany, nameOf, statementsOf, usesData } from '../commands.js';
+import { PARAMETERS } from './mongod.js';
 import { type Pins, Refusal } from './pins.js';
 import { pinExpression, pinFilter, pinPipeline, searchesText, SHOWS_STATUS } from './queries.js';
 
 /** With one member, every read sees all commits, and every write concern is met. Time limits are simulated. */
-const DROPPED = [
-  'readConcern',
-  'writeConcern',
-  'commitQuorum',
-  'maxTimeMS',
-  '$clusterTime',
-  '$readPreference',
-  'apiVersion',
-  'apiStrict',
-  'apiDeprecationErrors',
-];
+const DROPPED = ['readConcern', 'writeConcern', 'commitQuorum', 'maxTimeMS', '$clusterTime', '$readPreference'];
 const STEADY = ['buildInfo', 'connectionStatus', 'getParameter', 'killCursors', 'listDatabases'];
 const STATUS = [
   'serverStatus',
@@ -54,12 +45,20 @@ function refuseUnsupported(command: Command): void {
     throw new Refusal('a sort by several fields of which one has a number as its name', 'rename that field');
 }
 
+function isKindOfTime(kind: unknown): boolean {
+  const { $type, ...others } = asDocument(kind);
+  return typeof kind === 'boolean' || (($type === 'date' || $type === 'timestamp') && Object.keys(others).length === 0);
+}
+
 function pinUpdate(update: unknown, pins: Pins): unknown {
   if (!isDocument(update)) return pinPipeline(update, pins);
   const { $currentDate, ...rest } = update;
-  if (!isDocument($currentDate)) return update;
+  const { $set = {} } = rest;
+  if (!isDocument($currentDate) || !isDocument($set)) return update;
+  // The server rejects these, in its own words.
+  if (Object.entries($currentDate).some(([field, kind]) => field in $set || !isKindOfTime(kind))) return update;
   const times = mapFields($currentDate, (kind) => (asDocument(kind)['$type'] === 'timestamp' ? pins.timestamp() : pins.now()));
-  return { ...rest, $set: { ...asDocument(rest['$set']), ...times } };
+  return { ...rest, $set: { ...$set, ...times } };
 }
 
 /** The server adds a missing `_id`, and replaces an empty timestamp. */
@@ -104,11 +103,16 @@ function withOrderOfText(command: Command, pins: Pins): Command {
   return { ...command, sort: { ...sort, _id: sort['_id'] ?? 1 } };
 }
 
+/** The private server has other values for these than production. */
+const readsOwnParameter = (command: Command): boolean =>
+  command['getParameter'] === '*' || isDocument(command['getParameter']) || Object.keys(PARAMETERS).some((name) => name in command);
+
 /** Throws Refusal. The `_id` of an upsert is pinned when it inserts. */
 export function pinCommand(command: Command, pins: Pins): Command {
   refuseUnsupported(command);
   const name = nameOf(command);
   if (STATUS.includes(name)) pins.cannotPin(name, SHOWS_STATUS);
+  if (name === 'getParameter' && readsOwnParameter(command)) pins.cannotPin(name, SHOWS_STATUS);
   if (command['showRecordId'] === true) pins.cannotPin('showRecordId', SHOWS_STATUS);
 
   const pinned = mapFields(without(command, DROPPED), (value, field) => pinField(field, value, pins)) as Command;

@@ -46,12 +46,12 @@ export function searchesText(filter: unknown): boolean {
   return '$text' in asDocument(filter) || parts.some(searchesText);
 }
 
-/** An array would sort by its least item, so the key is wrapped. The last stage keeps a later `$sort` from replacing this one. */
+/** An array would sort by its least item, so the key is wrapped. A later `$sort` would replace this one if it had no limit. */
 const orderedBy = (key: unknown): readonly Document[] => [
   { $set: { [ORDER]: { key } } },
   { $sort: { [ORDER]: 1 } },
   { $unset: ORDER },
-  { $_internalInhibitOptimization: {} },
+  { $limit: Number.MAX_SAFE_INTEGER },
 ];
 
 function sortingArrays(fields: readonly string[]): readonly Document[] {
@@ -101,9 +101,11 @@ function pinStage(stage: unknown, pins: Pins): readonly unknown[] {
   if (STATUS_STAGES.includes(name)) pins.cannotPin(name, SHOWS_STATUS);
   if (name === '$out' || name === '$merge') pins.cannotPin(name, 'for which the server generates any missing _id');
   if (name !== '$sample') return [{ [name]: pinBody(name, body, pins) }, ...orderAfter(name, body)];
-  const size = asDocument(body)['size'];
-  const taken = Number(size) === 0 ? { $match: { $expr: false } } : { $limit: size };
-  return [...orderedBy({ $toHashedIndexKey: { document: '$$ROOT', salt: pins.random() } }), taken];
+  const { size, ...others } = asDocument(body);
+  const count = typeof size === 'string' ? Number.NaN : Math.trunc(Number(size));
+  // The server rejects these in its own words, or returns nothing.
+  if (!(count > 0) || Object.keys(others).length > 0) return [stage];
+  return [...orderedBy({ $toHashedIndexKey: { document: '$$ROOT', salt: pins.random() } }), { $limit: count }];
 }
 
 export const pinPipeline = (pipeline: unknown, pins: Pins): unknown =>

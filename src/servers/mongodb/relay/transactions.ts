@@ -1,13 +1,15 @@
 /** The open transactions of a run. Each belongs to a logical session, and so outlives the connections that it has used. */
 import type { Long } from 'bson';
 import type { Party } from '../../lockstep/relay.js';
-import { type Command, isOk } from '../commands.js';
+import type { Document } from '../bson.js';
+import { apiOf, type Command, isOk } from '../commands.js';
 import type { Mongod } from './mongod.js';
 
 export interface Transaction {
   readonly number: number;
   readonly lsid: Command['lsid'];
   readonly txnNumber: Long | undefined;
+  readonly api: Document;
   /** The connection of its latest command. */
   session: number;
   /** The namespaces on which it has a lock: all that it has read or written. */
@@ -46,7 +48,15 @@ export class Transactions {
     if (previous !== undefined) await this.abandon(previous);
     if (startTransaction !== true) return undefined;
 
-    const transaction: Transaction = { number: ++this.#count, lsid, txnNumber, session, locked: new Set(), written: new Set() };
+    const transaction: Transaction = {
+      number: ++this.#count,
+      lsid,
+      txnNumber,
+      api: apiOf(command),
+      session,
+      locked: new Set(),
+      written: new Set(),
+    };
     this.#open.set(keyOf(command), transaction);
     return transaction;
   }
@@ -63,14 +73,14 @@ export class Transactions {
 
   /** Most errors abort a transaction, but not those that the server finds while it parses a command. */
   async checkAfterError(transaction: Transaction, $db: string): Promise<void> {
-    const { lsid, txnNumber } = transaction;
-    const reply = await this.#server.ask({ find: 'kelpie-dst-probe', $db, lsid, txnNumber, autocommit: false });
+    const { lsid, txnNumber, api } = transaction;
+    const reply = await this.#server.ask({ find: 'kelpie-dst-probe', $db, lsid, txnNumber, autocommit: false, ...api });
     if (!isOk(reply)) await this.abort(transaction);
   }
 
   async abort(transaction: Transaction): Promise<void> {
-    const { lsid, txnNumber } = transaction;
-    await this.#server.ask({ abortTransaction: 1, $db: 'admin', lsid, txnNumber, autocommit: false });
+    const { lsid, txnNumber, api } = transaction;
+    await this.#server.ask({ abortTransaction: 1, $db: 'admin', lsid, txnNumber, autocommit: false, ...api });
     this.forget(transaction);
   }
 

@@ -6,6 +6,7 @@ import type { ObjectId } from 'bson';
 import type { Party } from '../../lockstep/relay.js';
 import { asDocuments, type Document } from '../bson.js';
 import {
+  apiOf,
   batchOf,
   collectionOf,
   type Command,
@@ -24,7 +25,7 @@ import { type Ask, askForAll } from './mongod.js';
 import { Refusal } from './pins.js';
 import { CODES } from './replies.js';
 import { Scan } from './scan.js';
-import { insertingFilter, isRetried } from './upserts.js';
+import { inserting, isRetried } from './upserts.js';
 import type { Work } from './work.js';
 
 /** Each gap is a step of the run, and a bulk write may have thousands of upserts. */
@@ -65,7 +66,9 @@ const onlyStatementOf = (command: Command): Statement => statementsOf(command)[0
 /** Changes the only statement of a command. */
 function changed(command: Command, change: Statement): Command {
   const list = LISTS[nameOf(command)];
-  return list === undefined ? { ...command, query: change.q } : { ...command, [list]: [{ ...onlyStatementOf(command), ...change }] };
+  return list === undefined
+    ? { ...command, query: change.q, update: change.u ?? command['update'] }
+    : { ...command, [list]: [{ ...onlyStatementOf(command), ...change }] };
 }
 
 export class Write {
@@ -122,7 +125,7 @@ export class Write {
 
     const hasGap = !isInTransaction(command) && this.#gaps++ < GAPS_MAX;
     if (hasGap) yield { kind: 'gap' };
-    const reply = await ask(changed(command, { q: insertingFilter(statement, newId) }));
+    const reply = await ask(changed(command, inserting(statement, newId)));
     return hasGap && isRetried(statement, failureOf(reply)) ? ask(command) : reply;
   }
 
@@ -156,10 +159,11 @@ export class Write {
       hint,
       let: command['let'],
       projection: { _id: 1 },
-      showRecordId: true,
       limit,
       $db,
     };
-    return askForAll(this.#setting.ask, isInTransaction(command) ? { ...find, lsid, txnNumber, autocommit } : find);
+    // Only a scan needs the ids of records, which the Stable API does not have.
+    const own = isInTransaction(command) ? { lsid, txnNumber, autocommit, ...apiOf(command) } : { showRecordId: true };
+    return askForAll(this.#setting.ask, { ...find, ...own });
   }
 }

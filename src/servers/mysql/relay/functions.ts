@@ -18,22 +18,30 @@ export const gatesOf = (session: number): readonly string[] => [0, 1].map((turn)
 
 export const isGate = (lock: string): boolean => lock.startsWith(GATE_PREFIX);
 
-export const CREATE_FUNCTIONS = `create database ${OWN_DATABASE};
-create function ${OWN_DATABASE}.sleep(seconds double) returns bigint no sql
+/** Comes before the name of the function that is replaced. With the same name, each call would give a warning. */
+export const OWN_PREFIX = `${OWN_DATABASE}.simulated_`;
+
+const functionsNamed = (prefix: string): string => `
+create function ${prefix}sleep(seconds double) returns bigint no sql
 begin
   declare gate varchar(64);
-  if seconds > 0 then
+  if seconds is null or seconds < 0 then
+    signal sqlstate 'HY000' set mysql_errno = 1210, message_text = 'Incorrect arguments to sleep.';
+  elseif seconds > 0 then
     set @${SECONDS_VARIABLE} = seconds, @kelpie_dst_turn = 1 - coalesce(@kelpie_dst_turn, 0);
     set gate = concat('${GATE_PREFIX}', connection_id(), ' ', @kelpie_dst_turn);
     do get_lock(gate, -1), release_lock(gate);
   end if;
   return 0;
 end;
-create function ${OWN_DATABASE}.get_lock(name text, seconds double) returns bigint no sql
+create function ${prefix}get_lock(name text, seconds double) returns bigint no sql
 begin
   set @${SECONDS_VARIABLE} = round(seconds);
   return get_lock(name, if(coalesce(@${SECONDS_VARIABLE}, 0) = 0 or ${EXPIRED_VARIABLE}, 0, -1));
 end`;
 
+/** The routines in the prepared data of 0.4.0 call them by their plain names. */
+export const CREATE_FUNCTIONS = `create database ${OWN_DATABASE}; ${functionsNamed(OWN_PREFIX)}; ${functionsNamed(`${OWN_DATABASE}.`)}`;
+
 /** The statement with which a procedure pauses. */
-export const PAUSE = `if ${OVERLAP_VARIABLE} then do ${OWN_DATABASE}.sleep(${OVERLAP_MS / 1_000}); end if; `;
+export const PAUSE = `if ${OVERLAP_VARIABLE} then do ${OWN_PREFIX}sleep(${OVERLAP_MS / 1_000}); end if; `;

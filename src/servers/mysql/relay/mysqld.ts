@@ -6,45 +6,11 @@ import { PrivateServer, until } from '../../lockstep/private-server.js';
 import { type FoundProgram, MYSQLD, requireProgram } from '../../lockstep/programs.js';
 import { cachedData, type FileTree } from '../../schema/data-cache.js';
 import { Connection } from './connection.js';
+import { DOCUMENTED, FLAGS, optionsOf, RUNNING, STORAGE } from './settings.js';
 
-const YEAR_SECONDS = 31_536_000;
-/** MySQL's default, and those of the relay. */
-const CONNECTIONS_MAX = 151 + 4;
 /** The server makes these again. */
 const NOT_KEPT = /^#innodb_temp|^ibtmp|\.dblwr$|^ib_buffer_pool$/;
-
-/** Nothing of it has to survive a crash. */
-const STORAGE = [
-  '--innodb-flush-method=nosync',
-  '--innodb-doublewrite=off',
-  '--innodb-redo-log-capacity=16M',
-  '--innodb-use-native-aio=off',
-];
-const PRIVATE = ['--skip-networking', '--loose-mysqlx=off', '--skip-log-bin', '--secure-file-priv=NULL', '--tls-version='];
-const QUICK = [
-  '--innodb-flush-log-at-trx-commit=0',
-  '--innodb-file-per-table=off',
-  '--innodb-log-writer-threads=off',
-  '--innodb-buffer-pool-load-at-startup=off',
-  '--performance-schema-digests-size=0',
-  '--performance-schema-error-size=0',
-  '--performance-schema-events-statements-history-long-size=0',
-  '--performance-schema-instrument=memory/%=off',
-];
-/** The server's own clock, time zone and background work decide nothing. */
-const PINNED = [
-  '--sysdate-is-now',
-  '--default-time-zone=+00:00',
-  '--event-scheduler=disabled',
-  '--innodb-stats-auto-recalc=off',
-  '--innodb-stats-persistent-sample-pages=1000000',
-  '--information-schema-stats-expiry=0',
-  '--innodb-adaptive-hash-index=off',
-  `--connect-timeout=${YEAR_SECONDS}`,
-  `--net-read-timeout=${YEAR_SECONDS}`,
-  `--net-write-timeout=${YEAR_SECONDS}`,
-  `--max-connections=${CONNECTIONS_MAX}`,
-];
+const COMMON = optionsOf({ ...DOCUMENTED, ...STORAGE });
 
 /** As root, it starts only if that is asked for by name. */
 const commonArguments = (directory: string): readonly string[] => [
@@ -52,7 +18,7 @@ const commonArguments = (directory: string): readonly string[] => [
   `--datadir=${join(directory, 'data')}`,
   `--tmpdir=${directory}`,
   ...(process.getuid?.() === 0 ? [`--user=${userInfo().username}`] : []),
-  ...STORAGE,
+  ...COMMON,
 ];
 
 const socketIn = (directory: string): string => join(directory, 'socket');
@@ -81,14 +47,13 @@ async function initialized({ path }: FoundProgram): Promise<FileTree> {
 /** Resolves to the path of its socket. To initialize takes longer than all the rest, so the empty data directory is cached. */
 export async function startMysqld(cacheDirectory: string): Promise<string> {
   const program = await requireProgram(MYSQLD);
-  const files = await cachedData(cacheDirectory, [program.path, program.version, ...STORAGE], () => initialized(program));
+  const files = await cachedData(cacheDirectory, [program.path, program.version, ...COMMON], () => initialized(program));
   const server = new PrivateServer(program.path, (directory) => [
     ...commonArguments(directory),
     `--socket=${socketIn(directory)}`,
     `--pid-file=${join(directory, 'pid')}`,
-    ...PRIVATE,
-    ...QUICK,
-    ...PINNED,
+    ...optionsOf(RUNNING),
+    ...FLAGS,
   ]);
 
   const data = join(server.directory, 'data');

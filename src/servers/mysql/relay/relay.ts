@@ -22,6 +22,7 @@ import { runScript } from './scripts.js';
 import type { Session } from './session.js';
 import { Sessions } from './sessions.js';
 import { sqlIn, Statement, statementOf } from './statement.js';
+import { TimeZones } from './time-zones.js';
 import { WITHOUT_TIMEOUTS } from './timeouts.js';
 
 /** No client moves while the relay reads or loads data, so a lock in its way stays there. */
@@ -52,6 +53,7 @@ interface Connections {
 class Relay implements MysqlRelay {
   readonly #own: Connections;
   readonly #databases: Databases;
+  readonly #zones: TimeZones;
   /** By their scripts. The one that was made last comes last. */
   readonly #schemas = new Map<string, Schema>();
   #sessions: Sessions;
@@ -61,6 +63,7 @@ class Relay implements MysqlRelay {
 
   constructor(own: Connections) {
     this.#own = own;
+    this.#zones = new TimeZones(own.admin);
     this.#databases = new Databases(own.admin, own.purgeStopper);
     this.#sessions = new Sessions(own.admin, own.gatekeeper);
   }
@@ -73,6 +76,7 @@ class Relay implements MysqlRelay {
     this.#pause = null;
     this.#sessions = new Sessions(this.#own.admin, this.#own.gatekeeper);
 
+    await this.#zones.notice(JSON.stringify(start));
     const { image, caveats } = 'image' in start ? { image: start.image, caveats: [] } : await this.#schemaOf(start.scripts);
     await this.#databases.begin(image);
     for (const caveat of caveats) this.#sessions.caveat(caveat);
@@ -93,6 +97,7 @@ class Relay implements MysqlRelay {
   async send(number: number, bytes: Bytes, moment: Moment): Promise<Settled> {
     const session = this.#sessions.find(number) as Session;
     const message = Buffer.from(bytes, 'latin1');
+    await this.#zones.notice(bytes);
     if (session.timeouts === undefined) await this.#logIn(session, message);
     else await this.#command(session, payloadOf(message), moment);
     return this.#settle(moment);
@@ -122,6 +127,7 @@ class Relay implements MysqlRelay {
     const connection = await this.#directIn(database ?? this.#databases.mainName);
 
     const rewritten = rewrite(sql);
+    await this.#zones.notice(sql);
     await this.#databases.notice(codeOf(sql).trim());
     const running = new Running(connection.thread, connection.exchange(commandOf(COMMAND.query, rewritten.sql), pinning(moment, 0)));
     await atRest(this.#own.admin, [running], this.#sessions.hasOpenTransaction);

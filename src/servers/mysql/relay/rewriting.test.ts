@@ -15,13 +15,23 @@ test.each([
 });
 
 test.each([
-  ['select SLEEP (1), get_lock("a", 2)', 'select kelpie_dst.SLEEP (1), kelpie_dst.get_lock("a", 2)'],
+  ['select SLEEP (1), get_lock("a", 2)', 'select kelpie_dst.simulated_SLEEP (1), kelpie_dst.simulated_get_lock("a", 2)'],
   ['set session lock_wait_timeout = 1; delete from t', 'set @kelpie_dst_ignored = 1; delete from t'],
   ['create definer = `a`@`%` view v as select 1', 'create  view v as select 1'],
   ["create user ann identified by 'a;b'; select 1", 'do 0; select 1'],
   ['select /*+ MAX_EXECUTION_TIME(50) */ 1', 'select /*+ max_execution_time(0) */ 1'],
 ])('rewrites %s', (sql, expected) => {
   expect(rewrite(sql).sql).toBe(expected);
+});
+
+test.each([
+  ['select @@global.max_connections', ['mysql/private-setting']],
+  ["show variables like 'log_bin'", ['mysql/private-setting']],
+  ['set @@net_read_timeout = 5', []],
+  ['create function f() returns int not deterministic return 1', ['mysql/undeclared-function']],
+  ['create function f() returns int reads sql data return 1', []],
+])('%s has the caveats %j', (sql, ids) => {
+  expect(rewrite(sql).caveats.map(({ id }) => id)).toEqual(ids);
 });
 
 test.each([

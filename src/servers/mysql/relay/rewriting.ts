@@ -3,16 +3,21 @@ import type { Caveat } from '../../../core/run.js';
 import type { Moment } from '../../lockstep/relay.js';
 import { encodedString } from '../packets.js';
 import { codeOf, replaceInCode, standardSql } from '../sql-text.js';
-import { OWN_DATABASE } from './functions.js';
+import { OWN_PREFIX } from './functions.js';
 import type { Response, Table } from './results.js';
+import { UNLIKE_PRODUCTION } from './settings.js';
 import { atNameOf, columnIn, textValuesIn } from './values.js';
 
 const SEED_RANGE = 2 ** 30;
 /** In units of 100 ns, from the beginning of the Gregorian calendar to 1970. */
 const UUID_EPOCH = '122192928000000000';
 const UUID_TIME = `lpad(lower(hex(cast(unix_timestamp(now(6))*10000000 as unsigned)+${UUID_EPOCH})),15,0)`;
-/** Of version 1, from the pinned clock and RAND(). It calls no stored function, so it may be the default of a column. */
-const UUID = `left(regexp_replace(concat(${UUID_TIME},md5(rand())),'^(...)(....)(.{8})(...)','$3-$2-1$1-8$4-'),36)`;
+const UUID_DIGITS = `regexp_replace(concat(${UUID_TIME},sha2(rand(),0)),'^(...)(....)(.{8})(...)','$3-$2-1$1-8$4-')`;
+/**
+ * Of version 1, from the pinned clock and RAND(). It calls no stored function, so it may be the default of a column. LPAD takes the collation of
+ * its first argument, and CHARSET() has that of UUID(): `utf8mb3`, and as ready to yield to another as a literal is.
+ */
+const UUID = `lpad(left(charset(0),0),36,${UUID_DIGITS})`;
 
 const calls = (names: string): string =>
   String.raw`(?<![\w.@$]|\b(?:into|table|exists|references|key|index|function|procedure|call|index\s+\S+\s+on)\s+)(?:${names})\s*\(`;
@@ -26,13 +31,22 @@ const DEFINER = /\bdefiner\s*=\s*\S+\s*@\s*\S+/gi;
 const ACCOUNT_STATEMENT =
   /(?<=(?:^|;)\s*)(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role|role(?!\s*:?=)))\b[^;]*/gi;
 const REPLICATION_SETTING = /\bset\s+@@global\.gtid_purged\b[^;]*/gi;
+/** The server could not turn its scheduler on. Each event gives a caveat. */
+const SETS_SCHEDULER = /(?:\b(?:global|persist)\s+|@@(?:global|persist)\.)event_scheduler\s*:?=\s*[\w'"]+/gi;
+const PRIVATE_NAME = `(?:${UNLIKE_PRODUCTION.join('|')})`;
+const READS_PRIVATE_SETTING = new RegExp(
+  String.raw`@@(?:\w+\.)?${PRIVATE_NAME}\b(?!\s*:?=)|\bshow\s+(?:\w+\s+)?variables\b[^;]*\b${PRIVATE_NAME}\b`,
+  'i',
+);
 /** The relay reads these after a statement. In a stored program or before other statements, they would run in real time. */
 const SETS_TIMEOUT =
   /(?<=(?:^|;|\b(?:begin|then|else))\s*set\s+)(?:session\s+|@@(?:session\.)?)?(?:(?:innodb_)?lock_wait_timeout|max_execution_time)\b/gi;
 const ONLY_SETS = /^(?:\s*set\b[^;]*(?:;|$))+\s*$/i;
 const TIME_HINT = /(?<=\/\*\+[^*]*)\bmax_execution_time\s*\(\s*(\d+)\s*\)/gi;
 const READS_STATUS =
-  /\bshow\s+(?:\w+\s+)?(?:(?<!table\s+)status|processlist|engine\s|open\s+tables|variables\s*;?\s*$)|\b(?:performance_schema|sys)\s*\.|information_schema\W+(?:innodb_|processlist)|\bis_used_lock\s*\(|\bexplain\s+analyze\b|@@(?:\w+\.)?(?:hostname|datadir|socket|server_uuid|tmpdir|pid_file)\b/i;
+  /\bshow\s+(?:\w+\s+)?(?:(?<!table\s+)status|processlist|engine\s|open\s+tables|variables\s*;?\s*$)|\b(?:performance_schema|sys)\s*\.|\bmysql\s*\.\s*time_zone|information_schema\W+(?:innodb_|processlist)|\bis_used_lock\s*\(|\bexplain\s+analyze\b|@@(?:\w+\.)?(?:hostname|datadir|socket|server_uuid|tmpdir|pid_file)\b/i;
+const NAME_LENGTH_MAX = 255;
+const ENDS_EXPRESSION = /[(),;]|\b(?:from|where|union|order|limit)\b|$/gi;
 const READS_CATALOG = /\binformation_schema\b|\bshow\s+table\s+status\b/i;
 /** In the catalog, these come from the real clock and disk. */
 const UNPINNED_COLUMN = /^(?:update_time|check_time|data_free)$/i;
@@ -53,6 +67,13 @@ const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
     },
   ],
   [
+    /\bcreate\s+(?:definer\s*=\s*\S+\s+)?function\b(?![^;]*\b(?:(?<!\bnot\s+)deterministic|no\s+sql|reads\s+sql\s+data)\b)/i,
+    {
+      id: 'mysql/undeclared-function',
+      text: 'A function was created without DETERMINISTIC, NO SQL or READS SQL DATA. mysql() has no binary log and accepts that. A server with one rejects it with error 1418, unless log_bin_trust_function_creators is on.',
+    },
+  ],
+  [
     /\bcreate\s+(?:definer\s*=\S+\s+)?event\b/i,
     {
       id: 'mysql/events',
@@ -60,6 +81,11 @@ const CAVEATS: readonly (readonly [RegExp, Caveat])[] = [
     },
   ],
 ];
+
+const PRIVATE_SETTING: Caveat = {
+  id: 'mysql/private-setting',
+  text: 'A client read a variable that the private server has set for its own purposes, such as max_connections or log_bin. Production has another value.',
+};
 
 const INNER_TIMEOUT: Caveat = {
   id: 'mysql/inner-timeout',
@@ -97,8 +123,21 @@ function refuseUnpinned(code: string): void {
 function renamed(column: Buffer, nameOf: (rewritten: string) => string): Buffer {
   const fields = atNameOf(column);
   const before = column.subarray(0, column.length - fields.rest().length);
-  const name = nameOf(fields.encodedString().toString());
-  return Buffer.concat([before, encodedString(Buffer.from(name)), fields.rest()]);
+  const name = nameOf(fields.encodedString().toString('latin1'));
+  return Buffer.concat([before, encodedString(Buffer.from(name, 'latin1')), fields.rest()]);
+}
+
+/** A column without an alias is named after its expression, but only after the beginning of a long one. */
+function uncut(name: string, sql: string): string {
+  const start = name.length < NAME_LENGTH_MAX ? -1 : sql.indexOf(name);
+  if (start === -1) return name;
+  let depth = 0;
+  for (const { 0: token, index } of codeOf(sql).slice(start).matchAll(ENDS_EXPRESSION)) {
+    if (token === '(') depth++;
+    else if (depth === 0) return sql.slice(start, start + index).trimEnd();
+    else if (token === ')') depth--;
+  }
+  return name;
 }
 
 /** The order of the catalog depends on what earlier runs have created. */
@@ -127,10 +166,11 @@ export function rewrite(original: string): Rewritten {
   });
   const edits: readonly (readonly [RegExp, (found: string) => string])[] = [
     [UUID_CALL, (call) => ((spelling = call), UUID)],
-    [WAITING_CALL, (call) => `${OWN_DATABASE}.${call}`],
+    [WAITING_CALL, (call) => OWN_PREFIX + call],
     [DEFINER, () => ''],
     [ACCOUNT_STATEMENT, () => 'do 0'],
     [REPLICATION_SETTING, () => 'do 0'],
+    [SETS_SCHEDULER, () => '@kelpie_dst_ignored = 0'],
     ...(hasInnerTimeout ? [[SETS_TIMEOUT, () => '@kelpie_dst_ignored'] as const] : []),
   ];
   const sql = edits.reduce(
@@ -138,7 +178,7 @@ export function rewrite(original: string): Rewritten {
     withoutHint,
   );
 
-  const nameOf = (name: string): string => name.replaceAll(UUID, spelling).replaceAll(`${OWN_DATABASE}.`, '');
+  const nameOf = (name: string): string => uncut(name, sql).replaceAll(UUID, spelling).replaceAll(OWN_PREFIX, '').slice(0, NAME_LENGTH_MAX);
   const readsCatalog = READS_CATALOG.test(original);
   const restored = (table: Table, isText: boolean): Table => {
     const named = sql === original ? table : { ...table, columns: table.columns.map((column) => renamed(column, nameOf)) };
@@ -149,6 +189,7 @@ export function rewrite(original: string): Rewritten {
     limitMs,
     caveats: [
       ...CAVEATS.flatMap(([pattern, caveat]) => (pattern.test(words) ? [caveat] : [])),
+      ...(READS_PRIVATE_SETTING.test(/^\s*show\b/i.test(code) ? original : code) ? [PRIVATE_SETTING] : []),
       ...(hasInnerTimeout ? [INNER_TIMEOUT] : []),
     ],
     restore: (response, isText) => ({

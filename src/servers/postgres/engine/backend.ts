@@ -11,7 +11,7 @@ import type { Machine, ProcessImage } from './machine.js';
 import type { Image } from './memory.js';
 import { EXIT_AFTER_ERROR } from './postmaster.js';
 import { Exit, type Range } from './system-calls.js';
-import type { Client, World } from './world.js';
+import { type Client, SOCKET_SETTINGS, type SocketSettings, type World } from './world.js';
 
 export const SIGNAL = { interrupt: 2, alarm: 14, terminate: 15, latch: 23 } as const;
 /** The seed delays a woken backend by one of these, and so orders those that wake together. */
@@ -29,6 +29,7 @@ const CMD_SELECT = 1;
 const SOURCE_TEXT_OFFSET = 4;
 const PG_BLOCKING_PIDS_OID = 2_561;
 const FMGR_INFO_BYTES = 64;
+const NAME_BYTES = 64;
 /** Offsets in an `ArrayType` with one dimension. */
 const ARRAY = { dimensions: 4, length: 16, elements: 24 } as const;
 const NO_INPUT: Buffer = Buffer.alloc(0);
@@ -67,6 +68,7 @@ export class Backend {
   #waitsForInput = false;
   #isLate = false;
   #blockers: readonly number[] = [];
+  #settings: SocketSettings | undefined;
   #isInspecting = false;
   #wake: Timer | undefined;
   #timeout: Timer | undefined;
@@ -129,6 +131,7 @@ export class Backend {
       this.#alarm?.cancel();
       return true;
     }
+    this.#readSettings();
     this.#image = machine.save();
     this.#isNew = false;
     this.#log = undefined;
@@ -139,6 +142,7 @@ export class Backend {
   report(): void {
     const [output, blockers] = [this.#output, this.#blockers];
     [this.#output, this.#blockers] = [[], []];
+    if (this.#settings !== undefined) this.client.configure?.(this.#settings);
     if (output.length > 0) this.client.data(Buffer.concat(output));
     if (blockers.length > 0) this.client.blocked?.(blockers);
   }
@@ -285,9 +289,25 @@ export class Backend {
         this.#scheduler.run(this);
       });
     } else if (!this.#waitsForInput && this.client.blocked !== undefined) this.#blockers = this.#blockingPids();
+    this.#readSettings();
     // The replay begins with shared memory as this call found it.
     this.#machine.shared.keep();
     throw WAITS;
+  }
+
+  /** The names go on the stack, which the call gets back. */
+  #readSettings(): void {
+    if (this.client.configure === undefined) return;
+    const { exports, memory } = this.#machine;
+    const stack = exports.emscripten_stack_get_current();
+    const at = stack - NAME_BYTES;
+    exports._emscripten_stack_restore(at);
+    const entries = SOCKET_SETTINGS.map((name) => {
+      memory.write(at, Buffer.from(`${name}\0`));
+      return [name, Number(memory.string(exports.GetConfigOption(at, 0, 0)))];
+    });
+    exports._emscripten_stack_restore(stack);
+    this.#settings = Object.fromEntries(entries) as SocketSettings;
   }
 
   /** Calls `pg_blocking_pids`. That is no part of the call: private memory is dropped after it, and a replay skips it. */

@@ -60,6 +60,7 @@ export interface PostgresExports extends Readonly<Record<Variable | '__heap_base
   PostgresMainLoopOnce(): void;
   PostgresMainLongJmp(): void;
   ProcessInterrupts(): void;
+  GetConfigOption(name: number, mayBeMissing: number, isRestricted: number): number;
   standard_ExecutorStart(query: number, flags: number): void;
   ResourceOwnerCreate(parent: number, name: number): number;
   fmgr_info(oid: number, info: number): void;

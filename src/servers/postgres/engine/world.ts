@@ -8,6 +8,17 @@ export interface World {
   readonly random: Random;
 }
 
+export const SOCKET_SETTINGS = [
+  'tcp_keepalives_idle',
+  'tcp_keepalives_interval',
+  'tcp_keepalives_count',
+  'tcp_user_timeout',
+  'client_connection_check_interval',
+] as const;
+
+/** Those of keep-alive are in seconds, and the others in milliseconds. */
+export type SocketSettings = Readonly<Record<(typeof SOCKET_SETTINGS)[number], number>>;
+
 /** The other end of a backend's connection. The backend has stopped running when one of these is called. */
 export interface Client {
   data(bytes: Buffer): void;
@@ -15,6 +26,8 @@ export interface Client {
   end(): void;
   /** The backend waits for a lock that the backends with these pids hold or have requested earlier. */
   blocked?(pids: readonly number[]): void;
+  /** Their values when the backend has become idle or has begun to wait. */
+  configure?(settings: SocketSettings): void;
   /** Called inside the backend when a statement has its snapshot and is about to run. Returns how long others run first. */
   delayMicros?(isWrite: boolean): Micros;
   /** The same before each statement that the client itself has sent, when it is parsed and has no snapshot for its rows yet. */

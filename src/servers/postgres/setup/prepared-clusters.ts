@@ -1,7 +1,9 @@
 /** The clusters of this thread. Each serves one run after another, and begins each from a snapshot that was taken after the schema. */
-import { MAIN_DATABASE } from '../accounts.js';
+import type { Caveat } from '../../../core/run.js';
+import { MAIN_DATABASE, nameOfMainDatabase } from '../accounts.js';
 import { type Build, cacheOf } from '../binary/builds.js';
 import { cachedData } from '../../schema/data-cache.js';
+import { OWN_COLLATION, OWN_COLLATIONS } from '../caveats.js';
 import { DirectSession } from '../direct-session.js';
 import { Cluster } from '../engine/cluster.js';
 import type { FileTree } from '../engine/files.js';
@@ -12,11 +14,16 @@ import type { Setup } from './scripts.js';
 /** Each takes about 25 MB. */
 const SNAPSHOTS_MAX = 3;
 
+interface Snapshot {
+  readonly putBack: () => void;
+  readonly caveats: readonly Caveat[];
+}
+
 export class PreparedCluster {
   readonly cluster: Cluster;
   readonly #build: Build;
   /** By the key of the setup, or by the data that replaces it. The one that was used last comes last. */
-  readonly #snapshots = new Map<string | FileTree, () => void>();
+  readonly #snapshots = new Map<string | FileTree, Snapshot>();
 
   private constructor(build: Build, cluster: Cluster) {
     this.#build = build;
@@ -27,14 +34,15 @@ export class PreparedCluster {
     return new PreparedCluster(build, await Cluster.start(build));
   }
 
-  /** Brings the cluster to the state after the setup, or to that of `data`. Throws UsageError if that fails. */
-  async reset(setup: Setup, data?: FileTree): Promise<void> {
+  /** Brings the cluster to the state after the setup, or to that of `data`, and resolves to the caveats of that. Throws UsageError if it fails. */
+  async reset(setup: Setup, data?: FileTree): Promise<readonly Caveat[]> {
     const key = data ?? setup.key;
-    const putBack = this.#snapshots.get(key) ?? this.#open(data ?? (await this.#dataAfter(setup)));
+    const snapshot = this.#snapshots.get(key) ?? this.#open(data ?? (await this.#dataAfter(setup)));
     this.#snapshots.delete(key);
-    this.#snapshots.set(key, putBack);
+    this.#snapshots.set(key, snapshot);
     for (const old of [...this.#snapshots.keys()].slice(0, -SNAPSHOTS_MAX)) this.#snapshots.delete(old);
-    putBack();
+    snapshot.putBack();
+    return snapshot.caveats;
   }
 
   #dataAfter(setup: Setup): Promise<FileTree> {
@@ -43,13 +51,15 @@ export class PreparedCluster {
     return setup.dataAfter(empty, cluster, build);
   }
 
-  #open(data: FileTree): () => void {
+  #open(data: FileTree): Snapshot {
     const { cluster } = this;
     // A thread that has just made the data starts from it like any other, so that all have the same state.
     cluster.world = new InstantWorld();
     cluster.open(data);
     // The first backend of a database reads the catalog into shared memory, and writes a summary of it for the others.
     for (const database of ['template1', MAIN_DATABASE]) new DirectSession(cluster, database).session.close();
-    return cluster.snapshot();
+    const putBack = cluster.snapshot();
+    const collations = new DirectSession(cluster, nameOfMainDatabase(cluster)).run(OWN_COLLATIONS)?.rows ?? [];
+    return { putBack, caveats: collations.length > 0 ? [OWN_COLLATION] : [] };
   }
 }
