@@ -4,6 +4,8 @@ import type { JsonValue } from '../simulation/sim.js';
 import type { Operation } from '../wire/protocol.js';
 import type { Access } from './access.js';
 import type { Excuse, Fact } from './facts.js';
+import { responseSource } from './sources.js';
+import type { Trial } from './trial.js';
 
 /** An operation that a program of the service has sent. */
 export interface Message extends Operation, Access {
@@ -42,6 +44,8 @@ export interface Result {
 
 export const sentAfterResponse = ({ messages, durationMs }: Result): readonly Message[] => messages.filter(({ atMs }) => atMs > durationMs);
 
+export const responseFacts = (results: readonly Result[]): readonly Fact[] => results.map(({ name, body }) => [responseSource(name), body]);
+
 export interface Outcome {
   readonly results: readonly Result[];
   readonly state: readonly Fact[];
@@ -52,6 +56,13 @@ export interface Outcome {
   /** The sources of the calls that fetch a credential, and of those that were rejected when they were repeated. */
   readonly logins?: readonly string[];
   readonly spent?: readonly string[];
+}
+
+/** A serial trial, with which other trials are compared. */
+export interface Baseline {
+  readonly serial: Trial;
+  /** With different seeds. */
+  readonly outcomes: readonly Outcome[];
 }
 
 export interface RequestFacts {

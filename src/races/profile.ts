@@ -1,6 +1,8 @@
 /** What a request does when it is sent alone, and so which other requests it can meet. */
 import { isReadMethod } from '../wire/http.js';
 import { type Access, ANY, joined } from './access.js';
+import type { Fact } from './facts.js';
+import type { Change } from './judge/changes.js';
 import type { AppStep, Message, RequestFacts, Result } from './observation.js';
 import { kindOf } from './sources.js';
 import { isToStore } from './stores/lookup.js';
@@ -10,6 +12,20 @@ export const MEMORY = '(memory)';
 export const FILES = '(files)';
 /** The files that are compared. Reading a file is no step, so every request may read them. */
 export const DATA_FILES = '(data files)';
+
+/** A request that succeeds, sent alone and then twice in turn. */
+export interface SentTwice {
+  readonly request: RequestFacts;
+  /** The result and the state when it is sent alone. */
+  readonly result: Result;
+  readonly state: readonly Fact[];
+  /** Both results of the two in turn, and the second of them. */
+  readonly inTurn: readonly Result[];
+  readonly again: Result;
+  /** What the first has changed, and what the second. */
+  readonly first: readonly Change[];
+  readonly second: readonly Change[];
+}
 
 /** What serial runs have shown of a request. */
 export interface Seen extends RequestFacts {

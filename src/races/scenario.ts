@@ -26,17 +26,17 @@ import { objectionText } from './comparison.js';
 import { checkDefinition, type RacesDefinition } from './definition.js';
 import type { Habits } from './habits.js';
 import { Comparer } from './judge/comparer.js';
-import { type Baseline, Judge } from './judge/judge.js';
+import { Judge } from './judge/judge.js';
 import type { Rules } from './judge/rules.js';
-import { withLearned } from './judge/volatile.js';
-import type { Observation } from './observation.js';
+import { withLearned } from './judge/learning.js';
+import type { Baseline, Observation } from './observation.js';
 import { type Plan, PLAN, sampleOf } from './plan.js';
 import { NOT_PLAYED, type Played, Playing } from './service/playing.js';
 import { Service, type Snapshot } from './service/service.js';
 import { type RacesEvent, TrialStage } from './service/stage.js';
 import { Tap } from './service/tap.js';
 import { serialOf } from './trial.js';
-import { samplesOfCase, trialKindOf } from './trials/lookup.js';
+import { assessTrial, samplesOfCase } from './trials/lookup.js';
 
 const ID = 'races';
 const TIMEOUT_MS = 7_200_000;
@@ -127,7 +127,7 @@ export const setupKeyOf = ({ background, settleMs, warmUpMs = 0 }: Habits): stri
 /** Undefined if the outcome is acceptable. */
 function objectionTo({ trial }: Plan, rules: Rules, observation: Observation, baselines: readonly Baseline[]): string | undefined {
   const groups = baselines.map(({ outcomes }) => outcomes);
-  const objection = trialKindOf(trial).assess(trial, observation, new Judge(new Comparer(withLearned(rules, groups)), baselines));
+  const { objection } = assessTrial(trial, observation, new Judge(new Comparer(withLearned(rules, groups)), baselines));
   return objection && objectionText(trial, objection, new Comparer(rules));
 }
 

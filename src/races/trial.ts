@@ -63,6 +63,8 @@ export type MessageName = z.infer<typeof MESSAGE_NAME>;
 export interface Trial extends Pick<Serial, keyof typeof TRIAL_FIELDS> {
   readonly kind: string;
   readonly isBaseline?: true | undefined;
+  /** Sources that the request leaves alone, and that jobs of the restarted app may write at any moment. */
+  readonly rewritten?: readonly string[] | undefined;
 }
 
 /** A request is repeated so often to find a limit. */

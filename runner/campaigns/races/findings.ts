@@ -7,7 +7,7 @@ import { canonical } from '../../../src/core/trace.js';
 import { compare } from '../../../src/races/comparison.js';
 import { type Change, changesBetween } from '../../../src/races/judge/changes.js';
 import type { Comparer } from '../../../src/races/judge/comparer.js';
-import type { Sides } from '../../../src/races/judge/excuses.js';
+import type { Sides } from '../../../src/races/judge/comparing.js';
 import { Judge } from '../../../src/races/judge/judge.js';
 import type { Profile } from '../../../src/races/profile.js';
 import { isRead, patternOf } from '../../../src/races/sources.js';

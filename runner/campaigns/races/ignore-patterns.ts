@@ -2,8 +2,7 @@
 import { nearest } from '../../../src/core/nearest.js';
 import type { Fact } from '../../../src/races/facts.js';
 import { matcherOf, nodesIn } from '../../../src/races/judge/paths.js';
-import { responseFacts } from '../../../src/races/judge/volatile.js';
-import type { Observation, Survey } from '../../../src/races/observation.js';
+import { type Observation, responseFacts, type Survey } from '../../../src/races/observation.js';
 
 export class IgnorePatterns {
   #unmatched: readonly string[] = [];

@@ -1,6 +1,8 @@
-/** The verdict on a service follows from what it does. Renaming its data, or using an equivalent command, changes nothing. */
+/**
+ * The verdict on a service follows from what it does. Each is searched once, with a name that suggests that its data does not matter. The rules
+ * themselves are tested on data, in `src/races/tolerances/`.
+ */
 import http from 'node:http';
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { postgres } from '../../../src/servers/postgres/server.js';
 import { redis } from '../../../src/servers/redis/server.js';
@@ -8,11 +10,9 @@ import { searchHere } from './fixtures/search.js';
 
 /** Each suggests that its data does not matter. */
 const SUGGESTIVE = ['audit', 'attempts', 'retry_count', 'event_logs', 'next_id', 'token'];
-const NEUTRAL = ['parts', 'sittings'];
-const NAMES = [...SUGGESTIVE, ...NEUTRAL];
+const NAMES = [...SUGGESTIVE, 'parts'];
 const SCHEMA = `create table vouchers (id int primary key);
-  create table members as select 0 credit, 0 points, '{a,b,c}'::text[] turns, ${NAMES.map((name) => `0 ${name}`).join()};
-  create table settings (name text, value text); insert into settings values ('size', '0'), ('tag', '');`;
+  create table members as select 0 credit, 0 points, ${NAMES.map((name) => `0 ${name}`).join()};`;
 const TABLES = `${SCHEMA} ${NAMES.map((name) => `create table ${name} (action text, amount int);`).join('')}`;
 
 const provider = () =>
@@ -41,17 +41,17 @@ test.each([
   ['counter', 'redis', 'partial write', 'next_id'],
   ['credential', 'redis', 'repeated call', 'token'],
   ['file', 'redis', 'partial write', 'audit'],
-])('the verdicts on the %s do not depend on names and commands', async (service, store, kind, suggestive) => {
-  const renamed = fc.record({ NAME: fc.constantFrom(...NAMES.filter((name) => name !== suggestive)), STYLE: fc.constantFrom('1', '2') });
-  const holds = fc.asyncProperty(renamed, (env) => expectVerdicts(service, store, kind, env));
-  await fc.assert(holds, { seed: service.length, numRuns: 2, examples: [[{ NAME: suggestive, STYLE: '0' }]], endOnFailure: true });
+])('the verdicts on the %s do not depend on its name', (service, store, kind, NAME) =>
+  expectVerdicts(service, store, kind, { NAME, STYLE: '0' }),
+);
+
+test.each(['1', '2'])('a limiter and a counter are recognized with other commands, style %s', async (STYLE) => {
+  for (const service of ['limiter', 'counter']) await expectVerdicts(service, 'redis', 'partial write', { NAME: 'parts', STYLE });
 });
 
 test.each([
-  ['settings', 'columns', 'lost update'],
   ['deadline', 'columns', 'lost update'],
   ['duration', 'columns', 'lost update'],
-  ['rotation', 'columns', 'lost update'],
   ['pipeline', 'redis', 'pipeline that is not atomic'],
 ])('the bug in the %s is found, and its fix passes', (service, store, kind) => expectVerdicts(service, store, kind, { NAME: 'parts' }));
 

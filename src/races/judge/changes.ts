@@ -1,7 +1,9 @@
 /** Which cells differ between two states. */
 import { type Fact, factsIn, sourcesOf } from '../facts.js';
-import type { Comparer } from './comparer.js';
-import { groupedBy, type Leaf, leavesIn, unique } from './paths.js';
+import type { FactComparer, Pair } from './comparing.js';
+import { shapesOf } from './masked.js';
+import { groupedBy, type Leaf, leavesByPath, leavesIn, unique } from './paths.js';
+import { secondsAsMs } from './time-values.js';
 
 export interface Change {
   readonly source: string;
@@ -43,7 +45,7 @@ function changesOf(removed: readonly Fact[], added: readonly Fact[], shapeOf: (l
 }
 
 /** Between the states of different runs. */
-export function changesBetween(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly Change[] {
+export function changesBetween(before: readonly Fact[], after: readonly Fact[], comparer: FactComparer): readonly Change[] {
   const removed = comparer.minus(before, after);
   const added = comparer.minus(after, before);
   const sameDay = (fact: Fact): readonly Fact[] => removed.filter((old) => comparer.formsOf(old).shape === comparer.formsOf(fact).shape);
@@ -52,10 +54,25 @@ export function changesBetween(before: readonly Fact[], after: readonly Fact[], 
 }
 
 /** Between two states of one run, in which even a new time or token is a change. */
-export function exactChanges(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly Change[] {
+export function exactChanges(before: readonly Fact[], after: readonly Fact[], comparer: FactComparer): readonly Change[] {
   const only = (own: readonly Fact[], others: readonly Fact[]): readonly Fact[] =>
     without(comparer.compared(own), comparer.compared(others), ([source, value]) => source + JSON.stringify(value));
   return changesOf(only(before, after), only(after, before), ({ value }) => JSON.stringify(value));
+}
+
+/** The paths at which two bags of facts both have values, and different ones. */
+export function differingPaths(left: readonly Fact[], right: readonly Fact[]): readonly string[] {
+  const theirs = leavesByPath(right);
+  return [...leavesByPath(left)].filter(([path, own]) => shapesOf(own) !== shapesOf(theirs.get(path) ?? own)).map(([path]) => path);
+}
+
+/** Those of the differing paths whose values are the same once they are read as seconds since 1970. */
+export function pathsInSeconds([left, right]: Pair): readonly string[] {
+  const own = leavesByPath(left);
+  const theirs = leavesByPath(right);
+  const asTimes = (leaves: readonly Leaf[] = []): string =>
+    shapesOf(leaves.map((leaf) => ({ ...leaf, value: secondsAsMs(leaf.value) ?? leaf.value })));
+  return differingPaths(left, right).filter((path) => asTimes(own.get(path)) === asTimes(theirs.get(path)));
 }
 
 export const isAppended = ({ before }: Change): boolean => before.length === 0;

@@ -1,32 +1,28 @@
 /** Decides whether two bags of facts are equal, apart from masked values, the clock, and one consistent renaming of generated ids. */
-import { expiresSoon, type Fact, isAppendOnly, sourcesOf } from '../facts.js';
+import { expiresSoon, type Fact, sourcesOf } from '../facts.js';
+import { TOLERANCES } from '../tolerances/index.js';
+import { isSameTime } from '../tolerances/times.js';
+import type { FactComparer, Forms } from './comparing.js';
 import { generalized } from './generated-names.js';
-import { type MaskedFact, Masker, render } from './masked.js';
-import { groupedBy, type Leaf, matcherOf } from './paths.js';
+import { render } from './masked.js';
+import { Masker } from './masker.js';
+import { groupedBy, type Leaf } from './paths.js';
 import { describedByIds } from './renaming.js';
 import type { Rules } from './rules.js';
-import { isSameTime, type Time } from './times.js';
-
-export interface Forms extends MaskedFact {
-  /** With generated names as ids. */
-  readonly general: Fact;
-  /** Equal for facts that differ only in ids, masked values and the time of day. */
-  readonly shape: string;
-  readonly isCompared: boolean;
-}
+import type { Time } from './time-values.js';
 
 const latestOf = ({ times }: Forms): number => times.reduce((latest, { ms }) => Math.max(latest, ms), 0);
 
-export class Comparer {
+export class Comparer implements FactComparer {
   readonly rules: Rules;
   readonly #masker: Masker;
-  readonly #isIgnored: (path: string) => boolean;
+  readonly #skips: readonly ((fact: Fact, pattern: string) => boolean)[];
   readonly #known = new WeakMap<Fact, Forms>();
 
   constructor(rules: Rules) {
     this.rules = rules;
     this.#masker = new Masker(rules);
-    this.#isIgnored = matcherOf(rules.ignored);
+    this.#skips = TOLERANCES.flatMap((tolerance) => tolerance.skips?.(rules) ?? []);
   }
 
   formsOf(fact: Fact): Forms {
@@ -34,9 +30,7 @@ export class Comparer {
     if (known !== undefined) return known;
     const general = generalized(fact, this.rules.generated);
     const masked = this.#masker.mask(general);
-    const isLog = isAppendOnly(fact) && this.rules.dataFiles?.includes(fact[0]) === false;
-    const isCache = this.rules.caches?.some((source) => source === fact[0] || source === general[0]) === true;
-    const isCompared = !isLog && !isCache && !this.#isIgnored(fact[0]) && !this.#isIgnored(general[0]);
+    const isCompared = !this.#skips.some((skips) => skips(fact, general[0]));
     const forms = { ...masked, general, shape: `${general[0]} ${render(masked.masked)}`, isCompared };
     this.#known.set(fact, forms).set(general, forms);
     return forms;

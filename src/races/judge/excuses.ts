@@ -1,44 +1,22 @@
 /** Takes excused cells out of two states, so that everything else is still compared. */
-import { isObject } from '../../core/values.js';
-import type { JsonValue } from '../../simulation/sim.js';
 import { type Fact, factsIn, sourcesOf } from '../facts.js';
 import type { Comparer } from './comparer.js';
+import type { Sides } from './comparing.js';
 import { markersOf } from './masked.js';
-import { isList, isWithin, type Leaf, matcherOf, pathOfField } from './paths.js';
-import type { AttemptRecord } from './rules.js';
-
-export interface Sides {
-  readonly own: readonly Fact[];
-  readonly serial: readonly Fact[];
-}
-
-/** Undefined if all of it is excused. */
-export function withoutCells(node: Leaf, isExcused: (node: Leaf) => boolean): JsonValue | undefined {
-  const { path, value, item } = node;
-  if (isExcused(node)) return undefined;
-  if (isList(value)) {
-    const items = value.map((inner) => withoutCells({ path: `${path}[]`, value: inner, item: inner }, isExcused));
-    return items.filter((inner) => inner !== undefined);
-  }
-  if (!isObject(value)) return value;
-  const fields = Object.entries(value).map(([key, field]) => [
-    key,
-    withoutCells({ path: pathOfField(path, key), value: field, item }, isExcused),
-  ]);
-  return Object.fromEntries(fields.filter(([, field]) => field !== undefined)) as JsonValue;
-}
+import { isWithin, type Leaf, matcherOf, withoutCells } from './paths.js';
+import type { Allowance } from './rules.js';
 
 export class Excusing {
   /** The records that have covered a cell. */
-  readonly used = new Set<AttemptRecord>();
+  readonly used = new Set<Allowance>();
   readonly #comparer: Comparer;
-  readonly #records: readonly { readonly record: AttemptRecord; readonly names: (path: string) => boolean }[];
+  readonly #records: readonly { readonly record: Allowance; readonly names: (path: string) => boolean }[];
   /** Facts that have lost a cell. */
   readonly #trimmed = new Set<Fact>();
   /** Sources whose readers are excused with them. */
   readonly #shown = new Set<string>();
 
-  constructor(records: readonly AttemptRecord[], comparer: Comparer) {
+  constructor(records: readonly Allowance[], comparer: Comparer) {
     this.#comparer = comparer;
     // Only a user's pattern covers other names: `product.7.stock` may be a key of its own.
     const matcherFor = (own: string): ((path: string) => boolean) => (own.includes('*') ? matcherOf([own]) : (path) => path === own);
@@ -78,8 +56,8 @@ export class Excusing {
     return [trimmed];
   }
 
-  #recordAt({ path, item }: Leaf): AttemptRecord | undefined {
-    const isWork = ({ except = [] }: AttemptRecord): boolean => except.some((marker) => markersOf(item).includes(marker));
+  #recordAt({ path, item }: Leaf): Allowance | undefined {
+    const isWork = ({ except = [] }: Allowance): boolean => except.some((marker) => markersOf(item).includes(marker));
     return this.#records.find(({ record, names }) => names(path) && !isWork(record))?.record;
   }
 

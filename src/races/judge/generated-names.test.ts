@@ -3,7 +3,7 @@ import type { Fact } from '../facts.js';
 import { partsOf } from '../sources.js';
 import { keySource } from '../stores/redis/keys.js';
 import { Comparer } from './comparer.js';
-import { withLearned } from './volatile.js';
+import { withLearned } from './learning.js';
 
 const key = (name: string, value: Fact[1]): Fact => [keySource(name), { key: partsOf(name), value }, { name: name.split(':') }];
 const stateOf = (code: string, total = 1, clicks = 0) => [

@@ -4,8 +4,8 @@ import { serialOf } from '../trial.js';
 import { Comparer } from './comparer.js';
 import { Judge } from './judge.js';
 import { markerOf } from './masked.js';
-import { rearranged } from './order.js';
-import { withLearned } from './volatile.js';
+import { rearranged } from '../tolerances/order.js';
+import { withLearned } from './learning.js';
 
 const NONE = { volatile: [], names: [], ignored: [], times: { moving: [], inSeconds: [], jittered: [] } };
 const outcomeOf = (state: Fact[]) => ({ results: [], state });
@@ -83,20 +83,23 @@ describe('an excuse', () => {
 
   test('of a record covers its cell after an attempt, and nothing else', () => {
     const judge = judgeOf({ records: [{ path: 'players.visits', why: 'evidence' }] }, player(0, 0));
-    expect([player(1, 5, 0), player(1, 0, 5)].map((state) => judge.leaves([], state, { hasAttempts: true }))).toEqual([false, false]);
-    expect(judge.leaves([], player(1, 0))).toBe(false);
-    expect(judge.excuses).toEqual([]);
-    expect(judge.leaves([], player(1, 0), { hasAttempts: true })).toBe(true);
-    expect(judge.excuses).toEqual([{ what: 'players.visits', why: 'evidence' }]);
+    expect([player(1, 5, 0), player(1, 0, 5)].map((state) => !!judge.findMatch([], state, { hasAttempts: true }))).toEqual([false, false]);
+    expect(judge.findMatch([], player(1, 0))).toBeUndefined();
+    expect(judge.findMatch([], player(1, 0), { hasAttempts: true })).toEqual({ excuses: [{ what: 'players.visits', why: 'evidence' }] });
+    expect(judge.findMatch([], player(0, 0), { hasAttempts: true })).toEqual({ excuses: [] });
   });
 
   test('of a record leaves out the rows that are work', () => {
     const judge = judgeOf({ records: [{ path: 'events', why: '', except: [markerOf('.type', 'paid')] }] }, []);
-    expect(['tried', 'paid'].map((type) => judge.leaves([], [['events', { type }]], { hasAttempts: true }))).toEqual([true, false]);
+    expect(['tried', 'paid'].map((type) => !!judge.findMatch([], [['events', { type }]], { hasAttempts: true }))).toEqual([true, false]);
   });
 
   test('by bestEffort allows a missing write, but no other value and no other cell', () => {
     const judge = judgeOf({ bestEffort: ['players.visits'] }, player(0, 0), player(1, 5));
-    expect([player(0, 5), player(7, 5), player(0, 0)].map((state) => judge.leaves([{ name: 'a' }], state))).toEqual([true, false, false]);
+    expect([player(0, 5), player(7, 5), player(0, 0)].map((state) => !!judge.findMatch([{ name: 'a' }], state))).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
 });

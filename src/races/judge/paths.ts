@@ -34,6 +34,22 @@ export function nodesIn(facts: readonly Fact[]): readonly Leaf[] {
 
 export const leavesIn = (facts: readonly Fact[]): readonly Leaf[] => nodesIn(facts).filter(({ value }) => !isObject(value));
 
+/** A value without its excused parts. Undefined if all of it is excused. */
+export function withoutCells(node: Leaf, isExcused: (node: Leaf) => boolean): JsonValue | undefined {
+  const { path, value, item } = node;
+  if (isExcused(node)) return undefined;
+  if (isList(value)) {
+    const items = value.map((inner) => withoutCells({ path: `${path}[]`, value: inner, item: inner }, isExcused));
+    return items.filter((inner) => inner !== undefined);
+  }
+  if (!isObject(value)) return value;
+  const fields = Object.entries(value).map(([key, field]) => [
+    key,
+    withoutCells({ path: pathOfField(path, key), value: field, item }, isExcused),
+  ]);
+  return Object.fromEntries(fields.filter(([, field]) => field !== undefined)) as JsonValue;
+}
+
 export function groupedBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const item of items) {

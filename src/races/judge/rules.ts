@@ -23,8 +23,8 @@ const TIMES = z.strictObject({
   jittered: NAMES,
 });
 
-/** Cells that record attempts. They may differ after a rejection or an interruption. */
-const RECORD = z.strictObject({
+/** Cells that may differ in a comparison. */
+const ALLOWANCE = z.strictObject({
   path: z.string(),
   /** The evidence, for the report. */
   why: z.string(),
@@ -51,7 +51,8 @@ export const RULES = z.strictObject({
   times: TIMES.optional(),
   /** Paths of stored lists whose order is data. */
   ordered: NAMES.optional(),
-  records: z.array(RECORD).readonly().optional(),
+  /** Cells that record attempts. They may differ after a rejection or an interruption. */
+  records: z.array(ALLOWANCE).readonly().optional(),
   /** Whole sources that record attempts, in the cases of 0.3.0. */
   journals: NAMES.optional(),
   /** Sources in which background work looks for jobs. */
@@ -67,9 +68,9 @@ export const RULES = z.strictObject({
 
 export type GeneratedNames = z.infer<typeof GENERATED_NAMES>;
 export type TimeRules = z.infer<typeof TIMES>;
-export type AttemptRecord = z.infer<typeof RECORD>;
+export type Allowance = z.infer<typeof ALLOWANCE>;
 export type Rules = z.infer<typeof RULES>;
 
-export function recordsOf({ records = [], journals = [] }: Rules): readonly AttemptRecord[] {
-  return [...records, ...journals.map((path): AttemptRecord => ({ path, why: 'it records attempts', coversReads: true }))];
+export function recordsOf({ records = [], journals = [] }: Rules): readonly Allowance[] {
+  return [...records, ...journals.map((path): Allowance => ({ path, why: 'it records attempts', coversReads: true }))];
 }

@@ -15,6 +15,7 @@ import type { Call } from '../stores/calls/calls.js';
 import { fileFacts } from '../stores/files.js';
 import { isToStore } from '../stores/lookup.js';
 import type { Store } from '../stores/store.js';
+import { TOLERANCES } from '../tolerances/index.js';
 import type { Sent } from '../trial.js';
 import { contentOf, type Exchange, send } from './client.js';
 import { ServiceHosts, type Surroundings } from './hosts.js';
@@ -165,10 +166,11 @@ export class Service {
   async state(reads = this.tap.habits.reads): Promise<readonly Fact[]> {
     const { tap } = this;
     const calls = callFacts(tap.calls());
-    const isTemporary = ([source]: Fact): boolean => tap.habits.transient.includes(source);
+    const excusesOf = (file: string): readonly Excuse[] => TOLERANCES.flatMap((tolerance) => tolerance.omitsFile?.(file, tap.habits) ?? []);
     const files = this.#files();
-    this.excuses.push(...calls.excuses, ...sourcesOf(files.filter(isTemporary)).map((what) => ({ what, why: 'it is a temporary file' })));
-    const facts = [...this.stores.flatMap((store) => store.facts()), ...files.filter((file) => !isTemporary(file)), ...calls.facts];
+    this.excuses.push(...calls.excuses, ...sourcesOf(files).flatMap(excusesOf));
+    const kept = files.filter(([source]) => excusesOf(source).length === 0);
+    const facts = [...this.stores.flatMap((store) => store.facts()), ...kept, ...calls.facts];
 
     // Last, since they may fill caches.
     tap.begin();

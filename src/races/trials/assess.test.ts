@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Fact } from '../facts.js';
 import { Comparer } from '../judge/comparer.js';
 import { Judge } from '../judge/judge.js';
-import { withLearned } from '../judge/volatile.js';
+import { withLearned } from '../judge/learning.js';
 import type { Outcome } from '../observation.js';
 import { serialOf } from '../trial.js';
 import { RACE_PROBLEMS } from './concurrent/assess.js';
@@ -21,7 +21,7 @@ const baselinesOf = (...outcomes: Outcome[]) =>
   outcomes.map((one) => ({ serial: serialOf(one.results.map(({ name }) => name)), outcomes: [one] }));
 
 function problemOf(trial, seen, baselines) {
-  const problem = trialKindOf(trial).assess(trial, seen, new Judge(comparer, baselines))?.problem;
+  const problem = trialKindOf(trial).assess(trial, seen, new Judge(comparer, baselines)).objection?.problem;
   return Object.entries({ ...RACE_PROBLEMS, ...INTERRUPTION_PROBLEMS }).find(([, one]) => one === problem)?.[0] ?? problem?.says;
 }
 

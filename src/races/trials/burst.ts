@@ -9,7 +9,7 @@ import { sleep } from '../service/waiting.js';
 import { isMultiplexed, isToStore } from '../stores/lookup.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
 import { type Experiment, levelOf } from './experiment.js';
-import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending } from './known-problem.js';
+import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending, withoutBaselines } from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
 /**
@@ -150,9 +150,9 @@ export const burstKind: TrialKind<Burst> = {
   baselines: () => NO_BASELINES,
 
   assess(trial, outcome: Crowd) {
-    if (outcome.sharesTransactions) return { problem: SHARED, outcome, expected: [] };
+    if (outcome.sharesTransactions) return withoutBaselines(SHARED, outcome);
     const isExhausted = hasStandstill(trial, outcome) || hasLeaked(trial, outcome);
-    return isExhausted ? { problem: standstill(outcome.silence.idle), outcome, expected: [] } : undefined;
+    return withoutBaselines(isExhausted ? standstill(outcome.silence.idle) : undefined, outcome);
   },
 
   // If each copy got a connection, the pool may be larger than the burst.

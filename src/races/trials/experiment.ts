@@ -4,9 +4,8 @@ import type { FaultDraw } from '../../core/run.js';
 import type { Excuse } from '../facts.js';
 import type { Habits } from '../habits.js';
 import type { Comparer } from '../judge/comparer.js';
-import type { Baseline } from '../judge/judge.js';
 import type { Rules } from '../judge/rules.js';
-import type { Observation, Outcome, Survey } from '../observation.js';
+import type { Baseline, Observation, Outcome, Survey } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { MessageName, Trial } from '../trial.js';
 
@@ -49,15 +48,19 @@ export interface Objection {
   readonly sources?: readonly string[];
 }
 
+export interface Assessment {
+  /** Undefined if the outcome is acceptable. */
+  readonly objection?: Objection | undefined;
+  /** The differences that did not count. */
+  readonly excuses: readonly Excuse[];
+}
+
 /** An experiment that was played and assessed. */
-export interface Attempt<T extends Trial = Trial> {
+export interface Attempt<T extends Trial = Trial> extends Assessment {
   readonly experiment: Experiment<T>;
   readonly observation: Observation | undefined;
   /** Whether it was played in a newly started service. */
   readonly isCold: boolean;
-  readonly objection: Objection | undefined;
-  /** The differences that did not count. */
-  readonly excuses: readonly Excuse[];
   /** If the run did not come to its end. */
   readonly failure: { readonly isCrash: boolean; readonly reason: string; readonly crash?: Crash | undefined } | undefined;
 }

@@ -1,9 +1,9 @@
 /** For kinds of trial in which each problem has one cause. */
 import { groupedBy, unique } from '../judge/paths.js';
-import type { Message } from '../observation.js';
+import type { Message, Outcome } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { Trial } from '../trial.js';
-import type { Diagnosis, Experiment, Objection, Problem } from './experiment.js';
+import type { Assessment, Diagnosis, Experiment, Objection, Problem } from './experiment.js';
 import { remedyInStore } from './remedies.js';
 import type { Baselines } from './trial-kind.js';
 
@@ -22,6 +22,10 @@ export function diagnoseKnown({ profiles }: Experiment, { problem }: Objection):
 }
 
 export const NO_BASELINES: Baselines = { usual: [], others: [] };
+
+export function withoutBaselines(problem: Problem | undefined, outcome: Outcome): Assessment {
+  return { objection: problem && { problem, outcome, expected: [] }, excuses: [] };
+}
 
 /** The fields of a trial that sends this request to one instance. */
 export const sending = ({ name }: Profile): Omit<Trial, 'kind'> => ({ before: [], sent: [{ name }], instances: 1 });

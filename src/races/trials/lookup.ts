@@ -1,7 +1,11 @@
 /** Finds the kind of a trial. */
 import { canonical } from '../../core/trace.js';
 import type { Habits } from '../habits.js';
+import { Judge } from '../judge/judge.js';
+import type { Observation } from '../observation.js';
+import { TOLERANCES } from '../tolerances/index.js';
 import type { Trial } from '../trial.js';
+import type { Assessment } from './experiment.js';
 import { TRIAL_KINDS } from './index.js';
 import { surveyPlayer } from './survey.js';
 import type { Player, TrialKind } from './trial-kind.js';
@@ -25,6 +29,16 @@ export const OPTIONAL_KINDS: readonly string[] = TRIAL_KINDS.flatMap(({ option }
 
 export const playerOf = (trial: Trial): Player => among(PLAYERS, trial);
 export const trialKindOf = (trial: Trial): TrialKind => among(TRIAL_KINDS, trial);
+
+/** Lets its kind assess a trial. If that fails, it does so again without the data that a tolerance takes out. */
+export function assessTrial(trial: Trial, observation: Observation, judge: Judge): Assessment {
+  const kind = trialKindOf(trial);
+  const whole = kind.assess(trial, observation, judge);
+  const [narrowed] = whole.objection === undefined ? [] : TOLERANCES.flatMap((one) => one.narrows?.(trial, observation, judge) ?? []);
+  if (narrowed === undefined) return whole;
+  const { objection, excuses } = kind.assess(trial, narrowed.observation, new Judge(judge.comparer, narrowed.baselines));
+  return objection === undefined ? { excuses: [...whole.excuses, ...excuses, ...narrowed.excuses] } : { ...whole, objection };
+}
 
 const distinct = (serials: readonly Trial[]): readonly Trial[] => [...new Map(serials.map((one) => [canonical(one), one])).values()];
 

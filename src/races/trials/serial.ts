@@ -66,8 +66,8 @@ export const serialKind: TrialKind<Serial> = {
 
   assess({ sent }, outcome, judge) {
     const once = sent.slice(1);
-    if (judge.leaves(once, outcome.state, { hasAttempts: true, isLeftOut: isRead })) return undefined;
-    return { problem: REPEATED, outcome, expected: judge.baselinesOf(once) };
+    const match = judge.findMatch(once, outcome.state, { hasAttempts: true, isLeftOut: isRead });
+    return match ?? { objection: { problem: REPEATED, outcome, expected: judge.baselinesOf(once) }, excuses: [] };
   },
 
   diagnose: ({ profiles }) => ({

@@ -169,10 +169,13 @@ export const sigtermKind: TrialKind<Sigterm> = {
     const { sent, written } = trial;
     const { results, state } = outcome;
     const leniency = { hasAttempts: true, isLeftOut: (source: string): boolean => !written.includes(source) };
-    const isFinished = judge.gets(results) && judge.leaves(sent, state, leniency);
-    const isDeclined = results.every(isConflict) && judge.leaves([], state, leniency);
-    const problem = problemOf(trial, outcome, !isFinished && !isDeclined);
-    return problem && { problem, outcome, expected: judge.baselinesOf(sent), sources: written };
+    const finished = judge.hasStatuses(results) ? judge.findMatch(sent, state, leniency) : undefined;
+    const match = finished ?? (results.every(isConflict) ? judge.findMatch([], state, leniency) : undefined);
+    const problem = problemOf(trial, outcome, match === undefined);
+    return {
+      objection: problem && { problem, outcome, expected: judge.baselinesOf(sent), sources: written },
+      excuses: match?.excuses ?? [],
+    };
   },
 
   diagnose: diagnoseKnown,

@@ -6,7 +6,15 @@ import type { Profile } from '../profile.js';
 import { SMTP } from '../stores/calls/protocol.js';
 import { MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '../trial.js';
 import { type Experiment, type Planning, shownMessage } from './experiment.js';
-import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending, stepsBeforeResponse } from './known-problem.js';
+import {
+  diagnoseKnown,
+  type KnownProblem,
+  NO_BASELINES,
+  oneOfEachHandler,
+  sending,
+  stepsBeforeResponse,
+  withoutBaselines,
+} from './known-problem.js';
 import type { TrialKind } from './trial-kind.js';
 
 const SILENCE_MS = 900_000;
@@ -89,10 +97,7 @@ export const stallKind: TrialKind<Stall> = {
 
   baselines: () => NO_BASELINES,
 
-  assess(_trial, outcome) {
-    const problem = problemOf(outcome);
-    return problem && { problem, outcome, expected: [] };
-  },
+  assess: (_trial, outcome) => withoutBaselines(problemOf(outcome), outcome),
 
   diagnose: (experiment, objection) => ({ ...diagnoseKnown(experiment, objection), subject: experiment.trial.at.signature }),
 

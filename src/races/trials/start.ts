@@ -143,10 +143,10 @@ export const startKind: TrialKind<Start> = {
 
   assess(_trial, outcome: Starts, judge) {
     const objection = { outcome, expected: judge.baselines };
-    if (!outcome.isUp) return { ...objection, problem: PROBLEMS.down };
-    const notes = outcome.idPaths.map((path) => ({ path, why: 'a start that gives way may use up ids' }));
-    if (!judge.leaves([], outcome.state, { notes })) return { ...objection, problem: PROBLEMS.state };
-    return outcome.hasCrashed ? { ...objection, problem: PROBLEMS.crash } : undefined;
+    if (!outcome.isUp) return { objection: { ...objection, problem: PROBLEMS.down }, excuses: [] };
+    const match = judge.findMatch([], outcome.state, { idPaths: outcome.idPaths });
+    if (match === undefined) return { objection: { ...objection, problem: PROBLEMS.state }, excuses: [] };
+    return outcome.hasCrashed ? { ...match, objection: { ...objection, problem: PROBLEMS.crash } } : match;
   },
 
   diagnose: diagnoseKnown,

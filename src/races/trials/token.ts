@@ -55,8 +55,9 @@ export const tokenKind: TrialKind<Token> = {
 
   assess({ sent }, outcome, judge) {
     const reuses = ({ spent = [], logins = [] }: Outcome): boolean => spent.some((source) => logins.includes(source));
-    if (!reuses(outcome) || judge.outcomesOf(sent).some(reuses)) return undefined;
-    return { problem: judge.gets(outcome.results) ? PROBLEMS.recovers : PROBLEMS.fails, outcome, expected: judge.baselines };
+    if (!reuses(outcome) || judge.outcomesOf(sent).some(reuses)) return { excuses: [] };
+    const problem = judge.hasStatuses(outcome.results) ? PROBLEMS.recovers : PROBLEMS.fails;
+    return { objection: { problem, outcome, expected: judge.baselines }, excuses: [] };
   },
 
   // A lock in memory does not keep a second instance out.

@@ -5,7 +5,7 @@ import type { Judge } from '../judge/judge.js';
 import type { Observation } from '../observation.js';
 import type { TrialStage } from '../service/stage.js';
 import type { Trial } from '../trial.js';
-import type { Attempt, Crash, Diagnosis, Experiment, Objection, Planning, Pursuit } from './experiment.js';
+import type { Assessment, Attempt, Crash, Diagnosis, Experiment, Objection, Planning, Pursuit } from './experiment.js';
 
 export interface Player<T extends Trial = Trial> {
   /** The values of `kind` in its trials. */
@@ -30,8 +30,8 @@ export interface TrialKind<T extends Trial = Trial> extends Player<T> {
   baselines(trial: T, habits: Habits): Baselines;
   /** What the report calls a baseline, if not by its requests. */
   labelOf?(baseline: Trial): string;
-  /** Undefined if the outcome is acceptable. It is pure. */
-  assess(trial: T, observation: Observation, judge: Judge): Objection | undefined;
+  /** It is pure. */
+  assess(trial: T, observation: Observation, judge: Judge): Assessment;
   /** Plays the variants that an attempt calls for, and returns the attempts that stand in its place. */
   followUp?(attempt: Attempt<T>, search: Pursuit): Promise<readonly Attempt[]>;
   /** @param sources where the state differs from the nearest serial one */

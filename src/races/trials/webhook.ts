@@ -3,18 +3,13 @@
  * from another host to the app, or one of the `events` of the description.
  */
 import { z } from 'zod';
-import { joined } from '../access.js';
-import { factsIn } from '../facts.js';
 import { NAMES } from '../habits.js';
-import type { Judge } from '../judge/judge.js';
-import { leavesIn } from '../judge/paths.js';
-import type { AttemptRecord } from '../judge/rules.js';
+import type { Match } from '../judge/judge.js';
 import { isAccepted, statusOf } from '../judge/statuses.js';
-import { consultedBy, type Message, type Observation, type Outcome, type Result } from '../observation.js';
+import type { Observation, Outcome, Result } from '../observation.js';
 import { isWriter, type Profile } from '../profile.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
-import { isCall, routeOf } from '../sources.js';
 import type { Call } from '../stores/calls/calls.js';
 import { inTurn, type Sent, type Serial, serialOf, TRIAL_FIELDS } from '../trial.js';
 import { heldAt } from './concurrent/pairs.js';
@@ -177,48 +172,6 @@ async function play(trial: Webhook, stage: TrialStage): Promise<Observation> {
   return stage.outcomeOf([await started.result]);
 }
 
-/**
- * What may differ with the deliveries: entries that nothing reads, such as a log or a history, and the calls for an event that is out of date.
- * More entries are excused only if other work was done no more often.
- */
-function traces({ results, state }: Outcome, serial: Outcome, judge: Judge): readonly AttemptRecord[] {
-  const effectsIn = (some: readonly Result[]): readonly Message[] =>
-    some.flatMap(({ messages }) => messages).filter(({ isWrite, changesNothing }) => isWrite && changesNothing !== true);
-  const writesTo = (source: string, some: readonly Result[]): readonly Message[] =>
-    effectsIn(some).filter(({ writes }) => writes.has(source));
-  const consulted = consultedBy(results.flatMap(({ messages }) => messages));
-  const causeMs = serial.callbacks?.[0]?.atMs ?? 0;
-  const handling = effectsIn(serial.results).filter(({ atMs }) => atMs >= causeMs);
-
-  const hasMoreIn = (source: string): boolean => factsIn(state, source).length > factsIn(serial.state, source).length;
-  const isTrace = (source: string): boolean => {
-    const hasMore = hasMoreIn(source);
-    if (isCall(source)) return !hasMore;
-    const writes = writesTo(source, results);
-    // An update that has found no row in this trial shows only in the serial run.
-    const isOnlyAppended = [...writes, ...writesTo(source, serial.results)].every(({ verb }) => verb === 'insert');
-    if (writes.length === 0 || consulted.has(source) || !isOnlyAppended) return false;
-    const work = [...joined(handling).writes].filter((other) => other !== source);
-    const isWorkOnce = work.some((other) => writesTo(other, results).length <= writesTo(other, serial.results).length);
-    const comesFirst = handling[0]?.writes.has(source) === true && handling[0].commits;
-    return !hasMore || isWorkOnce || (work.length > 0 && comesFirst);
-  };
-  const sources = judge.comparer.differing(state, serial.state).filter(isTrace);
-  return sources.map((path) => ({
-    path,
-    why: 'it follows the deliveries of webhooks, and nothing reads it',
-    ...(hasMoreIn(path) && !logsPath(path, serial) && { isDoubtful: true }),
-  }));
-}
-
-/** Only the path of a webhook tells a log of deliveries from a table of payments. */
-function logsPath(source: string, { state, callbacks = [] }: Outcome): boolean {
-  const paths = leavesIn(factsIn(state, source)).flatMap(({ value }) =>
-    typeof value === 'string' && value.startsWith('/') ? [value] : [],
-  );
-  return callbacks.some(({ route }) => paths.some((path) => route.endsWith(routeOf('', path))));
-}
-
 /** Whether a timeout of the app has ended the request during its hold. That is a slow provider, and no early webhook. */
 function hasGivenUp({ delivery, callback }: Webhook, outcome: Outcome, serial: Outcome): boolean {
   const [ownMs = 0, usualMs = 0] = [outcome, serial].map(({ results }) => results[0]?.durationMs);
@@ -241,18 +194,21 @@ export const webhookKind: TrialKind<Webhook> = {
   assess(trial, outcome, judge) {
     const done = undisturbed(trial).sent;
     const [serial] = judge.outcomesOf(done);
-    if (serial !== undefined && hasGivenUp(trial, outcome, serial)) {
-      judge.excuses.push({
-        what: `an early webhook ${trial.callback?.route}`,
-        why: 'the app gives up its call before the fake sends that',
+    if (serial !== undefined && hasGivenUp(trial, outcome, serial))
+      return {
+        excuses: [{ what: `an early webhook ${trial.callback?.route}`, why: 'the app gives up its call before the fake sends that' }],
+      };
+    const matchOf = (allowsDoubtful: boolean): Match | undefined =>
+      serial &&
+      judge.findMatch(done, outcome.state, {
+        hasAttempts: true,
+        delivery: { outcome, serial, isLate: trial.delivery === 'late', allowsDoubtful },
       });
-      return undefined;
-    }
-    const all = serial === undefined ? [] : traces(outcome, serial, judge);
-    const allowed = trial.delivery === 'late' ? all : all.filter(({ path }) => !isCall(path));
-    const fitsWith = (notes: readonly AttemptRecord[]): boolean => judge.leaves(done, outcome.state, { hasAttempts: true, notes });
-    if (fitsWith(allowed.filter(({ isDoubtful }) => isDoubtful !== true))) return undefined;
-    return { problem: fitsWith(allowed) ? EXTRA_ENTRY : PROBLEMS[trial.delivery], outcome, expected: judge.baselines };
+    const match = matchOf(false);
+    if (match !== undefined) return match;
+    const doubtful = matchOf(true);
+    const problem = doubtful === undefined ? PROBLEMS[trial.delivery] : EXTRA_ENTRY;
+    return { objection: { problem, outcome, expected: judge.baselines }, excuses: doubtful?.excuses ?? [] };
   },
 
   // An early webhook also explains what the pairs find in the same data.

@@ -3,7 +3,7 @@ import type { RaceStep } from '../../../../reports/races-report.js';
 import type { Catalogue } from '../../../../src/core/catalogue.js';
 import type { Case } from '../../../../src/core/run.js';
 import type { Watching } from '../../../../src/core/watching.js';
-import type { Baseline } from '../../../../src/races/judge/judge.js';
+import type { Baseline } from '../../../../src/races/observation.js';
 import { isRacesScenario, type Observed } from '../../../../src/races/scenario.js';
 import { logOf } from '../../../cases/case-file.js';
 import { type Refusal, simulateCase } from '../../../runs/simulate-case.js';

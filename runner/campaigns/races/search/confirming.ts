@@ -2,10 +2,9 @@
 import { canonical } from '../../../../src/core/trace.js';
 import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
-import type { Baseline } from '../../../../src/races/judge/judge.js';
 import { groupedBy, isWithin, unique } from '../../../../src/races/judge/paths.js';
-import { withLearned } from '../../../../src/races/judge/volatile.js';
-import { consultedBy } from '../../../../src/races/observation.js';
+import { withLearned } from '../../../../src/races/judge/learning.js';
+import { type Baseline, consultedBy } from '../../../../src/races/observation.js';
 import { planFor } from '../../../../src/races/plan.js';
 import { isRead } from '../../../../src/races/sources.js';
 import { type Attempt, type Experiment, levelOf } from '../../../../src/races/trials/experiment.js';

@@ -3,12 +3,12 @@ import { canonical } from '../../../../src/core/trace.js';
 import type { Excuse } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
-import { type Baseline, Judge } from '../../../../src/races/judge/judge.js';
-import type { Outcome } from '../../../../src/races/observation.js';
+import { Judge } from '../../../../src/races/judge/judge.js';
+import type { Baseline, Outcome } from '../../../../src/races/observation.js';
 import { planFor, sampleOf } from '../../../../src/races/plan.js';
 import { serialOf, type Trial } from '../../../../src/races/trial.js';
 import { type Attempt, type Experiment, levelOf, type Pursuit } from '../../../../src/races/trials/experiment.js';
-import { serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
+import { assessTrial, serialsOf, trialKindOf } from '../../../../src/races/trials/lookup.js';
 import type { Answer, Lane } from '../running/lane.js';
 import { whyUntested } from './untested.js';
 
@@ -49,9 +49,8 @@ export function assessedBy<T extends Trial>(attempt: Attempt<T>, baselines: read
     observation,
   } = attempt;
   if (observation === undefined || attempt.failure !== undefined) return attempt;
-  const judge = new Judge(comparer, baselines);
-  const objection = trialKindOf(trial).assess(trial, observation, judge);
-  const excuses = [...judge.excuses, ...(observation.excuses ?? []), ...(observation.retry?.excuses ?? [])];
+  const { objection, excuses: ofJudge } = assessTrial(trial, observation, new Judge(comparer, baselines));
+  const excuses = [...ofJudge, ...(observation.excuses ?? []), ...(observation.retry?.excuses ?? [])];
   return { ...attempt, objection, excuses: [...new Map(excuses.map((excuse) => [excuse.what, excuse])).values()] };
 }
 

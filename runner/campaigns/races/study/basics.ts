@@ -1,14 +1,15 @@
 /** The first part of a study: what the service does in the background, and what each request does once. It takes two runs for each request. */
 import type { Caveat } from '../../../../src/core/run.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
-import { type Fact, factsIn, sourcesOf } from '../../../../src/races/facts.js';
+import { type Fact, factsIn } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { changesBetween, isAppended } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
 import { consultedBy, type RequestFacts, type Survey, type Message } from '../../../../src/races/observation.js';
-import { fileSource, isCall } from '../../../../src/races/sources.js';
+import { isCall } from '../../../../src/races/sources.js';
+import { transientOf } from '../../../../src/races/tolerances/temporary.js';
 import { serialOf } from '../../../../src/races/trial.js';
 import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
 import type { Lane } from '../running/lane.js';
@@ -75,23 +76,6 @@ async function onlyReads(studying: Studying, one: Alone, base: readonly Fact[], 
     if (isSingleItem) return !isCall(source) && (isAppended(change) || again.includes(source));
     return isAppended(change) && again.includes(source) && !consulted.has(source);
   });
-}
-
-/** The sources that exist only during a request, such as locks and temporary files. A count that one request takes up and back to zero is a lock too. */
-function transientOf(requests: readonly Alone[], base: readonly Fact[]): readonly string[] {
-  const mayExpire = ({ verb, keys, collections }: Message): boolean => (keys.length > 0 || collections !== undefined) && verb !== 'expire';
-  const writtenBy = ({ result }: Alone): readonly string[] => result.messages.filter(mayExpire).flatMap(({ writes }) => [...writes]);
-  const isZero = ([, , traits]: Fact): boolean => traits?.isZero === true;
-  const releasedBy = (one: Alone): readonly string[] => {
-    const written = writtenBy(one);
-    return sourcesOf(one.state.filter(isZero)).filter((source) => written.indexOf(source) < written.lastIndexOf(source));
-  };
-  const released = requests.flatMap(releasedBy);
-  const isReleased = (fact: Fact): boolean => isZero(fact) && released.includes(fact[0]);
-  const lasting = sourcesOf([...base, ...requests.flatMap(({ state }) => state)].filter((fact) => !isReleased(fact)));
-
-  const files = requests.flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'disk')).map(({ object }) => fileSource(`/${object}`));
-  return unique([...requests.flatMap(writtenBy), ...files]).filter((source) => !lasting.includes(source));
 }
 
 /** Two transactions that both create a collection conflict. That happens only once in production, and here it would hide their race. */

@@ -1,17 +1,12 @@
-/**
- * Tells logs from data among the files that the app only appends to. Such a file is data if the app reads it after a restart, or if it is all that
- * a request changes. It records attempts if it gets one line for each request that does other work. Otherwise it is a log.
- */
-import { type Fact, factsIn, isAppendOnly } from '../../../../src/races/facts.js';
+/** Makes the runs that tell logs from data among the files that the app only appends to. */
+import { isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
-import { nodesIn, unique } from '../../../../src/races/judge/paths.js';
+import { unique } from '../../../../src/races/judge/paths.js';
 import type { Rules } from '../../../../src/races/judge/rules.js';
 import { fileSource } from '../../../../src/races/sources.js';
+import { roleOf } from '../../../../src/races/tolerances/logs.js';
 import { serialOf } from '../../../../src/races/trial.js';
 import type { Alone, Studying } from './studying.js';
-
-const hasOneLine = (file: Fact): boolean =>
-  nodesIn([file]).filter(({ path, value }) => path === `${file[0]}.content[]` && value !== '').length <= 1;
 
 export async function rolesOfFiles(
   studying: Studying,
@@ -34,12 +29,9 @@ export async function rolesOfFiles(
     const restarted = (await studying.run({ ...alone, restartAfter: 1 })).observation?.state ?? [];
     const { state } = await studying.alone(one.request);
     const isAllItDoes = plain.differing(base, state).length === 0 && !one.result.messages.some(({ isStep }) => isStep);
-    for (const file of files) {
-      const [source] = file;
-      const isRead = [...restarted, ...requests.flatMap((other) => other.state)].some((fact) => fact[0] === source && !isAppendOnly(fact));
-      if (isRead || isAllItDoes) data.push(source);
-      else if (factsIn(base, source).length === 0 && hasOneLine(file)) entries.push(source);
-    }
+    const evidence = { before: base, later: [...restarted, ...requests.flatMap((other) => other.state)], isAllItDoes };
+    data.push(...sourcesOf(files.filter((file) => roleOf(file, evidence) === 'data')));
+    entries.push(...sourcesOf(files.filter((file) => roleOf(file, evidence) === 'record')));
   }
   const records = unique(entries).filter((source) => !data.includes(source));
   return {

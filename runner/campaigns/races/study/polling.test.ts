@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Message } from '../../../../src/races/observation.js';
-import { backgroundOf, restlessIn } from './polling.js';
+import { restlessIn } from '../../../../src/races/tolerances/random-values.js';
+import { backgroundOf } from './polling.js';
 
 const DURATION_MS = 64_000;
 const every = (periodMs: number): readonly number[] =>

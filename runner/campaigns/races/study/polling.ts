@@ -1,10 +1,8 @@
 /** What a service repeats without requests, and so how long a trial waits for the work that follows a response. */
 import { ANY, joined } from '../../../../src/races/access.js';
-import { factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
+import { isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { groupedBy, unique } from '../../../../src/races/judge/paths.js';
-import type { Rules } from '../../../../src/races/judge/rules.js';
-import { differingPaths, withVolatile } from '../../../../src/races/judge/volatile.js';
 import type { AppStep, Message, Survey } from '../../../../src/races/observation.js';
 import { fileSource } from '../../../../src/races/sources.js';
 
@@ -61,17 +59,4 @@ export function backgroundOf(
     background: [...polled.keys()].sort(),
     settleMs: options.settleMs ?? Math.max(SETTLE_MS, Math.ceil(1.25 * Math.max(0, ...periods))),
   };
-}
-
-/** What changes again and again without any request cannot be compared. */
-export function restlessIn({ states: [first = [], second = [], third = []] }: Pick<Survey, 'states'>): Rules {
-  const later = new Set(differingPaths(second, third));
-  const isRestless = (source: string): boolean => {
-    const [a = [], b = [], c = []] = [first, second, third].map((state) => factsIn(state, source));
-    // Whether it exists yet depends on how long a trial takes. A table would hide too much else.
-    const beginsLate = a.length === 0 && c.some(([, , traits]) => traits?.name !== undefined) && differingPaths(b, c).length > 0;
-    return beginsLate || (a.length < b.length && b.length < c.length);
-  };
-  const volatile = differingPaths(first, second).filter((path) => later.has(path));
-  return withVolatile({ volatile: [], names: [], ignored: sourcesOf(third).filter(isRestless) }, volatile, [first, third]);
 }

@@ -3,8 +3,8 @@ import { exactChanges } from '../../../../src/races/judge/changes.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import type { Result } from '../../../../src/races/observation.js';
+import type { WithoutWork } from '../../../../src/races/tolerances/attempts.js';
 import { REPEATS_MAX, repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
-import type { WithoutWork } from './records.js';
 import type { Studying } from './studying.js';
 
 /** A rate limit often allows 100 requests. Those with many messages are repeated less often. */

@@ -7,11 +7,10 @@ import { type Excuse, factsIn, isAppendOnly, sourcesOf } from '../../../../src/r
 import type { Habits } from '../../../../src/races/habits.js';
 import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
-import { rearranged } from '../../../../src/races/judge/order.js';
 import { isWithin, unique } from '../../../../src/races/judge/paths.js';
-import type { AttemptRecord, Rules } from '../../../../src/races/judge/rules.js';
+import type { Allowance, Rules } from '../../../../src/races/judge/rules.js';
 import { isAccepted, isRejected, isSuccess } from '../../../../src/races/judge/statuses.js';
-import { withLearned } from '../../../../src/races/judge/volatile.js';
+import { withLearned } from '../../../../src/races/judge/learning.js';
 import {
   consultedBy,
   type Observation,
@@ -20,16 +19,23 @@ import {
   type Result,
   type Survey,
 } from '../../../../src/races/observation.js';
-import { type Profile, profileOf } from '../../../../src/races/profile.js';
-import { isKept, isRead, kindOf, readSource } from '../../../../src/races/sources.js';
+import { type Profile, profileOf, type SentTwice } from '../../../../src/races/profile.js';
+import { isRead, readSource } from '../../../../src/races/sources.js';
+import {
+  logEntriesOf,
+  rateLimitsOf,
+  recordsOfAllRoutes,
+  recordsOfRead,
+  recordsWithoutWork,
+} from '../../../../src/races/tolerances/attempts.js';
+import { cachesOf, isServedFromMemory } from '../../../../src/races/tolerances/caches.js';
+import { rearranged } from '../../../../src/races/tolerances/order.js';
 import { serialOf } from '../../../../src/races/trial.js';
 import { EVERY_REQUEST, type Lane } from '../running/lane.js';
 import type { Basics } from './basics.js';
-import { cachesIn, endsAtHit, isServedFromMemory } from './caches.js';
 import { leftOut, withoutEffect } from './failing.js';
 import { type Fresh, referenceOf, startFresh } from './fresh.js';
 import { lateWorkId } from './late-work.js';
-import { type Conduct, logEntriesOf, rateLimitsOf, recordsOfAllRoutes, recordsOfRead, recordsWithoutWork } from './records.js';
 import { runsWithoutWork } from './rejections.js';
 import { type Alone, type Idle, Studying } from './studying.js';
 
@@ -54,7 +60,7 @@ interface Sampled extends Alone {
   readonly twice: readonly [Observation, ...Observation[]];
 }
 
-type Studied = Sampled & Conduct & { readonly again: Result };
+type Studied = Sampled & SentTwice;
 
 async function samplesOf(studying: Studying, names: readonly string[]): Promise<Sampled['twice']> {
   const samples = await Promise.all(Array.from({ length: FIRST_SAMPLES }, (_, nth) => studying.serial(names, { nth })));
@@ -92,30 +98,11 @@ async function originsOf(
   return ordered.length === 0 ? learned : withLearned({ ...learned, ordered: unique(ordered) }, groups);
 }
 
-function cachesOf(all: readonly Studied[], reads: readonly Studied[], comparer: Comparer): readonly string[] {
-  const changes = (some: readonly Change[], source: string): boolean => some.some((change) => change.source === source);
-  // A GET may create a missing data file.
-  const isDataFile = (source: string): boolean =>
-    kindOf(source) === 'file' && all.some((one) => !reads.includes(one) && changes(one.first, source));
-  const filledByReads = reads.flatMap(({ first, second }) =>
-    first.map(({ source }) => source).filter((source) => !changes(second, source)),
-  );
-  const filledAfterMiss = all.flatMap(({ twice: [{ results }], result, again }) =>
-    cachesIn(results).filter((source) => !endsAtHit(source, result, again, comparer)),
-  );
-  return unique([...filledByReads.filter((source) => isKept(source) && !isDataFile(source)), ...filledAfterMiss]);
-}
-
-async function recordsIn(
-  studying: Studying,
-  basics: Basics,
-  all: readonly Studied[],
-  comparer: Comparer,
-): Promise<readonly AttemptRecord[]> {
+async function recordsIn(studying: Studying, basics: Basics, all: readonly Studied[], comparer: Comparer): Promise<readonly Allowance[]> {
   const { survey } = basics.idle;
   const isGet = ({ request }: Alone): boolean => studying.habits.reads.includes(request.name);
   // What is read, and what every request changes, must not depend on `--only`.
-  const sendOther = async (request: RequestFacts): Promise<readonly Pick<Conduct, 'request' | 'result'>[]> => {
+  const sendOther = async (request: RequestFacts): Promise<readonly Pick<SentTwice, 'request' | 'result'>[]> => {
     const { results = [] } = (await studying.run(serialOf([request.name]))).observation ?? {};
     return results.filter(isSuccess).map((result) => ({ request, result }));
   };
@@ -131,7 +118,7 @@ async function recordsIn(
     );
   const ofReads = all.filter(isGet).flatMap(recordsOfRead);
 
-  const ofWriter = async (one: Studied): Promise<readonly AttemptRecord[]> => {
+  const ofWriter = async (one: Studied): Promise<readonly Allowance[]> => {
     const runs = await runsWithoutWork(studying, one.result, one.again, comparer);
     const limiters = rateLimitsOf(
       one,
@@ -154,7 +141,7 @@ function profilesOf(
   all: readonly Studied[],
   reads: readonly Studied[],
   { steps: idleSteps }: Idle,
-  records: readonly AttemptRecord[],
+  records: readonly Allowance[],
 ): readonly Profile[] {
   const idle = idleSteps.filter(({ kind }) => kind === 'timer' || kind === 'disk').map(({ object }) => object);
   const periodic = new Set(idle.filter((object, at) => idle.indexOf(object) !== at));
@@ -215,7 +202,7 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   const all = sampled.map((one): Studied => {
     const [{ state, results }] = one.twice;
     const first = changesBetween(bases[0].state, one.state, comparer);
-    return { ...one, first, second: changesBetween(one.state, state, comparer), again: results[1] as Result };
+    return { ...one, first, second: changesBetween(one.state, state, comparer), inTurn: results, again: results[1] as Result };
   });
   const reads = all.filter(({ request }) => studying.habits.reads.includes(request.name));
   const caches = cachesOf(all, reads, comparer);

@@ -2,9 +2,9 @@
 import { UsageError } from '../../../../src/core/usage-error.js';
 import type { Fact } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
+import { differingPaths } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
-import { differingPaths } from '../../../../src/races/judge/volatile.js';
 import {
   type AppStep,
   type Message,
@@ -16,10 +16,11 @@ import {
 } from '../../../../src/races/observation.js';
 import { type Plan, planFor, sampleOf } from '../../../../src/races/plan.js';
 import { kindOf } from '../../../../src/races/sources.js';
+import { restlessIn } from '../../../../src/races/tolerances/random-values.js';
 import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
 import { SURVEY } from '../../../../src/races/trials/survey.js';
 import type { Answer, Lane, Wanted } from '../running/lane.js';
-import { restlessIn, SETTLE_MS } from './polling.js';
+import { SETTLE_MS } from './polling.js';
 
 /** Polling seldom meets a request in each of these runs, if the request takes less than this part of its period. */
 const PERIOD_SHARE_MAX = 0.5;

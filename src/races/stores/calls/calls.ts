@@ -1,6 +1,7 @@
 /** The complete HTTP requests and mails among the bytes of a connection. */
 import { type HttpMessage, httpMessagesIn } from '../../../wire/http.js';
 import { decoded } from '../../bodies.js';
+import { callSource, structured } from '../../sources.js';
 import { type Mail, mailsIn } from './mail.js';
 import { SMTP } from './protocol.js';
 
@@ -21,6 +22,20 @@ export interface Call {
   /** The body of its response, if one has come. */
   readonly reply?: string | undefined;
   readonly status?: number | undefined;
+}
+
+const CREDENTIAL_HEADER = /auth|token|api-?key/i;
+/** Providers take a key as a header, under a name of their own, or as a field of the body. */
+export const IDEMPOTENCY_FIELD = /idempoten(?:cy|ce)[_-]?(?:key|token)$|^paypal-request-id$/i;
+
+export const sourceOfCall = ({ method, peer, path }: Call): string => callSource(method, peer, path);
+
+export const contentOfCall = ({ body, headers }: Call): unknown => structured(body, headers.get('content-type'));
+
+/** The credentials that a call presents, without their schemes, such as `Bearer`. */
+export function credentialsOf({ headers }: Call): readonly string[] {
+  const presented = [...headers].filter(([name]) => CREDENTIAL_HEADER.test(name) && !IDEMPOTENCY_FIELD.test(name));
+  return presented.map(([, value]) => value.replace(/^\S+ /, ''));
 }
 
 const textOf = ({ body, headers }: HttpMessage): string => decoded(body, headers.get('content-encoding'));

@@ -1,10 +1,10 @@
 /** Overlapping requests must have the outcome of a serial order. */
 import type { Habits } from '../../habits.js';
-import type { Judge } from '../../judge/judge.js';
+import type { Judge, Match } from '../../judge/judge.js';
 import { isConflict, isRejected, statusOf } from '../../judge/statuses.js';
 import type { Observation, Outcome } from '../../observation.js';
 import { inTurn, type Sent, type Serial, type Trial } from '../../trial.js';
-import type { Objection, Problem } from '../experiment.js';
+import type { Assessment, Problem } from '../experiment.js';
 import type { Baselines } from '../trial-kind.js';
 
 const label = 'at the same time';
@@ -25,7 +25,7 @@ export const RACE_PROBLEMS = {
   recorded: { level: 'warning', says: 'got a rejection, and left data that no serial order writes', label },
 } as const satisfies Record<string, Problem>;
 
-const OF_FIT = { all: undefined, each: RACE_PROBLEMS.bodies, statuses: RACE_PROBLEMS.body } as const;
+const OF_BODIES = { all: undefined, each: RACE_PROBLEMS.bodies, none: RACE_PROBLEMS.body } as const;
 
 function orders<T>(items: readonly T[]): readonly (readonly T[])[] {
   if (items.length <= 1) return [items];
@@ -51,40 +51,52 @@ export function serialOrders({ before, sent, instances }: Trial, { allowsPrompt 
   };
 }
 
-/** A rejected request counts as never sent, if it has left nothing behind. Returns the remaining problem of each way to see it so. */
-function withoutRejections({ results, state }: Outcome, judge: Judge): readonly (Problem | undefined)[] {
+/** One way in which an outcome is that of a serial run, and what is still wrong with its responses. */
+interface Explanation extends Match {
+  readonly problem: Problem | undefined;
+}
+
+/** A rejected request counts as never sent, if it has left nothing behind. */
+function withoutRejections({ results, state }: Outcome, judge: Judge): readonly Explanation[] {
   const choices = subsets(results.filter(isRejected)).slice(1);
   return choices.flatMap((rejected) => {
     const others = results.filter((one) => !rejected.includes(one));
-    const fit = judge.fitOf({ results: others, state }, { hasAttempts: true });
-    if (fit === 'none') return [];
-    judge.excuses.push(
-      ...rejected.map((one) => ({ what: `status ${statusOf(one)} of ${one.name}`, why: 'the rejected request has left nothing behind' })),
-    );
-    return [rejected.every(isConflict) ? OF_FIT[fit] : RACE_PROBLEMS.rejected];
+    const match = judge.findResponseMatch({ results: others, state }, { hasAttempts: true });
+    if (match === undefined) return [];
+    const why = 'the rejected request has left nothing behind';
+    const excuses = [...match.excuses, ...rejected.map((one) => ({ what: `status ${statusOf(one)} of ${one.name}`, why }))];
+    return [{ problem: rejected.every(isConflict) ? OF_BODIES[match.bodies] : RACE_PROBLEMS.rejected, excuses }];
   });
 }
 
 /** For an outcome that no serial order has, with or without its rejected requests. */
-function ofMismatch({ results, state }: Outcome, judge: Judge): Pick<Objection, 'problem' | 'withoutRejected'> {
-  if (results.some(({ status }) => status === 0)) return { problem: RACE_PROBLEMS.noResponse };
-  if (judge.leaves(results, state)) return { problem: RACE_PROBLEMS.status };
-  if (!results.some(isConflict) || judge.gets(results)) return { problem: RACE_PROBLEMS.state };
+function ofMismatch(outcome: Outcome, judge: Judge): Assessment {
+  const { results, state } = outcome;
+  const compared = { outcome, expected: judge.baselinesOf(results) };
+  if (results.some(({ status }) => status === 0)) return { objection: { ...compared, problem: RACE_PROBLEMS.noResponse }, excuses: [] };
+  const sameState = judge.findMatch(results, state);
+  if (sameState !== undefined) return { ...sameState, objection: { ...compared, problem: RACE_PROBLEMS.status } };
+  if (!results.some(isConflict) || judge.hasStatuses(results))
+    return { objection: { ...compared, problem: RACE_PROBLEMS.state }, excuses: [] };
 
   // Serial runs never show this rejection, so they cannot show where the service records it.
   const accepted = results.filter((one) => !isConflict(one));
   const unwritten = judge.unwrittenIn(state);
-  const fit = judge.fitOf({ results: accepted, state }, { hasAttempts: true, isLeftOut: (source) => unwritten.includes(source) });
-  return { problem: fit === 'none' ? RACE_PROBLEMS.state : RACE_PROBLEMS.recorded, withoutRejected: judge.baselinesOf(accepted) };
+  const match = judge.findResponseMatch(
+    { results: accepted, state },
+    { hasAttempts: true, isLeftOut: (source) => unwritten.includes(source) },
+  );
+  const problem = match === undefined ? RACE_PROBLEMS.state : RACE_PROBLEMS.recorded;
+  return { objection: { ...compared, problem, withoutRejected: judge.baselinesOf(accepted) }, excuses: match?.excuses ?? [] };
 }
 
-export function assessRace(outcome: Observation, judge: Judge): Objection | undefined {
+export function assessRace(outcome: Observation, judge: Judge): Assessment {
   // The hold has caused that failure, and the other request has not.
-  if (outcome.hasTimedOut === true) return undefined;
-  const expected = judge.baselinesOf(outcome.results);
-  const fit = judge.fitOf(outcome);
-  const problems = fit === 'none' ? withoutRejections(outcome, judge) : [OF_FIT[fit]];
-  if (problems.includes(undefined)) return undefined;
-  const [problem] = problems;
-  return { outcome, expected, ...(problem === undefined ? ofMismatch(outcome, judge) : { problem }) };
+  if (outcome.hasTimedOut === true) return { excuses: [] };
+  const match = judge.findResponseMatch(outcome);
+  const explanations = match === undefined ? withoutRejections(outcome, judge) : [{ ...match, problem: OF_BODIES[match.bodies] }];
+  if (explanations.length === 0) return ofMismatch(outcome, judge);
+  const { problem } = explanations.find((one) => one.problem === undefined) ?? explanations[0] ?? {};
+  const excuses = explanations.flatMap((one) => one.excuses);
+  return { objection: problem && { outcome, expected: judge.baselinesOf(outcome.results), problem }, excuses };
 }

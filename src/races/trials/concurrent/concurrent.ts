@@ -63,9 +63,11 @@ export const concurrentKind: TrialKind<Concurrent> = {
   baselines: serialOrders,
 
   assess({ isRare }, observation, judge) {
-    const objection = assessRace(observation, judge);
-    if (isRare !== true) return objection;
-    return objection?.problem.level === 'error' ? { ...objection, problem: RACE_PROBLEMS.dividedPipeline } : undefined;
+    const { objection, excuses } = assessRace(observation, judge);
+    if (isRare !== true) return { objection, excuses };
+    return objection?.problem.level === 'error'
+      ? { objection: { ...objection, problem: RACE_PROBLEMS.dividedPipeline }, excuses }
+      : { excuses };
   },
 
   async followUp(attempt, search) {

@@ -1,18 +1,16 @@
 /** An interrupted request must be done or not done, and after its retry done once or twice. */
-import { canExpire, factsIn, neverExpires, sourcesOf } from '../../facts.js';
+import { canExpire, type Excuse, factsIn, neverExpires, sourcesOf } from '../../facts.js';
 import { Comparer } from '../../judge/comparer.js';
 import { Judge } from '../../judge/judge.js';
 import { isWithin } from '../../judge/paths.js';
-import { type AttemptRecord, recordsOf } from '../../judge/rules.js';
+import { recordsOf } from '../../judge/rules.js';
 import { isAccepted, isConflict, statusOf } from '../../judge/statuses.js';
 import type { Observation, Outcome, Result } from '../../observation.js';
 import { isCall, isRead } from '../../sources.js';
 import { inTurn, type Serial } from '../../trial.js';
-import type { Objection, Problem } from '../experiment.js';
+import type { Assessment, Objection, Problem } from '../experiment.js';
 import type { Baselines } from '../trial-kind.js';
-import { withoutJobData } from './job-data.js';
 import type { Interrupted } from './play.js';
-import { progressNotes } from './progress.js';
 
 export const INTERRUPTION_PROBLEMS = {
   halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
@@ -44,7 +42,9 @@ export function neverOnceAndTwice({ kind, before, sent, recoveryMs, worker }: In
   return { usual, others: [inTurn(sent, before), ...(kind === 'kill' ? usual.flatMap(withRestarts) : [])] };
 }
 
-class Assessment {
+/** Compares the state after the interruption, and that after the retry, with the serial runs. */
+class RetryCheck {
+  readonly #excuses: Excuse[] = [];
   readonly #judge: Judge;
   readonly #isUnobserved: boolean;
   readonly #first: Outcome;
@@ -61,7 +61,11 @@ class Assessment {
     this.#twice = [...first.results, ...first.results];
   }
 
-  objection(): Objection | undefined {
+  assess(): Assessment {
+    return { objection: this.#objection(), excuses: this.#excuses };
+  }
+
+  #objection(): Objection | undefined {
     const first = this.#first;
     // No service can make a call and a commit atomic. The retry shows whether it copes.
     const isLeftOut = (source: string): boolean => isCall(source) || (this.#isUnobserved && isRead(source));
@@ -116,8 +120,11 @@ class Assessment {
   }
 
   #isAfter({ state }: Outcome, done: readonly Result[], isLeftOut: (source: string) => boolean = () => false): boolean {
-    const leaves = (notes: readonly AttemptRecord[]): boolean => this.#judge.leaves(done, state, { hasAttempts: true, isLeftOut, notes });
-    return leaves([]) || leaves(progressNotes(this.#first, state, done, this.#judge));
+    const leniency = { hasAttempts: true, isLeftOut };
+    const interruption = { first: this.#first, state, done };
+    const match = this.#judge.findMatch(done, state, leniency) ?? this.#judge.findMatch(done, state, { ...leniency, interruption });
+    this.#excuses.push(...(match?.excuses ?? []));
+    return match !== undefined;
   }
 
   #toFirst(problem: Problem): Objection {
@@ -130,38 +137,29 @@ class Assessment {
 }
 
 /** An entry that only looks like a record may be data of the business, which only the team can know. */
-function withoutDoubtfulRecords(judge: Judge, assess: (strict: Judge) => Objection | undefined): Objection | undefined {
+function withoutDoubtfulRecords(judge: Judge, assess: (strict: Judge) => Assessment): Objection | undefined {
   const { rules } = judge.comparer;
   const records = rules.records?.filter(({ isDoubtful }) => isDoubtful !== true);
-  if (judge.excuses.length === 0 || records?.length === rules.records?.length) return undefined;
-  const objection = assess(new Judge(new Comparer({ ...rules, records }), judge.baselines));
+  if (records?.length === rules.records?.length) return undefined;
+  const { objection } = assess(new Judge(new Comparer({ ...rules, records }), judge.baselines));
   return objection && { ...objection, problem: PROBLEMS.unreadEntry };
 }
 
-function assessAllData(trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Objection | undefined {
+export function assessInterruption(trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Assessment {
   if (retry === undefined) throw new Error('the trial has no retry');
-  const objection = new Assessment(judge, first, retry, trial).objection();
-  if (objection === undefined) return withoutDoubtfulRecords(judge, (strict) => new Assessment(strict, first, retry, trial).objection());
+  const assessBy = (one: Judge): Assessment => new RetryCheck(one, first, retry, trial).assess();
+  const { objection, excuses } = assessBy(judge);
+  if (objection === undefined) return { objection: excuses.length === 0 ? undefined : withoutDoubtfulRecords(judge, assessBy), excuses };
   const logins = judge.outcomesOf(first.results).flatMap((serial) => serial.logins ?? []);
-  if (retry.spent?.some((source) => logins.includes(source)) === true) return { ...objection, problem: PROBLEMS.lostToken };
-  if (objection.problem.level !== 'error' || trial.kind !== 'lose') return objection;
+  if (retry.spent?.some((source) => logins.includes(source)) === true)
+    return { objection: { ...objection, problem: PROBLEMS.lostToken }, excuses };
+  if (objection.problem.level !== 'error' || trial.kind !== 'lose') return { objection, excuses };
 
   // Serial runs never show this failure, so they cannot show where the service records it.
   const base = judge.outcomesOf([])[0]?.state ?? [];
   const sources = judge.unwrittenIn(retry.state).filter((source) => factsIn(base, source).length === 0);
   const without = (outcome: Outcome): Outcome => ({ ...outcome, state: outcome.state.filter(([source]) => !sources.includes(source)) });
-  const rest = sources.length === 0 ? objection : new Assessment(judge, without(first), without(retry), trial).objection();
-  return rest?.problem.level === 'error' ? objection : { ...objection, problem: PROBLEMS.recordedFailure, sources };
-}
-
-export function assessInterruption(trial: Interrupted, observation: Observation, judge: Judge): Objection | undefined {
-  const { rewritten } = trial;
-  const objection = assessAllData(trial, observation, judge);
-  if (objection === undefined || rewritten === undefined) return objection;
-
-  const rest = withoutJobData(rewritten, observation, judge);
-  const remaining = assessAllData(trial, rest.observation, rest.judge);
-  const why = 'jobs of the app write it after a restart, and the request does not';
-  if (remaining === undefined) judge.excuses.push(...rest.judge.excuses, ...rewritten.map((what) => ({ what, why })));
-  return remaining;
+  const rest = new RetryCheck(judge, without(first), without(retry), trial).assess();
+  if (rest.objection?.problem.level === 'error') return { objection, excuses };
+  return { objection: { ...objection, problem: PROBLEMS.recordedFailure, sources }, excuses: [...excuses, ...rest.excuses] };
 }

@@ -12,7 +12,6 @@ export const INTERRUPTED = z.strictObject({
   ...TRIAL_FIELDS,
   ...RECOVERY_FIELDS,
   lostAt: MESSAGE_NAME.optional(),
-  /** Sources that the request leaves alone, and that jobs of the restarted app may write at any moment. */
   rewritten: NAMES.optional(),
   /** No GET precedes the retry. It could fill a cache, which serial runs do not. */
   isUnobserved: z.literal(true).optional(),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { messagesOf } from '../../../../src/races/fixtures/messages.js';
+import { messagesOf } from '../fixtures/messages.js';
 import { cachesIn } from './caches.js';
 
 const resultOf = (texts: string[]) => ({ messages: messagesOf(texts) });

@@ -1,9 +1,18 @@
-/** Recognizes caches. Whether one has an entry does not matter: a stale entry shows in the responses. */
-import { joined } from '../../../../src/races/access.js';
-import type { Comparer } from '../../../../src/races/judge/comparer.js';
-import { statusOf } from '../../../../src/races/judge/statuses.js';
-import { responseFacts } from '../../../../src/races/judge/volatile.js';
-import type { Message, Result } from '../../../../src/races/observation.js';
+/**
+ * Whether a cache has an entry does not matter, so caches are not compared. A stale entry shows in the responses.
+ *
+ * Needed by: a service that reads a price from PostgreSQL after a miss in Redis, and then stores it there.
+ * Must not hide: a GET that still returns the old price after an update.
+ */
+import { joined } from '../access.js';
+import type { Change } from '../judge/changes.js';
+import type { FactComparer } from '../judge/comparing.js';
+import { unique } from '../judge/paths.js';
+import { statusOf } from '../judge/statuses.js';
+import { type Message, responseFacts, type Result } from '../observation.js';
+import type { SentTwice } from '../profile.js';
+import { isKept, kindOf } from '../sources.js';
+import type { Tolerance } from './tolerance.js';
 
 const fills = ({ verb, keys }: Message): boolean => verb === 'update' && keys.length > 0;
 
@@ -37,9 +46,29 @@ export function cachesIn(results: readonly Pick<Result, 'messages'>[]): readonly
 }
 
 /** A hit that ends a request with another response shows a claim, and no cache. */
-export function endsAtHit(source: string, first: Result, again: Result, comparer: Comparer): boolean {
+function endsAtHit(source: string, first: Result, again: Result, comparer: FactComparer): boolean {
   const isLast = again.messages.findLast(({ reads }) => reads.size > 0)?.reads.has(source) === true;
   const skipsWork = first.messages.some(({ isWrite, writes }) => isWrite && !writes.has(source));
   const isSame = statusOf(first) === statusOf(again) && comparer.isEqual(responseFacts([first]), responseFacts([again]));
   return isLast && !again.messages.some(({ isWrite }) => isWrite) && (skipsWork || !isSame);
 }
+
+/** The sources that a GET fills once, or that a request fills after a miss. @param reads those of all that only show state */
+export function cachesOf(all: readonly SentTwice[], reads: readonly SentTwice[], comparer: FactComparer): readonly string[] {
+  const changes = (some: readonly Change[], source: string): boolean => some.some((change) => change.source === source);
+  // A GET may create a missing data file.
+  const isDataFile = (source: string): boolean =>
+    kindOf(source) === 'file' && all.some((one) => !reads.includes(one) && changes(one.first, source));
+  const filledByReads = reads.flatMap(({ first, second }) =>
+    first.map(({ source }) => source).filter((source) => !changes(second, source)),
+  );
+  const filledAfterMiss = all.flatMap(({ inTurn, result, again }) =>
+    cachesIn(inTurn).filter((source) => !endsAtHit(source, result, again, comparer)),
+  );
+  return unique([...filledByReads.filter((source) => isKept(source) && !isDataFile(source)), ...filledAfterMiss]);
+}
+
+export const caches: Tolerance = {
+  id: 'caches',
+  skips: (rules) => (fact, pattern) => rules.caches?.some((cache) => cache === fact[0] || cache === pattern) === true,
+};

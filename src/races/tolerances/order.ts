@@ -1,14 +1,20 @@
-/** The order of a stored list is data, unless requests only add at its ends or remove from it. Then it shows only who came first. */
+/**
+ * The order of a stored list is data, unless requests only add at its ends or remove from it. Then it shows only who came first.
+ *
+ * Needed by: a service that appends each user to a list of likes.
+ * Must not hide: a lost move in a list of turns that each request rotates.
+ */
 import type { Fact } from '../facts.js';
+import type { FactComparer } from '../judge/comparing.js';
+import { render } from '../judge/masked.js';
+import { groupedBy } from '../judge/paths.js';
 import { isKept } from '../sources.js';
-import type { Comparer } from './comparer.js';
-import { render } from './masked.js';
-import { groupedBy } from './paths.js';
+import type { Tolerance } from './tolerance.js';
 
 type Lists = ReadonlyMap<string, readonly (readonly string[])[]>;
 
 /** The stored lists by path, with each item as its shape. */
-function listsIn(state: readonly Fact[], comparer: Comparer): Lists {
+function listsIn(state: readonly Fact[], comparer: FactComparer): Lists {
   const kept = comparer.compared(state).filter(([source, , traits]) => isKept(source) && traits?.isUnordered !== true);
   const lists = kept.flatMap((fact) => comparer.formsOf(fact).lists);
   const byPath = [...groupedBy(lists, ({ path }) => path)];
@@ -25,7 +31,7 @@ function isRearranged(before: readonly string[], after: readonly string[]): bool
 }
 
 /** The paths of the lists that are rearranged between two states. */
-export function rearranged(before: readonly Fact[], after: readonly Fact[], comparer: Comparer): readonly string[] {
+export function rearranged(before: readonly Fact[], after: readonly Fact[], comparer: FactComparer): readonly string[] {
   const earlier = listsIn(before, comparer);
   const without = (lists: readonly (readonly string[])[], others: typeof lists): typeof lists => {
     const known = new Set(others.map(String));
@@ -37,3 +43,18 @@ export function rearranged(before: readonly Fact[], after: readonly Fact[], comp
     return without(old, lists).some((one) => changed.some((other) => isRearranged(one, other))) ? [path] : [];
   });
 }
+
+export const order: Tolerance = {
+  id: 'order',
+  // A list that equal runs shuffle has no order, whatever a request does to it.
+  learn(rules, runs) {
+    const comparer = runs.comparerOf(rules);
+    const shuffled = runs.pairs.flatMap(([left, right]) => rearranged(left, right, comparer));
+    return { ...rules, ordered: rules.ordered?.filter((path) => !shuffled.includes(path)) };
+  },
+  excuses: ({ own, serial }, comparer) =>
+    rearranged(serial, own, comparer).map((path) => ({
+      what: `the order of ${path}`,
+      why: 'serial runs only add to this list, or shuffle it',
+    })),
+};

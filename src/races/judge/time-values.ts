@@ -1,18 +1,13 @@
-/**
- * Compares times. Runs take place at different moments, so a time that comes from the clock keeps only its distance from the run, with the
- * duration of the run as its tolerance. A time that the clock does not move is exact.
- */
+/** Recognizes times in values: ISO and HTTP dates, and milliseconds or seconds since 1970. */
 import { WALL_EPOCH_MICROS } from '../../sim/clock.js';
 import type { JsonValue } from '../../simulation/sim.js';
-import type { Period, Span } from '../facts.js';
+import type { Span } from '../facts.js';
 import { DAY_MS, daysAhead } from '../sources.js';
-import type { TimeRules } from './rules.js';
 
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d[\d.]*)?(?:Z|[+-]\d\d:?\d*)?|\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d GMT/g;
-const EPOCH_MS = WALL_EPOCH_MICROS / 1_000;
+export const EPOCH_MS = WALL_EPOCH_MICROS / 1_000;
 const EPOCH_DISTANCE_MS_MAX = 3 * 365 * DAY_MS;
-const SECOND_MS = 1_000;
-const MINUTE_MS = 60_000;
+export const SECOND_MS = 1_000;
 const SLOT_MS = 300_000;
 const HOUR_MS = 3_600_000;
 
@@ -55,32 +50,6 @@ export function withDays(value: JsonValue, onTime?: (ms: number) => void): strin
   };
   const ms = counted(value, 1);
   return ms === undefined ? JSON.stringify(value).replace(TIME, (time) => dayOf(parsed(time))) : dayOf(ms);
-}
-
-/** Whether it says when something happened: in the schema, in the setup or in the trial. Such times depend on the order of the requests. */
-function isTimestamp({ ms, span }: Time): boolean {
-  const isOfSchema = Math.abs(ms - (EPOCH_MS - DAY_MS)) < MINUTE_MS;
-  return isOfSchema || (ms >= EPOCH_MS && ms <= span.toMs);
-}
-
-const isRounded = (a: Time, b: Time): boolean => a.ms % MINUTE_MS === 0 && b.ms % MINUTE_MS === 0;
-
-/** Whether both can be the clock, at some moment of their runs, plus the same offset. */
-export function haveOneOffset(a: Time, b: Time): boolean {
-  if (a.ms === b.ms || (isTimestamp(a) && isTimestamp(b))) return true;
-  const roundingMs = isRounded(a, b) ? MINUTE_MS : SECOND_MS;
-  const fitsIn = (own: Period, theirs: Period): boolean => {
-    const distanceMs = a.ms - b.ms;
-    return distanceMs <= own.toMs - theirs.fromMs + roundingMs && distanceMs >= own.fromMs - theirs.toMs - roundingMs;
-  };
-  return fitsIn(a.span, b.span) || fitsIn(a.span.setup, b.span.setup);
-}
-
-export function isSameTime(a: Time, b: Time, { moving, jittered }: TimeRules): boolean {
-  if (a.ms === b.ms || jittered.includes(a.path)) return true;
-  // Serial runs are too short to move a time that is rounded to minutes.
-  const isOfClock = moving.includes(a.path) || isRounded(a, b) || (isTimestamp(a) && isTimestamp(b));
-  return isOfClock && haveOneOffset(a, b);
 }
 
 /** All runs begin in the first seconds of one day, so the time of day shows the offset too. */

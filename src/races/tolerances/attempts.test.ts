@@ -1,23 +1,24 @@
 import { expect, test } from 'vitest';
-import type { Fact } from '../../../../src/races/facts.js';
-import { messagesOf } from '../../../../src/races/fixtures/messages.js';
-import { changesBetween } from '../../../../src/races/judge/changes.js';
-import { Comparer } from '../../../../src/races/judge/comparer.js';
-import { unique } from '../../../../src/races/judge/paths.js';
-import type { AttemptRecord } from '../../../../src/races/judge/rules.js';
-import { type Conduct, logEntriesOf, rateLimitsOf, recordsWithoutWork } from './records.js';
+import type { Fact } from '../facts.js';
+import { messagesOf } from '../fixtures/messages.js';
+import { changesBetween } from '../judge/changes.js';
+import { Comparer } from '../judge/comparer.js';
+import { unique } from '../judge/paths.js';
+import type { Allowance } from '../judge/rules.js';
+import type { SentTwice } from '../profile.js';
+import { logEntriesOf, rateLimitsOf, recordsWithoutWork } from './attempts.js';
 
 const comparer = new Comparer({ volatile: [], names: [], ignored: [] });
 const resultOf = (texts: string[], status = 200, body = {}) => ({ name: 'buy', status, body, durationMs: 1, messages: messagesOf(texts) });
 const nothing = () => false;
-const pathsOf = (records: readonly AttemptRecord[]) => records.map(({ path }) => path);
+const pathsOf = (records: readonly Allowance[]) => records.map(({ path }) => path);
 
 /** @param after the state after so many requests */
-function conductOf(texts: string[], after: (times: number) => Fact[], body = {}) {
+function sentTwice(texts: string[], after: (times: number) => Fact[], body = {}) {
   const first = changesBetween(after(0), after(1), comparer);
   const second = changesBetween(after(1), after(2), comparer);
   const request = { name: 'buy', method: 'POST', route: 'POST /buy', content: '{"sku":"mug"}' };
-  return { request, result: resultOf(texts, 200, body), state: after(1), first, second } as Conduct;
+  return { request, result: resultOf(texts, 200, body), state: after(1), first, second } as SentTwice;
 }
 
 const ENTRY = 'insert into entries values (1)';
@@ -33,8 +34,8 @@ test.each([
   ['has only data of the request', [ENTRY, TAKE], { sku: 'mug' }, []],
   ['follows work without a transaction', [TAKE, ENTRY], { action: 'purchase' }, []],
 ])('an entry that %s', (_name, texts, row, paths) => {
-  expect(pathsOf(logEntriesOf(conductOf(texts, entries(row)), nothing))).toEqual(paths);
-  expect(logEntriesOf(conductOf(texts, entries(row)), () => true)).toEqual([]);
+  expect(pathsOf(logEntriesOf(sentTwice(texts, entries(row)), nothing))).toEqual(paths);
+  expect(logEntriesOf(sentTwice(texts, entries(row)), () => true)).toEqual([]);
 });
 
 test('an entry that stays at a limit is a record, unless the response has its id', () => {
@@ -44,7 +45,7 @@ test('an entry that stays at a limit is a record, unless the response has its id
     result: resultOf([ENTRY, TAKE], 409),
     changes: changesBetween([], [['entries', row]], comparer),
   } as const;
-  const pathsWith = (body: object) => pathsOf(recordsWithoutWork(conductOf([ENTRY, TAKE], entries(row), body), rejected, nothing));
+  const pathsWith = (body: object) => pathsOf(recordsWithoutWork(sentTwice([ENTRY, TAKE], entries(row), body), rejected, nothing));
   expect([pathsWith({}), pathsWith(row)]).toEqual([['entries'], []]);
 });
 
@@ -59,11 +60,11 @@ test.each([
   [409, []],
   [429, ['redis used.value']],
 ])('a count that causes the status %i itself', (status, paths) => {
-  const conduct = conductOf(['INCR used', TAKE], counting(Number.POSITIVE_INFINITY));
-  const changes = conduct.second.filter(({ source }) => source === 'redis used');
-  expect(
-    unique(pathsOf(recordsWithoutWork(conduct, { cause: 'limit', result: resultOf(['INCR used'], status), changes }, nothing))),
-  ).toEqual(paths);
+  const sent = sentTwice(['INCR used', TAKE], counting(Number.POSITIVE_INFINITY));
+  const changes = sent.second.filter(({ source }) => source === 'redis used');
+  expect(unique(pathsOf(recordsWithoutWork(sent, { cause: 'limit', result: resultOf(['INCR used'], status), changes }, nothing)))).toEqual(
+    paths,
+  );
 });
 
 test.each([
@@ -72,5 +73,5 @@ test.each([
   [['INCR used', TAKE], Number.POSITIVE_INFINITY, false, []],
   [['INCR used', TAKE], 60_000, true, []],
 ])('the rate limits of %j with a TTL of %d, shown elsewhere: %s', (texts, ttlMs, isShown, paths) =>
-  expect(pathsOf(rateLimitsOf(conductOf(texts, counting(ttlMs)), undefined, () => isShown))).toEqual(paths),
+  expect(pathsOf(rateLimitsOf(sentTwice(texts, counting(ttlMs)), undefined, () => isShown))).toEqual(paths),
 );

@@ -1,0 +1,71 @@
+/**
+ * A cell that differs between equal serial runs, or keeps changing without any request, is not compared.
+ *
+ * Needed by: a service that stores a random `etag` as one row of a table of settings.
+ * Must not hide: a lost update in the row `size` of the same table and column.
+ */
+import { factsIn, sourcesOf } from '../facts.js';
+import { differingPaths, pathsInSeconds } from '../judge/changes.js';
+import type { Pair } from '../judge/comparing.js';
+import { markersBeside, markersOf, shapesOf } from '../judge/masked.js';
+import { groupedBy, type Leaf, leavesByPath, unique } from '../judge/paths.js';
+import type { Rules } from '../judge/rules.js';
+import type { Survey } from '../observation.js';
+import type { Tolerance } from './tolerance.js';
+
+function byMarker(leaves: readonly Leaf[] = []): ReadonlyMap<string, readonly Leaf[]> {
+  const marked = leaves.flatMap((leaf) => (leaf.value === null ? [] : markersBeside(leaf).map((marker) => ({ ...leaf, marker }))));
+  return groupedBy(marked, ({ marker }) => marker);
+}
+
+/** Masks paths that differ in a pair, except in the items in which they have always been equal. */
+function withVolatile(rules: Rules, paths: readonly string[], [left, right]: Pair): Rules {
+  if (paths.length === 0) return rules;
+  const leftLeaves = leavesByPath(left);
+  const rightLeaves = leavesByPath(right);
+  const cells = new Map(rules.cells?.map((one) => [one.path, one]));
+  for (const path of paths) {
+    const own = byMarker(leftLeaves.get(path));
+    const theirs = byMarker(rightLeaves.get(path));
+    const known = cells.get(path) ?? { steady: [], varied: [] };
+    // A marker that only one run has is generated itself.
+    const markers = [...known.steady, ...[...own.keys()].filter((marker) => theirs.has(marker))];
+    const varies = (marker: string): boolean => shapesOf(own.get(marker) ?? []) !== shapesOf(theirs.get(marker) ?? []);
+    const varied = unique([...known.varied, ...markers.filter(varies)]);
+    cells.set(path, { path, varied, steady: unique(markers).filter((marker) => !varied.includes(marker)) });
+  }
+  return { ...rules, volatile: unique([...rules.volatile, ...paths]), cells: [...cells.values()] };
+}
+
+function withDifferences(rules: Rules, pair: Pair): Rules {
+  const times = rules.times === undefined ? [] : pathsInSeconds(pair);
+  const paths = differingPaths(...pair).filter((path) => !times.includes(path));
+  return withVolatile(rules, paths, pair);
+}
+
+/** What changes again and again without any request cannot be compared. */
+export function restlessIn({ states: [first = [], second = [], third = []] }: Pick<Survey, 'states'>): Rules {
+  const later = new Set(differingPaths(second, third));
+  const isRestless = (source: string): boolean => {
+    const [a = [], b = [], c = []] = [first, second, third].map((state) => factsIn(state, source));
+    // Whether it exists yet depends on how long a trial takes. A table would hide too much else.
+    const beginsLate = a.length === 0 && c.some(([, , traits]) => traits?.name !== undefined) && differingPaths(b, c).length > 0;
+    return beginsLate || (a.length < b.length && b.length < c.length);
+  };
+  const volatile = differingPaths(first, second).filter((path) => later.has(path));
+  return withVolatile({ volatile: [], names: [], ignored: sourcesOf(third).filter(isRestless) }, volatile, [first, third]);
+}
+
+/** Returns the test for a cell that these rules call random. */
+export function randomCellsOf({ volatile, cells }: Rules): (leaf: Leaf) => boolean {
+  const paths = new Set(volatile);
+  const steadyByPath = new Map(cells?.map(({ path, steady }) => [path, new Set(steady)]));
+  return ({ path, value, item }) => {
+    // Null stays: whether `used_at` is set is state.
+    if (value === null || !paths.has(path)) return false;
+    const steady = steadyByPath.get(path);
+    return steady === undefined || steady.size === 0 || !markersOf(item).some((marker) => steady.has(marker));
+  };
+}
+
+export const randomValues: Tolerance = { id: 'random-values', learn: (rules, { pairs }) => pairs.reduce(withDifferences, rules) };
