@@ -11,8 +11,8 @@ import { responseFacts } from './observation.js';
 import { isRead, kindOf } from './sources.js';
 import { storeKindOf } from './stores/lookup.js';
 import type { Trial } from './trial.js';
-import type { Objection } from './trials/experiment.js';
 import { trialKindOf } from './trials/lookup.js';
+import type { Objection } from './trials/planned-trial.js';
 
 export interface ComparedOutcome {
   /** Such as `withdraw, then deposit`. */

@@ -11,8 +11,8 @@ import type { Sides } from '../../../src/races/judge/comparing.js';
 import { Judge } from '../../../src/races/judge/judge.js';
 import type { Profile } from '../../../src/races/profile.js';
 import { isRead, patternOf } from '../../../src/races/sources.js';
-import { type Attempt, type Diagnosis, type Experiment, levelOf } from '../../../src/races/trials/experiment.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
+import { type Diagnosis, levelOf, type PlannedTrial, type TrialResult } from '../../../src/races/trials/planned-trial.js';
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
 import type { Recorded } from './running/order.js';
 import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
@@ -24,7 +24,7 @@ export interface Found {
   /** Its id in an earlier version. */
   readonly formerId: string;
   readonly round: number;
-  /** Of the experiment that it shows. */
+  /** Of the trial that it shows. */
   readonly key: string;
   readonly cause: Likeness;
 }
@@ -46,9 +46,9 @@ export type Likeness = Pick<Cause, 'kind' | 'formerKind' | 'scope' | 'level' | '
 
 /** Learns what becomes of each suspicion. */
 export interface FindingsObserver {
-  onDeferred(warning: Attempt): void;
-  onExplained(suspicion: Attempt, cause: Likeness, by: Found): void;
-  onAdded(suspicion: Attempt, found: Found): void;
+  onDeferred(warning: TrialResult): void;
+  onExplained(suspicion: TrialResult, cause: Likeness, by: Found): void;
+  onAdded(suspicion: TrialResult, found: Found): void;
 }
 
 /** Kinds whose remedy fixes no other kind. */
@@ -57,31 +57,31 @@ const SEPARATE: readonly string[] = ['repeated despite its idempotency key', 'lo
 const OF_REJECTIONS: readonly string[] = ['unhandled conflict', 'write after a rejection'];
 
 /** The wrong state beside each serial one, without the cells that may differ. */
-export function sidesOf({ experiment, objection }: Attempt, comparer: Comparer): readonly Sides[] {
+export function sidesOf({ planned, objection }: TrialResult, comparer: Comparer): readonly Sides[] {
   if (objection === undefined) return [];
   const judge = new Judge(comparer, objection.expected);
-  const hasAttempts = !trialKindOf(experiment.trial).isRace && objection.problem.isDeclarable !== true;
+  const hasAttempts = !trialKindOf(planned.trial).isRace && objection.problem.isDeclarable !== true;
   const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
   return serials.map(({ state }) => judge.excused({ own: objection.outcome.state, serial: state }, { hasAttempts }));
 }
 
 /** Where the state differs from the nearest serial one. */
-export function wrongSourcesOf(attempt: Attempt, comparer: Comparer): readonly string[] {
-  const differences = sidesOf(attempt, comparer).map(({ own, serial }) => comparer.differing(own, serial));
-  return attempt.objection?.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
+export function wrongSourcesOf(result: TrialResult, comparer: Comparer): readonly string[] {
+  const differences = sidesOf(result, comparer).map(({ own, serial }) => comparer.differing(own, serial));
+  return result.objection?.sources ?? differences.toSorted((a, b) => a.length - b.length)[0] ?? [];
 }
 
 /** How the state differs from the nearest serial one. GET responses repeat stored data, so they count only without that. */
-function wrongChangesOf(attempt: Attempt, comparer: Comparer): readonly Change[] {
-  const differences = sidesOf(attempt, comparer).map(({ own, serial }) => changesBetween(serial, own, comparer));
+function wrongChangesOf(result: TrialResult, comparer: Comparer): readonly Change[] {
+  const differences = sidesOf(result, comparer).map(({ own, serial }) => changesBetween(serial, own, comparer));
   const [nearest = []] = differences.toSorted((a, b) => a.length - b.length);
   const stored = nearest.filter(({ source }) => !isRead(source));
   return stored.length > 0 ? stored : nearest;
 }
 
-function diagnosisOf({ experiment, objection, failure }: Attempt, sources: readonly string[]): Diagnosis {
-  if (objection !== undefined) return trialKindOf(experiment.trial).diagnose(experiment, objection, sources);
-  const culprit = experiment.profiles[0] as Profile;
+function diagnosisOf({ planned, objection, failure }: TrialResult, sources: readonly string[]): Diagnosis {
+  if (objection !== undefined) return trialKindOf(planned.trial).diagnose(planned, objection, sources);
+  const culprit = planned.profiles[0] as Profile;
   if (failure?.crash !== undefined) return { ...failure.crash, culprit };
   return failure?.isCrash === true
     ? {
@@ -93,8 +93,8 @@ function diagnosisOf({ experiment, objection, failure }: Attempt, sources: reado
     : { kind: 'no response', culprit, remedy: FOR_NO_RESPONSE };
 }
 
-function causeOf(suspicion: Attempt, comparer: Comparer): Cause {
-  const { trial, profiles } = suspicion.experiment;
+function causeOf(suspicion: TrialResult, comparer: Comparer): Cause {
+  const { trial, profiles } = suspicion.planned;
   const sources = wrongSourcesOf(suspicion, comparer);
   const diagnosis = diagnosisOf(suspicion, sources);
   const isAttributed = trial.sent.length < 3 && trial.sent[0]?.holdAt !== undefined && diagnosis.kind !== 'race';
@@ -143,35 +143,33 @@ export function explains(known: Likeness, cause: Likeness): boolean {
   return isAlike || known.sources.length === 0 || cause.sources.length === 0 || sharesData;
 }
 
-function howOf({ experiment, objection, failure }: Attempt): string {
-  const kind = trialKindOf(experiment.trial);
-  const earlier = experiment.trial.before.length;
+function howOf({ planned, objection, failure }: TrialResult): string {
+  const kind = trialKindOf(planned.trial);
+  const earlier = planned.trial.before.length;
   const edge = earlier === 0 ? '' : `After ${earlier} earlier ${earlier === 1 ? 'one' : 'ones'}, `;
   const result = failure?.reason.split('\n').slice(0, 3).join('\n') ?? `${kind.isRace ? 'They' : 'It'} ${objection?.problem.says}.`;
-  return `${edge}${kind.describe(experiment)}. ${result}`;
+  return `${edge}${kind.describe(planned)}. ${result}`;
 }
 
 /**
  * The first suspicion with a cause is the one reported. One on two instances would suggest that a single instance is safe, so one that shows
  * the same on a single instance goes before it. A request that races with itself reads best without a hold, which is its last trial.
  */
-export function singleInstanceFirst(suspicions: readonly Attempt[], comparer: Comparer): readonly Attempt[] {
+export function singleInstanceFirst(suspicions: readonly TrialResult[], comparer: Comparer): readonly TrialResult[] {
   const keys = new Map(
     suspicions.map((one) => {
       const { level, kind, culprit, routes } = causeOf(one, comparer);
       return [one, JSON.stringify([level, kind, culprit.name, [...new Set(routes)]])];
     }),
   );
-  const single = new Map(suspicions.filter(({ experiment }) => experiment.trial.instances === 1).map((one) => [keys.get(one), one]));
-  return [
-    ...new Set(suspicions.flatMap((one) => (one.experiment.trial.instances === 1 ? [one] : [single.get(keys.get(one)) ?? one, one]))),
-  ];
+  const single = new Map(suspicions.filter(({ planned }) => planned.trial.instances === 1).map((one) => [keys.get(one), one]));
+  return [...new Set(suspicions.flatMap((one) => (one.planned.trial.instances === 1 ? [one] : [single.get(keys.get(one)) ?? one, one])))];
 }
 
-export const keyOf = ({ trial, faults = [] }: Experiment): string => canonical([trial, faults]);
+export const keyOf = ({ trial, faults = [] }: PlannedTrial): string => canonical([trial, faults]);
 
 /** Those that name one request come first, and explain the others. */
-export const rankOfWarning = ({ experiment: { trial }, objection }: Attempt): number =>
+export const rankOfWarning = ({ planned: { trial }, objection }: TrialResult): number =>
   2 * Number(trial.sent.length > 2 || (trialKindOf(trial).isRace && trial.sent[0]?.holdAt === undefined)) +
   Number(objection?.problem.isVague === true);
 
@@ -194,10 +192,10 @@ export class Findings {
   round = 0;
   observer: FindingsObserver | undefined;
   /** Warnings wait for the end, since an error may explain them. */
-  readonly #waiting: Attempt[] = [];
+  readonly #waiting: TrialResult[] = [];
 
   /** False for a warning, which is kept for `warnings`, and for an error with a known cause, which is counted there. */
-  isNewError(suspicion: Attempt, comparer: Comparer): boolean {
+  isNewError(suspicion: TrialResult, comparer: Comparer): boolean {
     if (causeOf(suspicion, comparer).level === 'error') return this.isDue(suspicion, comparer);
     // It is assessed again, so its serial runs need not stay in memory.
     this.#waiting.push({ ...suspicion, objection: suspicion.objection && { ...suspicion.objection, expected: [] } });
@@ -205,31 +203,31 @@ export class Findings {
     return false;
   }
 
-  get waiting(): readonly Attempt[] {
+  get waiting(): readonly TrialResult[] {
     return this.#waiting;
   }
 
-  warnings(): readonly Attempt[] {
+  warnings(): readonly TrialResult[] {
     return this.#waiting.splice(0).sort((a, b) => rankOfWarning(a) - rankOfWarning(b));
   }
 
   /** Whether it needs a finding of its own. Otherwise it is counted with the one that explains it. */
-  isDue(suspicion: Attempt, comparer: Comparer): boolean {
+  isDue(suspicion: TrialResult, comparer: Comparer): boolean {
     const cause = causeOf(suspicion, comparer);
     const known = this.all.find((found) => explains(found.cause, cause));
     if (known === undefined) return true;
     this.observer?.onExplained(suspicion, cause, known);
     const { finding, key } = known;
-    if (key !== keyOf(suspicion.experiment)) finding.count++;
-    const { sent } = suspicion.experiment.trial;
+    if (key !== keyOf(suspicion.planned)) finding.count++;
+    const { sent } = suspicion.planned.trial;
     // A third request may be a bystander.
     for (const { name } of sent.length > 2 ? [] : sent)
       if (![...finding.requests, ...finding.alsoWith].includes(name)) finding.alsoWith.push(name);
     return false;
   }
 
-  add(suspicion: Attempt, recorded: Recorded, comparer: Comparer, bestEffort: readonly string[] | undefined): Found {
-    const { experiment, objection } = suspicion;
+  add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, bestEffort: readonly string[] | undefined): Found {
+    const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${culprit.name}`;
@@ -241,10 +239,10 @@ export class Findings {
       exactId: exactIdOf(idOf(kind), cause),
       level,
       kind,
-      requests: [culprit, ...experiment.profiles.toSpliced(experiment.profiles.indexOf(culprit), 1)].map((one) => one.name),
+      requests: [culprit, ...planned.profiles.toSpliced(planned.profiles.indexOf(culprit), 1)].map((one) => one.name),
       how: howOf(suspicion),
       steps: recorded.recording?.steps ?? [],
-      outcomes: objection === undefined ? [] : compare(experiment.trial, objection, comparer),
+      outcomes: objection === undefined ? [] : compare(planned.trial, objection, comparer),
       remedy: cause.remedy,
       ...(bestEffort && { bestEffort }),
       count: 1,
@@ -259,7 +257,7 @@ export class Findings {
         this.all.map(({ formerId }) => formerId),
       ),
       round: this.round,
-      key: keyOf(experiment),
+      key: keyOf(planned),
     };
     this.all.push(found);
     this.observer?.onAdded(suspicion, found);

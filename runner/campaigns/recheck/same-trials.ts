@@ -33,7 +33,7 @@ class SameTrials implements Share {
     this.#saved = saved;
   }
 
-  readonly select: Share['select'] = ({ experiments }) => experiments.filter(({ trial }) => this.#isSame(trial));
+  readonly select: Share['select'] = ({ plannedTrials }) => plannedTrials.filter(({ trial }) => this.#isSame(trial));
 
   onResult(): void {
     this.played++;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { Fact } from '../facts.js';
+import { rearranged } from '../tolerances/order.js';
 import { serialOf } from '../trial.js';
 import { Comparer } from './comparer.js';
 import { Judge } from './judge.js';
-import { markerOf } from './masked.js';
-import { rearranged } from '../tolerances/order.js';
 import { withLearned } from './learning.js';
+import { markerOf } from './masked.js';
 
 const NONE = { volatile: [], names: [], ignored: [], times: { moving: [], inSeconds: [], jittered: [] } };
 const outcomeOf = (state: Fact[]) => ({ results: [], state });

@@ -16,6 +16,12 @@ export function storeKindOf(source: string): StoreKind | undefined {
   return matching.toSorted((a, b) => b.prefix.length - a.prefix.length)[0];
 }
 
+/** A store that names its counters like its sources goes before one that takes any string. */
+export function labelOfCounter(name: string): string {
+  const labels = STORE_KINDS.flatMap((kind) => kind.labelOfCounter?.(name) ?? []);
+  return labels.includes(name) ? name : (labels[0] ?? name);
+}
+
 /** The tables of PostgreSQL and MySQL have the same prefix, so either kind stands for the other. */
 export function isInStoreOf({ protocol }: Operation, source: string): boolean {
   const kind = storeKindOf(source);

@@ -4,6 +4,7 @@ import type { Operation, Pause, Protocol } from '../../wire/protocol.js';
 import type { Access } from '../access.js';
 import type { Fact } from '../facts.js';
 import type { Habits } from '../habits.js';
+import type { Message } from '../observation.js';
 
 export interface Store<Saved = unknown> {
   /** The sources that exist even without items, such as tables. */
@@ -55,5 +56,9 @@ export interface StoreKind {
   readonly remedies: Readonly<Record<string, string>>;
   /** Whether an operation, as a report shows it, names this source. */
   isNamedIn(text: string, source: string): boolean;
+  /** What reports call one of `Habits.counters`. Undefined if the name is not one that this kind gives. */
+  labelOfCounter?(name: string): string | undefined;
+  /** What these messages would create, and `prepare` should create before them as `Habits.missing`. */
+  missingIn?(messages: readonly Message[], collections: readonly string[]): readonly string[];
   open(host: HostHandle<unknown>, place: StorePlace): Store;
 }

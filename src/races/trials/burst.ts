@@ -8,8 +8,8 @@ import type { Tap } from '../service/tap.js';
 import { sleep } from '../service/waiting.js';
 import { isMultiplexed, isToStore } from '../stores/lookup.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
-import { type Experiment, levelOf } from './experiment.js';
 import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending, withoutBaselines } from './known-problem.js';
+import { levelOf, type PlannedTrial } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 /**
@@ -77,7 +77,7 @@ const connectionsOf = (messages: readonly Message[]): number => new Set(messages
 /** GraphQL reports a failure of the server with status 200. */
 const isFailure = (result: Result): boolean => result.status >= 500 || (isSuccess(result) && isRejected(result));
 
-function burstOf(profile: Profile): readonly Experiment<Burst>[] {
+function burstOf(profile: Profile): readonly PlannedTrial<Burst>[] {
   const { messages, durationMs } = profile.result;
   const pooled = messages.filter(isPooled);
   const usesSeveral = connectionsOf(messages) > 1;
@@ -157,12 +157,12 @@ export const burstKind: TrialKind<Burst> = {
 
   // If each copy got a connection, the pool may be larger than the burst.
   async followUp(attempt, search) {
-    const { experiment, observation } = attempt;
-    const { trial } = experiment;
+    const { planned, observation } = attempt;
+    const { trial } = planned;
     const connections = (observation as Crowd | undefined)?.connections ?? 0;
     if (levelOf(attempt) !== undefined || connections < trial.copies || trial.copies === COPIES.largest) return [attempt];
     const larger: Burst = { ...trial, copies: COPIES.largest };
-    return search.pursue({ ...experiment, trial: larger });
+    return search.run({ ...planned, trial: larger });
   },
 
   diagnose: diagnoseKnown,

@@ -15,8 +15,8 @@ import { BASELINE_FIELDS, inTurn, TRIAL_FIELDS } from '../trial.js';
 import { assessRace } from './concurrent/assess.js';
 import { heldAt, holdPoints } from './concurrent/pairs.js';
 import { watchForTimeout } from './concurrent/play.js';
-import { type Experiment, type Planning, quoted, shownMessage } from './experiment.js';
 import { sending } from './known-problem.js';
+import { type PlannedTrial, type Planning, quoted, shownMessage } from './planned-trial.js';
 import { remedyInStore } from './remedies.js';
 import type { TrialKind } from './trial-kind.js';
 
@@ -73,7 +73,7 @@ async function watch({ tap, service }: TrialStage): Promise<Watched> {
   return { results: [], previous, state: await service.state([]), ticks, watchedMs: tap.nowMs() - begunMs };
 }
 
-function racesWith(profile: Profile, messages: readonly Message[], write: Message): readonly Experiment<Job>[] {
+function racesWith(profile: Profile, messages: readonly Message[], write: Message): readonly PlannedTrial<Job>[] {
   const tick = { fromMs: messages[0]?.atMs ?? 0, toMs: messages.at(-1)?.atMs ?? 0, text: write.text };
   const trial = { kind: 'job', ...sending(profile), tick, requestMs: Math.ceil(profile.result.durationMs) } as const;
   const job = { ...profile, ...joined(messages), touches: messages, usesCacheInMemory: false };
@@ -85,7 +85,7 @@ function racesWith(profile: Profile, messages: readonly Message[], write: Messag
   ].map((one) => ({ trial: one, profiles: [profile] }));
 }
 
-async function plan(search: Planning): Promise<readonly Experiment<Job>[]> {
+async function plan(search: Planning): Promise<readonly PlannedTrial<Job>[]> {
   if (!search.profiles.some(({ touches }) => touches.some(isToStore))) return [];
   const watched = (await search.observe(WATCH)) as Watched | undefined;
   if (watched === undefined) search.notTried('periodic jobs, because the service fails when it runs for an hour without requests');
@@ -182,14 +182,14 @@ export const jobKind: TrialKind<Job> = {
     };
   },
 
-  describe(experiment) {
+  describe(planned) {
     const {
       tick,
       holdsJobAt,
       sent: [sent],
-    } = experiment.trial;
+    } = planned.trial;
     const when = `After ${Math.round((tick?.fromMs ?? 0) / 1_000)} s`;
     if (sent?.holdAt === undefined) return `${when}, a periodic job was held before ${quoted(holdsJobAt ?? '')} while ${sent?.name} ran`;
-    return `${when}, ${sent.name} was held before ${shownMessage(experiment, sent.holdAt)} while a periodic job ran ${quoted(tick?.text ?? '')}`;
+    return `${when}, ${sent.name} was held before ${shownMessage(planned, sent.holdAt)} while a periodic job ran ${quoted(tick?.text ?? '')}`;
   },
 };

@@ -3,13 +3,13 @@ import { groupedBy, unique } from '../judge/paths.js';
 import type { Message, Outcome } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { Trial } from '../trial.js';
-import type { Assessment, Diagnosis, Experiment, Objection, Problem } from './experiment.js';
+import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from './planned-trial.js';
 import { remedyInStore } from './remedies.js';
 import type { Baselines } from './trial-kind.js';
 
 export interface KnownProblem extends Problem, Omit<Diagnosis, 'culprit'> {}
 
-export function diagnoseKnown({ profiles }: Experiment, { problem }: Objection): Diagnosis {
+export function diagnoseKnown({ profiles }: PlannedTrial, { problem }: Objection): Diagnosis {
   const { kind, formerKind, remedy, scope = 'route' } = problem as KnownProblem;
   const culprit = profiles[0] as Profile;
   return {

@@ -5,8 +5,8 @@ import { Judge } from '../judge/judge.js';
 import type { Observation } from '../observation.js';
 import { TOLERANCES } from '../tolerances/index.js';
 import type { Trial } from '../trial.js';
-import type { Assessment } from './experiment.js';
 import { TRIAL_KINDS } from './index.js';
+import type { Assessment } from './planned-trial.js';
 import { surveyPlayer } from './survey.js';
 import type { Player, TrialKind } from './trial-kind.js';
 

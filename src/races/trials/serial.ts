@@ -7,7 +7,7 @@ import type { TrialStage } from '../service/stage.js';
 import { sleep } from '../service/waiting.js';
 import { isRead } from '../sources.js';
 import { inTurn, type Serial, SERIAL, serialOf } from '../trial.js';
-import type { Experiment, Planning, Problem } from './experiment.js';
+import type { PlannedTrial, Planning, Problem } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 const WARM_WAIT_MS_MAX = 60_000;
@@ -34,7 +34,7 @@ async function sendInTurn(trial: Serial, stage: TrialStage): Promise<Pick<Observ
   return { results, previous };
 }
 
-function withOneKey({ profiles }: Planning): readonly Experiment<Serial>[] {
+function withOneKey({ profiles }: Planning): readonly PlannedTrial<Serial>[] {
   const repeated = profiles.filter(({ hasIdempotencyKey, isRepeated }) => hasIdempotencyKey && isRepeated);
   return repeated.map((profile) => ({ trial: serialOf([profile.name, profile.name]), profiles: [profile] }));
 }

@@ -10,8 +10,8 @@ import type { Line } from '../service/line.js';
 import type { TrialStage } from '../service/stage.js';
 import { sleep, until } from '../service/waiting.js';
 import { inTurn, MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '../trial.js';
-import { type Experiment, type Planning, shownMessage } from './experiment.js';
 import { diagnoseKnown, type KnownProblem, oneOfEachRoute, sending, stepsBeforeResponse } from './known-problem.js';
+import { type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 const RELEASE_AFTER_MS = 100;
@@ -76,7 +76,7 @@ function slowShutdown({ gracePeriodMs, isDeclared, isOfResponse }: Overrun, leve
   };
 }
 
-function signalsOf(profile: Profile, { background }: Habits): readonly Experiment<Sigterm>[] {
+function signalsOf(profile: Profile, { background }: Habits): readonly PlannedTrial<Sigterm>[] {
   const steps = stepsBeforeResponse(profile);
   const later = joined(profile.result.messages.filter(({ atMs }) => atMs >= profile.result.durationMs)).writes;
   const written = background.length > 0 ? [] : [...joined(steps).writes].filter((source) => !later.has(source));
@@ -87,22 +87,22 @@ function signalsOf(profile: Profile, { background }: Habits): readonly Experimen
   }));
 }
 
-async function plan(search: Planning): Promise<readonly Experiment<Sigterm>[]> {
+async function plan(search: Planning): Promise<readonly PlannedTrial<Sigterm>[]> {
   // The more peers and commits a request has, the more can be closed under it.
   const exposureOf = (profile: Profile): number => {
     const steps = stepsBeforeResponse(profile);
     return new Set(steps.map(({ protocol }) => protocol)).size + steps.filter(({ commits }) => commits).length;
   };
   const exposed = oneOfEachRoute(search.profiles).toSorted((a, b) => exposureOf(b) - exposureOf(a));
-  const experiments = exposed.slice(0, ROUTES_MAX).flatMap((profile) => signalsOf(profile, search.habits));
+  const plannedTrials = exposed.slice(0, ROUTES_MAX).flatMap((profile) => signalsOf(profile, search.habits));
   // A signal at the last step of a long request would leave it too little to do.
   const { gracePeriodMs = GRACE_PERIOD_MS } = search.survey.options;
   const [slowest] = search.profiles.toSorted((a, b) => b.result.durationMs - a.result.durationMs);
   if (slowest !== undefined && slowest.result.durationMs > gracePeriodMs)
-    experiments.push({ trial: { kind: 'sigterm', ...sending(slowest), written: [] }, profiles: [slowest] });
-  const [first] = experiments;
+    plannedTrials.push({ trial: { kind: 'sigterm', ...sending(slowest), written: [] }, profiles: [slowest] });
+  const [first] = plannedTrials;
   const shutdown = first && ((await search.observe(first.trial)) as Shutdown | undefined);
-  if (shutdown?.ending !== 'by the signal') return experiments;
+  if (shutdown?.ending !== 'by the signal') return plannedTrials;
   search.notTried('SIGTERM during a request, because the app has no graceful shutdown: the signal acts like a kill');
   return [];
 }
@@ -179,8 +179,8 @@ export const sigtermKind: TrialKind<Sigterm> = {
   },
 
   diagnose: diagnoseKnown,
-  describe(experiment) {
-    const { sent, holdAt } = experiment.trial;
-    return `${sent[0]?.name} ${holdAt === undefined ? 'had just begun' : `waited for ${shownMessage(experiment, holdAt)}`} when the app got SIGTERM`;
+  describe(planned) {
+    const { sent, holdAt } = planned.trial;
+    return `${sent[0]?.name} ${holdAt === undefined ? 'had just begun' : `waited for ${shownMessage(planned, holdAt)}`} when the app got SIGTERM`;
   },
 };

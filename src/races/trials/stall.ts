@@ -5,7 +5,6 @@ import type { Message, Outcome } from '../observation.js';
 import type { Profile } from '../profile.js';
 import { SMTP } from '../stores/calls/protocol.js';
 import { MESSAGE_NAME, nameOfMessage, type Sent, TRIAL_FIELDS } from '../trial.js';
-import { type Experiment, type Planning, shownMessage } from './experiment.js';
 import {
   diagnoseKnown,
   type KnownProblem,
@@ -15,6 +14,7 @@ import {
   stepsBeforeResponse,
   withoutBaselines,
 } from './known-problem.js';
+import { type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 const SILENCE_MS = 900_000;
@@ -47,22 +47,22 @@ function problemOf(outcome: Outcome | undefined): KnownProblem | undefined {
 }
 
 /** Each caller may set its own deadline, so each one without any is reported. Otherwise the slowest stands for all, since they may share a client. */
-async function worstOf(callers: readonly Caller[], afterHead: boolean, search: Planning): Promise<readonly Experiment<Stall>[]> {
-  const experiments = callers.map(
-    ({ call, profile }): Experiment<Stall> => ({
+async function worstOf(callers: readonly Caller[], afterHead: boolean, search: Planning): Promise<readonly PlannedTrial<Stall>[]> {
+  const plannedTrials = callers.map(
+    ({ call, profile }): PlannedTrial<Stall> => ({
       trial: { kind: 'stall', ...sending(profile), at: nameOfMessage(call), afterHead },
       profiles: [profile],
     }),
   );
-  if (experiments.length === 1) return experiments;
-  const problems = await Promise.all(experiments.map(async ({ trial }) => problemOf(await search.observe(trial))));
-  if (problems.includes(PROBLEMS.never)) return experiments.filter((_one, at) => problems[at] === PROBLEMS.never);
+  if (plannedTrials.length === 1) return plannedTrials;
+  const problems = await Promise.all(plannedTrials.map(async ({ trial }) => problemOf(await search.observe(trial))));
+  if (problems.includes(PROBLEMS.never)) return plannedTrials.filter((_one, at) => problems[at] === PROBLEMS.never);
   const worstAt = Math.max(0, problems.indexOf(PROBLEMS.slow));
-  return experiments.slice(worstAt, worstAt + 1);
+  return plannedTrials.slice(worstAt, worstAt + 1);
 }
 
 /** Each outside route, before and within its response. */
-async function plan(search: Planning): Promise<readonly Experiment<Stall>[]> {
+async function plan(search: Planning): Promise<readonly PlannedTrial<Stall>[]> {
   const isFirstOverHttp = ({ protocol, text, occurrence }: Message): boolean =>
     protocol === 'call' && !text.startsWith(SMTP) && occurrence === 1;
   const all = oneOfEachHandler(search.profiles).flatMap((profile) =>
@@ -70,12 +70,12 @@ async function plan(search: Planning): Promise<readonly Experiment<Stall>[]> {
       .filter(isFirstOverHttp)
       .map((call): Caller => ({ call, profile })),
   );
-  const planned = [...groupedBy(all, ({ call }) => call.signature)].flatMap(([route, callers]) => {
+  const worst = [...groupedBy(all, ({ call }) => call.signature)].flatMap(([route, callers]) => {
     const others = callers.slice(CALLERS_MAX).map(({ profile }) => profile.name);
     if (others.length > 0) search.notTried(`a silent ${route} during ${others.join(', ')}`);
     return [false, true].map((afterHead) => worstOf(callers.slice(0, CALLERS_MAX), afterHead, search));
   });
-  return (await Promise.all(planned)).flat();
+  return (await Promise.all(worst)).flat();
 }
 
 export const stallKind: TrialKind<Stall> = {
@@ -99,10 +99,10 @@ export const stallKind: TrialKind<Stall> = {
 
   assess: (_trial, outcome) => withoutBaselines(problemOf(outcome), outcome),
 
-  diagnose: (experiment, objection) => ({ ...diagnoseKnown(experiment, objection), subject: experiment.trial.at.signature }),
+  diagnose: (planned, objection) => ({ ...diagnoseKnown(planned, objection), subject: planned.trial.at.signature }),
 
-  describe(experiment) {
-    const { sent, at, afterHead } = experiment.trial;
-    return `${sent[0]?.name} called ${shownMessage(experiment, at)}, which fell silent ${afterHead ? 'within' : 'before'} its response`;
+  describe(planned) {
+    const { sent, at, afterHead } = planned.trial;
+    return `${sent[0]?.name} called ${shownMessage(planned, at)}, which fell silent ${afterHead ? 'within' : 'before'} its response`;
   },
 };

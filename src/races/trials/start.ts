@@ -12,8 +12,8 @@ import { until } from '../service/waiting.js';
 import { kindOf } from '../sources.js';
 import { BASELINE_FIELDS, MESSAGE_NAME, type MessageName, nameOfMessage, TRIAL_FIELDS } from '../trial.js';
 import { spread } from './concurrent/pairs.js';
-import { type Experiment, type Planning, shownMessage } from './experiment.js';
 import { diagnoseKnown, type KnownProblem } from './known-problem.js';
+import { type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 /** The second instance waits for the held one if it sends nothing for so long, beyond its own pauses. */
@@ -63,7 +63,7 @@ function withOneName([source, value, traits]: Fact, [first = '', second = '']: r
   return [source, JSON.parse(JSON.stringify(value).replaceAll(second, first)) as JsonValue, { ...traits }];
 }
 
-async function plan(search: Planning): Promise<readonly Experiment<Start>[]> {
+async function plan(search: Planning): Promise<readonly PlannedTrial<Start>[]> {
   if (search.instances === 1 || !search.survey.writesAtStart) return [];
   const inTurn = (await search.observe(IN_TURN)) as Starts | undefined;
   if (inTurn?.isUp !== true || inTurn.hasCrashed) {
@@ -150,6 +150,6 @@ export const startKind: TrialKind<Start> = {
   },
 
   diagnose: diagnoseKnown,
-  describe: (experiment) =>
-    `The start of one instance was held before ${shownMessage(experiment, experiment.trial.holdAt as MessageName)} while a second instance started`,
+  describe: (planned) =>
+    `The start of one instance was held before ${shownMessage(planned, planned.trial.holdAt as MessageName)} while a second instance started`,
 };

@@ -6,8 +6,8 @@ import { inTurn, type MessageName, serialOf, TRIAL_FIELDS } from '../trial.js';
 import { onTwoInstances } from './concurrent/concurrent.js';
 import { heldAt, raceOf } from './concurrent/pairs.js';
 import { playConcurrent } from './concurrent/play.js';
-import { type Experiment, levelOf, type Planning, shownMessage } from './experiment.js';
 import { diagnoseKnown, type KnownProblem, oneOfEachHandler } from './known-problem.js';
+import { levelOf, type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 const TOKEN = z.strictObject({ kind: z.literal('token'), ...TRIAL_FIELDS, holdMs: z.number().min(0) });
@@ -25,7 +25,7 @@ const PROBLEMS = {
   recovers: { ...common, level: 'warning', says: 'both redeemed a token that works only once, for which a provider may revoke the grant' },
 } as const satisfies Record<string, KnownProblem>;
 
-async function plan(search: Planning): Promise<readonly Experiment<Token>[]> {
+async function plan(search: Planning): Promise<readonly PlannedTrial<Token>[]> {
   const renewalsOf = async (profile: Profile): Promise<readonly { profile: Profile; call: Message }[]> => {
     const calls = profile.touches.filter(({ protocol, isWrite }) => protocol === 'call' && isWrite);
     const alone = calls.length === 0 ? undefined : await search.observe(serialOf([profile.name]));
@@ -62,20 +62,20 @@ export const tokenKind: TrialKind<Token> = {
 
   // A lock in memory does not keep a second instance out.
   async followUp(attempt, search) {
-    const { experiment } = attempt;
-    if (levelOf(attempt) !== undefined || experiment.trial.instances === 2 || !(await search.hasSecondInstance())) return [attempt];
-    return search.pursue(onTwoInstances(experiment));
+    const { planned } = attempt;
+    if (levelOf(attempt) !== undefined || planned.trial.instances === 2 || !(await search.hasSecondInstance())) return [attempt];
+    return search.run(onTwoInstances(planned));
   },
 
-  diagnose: (experiment, objection) => ({
-    ...diagnoseKnown(experiment, objection),
+  diagnose: (planned, objection) => ({
+    ...diagnoseKnown(planned, objection),
     scope: undefined,
-    subject: experiment.trial.sent[0]?.holdAt?.signature,
+    subject: planned.trial.sent[0]?.holdAt?.signature,
   }),
 
-  describe(experiment) {
-    const [held, other] = experiment.trial.sent;
+  describe(planned) {
+    const [held, other] = planned.trial.sent;
     const second = `${other?.name === held?.name ? 'another ' : ''}${other?.name}${other?.isSecond === true ? ' on a second instance' : ''}`;
-    return `${held?.name} waited for the reply to ${shownMessage(experiment, held?.holdAt as MessageName)} while ${second} ran`;
+    return `${held?.name} waited for the reply to ${shownMessage(planned, held?.holdAt as MessageName)} while ${second} ran`;
   },
 };

@@ -1,11 +1,11 @@
-/** Contract: a kind of trial plans experiments, plays each, and says what is wrong with an outcome. `index.ts` lists the kinds. */
+/** Contract: a kind of trial plans trials, plays each, and says what is wrong with an outcome. `index.ts` lists the kinds. */
 import type { z } from 'zod';
 import type { Habits } from '../habits.js';
 import type { Judge } from '../judge/judge.js';
 import type { Observation } from '../observation.js';
 import type { TrialStage } from '../service/stage.js';
 import type { Trial } from '../trial.js';
-import type { Assessment, Attempt, Crash, Diagnosis, Experiment, Objection, Planning, Pursuit } from './experiment.js';
+import type { Assessment, Crash, Diagnosis, FollowUp, Objection, PlannedTrial, Planning, TrialResult } from './planned-trial.js';
 
 export interface Player<T extends Trial = Trial> {
   /** The values of `kind` in its trials. */
@@ -32,20 +32,20 @@ export interface TrialKind<T extends Trial = Trial> extends Player<T> {
   labelOf?(baseline: Trial): string;
   /** It is pure. */
   assess(trial: T, observation: Observation, judge: Judge): Assessment;
-  /** Plays the variants that an attempt calls for, and returns the attempts that stand in its place. */
-  followUp?(attempt: Attempt<T>, search: Pursuit): Promise<readonly Attempt[]>;
+  /** Plays the variants that a result calls for, and returns the results that stand in its place. */
+  followUp?(result: TrialResult<T>, search: FollowUp): Promise<readonly TrialResult[]>;
   /** @param sources where the state differs from the nearest serial one */
-  diagnose(experiment: Experiment<T>, objection: Objection, sources: readonly string[]): Diagnosis;
+  diagnose(planned: PlannedTrial<T>, objection: Objection, sources: readonly string[]): Diagnosis;
   /** What a crash of the app means in this trial, if it is no plain one. */
-  onCrash?(experiment: Experiment<T>): Crash;
+  onCrash?(planned: PlannedTrial<T>): Crash;
   /** What was done, as a sentence without its period. */
-  describe(experiment: Experiment<T>): string;
+  describe(planned: PlannedTrial<T>): string;
 }
 
 export interface Round<T extends Trial = Trial> {
   /** The rounds of all kinds run in this order. */
   readonly rank: number;
-  plan(search: Planning): readonly Experiment<T>[] | Promise<readonly Experiment<T>[]>;
+  plan(search: Planning): readonly PlannedTrial<T>[] | Promise<readonly PlannedTrial<T>[]>;
 }
 
 /** The serial trials whose outcomes a trial may have. Most outcomes equal a usual one, which saves running the others. */

@@ -14,8 +14,8 @@ import type { Call } from '../stores/calls/calls.js';
 import { inTurn, type Sent, type Serial, serialOf, TRIAL_FIELDS } from '../trial.js';
 import { heldAt } from './concurrent/pairs.js';
 import { aimOf } from './concurrent/play.js';
-import { type Experiment, type Planning, shownMessage } from './experiment.js';
 import { diagnoseKnown, type KnownProblem, sending } from './known-problem.js';
+import { type PlannedTrial, type Planning, shownMessage } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 /** A longer hold may reach a timeout of the app. */
@@ -82,7 +82,7 @@ function holdsUntil({ route, atMs }: Callback, { name, result }: Profile, search
   return [];
 }
 
-async function ofCallbacks(profile: Profile, search: Planning): Promise<readonly Experiment<Webhook>[]> {
+async function ofCallbacks(profile: Profile, search: Planning): Promise<readonly PlannedTrial<Webhook>[]> {
   const { callbacks = [] } = (await search.observe(serialOf([profile.name]))) ?? {};
   const trials = callbacks.flatMap(({ route, atMs }, nth): readonly Webhook[] => {
     const trial = { kind: 'webhook', ...sending(profile), callback: { nth, route, waitMs: atMs + HANDLING_MS } } as const;
@@ -99,7 +99,7 @@ async function ofCallbacks(profile: Profile, search: Planning): Promise<readonly
 }
 
 /** Each event comes twice, after its successor, and again at the end. */
-async function ofEvents(events: readonly string[], search: Planning): Promise<readonly Experiment<Webhook>[]> {
+async function ofEvents(events: readonly string[], search: Planning): Promise<readonly PlannedTrial<Webhook>[]> {
   const profileOf = (name: string | undefined): Profile | undefined => search.profiles.find((one) => one.name === name);
   const first = profileOf(events[0]);
   if (first === undefined) return [];
@@ -110,7 +110,7 @@ async function ofEvents(events: readonly string[], search: Planning): Promise<re
   }
   // An event that needs an earlier one has no profile of its own.
   const profiles = events.map((name): Profile => profileOf(name) ?? { ...first, name });
-  const deliver = (delivery: Webhook['delivery'], order: readonly string[], profile: Profile): Experiment<Webhook> => ({
+  const deliver = (delivery: Webhook['delivery'], order: readonly string[], profile: Profile): PlannedTrial<Webhook> => ({
     trial: { ...serialOf(order), kind: 'webhook', delivery, events },
     profiles: [profile],
   });
@@ -121,7 +121,7 @@ async function ofEvents(events: readonly string[], search: Planning): Promise<re
   });
 }
 
-async function plan(search: Planning): Promise<readonly Experiment<Webhook>[]> {
+async function plan(search: Planning): Promise<readonly PlannedTrial<Webhook>[]> {
   const caused = await Promise.all(search.profiles.filter(isWriter).map((profile) => ofCallbacks(profile, search)));
   const declared = await Promise.all(search.survey.options.events.map((events) => ofEvents(events, search)));
   return [...caused, ...declared].flat();
@@ -212,18 +212,18 @@ export const webhookKind: TrialKind<Webhook> = {
   },
 
   // An early webhook also explains what the pairs find in the same data.
-  diagnose: (experiment, objection) => ({
-    ...diagnoseKnown(experiment, objection),
-    subject: experiment.trial.callback?.route ?? 'events',
+  diagnose: (planned, objection) => ({
+    ...diagnoseKnown(planned, objection),
+    subject: planned.trial.callback?.route ?? 'events',
     ...(objection.problem === PROBLEMS.early && { scope: undefined }),
   }),
 
-  describe(experiment) {
-    const { delivery, callback, sent } = experiment.trial;
+  describe(planned) {
+    const { delivery, callback, sent } = planned.trial;
     const [cause] = sent;
     if (callback === undefined) return `The events were delivered as ${sent.map(({ name }) => name).join(', then ')}`;
     const webhook = `The webhook ${callback.route}, which ${cause?.name} causes,`;
     if (cause?.holdAt === undefined) return `${webhook} was delivered ${delivery === 'late' ? 'after the next one' : delivery}`;
-    return `${webhook} came before ${cause.name} had ${cause.holdsReply === true ? 'the reply to' : 'sent'} ${shownMessage(experiment, cause.holdAt)}`;
+    return `${webhook} came before ${cause.name} had ${cause.holdsReply === true ? 'the reply to' : 'sent'} ${shownMessage(planned, cause.holdAt)}`;
   },
 };

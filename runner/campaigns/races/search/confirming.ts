@@ -2,17 +2,17 @@
 import { canonical } from '../../../../src/core/trace.js';
 import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
-import { groupedBy, isWithin, unique } from '../../../../src/races/judge/paths.js';
 import { withLearned } from '../../../../src/races/judge/learning.js';
+import { groupedBy, isWithin, unique } from '../../../../src/races/judge/paths.js';
 import { type Baseline, consultedBy } from '../../../../src/races/observation.js';
 import { planFor } from '../../../../src/races/plan.js';
 import { isRead } from '../../../../src/races/sources.js';
-import { type Attempt, type Experiment, levelOf } from '../../../../src/races/trials/experiment.js';
 import { serialsOf } from '../../../../src/races/trials/lookup.js';
+import { levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { type Findings, type Found, sidesOf, wrongSourcesOf } from '../findings.js';
 import type { Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
-import { assessedBy, type Knowledge, Trying, unassessed } from './trying.js';
+import { assessedBy, type Knowledge, TrialRunner, unassessed } from './trial-runner.js';
 
 /** Serial runs that an objection must survive, over all orders: if another seed repeats it, and if none does. */
 const SAMPLES = { repeated: 12, rare: 48 };
@@ -21,13 +21,13 @@ const SAMPLES = { repeated: 12, rare: 48 };
 const COSTLY_FACTOR = 6;
 
 /** The entries of `bestEffort` with which an error would pass: those of one source, and rather of one that nothing reads. */
-function declarationFor(attempt: Attempt, baselines: readonly Baseline[], comparer: Comparer): readonly string[] | undefined {
-  const { objection, experiment } = attempt;
+function declarationFor(result: TrialResult, baselines: readonly Baseline[], comparer: Comparer): readonly string[] | undefined {
+  const { objection, planned } = result;
   if (objection?.problem.level !== 'error' && objection?.problem.isDeclarable !== true) return undefined;
-  const changes = sidesOf(attempt, comparer).map(({ own, serial }) =>
+  const changes = sidesOf(result, comparer).map(({ own, serial }) =>
     changesBetween(serial, own, comparer).filter(({ source }) => !isRead(source)),
   );
-  const consulted = consultedBy(experiment.profiles.flatMap(({ result }) => result.messages));
+  const consulted = consultedBy(planned.profiles.flatMap((profile) => profile.result.messages));
   const weightOf = (change: Change): number => 2 * Number(consulted.has(change.source)) + Number(change.path !== change.source);
   const bySource = groupedBy(
     changes.flat().sort((a, b) => weightOf(a) - weightOf(b)),
@@ -37,7 +37,7 @@ function declarationFor(attempt: Attempt, baselines: readonly Baseline[], compar
   const { rules } = comparer;
   const accepts = (paths: readonly string[]): boolean => {
     const declared = new Comparer({ ...rules, bestEffort: [...(rules.bestEffort ?? []), ...paths] });
-    const rest = assessedBy(attempt, baselines, declared).objection?.problem;
+    const rest = assessedBy(result, baselines, declared).objection?.problem;
     return rest?.level !== 'error' && rest !== objection.problem;
   };
   const outermost = (some: readonly Change[]): readonly string[] =>
@@ -58,18 +58,18 @@ export class Confirming {
     this.#onFinding = onFinding;
   }
 
-  get #trying(): Trying {
-    return new Trying(this.#lane, this.knowledge);
+  get #runner(): TrialRunner {
+    return new TrialRunner(this.#lane, this.knowledge);
   }
 
   /** An error is confirmed now, and a warning is kept for the end. */
-  async consider(suspicion: Attempt): Promise<void> {
-    const current = await this.#trying.assess(suspicion);
+  async consider(suspicion: TrialResult): Promise<void> {
+    const current = await this.#runner.assess(suspicion);
     if (levelOf(current) !== undefined && this.#findings.isNewError(current, this.knowledge.comparer)) await this.confirm(current);
   }
 
-  async confirm(suspicion: Attempt): Promise<void> {
-    if (!this.#isDue(await this.#trying.assess(suspicion))) return;
+  async confirm(suspicion: TrialResult): Promise<void> {
+    if (!this.#isDue(await this.#runner.assess(suspicion))) return;
     const before = this.knowledge;
     const sampled = await this.#lane.checked(() => {
       this.knowledge = before;
@@ -78,57 +78,57 @@ export class Confirming {
     if (this.#isDue(sampled)) await this.#record(sampled);
   }
 
-  #isDue(attempt: Attempt): boolean {
-    return levelOf(attempt) !== undefined && this.#findings.isDue(attempt, this.knowledge.comparer);
+  #isDue(result: TrialResult): boolean {
+    return levelOf(result) !== undefined && this.#findings.isDue(result, this.knowledge.comparer);
   }
 
   /** Repeats the serial orders, to learn what rarely varies. */
-  async #afterSamples(suspicion: Attempt): Promise<Attempt> {
+  async #afterSamples(suspicion: TrialResult): Promise<TrialResult> {
     await this.#sample(suspicion, SAMPLES.repeated);
-    const sampled = await this.#trying.assess(suspicion);
+    const sampled = await this.#runner.assess(suspicion);
     if (levelOf(sampled) === undefined) return sampled;
 
-    const other = { ...suspicion.experiment, nth: 1 };
-    const repetition = unassessed(other, await this.#trying.play(other));
-    if (levelOf(await this.#trying.assess(repetition)) !== undefined) return sampled;
+    const other = { ...suspicion.planned, nth: 1 };
+    const repetition = unassessed(other, await this.#runner.play(other));
+    if (levelOf(await this.#runner.assess(repetition)) !== undefined) return sampled;
     // A value that is rarer than the samples would hardly come again.
     await this.#sample(suspicion, SAMPLES.rare);
-    return this.#trying.assess(suspicion);
+    return this.#runner.assess(suspicion);
   }
 
-  async #sample({ experiment, isCold }: Attempt, count: number): Promise<void> {
-    const { usual } = serialsOf(experiment.trial, this.knowledge.habits);
+  async #sample({ planned, isCold }: TrialResult, count: number): Promise<void> {
+    const { usual } = serialsOf(planned.trial, this.knowledge.habits);
     const samples = new Map(this.knowledge.samples);
     const total = usual.some(({ isBaseline }) => isBaseline) ? count / COSTLY_FACTOR : count;
     for (const key of usual.map(canonical)) samples.set(key, Math.max(2, Math.ceil(total / usual.length), samples.get(key) ?? 0));
     this.knowledge = { ...this.knowledge, samples };
 
-    const groups = (await this.#trying.baselines(usual, isCold ? usual : [])).map(({ outcomes }) => outcomes);
+    const groups = (await this.#runner.baselines(usual, isCold ? usual : [])).map(({ outcomes }) => outcomes);
     this.knowledge = { ...this.knowledge, comparer: new Comparer(withLearned(this.knowledge.comparer.rules, groups)) };
   }
 
-  async #record(suspicion: Attempt): Promise<void> {
-    const { experiment, objection } = suspicion;
+  async #record(suspicion: TrialResult): Promise<void> {
+    const { planned, objection } = suspicion;
     const { comparer, habits } = this.knowledge;
-    const { usual, all } = serialsOf(experiment.trial, habits);
+    const { usual, all } = serialsOf(planned.trial, habits);
     // The report shows these, and a replay must show the same.
     const shown = [...usual, ...(objection?.withoutRejected ?? []).map(({ serial }) => serial)];
-    const baselines = await this.#trying.baselines(all, shown);
+    const baselines = await this.#runner.baselines(all, shown);
     await this.#lane.rest();
 
     const { runs } = this.#lane;
-    const run = runs.caseOf({ ...planFor(experiment.trial, habits), rules: comparer.rules }, 0, experiment.faults);
+    const run = runs.caseOf({ ...planFor(planned.trial, habits), rules: comparer.rules }, 0, planned.faults);
     const recorded = await runs.run({ run, baselines, sources: wrongSourcesOf(suspicion, comparer) });
     const isAssessed = suspicion.isCold || (recorded.observation !== undefined && recorded.run.verdict !== 'pass');
     const cold = suspicion.isCold ? suspicion : assessedBy({ ...suspicion, observation: recorded.observation }, baselines, comparer);
-    if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.#pursueCold(experiment);
+    if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.#runCold(planned);
     if (!this.#isDue(cold)) return;
     await this.#onFinding(this.#findings.add(cold, recorded, comparer, declarationFor(cold, baselines, comparer)));
   }
 
   /** The memory of the running app has played a part, so its result says nothing. */
-  async #pursueCold(experiment: Experiment): Promise<void> {
-    const { suspicions } = await this.#trying.pursue({ ...experiment, isCold: true });
+  async #runCold(planned: PlannedTrial): Promise<void> {
+    const { suspicions } = await this.#runner.run({ ...planned, isCold: true });
     for (const suspicion of suspicions) await this.consider(suspicion);
   }
 }

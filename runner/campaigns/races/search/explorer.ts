@@ -9,12 +9,13 @@ import type { Profile } from '../../../../src/races/profile.js';
 import { isMultiplexed } from '../../../../src/races/stores/lookup.js';
 import { likeliestOfEachRoute } from '../../../../src/races/trials/concurrent/likelihood.js';
 import { interleavings } from '../../../../src/races/trials/concurrent/pairs.js';
-import { type Attempt, type Experiment, levelOf, type Planning } from '../../../../src/races/trials/experiment.js';
 import { FIRST_RACES, ROUNDS } from '../../../../src/races/trials/lookup.js';
+import { levelOf, type PlannedTrial, type Planning, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import type { Round } from '../../../../src/races/trials/trial-kind.js';
 import { randomOf } from '../../../../src/sim/random.js';
 import { Findings, type Found, singleInstanceFirst } from '../findings.js';
-import { EVERY_REQUEST, Lane } from '../running/lane.js';
+import { EVERY_REQUEST } from '../running/app-memory.js';
+import { Lane } from '../running/lane.js';
 import type { Runs } from '../running/runs.js';
 import type { Share } from '../sharing/share.js';
 import { type Basics, basicsOf } from '../study/basics.js';
@@ -22,13 +23,13 @@ import { hasEffects, study, type Study } from '../study/study.js';
 import type { Alone } from '../study/studying.js';
 import { Confirming } from './confirming.js';
 import { type Explored, Tally } from './tally.js';
-import { type Knowledge, type Pursued, Trying } from './trying.js';
+import { type Knowledge, TrialRunner, type TrialSummary } from './trial-runner.js';
 
 /** The requests that are raced before the others are studied, the trials of each, and the GETs that show their state. */
 const PREVIEW = { requests: 3, trials: 6, reads: 2 };
-/** Experiments between two checks of the app's memory, and so before their findings are printed. */
+/** Trials between two checks of the app's memory, and so before their findings are printed. */
 const BATCH_SIZE = 16;
-/** Beyond so many experiments, each such part of a round has a running service of its own, in parallel with the others. */
+/** Beyond so many trials, each such part of a round has a running service of its own, in parallel with the others. */
 const LANE_SIZE = 8 * BATCH_SIZE;
 /** For the estimate of a study. */
 const RUNS_PER_REQUEST = 12;
@@ -58,7 +59,7 @@ export function chunksOf<T>(items: readonly T[], size: number): readonly (readon
   return Array.from({ length: Math.ceil(items.length / size) }, (_, nth) => items.slice(nth * size, (nth + 1) * size));
 }
 
-const pairOf = ({ profiles }: Experiment): string => JSON.stringify(unique(profiles.map(({ name }) => name)));
+const pairOf = ({ profiles }: PlannedTrial): string => JSON.stringify(unique(profiles.map(({ name }) => name)));
 
 /** Every run sends these GETs, so a first look takes few: those that fill caches, and the first that read what the request writes. */
 function readsFor({ result }: Alone, gets: readonly Alone[]): readonly string[] {
@@ -67,9 +68,9 @@ function readsFor({ result }: Alone, gets: readonly Alone[]): readonly string[] 
   return gets.filter((get) => hasEffects(get) || closest.includes(get)).map(({ request }) => request.name);
 }
 
-export function pursueAll(lane: Lane, knowledge: Knowledge, batch: readonly Experiment[]): Promise<readonly Pursued[]> {
-  const trying = new Trying(lane, knowledge);
-  return lane.checked(() => Promise.all(batch.map((experiment) => trying.pursue(experiment))));
+export function runAll(lane: Lane, knowledge: Knowledge, batch: readonly PlannedTrial[]): Promise<readonly TrialSummary[]> {
+  const runner = new TrialRunner(lane, knowledge);
+  return lane.checked(() => Promise.all(batch.map((planned) => runner.run(planned))));
 }
 
 export class Explorer {
@@ -77,9 +78,9 @@ export class Explorer {
   readonly #lane: Lane;
   readonly #options: ExplorerOptions;
   readonly #tally = new Tally();
-  readonly #leads: Experiment[] = [];
+  readonly #leads: PlannedTrial[] = [];
   readonly #ofPreview = new Tally();
-  readonly #unconfirmed = new Set<Attempt>();
+  readonly #unconfirmed = new Set<TrialResult>();
   #previewed: Study | undefined;
   #requests: number | undefined;
   #study: Study | undefined;
@@ -91,7 +92,7 @@ export class Explorer {
     this.#lane = new Lane(runs);
     this.#options = options;
     this.findings.observer = options.share?.observer;
-    if (options.isCold) this.#lane.makeCold(EVERY_REQUEST, 'of --cold');
+    if (options.isCold) this.#lane.memory.makeCold(EVERY_REQUEST, 'of --cold');
   }
 
   get progress(): SearchProgress {
@@ -132,7 +133,7 @@ export class Explorer {
     const tally = this.#study === undefined ? this.#ofPreview : this.#tally;
     const explored = tally.report(this.#lane, this.#study ?? this.#previewed, this.#confirming?.knowledge.comparer.rules);
     const suspects = unique(
-      [...this.#unconfirmed, ...this.findings.waiting].flatMap(({ experiment }) => experiment.profiles.map(({ name }) => name)),
+      [...this.#unconfirmed, ...this.findings.waiting].flatMap(({ planned }) => planned.profiles.map(({ name }) => name)),
     );
     const unconfirmed = suspects.length === 0 ? [] : [`the confirmation of suspicions about ${suspects.join(', ')}`];
     return { ...explored, notTried: [...explored.notTried, ...unconfirmed] };
@@ -154,18 +155,18 @@ export class Explorer {
       this.#ofPreview.count('pairs', 1);
       const suspicion = await this.#firstError(known.profiles[0] as Profile, confirming.knowledge);
       const needsRecords = suspicion?.observation?.results.some(isRejected) === true;
-      if (suspicion?.experiment.trial.instances === 1 && !needsRecords) await confirming.consider(suspicion);
+      if (suspicion?.planned.trial.instances === 1 && !needsRecords) await confirming.consider(suspicion);
       if (this.findings.all.length > 0) return;
     }
   }
 
-  async #firstError(profile: Profile, known: Knowledge): Promise<Attempt | undefined> {
+  async #firstError(profile: Profile, known: Knowledge): Promise<TrialResult | undefined> {
     // A second instance costs a start. It is worth that if a hold also stops the other request, on a connection that both use.
     const knowledge: Knowledge = profile.touches.some(isMultiplexed) ? known : { ...known, instances: 1 };
-    for (const experiment of interleavings(profile, profile).slice(0, PREVIEW.trials)) {
-      const pursued = await new Trying(this.#lane, knowledge).pursue(experiment);
-      this.#ofPreview.add(pursued);
-      const error = pursued.suspicions.find((one) => levelOf(one) === 'error');
+    for (const planned of interleavings(profile, profile).slice(0, PREVIEW.trials)) {
+      const summary = await new TrialRunner(this.#lane, knowledge).run(planned);
+      this.#ofPreview.add(summary);
+      const error = summary.suspicions.find((one) => levelOf(one) === 'error');
       if (error !== undefined) return error;
     }
     return undefined;
@@ -175,9 +176,12 @@ export class Explorer {
     const { skip } = whole.survey.options;
     if (skip.length > 0) this.#tally.notTried.add(`${skip.join(', ')}, because of 'skip'`);
     const rounds = ROUNDS.map((round) => (skip.includes(round.option ?? '') ? { ...round, option: undefined, plan: () => [] } : round));
-    const plan = async (round: Round, observe: Planning['observe']): Promise<{ experiments: readonly Experiment[]; notes: Pursued }> => {
-      const notes: Pursued = { suspicions: [], counts: [], untested: [], excuses: [], leads: [], notTried: [] };
-      const experiments = await round.plan({
+    const plan = async (
+      round: Round,
+      observe: Planning['observe'],
+    ): Promise<{ plannedTrials: readonly PlannedTrial[]; notes: TrialSummary }> => {
+      const notes: TrialSummary = { suspicions: [], counts: [], untested: [], excuses: [], leads: [], notTried: [] };
+      const plannedTrials = await round.plan({
         ...whole,
         leads: this.#leads,
         triples: this.#options.triples,
@@ -186,22 +190,24 @@ export class Explorer {
         count: (name, added) => void notes.counts.push(...Array<string>(added).fill(name)),
         notTried: (what) => void notes.notTried.push(what),
       });
-      return { experiments, notes };
+      return { plannedTrials, notes };
     };
     const { share } = this.#options;
-    const sizes = await Promise.all(rounds.map(async (round) => (await plan(round, () => Promise.resolve(undefined))).experiments.length));
+    const sizes = await Promise.all(
+      rounds.map(async (round) => (await plan(round, () => Promise.resolve(undefined))).plannedTrials.length),
+    );
     const estimates = sizes.map((size) => Math.ceil(size * (share?.fraction ?? 1)));
     this.#total = estimates.reduce((sum, count) => sum + count, 0);
 
     for (const [at, round] of rounds.entries()) {
-      const trying = new Trying(this.#lane, confirming.knowledge);
-      const { experiments, notes } = await this.#lane.checked(() =>
-        plan(round, async (trial) => (await trying.play({ trial })).observation),
+      const runner = new TrialRunner(this.#lane, confirming.knowledge);
+      const { plannedTrials, notes } = await this.#lane.checked(() =>
+        plan(round, async (trial) => (await runner.play({ trial })).observation),
       );
       this.#tally.add(notes);
       const doneBefore = this.#done;
       const state = { lane: this.#lane, study: whole, knowledge: confirming.knowledge };
-      const own = (await share?.select({ ...state, nth: at, experiments, onPassed: (pursued) => this.#count(pursued) })) ?? experiments;
+      const own = (await share?.select({ ...state, nth: at, plannedTrials, onPassed: (summary) => this.#count(summary) })) ?? plannedTrials;
       this.#total += this.#done - doneBefore + own.length - (estimates[at] ?? 0);
       this.findings.round = at;
       await this.#round(own, confirming);
@@ -209,25 +215,25 @@ export class Explorer {
     }
   }
 
-  #count(pursued: Pursued, isBorrowed = false): void {
+  #count(summary: TrialSummary, isBorrowed = false): void {
     this.#done++;
-    if (!isBorrowed) this.#tally.add(pursued);
+    if (!isBorrowed) this.#tally.add(summary);
   }
 
-  async #round(experiments: readonly Experiment[], confirming: Confirming): Promise<void> {
-    const lastOfPair = new Map(experiments.map((experiment) => [pairOf(experiment), experiment]));
-    const waiting = new Map<string, readonly Attempt[]>();
+  async #round(plannedTrials: readonly PlannedTrial[], confirming: Confirming): Promise<void> {
+    const lastOfPair = new Map(plannedTrials.map((planned) => [pairOf(planned), planned]));
+    const waiting = new Map<string, readonly TrialResult[]>();
     let at = 0;
-    for await (const pursued of this.#results(experiments, confirming)) {
-      const experiment = experiments[at++] as Experiment;
-      this.#options.share?.onResult?.(experiment, pursued);
-      this.#count(pursued, this.#options.share?.isBorrowed?.(experiment));
-      this.#leads.push(...pursued.leads);
+    for await (const summary of this.#results(plannedTrials, confirming)) {
+      const planned = plannedTrials[at++] as PlannedTrial;
+      this.#options.share?.onResult?.(planned, summary);
+      this.#count(summary, this.#options.share?.isBorrowed?.(planned));
+      this.#leads.push(...summary.leads);
 
       // A suspicion on two instances waits for the rest of its pair, which may show the same on one.
-      const pair = pairOf(experiment);
-      const suspicions = [...(waiting.get(pair) ?? []), ...pursued.suspicions];
-      const waits = lastOfPair.get(pair) !== experiment && suspicions.some((one) => one.experiment.trial.instances === 2);
+      const pair = pairOf(planned);
+      const suspicions = [...(waiting.get(pair) ?? []), ...summary.suspicions];
+      const waits = lastOfPair.get(pair) !== planned && suspicions.some((one) => one.planned.trial.instances === 2);
       waiting.set(pair, waits ? suspicions : []);
       for (const suspicion of suspicions) this.#unconfirmed.add(suspicion);
       if (waits) continue;
@@ -238,16 +244,16 @@ export class Explorer {
     }
   }
 
-  /** In the order of the experiments. */
-  async *#results(experiments: readonly Experiment[], confirming: Confirming): AsyncGenerator<Pursued> {
-    const [own = [], ...parts] = chunksOf(experiments, LANE_SIZE);
+  /** In the order of the trials. */
+  async *#results(plannedTrials: readonly PlannedTrial[], confirming: Confirming): AsyncGenerator<TrialSummary> {
+    const [own = [], ...parts] = chunksOf(plannedTrials, LANE_SIZE);
     const { knowledge } = confirming;
     const atStart = new Lane(this.#lane.runs).learnFrom(this.#lane);
-    const running: Promise<{ lane: Lane; results: readonly Pursued[] }>[] = [];
-    const inOwnLane = async (part: readonly Experiment[]): (typeof running)[number] => {
+    const running: Promise<{ lane: Lane; results: readonly TrialSummary[] }>[] = [];
+    const inOwnLane = async (part: readonly PlannedTrial[]): (typeof running)[number] => {
       const lane = new Lane(atStart.runs).learnFrom(atStart);
-      const results: Pursued[] = [];
-      for (const batch of chunksOf(part, BATCH_SIZE)) results.push(...(await pursueAll(lane, knowledge, batch)));
+      const results: TrialSummary[] = [];
+      for (const batch of chunksOf(part, BATCH_SIZE)) results.push(...(await runAll(lane, knowledge, batch)));
       await lane.rest();
       return { lane, results };
     };
@@ -258,7 +264,7 @@ export class Explorer {
     };
 
     fillUpTo(this.#options.workers - 1);
-    for (const batch of chunksOf(own, BATCH_SIZE)) yield* await pursueAll(this.#lane, confirming.knowledge, batch);
+    for (const batch of chunksOf(own, BATCH_SIZE)) yield* await runAll(this.#lane, confirming.knowledge, batch);
     while (running.length + parts.length > 0) {
       await this.#lane.rest();
       fillUpTo(this.#options.workers);

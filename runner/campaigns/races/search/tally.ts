@@ -4,11 +4,12 @@ import type { Caveat } from '../../../../src/core/run.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
 import { kindOf } from '../../../../src/races/sources.js';
-import { counterNamed } from '../../../../src/races/stores/mongodb/counters.js';
+import { labelOfCounter } from '../../../../src/races/stores/lookup.js';
 import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
-import { EVERY_REQUEST, type Lane } from '../running/lane.js';
+import { EVERY_REQUEST } from '../running/app-memory.js';
+import type { Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
-import type { Pursued } from './trying.js';
+import type { TrialSummary } from './trial-runner.js';
 
 export type Explored = Pick<RacesReport, 'tried' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
 
@@ -20,7 +21,7 @@ function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmat
     ...ignored.filter((path) => !unmatched.includes(path)),
     ...skipped.map(({ what }) => what),
     ...messages.filter(({ leavesNoState }) => leavesNoState === true).map(({ text }) => text),
-    ...habits.counters.map((counter) => (counterNamed(counter) === undefined ? `redis ${counter}` : counter)),
+    ...habits.counters.map(labelOfCounter),
     ...volatile.filter((path) => !names.includes(path) && kindOf(path) !== 'response'),
     ...(times?.jittered ?? []).map((path) => `${path} (within a day)`),
     ...records.filter((path) => !ignored.includes(path)).map((path) => `${path} (after a rejection or interruption)`),
@@ -28,7 +29,7 @@ function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmat
   return [...new Set(all)];
 }
 
-function notesOnSpeed({ cold }: Lane): readonly string[] {
+function notesOnSpeed({ memory: { cold } }: Lane): readonly string[] {
   const all = cold.get(EVERY_REQUEST);
   if (all !== undefined) return [`Every trial starts the app again, because ${all}`];
   const byReason = groupedBy([...cold.keys()], (name) => cold.get(name) ?? '');
@@ -48,7 +49,7 @@ export class Tally {
     counts[name] = (counts[name] ?? 0) + added;
   }
 
-  add({ counts, untested, excuses, notTried }: Pursued): void {
+  add({ counts, untested, excuses, notTried }: TrialSummary): void {
     for (const name of counts) this.count(name, 1);
     for (const name of untested) this.#untested.set(name, (this.#untested.get(name) ?? 0) + 1);
     for (const what of notTried) this.notTried.add(what);

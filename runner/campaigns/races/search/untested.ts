@@ -2,13 +2,13 @@
 import { isRejected, statusOf } from '../../../../src/races/judge/statuses.js';
 import type { Result } from '../../../../src/races/observation.js';
 import type { Played } from '../../../../src/races/service/playing.js';
-import type { Experiment } from '../../../../src/races/trials/experiment.js';
+import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
 
 const hasWorked = ({ messages, durationMs }: Result): boolean => messages.some(({ isStep, atMs }) => isStep && atMs < durationMs);
 
 /** Completes "some trials of REQUEST, because". Undefined if the trial has tested what it was planned for. */
 export function whyUntested(
-  { profiles }: Experiment,
+  { profiles }: PlannedTrial,
   { observation, hasMissed }: Pick<Played, 'observation' | 'hasMissed'>,
 ): string | undefined {
   if (observation?.hasTimedOut === true) return 'a timeout of the app ended a request during its hold';

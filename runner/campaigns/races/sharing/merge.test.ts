@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Experiment } from '../../../../src/races/trials/experiment.js';
+import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
 import { mergedFindings } from './merge.js';
 import type { Sighting, StoredShard } from './shard-file.js';
 import { byTurn, Turns } from './turns.js';
@@ -40,8 +40,8 @@ test('ids are numbered again', () => {
 });
 
 test("the repetitions of a shard's leads come first, and do not move other trials", () => {
-  const lead = { trial: { sent: [{ name: 'a' }] } } as unknown as Experiment;
-  const other = { trial: { sent: [{ name: 'b' }] } } as unknown as Experiment;
+  const lead = { trial: { sent: [{ name: 'a' }] } } as unknown as PlannedTrial;
+  const other = { trial: { sent: [{ name: 'b' }] } } as unknown as PlannedTrial;
   const turns = new Turns();
   turns.noteLeads([lead], [0, 1, 7]);
   const [first = [], second = []] = turns.of(4, [lead, other]).values();

@@ -4,16 +4,16 @@
  */
 import { z } from 'zod';
 import { storedData } from '../../../../reports/credentials.js';
-import type { Experiment } from '../../../../src/races/trials/experiment.js';
+import { restored } from '../../../../src/core/secrets/references.js';
+import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
 import { expiryAfter } from '../../shared-storm/header.js';
 import { type QueuePlace, RedisQueue, type Task, type Wording } from '../../shared-storm/redis-queue.js';
 import { keyOf } from '../findings.js';
 import { Lane } from '../running/lane.js';
-import { chunksOf, pursueAll } from '../search/explorer.js';
-import type { Pursued } from '../search/trying.js';
+import { chunksOf, runAll } from '../search/explorer.js';
+import type { TrialSummary } from '../search/trial-runner.js';
 import { behaviorOf, digestOfData, firstDifference, type Identity, SAME_SEARCH } from './identity.js';
 import type { PlannedRound, Share } from './share.js';
-import { restored } from '../../../../src/core/secrets/references.js';
 
 /** Each batch ends with a check of the app's memory, and a lost one is played again. */
 const BATCH_SIZE = 8;
@@ -40,7 +40,7 @@ const PASSED = z.object({
 });
 const ENTRY = z.strictObject({
   batch: z.string(),
-  /** For each experiment. Null for one that every machine must play. */
+  /** For each trial. Null for one that every machine must play. */
   results: z.array(PASSED.nullable()),
   caveats: z.array(z.object({ id: z.string(), text: z.string() })),
   /** Digests of the patterns of `ignore` and `bestEffort` that its machine has not seen match. */
@@ -49,9 +49,9 @@ const ENTRY = z.strictObject({
 
 type Entry = z.infer<typeof ENTRY>;
 /** By the names of their jobs. */
-type Batches = ReadonlyMap<string, readonly Experiment[]>;
+type Batches = ReadonlyMap<string, readonly PlannedTrial[]>;
 
-const passedOf = ({ suspicions, leads, ...passed }: Pursued): Entry['results'][number] =>
+const passedOf = ({ suspicions, leads, ...passed }: TrialSummary): Entry['results'][number] =>
   suspicions.length + leads.length > 0 ? null : passed;
 
 export class QueuedSearch implements Share {
@@ -94,10 +94,10 @@ export class QueuedSearch implements Share {
     return this.#queue.lost;
   }
 
-  async select(round: PlannedRound): Promise<readonly Experiment[]> {
+  async select(round: PlannedRound): Promise<readonly PlannedTrial[]> {
     await this.#checkPlan(round);
-    if (round.experiments.length === 0) return [];
-    const batches: Batches = new Map(chunksOf(round.experiments, BATCH_SIZE).map((batch, at) => [`batch-${round.nth}-${at}`, batch]));
+    if (round.plannedTrials.length === 0) return [];
+    const batches: Batches = new Map(chunksOf(round.plannedTrials, BATCH_SIZE).map((batch, at) => [`batch-${round.nth}-${at}`, batch]));
     this.#onEntry = (entry) => void (batches.has(entry.batch) && this.#count(entry, round));
     for (const entry of this.#entries.values()) this.#onEntry(entry);
 
@@ -130,8 +130,8 @@ export class QueuedSearch implements Share {
   }
 
   /** A batch is only a number, so it must mean the same trials everywhere. */
-  async #checkPlan({ nth, experiments, study }: PlannedRound): Promise<void> {
-    const own = digestOfData([behaviorOf(study), experiments.map(keyOf)]);
+  async #checkPlan({ nth, plannedTrials, study }: PlannedRound): Promise<void> {
+    const own = digestOfData([behaviorOf(study), plannedTrials.map(keyOf)]);
     const first = await this.#queue.firstValue(`plan-${nth}`, own);
     if (first !== own) throw this.#queue.refuse(`the service behaves differently on another of its machines; ${SAME_SEARCH}`);
   }
@@ -150,7 +150,7 @@ export class QueuedSearch implements Share {
       const batch = job && batches.get(job.name);
       if (job !== undefined && this.#entries.has(job.name)) await queue.end(job);
       else if (job !== undefined && batch !== undefined) {
-        await this.#send(job.name, await pursueAll(lane, round.knowledge, batch), lane);
+        await this.#send(job.name, await runAll(lane, round.knowledge, batch), lane);
         await queue.end(job);
       } else {
         // The job is of a later round, or others have all the batches.
@@ -163,8 +163,8 @@ export class QueuedSearch implements Share {
     await lane.rest();
   }
 
-  #send(batch: string, pursued: readonly Pursued[], { runs }: Lane): Promise<void> {
-    const { results, caveats } = storedData({ results: pursued.map(passedOf), caveats: [...runs.caveats.all()] });
+  #send(batch: string, summary: readonly TrialSummary[], { runs }: Lane): Promise<void> {
+    const { results, caveats } = storedData({ results: summary.map(passedOf), caveats: [...runs.caveats.all()] });
     return this.#queue.append({ batch, results, caveats, unmatched: runs.ignored.unmatched.map(digestOfData) } satisfies Entry);
   }
 }

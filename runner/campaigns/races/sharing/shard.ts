@@ -3,10 +3,10 @@
  * because of them. So each shard also *borrows* the trials of the requests that have an accepted finding.
  */
 import { masked } from '../../../../reports/credentials.js';
-import type { Experiment } from '../../../../src/races/trials/experiment.js';
+import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
 import type { Searched } from '../report-of.js';
 import type { Reporting } from '../reporting.js';
-import type { Pursued } from '../search/trying.js';
+import type { TrialSummary } from '../search/trial-runner.js';
 import { behaviorOf, type Identity } from './identity.js';
 import { type StoredShard, writeShard } from './shard-file.js';
 import type { PlannedRound, SearchState, Share } from './share.js';
@@ -21,7 +21,7 @@ export class Shard implements Share {
   readonly #number: ShardNumber;
   readonly #reporting: Reporting;
   readonly #turns = new Turns();
-  #turnsOfRound: ReadonlyMap<Experiment, Turn> = new Map();
+  #turnsOfRound: ReadonlyMap<PlannedTrial, Turn> = new Map();
   #identity: Identity;
   #requests: readonly string[] = [];
 
@@ -32,27 +32,27 @@ export class Shard implements Share {
     this.#reporting = reporting;
   }
 
-  select({ nth, experiments, study }: PlannedRound): readonly Experiment[] {
+  select({ nth, plannedTrials, study }: PlannedRound): readonly PlannedTrial[] {
     this.#requests = study.profiles.map(({ name }) => name);
     this.#identity = { ...this.#identity, "the service's behavior": behaviorOf(study) };
-    this.#turnsOfRound = this.#turns.of(nth, experiments);
+    this.#turnsOfRound = this.#turns.of(nth, plannedTrials);
 
     const accepted = [...this.#reporting.accepted.keys()].map((id) => id.replace(/^[^/]*\/|#\d+$/g, ''));
     const hasAccepted = (name: string): boolean => accepted.includes(name) || accepted.includes(masked(name));
-    const isPlayed = (one: Experiment): boolean => !this.isBorrowed(one) || one.profiles.some(({ name }) => hasAccepted(name));
-    const foreign = experiments.filter((one) => !isPlayed(one));
+    const isPlayed = (one: PlannedTrial): boolean => !this.isBorrowed(one) || one.profiles.some(({ name }) => hasAccepted(name));
+    const foreign = plannedTrials.filter((one) => !isPlayed(one));
     for (const { route } of foreign.flatMap(({ profiles }) => profiles)) this.observer.foreignRoutes.add(route);
-    return experiments.filter(isPlayed);
+    return plannedTrials.filter(isPlayed);
   }
 
-  isBorrowed({ profiles }: Experiment): boolean {
+  isBorrowed({ profiles }: PlannedTrial): boolean {
     const places = new Set(profiles.map(({ name }) => this.#requests.indexOf(name)));
     const sum = [...places].reduce((total, place) => total + place, 0);
     return sum % this.#number.of !== this.#number.index - 1;
   }
 
-  onResult(experiment: Experiment, { leads }: Pursued): void {
-    this.observer.turn = this.#turnsOfRound.get(experiment) ?? [];
+  onResult(planned: PlannedTrial, { leads }: TrialSummary): void {
+    this.observer.turn = this.#turnsOfRound.get(planned) ?? [];
     this.#turns.noteLeads(leads, this.observer.turn);
   }
 

@@ -2,10 +2,10 @@
  * Contract of this directory: several machines divide the trials of one search. Each studies the service and plans every round itself, and its
  * share decides which trials it plays. `shard.ts` divides them in advance, and `queued-search.ts` through Redis.
  */
-import type { Experiment } from '../../../../src/races/trials/experiment.js';
+import type { PlannedTrial } from '../../../../src/races/trials/planned-trial.js';
 import type { FindingsObserver } from '../findings.js';
 import type { Lane } from '../running/lane.js';
-import type { Knowledge, Pursued } from '../search/trying.js';
+import type { Knowledge, TrialSummary } from '../search/trial-runner.js';
 import type { Study } from '../study/study.js';
 
 export interface SearchState {
@@ -17,21 +17,21 @@ export interface SearchState {
 export interface PlannedRound extends SearchState {
   /** From 0. */
   readonly nth: number;
-  readonly experiments: readonly Experiment[];
-  /** Counts an experiment that the search need not play, because it has passed elsewhere. */
-  readonly onPassed: (pursued: Pursued) => void;
+  readonly plannedTrials: readonly PlannedTrial[];
+  /** Counts a trial that the search need not play, because it has passed elsewhere. */
+  readonly onPassed: (summary: TrialSummary) => void;
 }
 
 export interface Share {
   /** The part of all trials that its report covers, for estimates. */
   readonly fraction: number;
   readonly observer?: FindingsObserver;
-  /** The experiments that the search must play, in their order. */
-  select(round: PlannedRound): readonly Experiment[] | Promise<readonly Experiment[]>;
-  /** Called before the suspicions of an experiment are considered. */
-  onResult?(experiment: Experiment, pursued: Pursued): void;
-  /** Whether another machine counts this experiment. */
-  isBorrowed?(experiment: Experiment): boolean;
+  /** The trials that the search must play, in their order. */
+  select(round: PlannedRound): readonly PlannedTrial[] | Promise<readonly PlannedTrial[]>;
+  /** Called before the suspicions of a trial are considered. */
+  onResult?(planned: PlannedTrial, summary: TrialSummary): void;
+  /** Whether another machine counts this trial. */
+  isBorrowed?(planned: PlannedTrial): boolean;
   /** Called after the last finding. */
   finish?(state: SearchState): Promise<void>;
 }

@@ -4,7 +4,7 @@
  */
 import { canonical } from '../../../../src/core/trace.js';
 import type { Trial } from '../../../../src/races/trial.js';
-import type { Attempt } from '../../../../src/races/trials/experiment.js';
+import type { TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { Findings, type FindingsObserver, type Found, keyOf, type Likeness, rankOfWarning } from '../findings.js';
 import type { Saved } from '../report-of.js';
 import { Confirming } from '../search/confirming.js';
@@ -17,7 +17,7 @@ interface Noted extends Omit<Sighting, 'cause' | 'confirmed'> {
   cause: Likeness;
   found?: Found;
   /** Only if it may need a spare finding. */
-  suspicion?: Attempt;
+  suspicion?: TrialResult;
 }
 
 const likenessOf = ({ kind, formerKind = kind, scope, level, sources, isRace, routes, otherRoute, site }: Likeness): Likeness => ({
@@ -37,7 +37,7 @@ function covers({ routes, ...earlier }: Likeness, { routes: laterRoutes, ...late
   return canonical(earlier) === canonical(later) && routes.every((route) => laterRoutes.includes(route));
 }
 
-async function confirmedAlone(suspicion: Attempt, { lane, study, knowledge }: SearchState): Promise<Found | undefined> {
+async function confirmedAlone(suspicion: TrialResult, { lane, study, knowledge }: SearchState): Promise<Found | undefined> {
   const findings = new Findings();
   const confirming = new Confirming(lane, study, findings, () => Promise.resolve());
   confirming.knowledge = knowledge;
@@ -47,7 +47,7 @@ async function confirmedAlone(suspicion: Attempt, { lane, study, knowledge }: Se
 }
 
 export class Sightings implements FindingsObserver {
-  /** Of the experiment whose suspicions are being considered. Empty before the first round. */
+  /** Of the trial whose suspicions are being considered. Empty before the first round. */
   turn: Turn = [];
   /** Those of which other shards have played trials so far. */
   readonly foreignRoutes = new Set<string>();
@@ -56,17 +56,17 @@ export class Sightings implements FindingsObserver {
   /** Findings that no other shard can explain. */
   readonly #certain = new Set<Found>();
 
-  onDeferred(warning: Attempt): void {
-    const { trial } = warning.experiment;
+  onDeferred(warning: TrialResult): void {
+    const { trial } = warning.planned;
     if (!this.#turnsOfWarnings.has(trial)) this.#turnsOfWarnings.set(trial, [1 + rankOfWarning(warning), ...this.turn]);
   }
 
-  onExplained(suspicion: Attempt, cause: Likeness, by: Found): void {
+  onExplained(suspicion: TrialResult, cause: Likeness, by: Found): void {
     const noted = this.#note(suspicion, cause);
     if (!this.#certain.has(by)) noted.suspicion = suspicion;
   }
 
-  onAdded(suspicion: Attempt, found: Found): void {
+  onAdded(suspicion: TrialResult, found: Found): void {
     this.#note(suspicion, found.cause).found = found;
     const { routes, otherRoute = [] } = found.cause;
     if (![routes, otherRoute].flat().some((route) => this.foreignRoutes.has(route))) this.#certain.add(found);
@@ -90,12 +90,12 @@ export class Sightings implements FindingsObserver {
     return this.#noted.map(({ found, suspicion: _suspicion, ...sighting }) => ({ ...sighting, confirmed: found && savedOf(found) }));
   }
 
-  #note({ experiment }: Attempt, cause: Likeness): Noted {
+  #note({ planned }: TrialResult, cause: Likeness): Noted {
     // Warnings follow all errors.
-    const turn = this.#turnsOfWarnings.get(experiment.trial) ?? [0, ...this.turn];
+    const turn = this.#turnsOfWarnings.get(planned.trial) ?? [0, ...this.turn];
     const [, round = 0] = turn;
-    const requests = experiment.trial.sent.map(({ name }) => name);
-    const noted = { turn, round, trial: digestOfData(keyOf(experiment)), requests, cause: likenessOf(cause) };
+    const requests = planned.trial.sent.map(({ name }) => name);
+    const noted = { turn, round, trial: digestOfData(keyOf(planned)), requests, cause: likenessOf(cause) };
     this.#noted.push(noted);
     return noted;
   }

@@ -7,8 +7,9 @@ import { changesBetween, isAppended } from '../../../../src/races/judge/changes.
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { isSuccess } from '../../../../src/races/judge/statuses.js';
-import { consultedBy, type RequestFacts, type Survey, type Message } from '../../../../src/races/observation.js';
+import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
 import { isCall } from '../../../../src/races/sources.js';
+import { STORE_KINDS } from '../../../../src/races/stores/index.js';
 import { transientOf } from '../../../../src/races/tolerances/temporary.js';
 import { serialOf } from '../../../../src/races/trial.js';
 import { OPTIONAL_KINDS } from '../../../../src/races/trials/lookup.js';
@@ -58,7 +59,7 @@ async function firstAlone(studying: Studying, request: RequestFacts): Promise<Al
   const warm = await studying.alone(request);
   if (works(warm)) return warm;
   const cold = await studying.alone(request, { isCold: true });
-  if (works(cold)) studying.lane.distrust(request.name);
+  if (works(cold)) studying.lane.memory.distrust(request.name);
   return cold;
 }
 
@@ -76,13 +77,6 @@ async function onlyReads(studying: Studying, one: Alone, base: readonly Fact[], 
     if (isSingleItem) return !isCall(source) && (isAppended(change) || again.includes(source));
     return isAppended(change) && again.includes(source) && !consulted.has(source);
   });
-}
-
-/** Two transactions that both create a collection conflict. That happens only once in production, and here it would hide their race. */
-function missingCollections(requests: readonly Alone[], { collections: present }: Survey): readonly string[] {
-  const creates = ({ session, writes }: Message): boolean => session !== undefined && [...writes].some((one) => !present.includes(one));
-  const creating = requests.flatMap(({ result }) => result.messages).filter(creates);
-  return unique(creating.flatMap(({ collections }) => collections?.writes.map((name) => `${collections.database}.${name}`) ?? []));
 }
 
 /** Throws UsageError if the service does not start, or one of the user's own requests fails alone. @param only names of requests; all if empty */
@@ -111,7 +105,8 @@ export async function basicsOf(lane: Lane, only: readonly string[], onSurvey: (r
   const reads = requests.filter((_one, at) => areReads[at]).map(({ request }) => request.name);
   if (reads.length > READS_MAX)
     notTried.push(`as state, the responses to ${reads.length - READS_MAX} GET requests after the first ${READS_MAX}`);
-  const missing = missingCollections(requests, survey);
+  const messages = requests.flatMap(({ result }) => result.messages);
+  const missing = unique(STORE_KINDS.flatMap((kind) => kind.missingIn?.(messages, survey.collections) ?? []));
   studying.learn({
     allowsPrompt: studying.habits.allowsPrompt && requests.every(({ result, steps }) => isDoneAtResponse(result, steps)),
     reads: reads.slice(0, READS_MAX),

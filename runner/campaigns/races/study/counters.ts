@@ -2,8 +2,8 @@
 import { type Fact, sourcesOf } from '../../../../src/races/facts.js';
 import { changesBetween, isAppended } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
-import { statusOf } from '../../../../src/races/judge/statuses.js';
 import { withLearned } from '../../../../src/races/judge/learning.js';
+import { statusOf } from '../../../../src/races/judge/statuses.js';
 import { consultedBy, type Observation, type Outcome } from '../../../../src/races/observation.js';
 import { isRead } from '../../../../src/races/sources.js';
 import { serialOf } from '../../../../src/races/trial.js';

@@ -2,14 +2,15 @@
 import { joined } from '../../../../src/races/access.js';
 import type { Fact } from '../../../../src/races/facts.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
+import { withLearned } from '../../../../src/races/judge/learning.js';
 import { unique } from '../../../../src/races/judge/paths.js';
 import { statusOf } from '../../../../src/races/judge/statuses.js';
-import { withLearned } from '../../../../src/races/judge/learning.js';
 import { type Outcome, responseFacts } from '../../../../src/races/observation.js';
 import type { Plan } from '../../../../src/races/plan.js';
 import { isRead } from '../../../../src/races/sources.js';
 import { type Serial, serialOf } from '../../../../src/races/trial.js';
-import { EVERY_REQUEST, type Lane, type Reference } from '../running/lane.js';
+import { EVERY_REQUEST, type Reference } from '../running/app-memory.js';
+import type { Lane } from '../running/lane.js';
 import type { Basics } from './basics.js';
 import { type How, Studying } from './studying.js';
 
@@ -56,7 +57,7 @@ async function againstWarm(studying: Studying, whole: Studying, trial: Serial, p
   for (let nth = 0; nth < SEEDS_MAX; nth++) {
     cold.push(await studying.serial(names, { nth, isCold: true, habits: nth === SEEDS_MAX - 1 ? { lateMs: LATE_MS } : {} }));
     const reference = referenceOf(studying.planOf(trial), cold, new Comparer(withLearned(plain.rules, [cold])));
-    const needsMore = studying.lane.doubted.has(subjectOf(trial)) && nth < SEEDS_MAX - 1;
+    const needsMore = studying.lane.memory.doubted.has(subjectOf(trial)) && nth < SEEDS_MAX - 1;
     if (!needsMore && reference.isMetBy(warm)) return { trial, reference, samples: [...cold, warm] };
   }
   return { trial, reference: undefined, samples: cold };
@@ -71,8 +72,8 @@ export interface Fresh {
 
 function adopt(lane: Lane, checked: readonly Checked[], declined: string | undefined): Fresh {
   for (const { trial, reference } of checked) {
-    if (reference === undefined) lane.distrust(subjectOf(trial));
-    else lane.references.set(subjectOf(trial), reference);
+    if (reference === undefined) lane.memory.distrust(subjectOf(trial));
+    else lane.memory.references.set(subjectOf(trial), reference);
   }
   return { samples: checked.map(({ samples }) => samples), declined };
 }

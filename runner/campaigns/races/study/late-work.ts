@@ -16,7 +16,7 @@ import {
 } from '../../../../src/races/observation.js';
 import { repetitionsOf, type Serial, serialOf } from '../../../../src/races/trial.js';
 import { isReadMethod } from '../../../../src/wire/http.js';
-import { EVERY_REQUEST } from '../running/lane.js';
+import { EVERY_REQUEST } from '../running/app-memory.js';
 import { rareJobsOf, sentOnce } from './polling.js';
 import { type Idle, isDoneAtResponse, Studying, writesFileAfterResponse } from './studying.js';
 
@@ -91,7 +91,7 @@ export async function warmedUp(studying: Studying): Promise<Idle> {
     return { ...idle, unprompted: [...first.unprompted, ...idle.unprompted] };
   }
   // It would fall into one of the warm trials.
-  studying.lane.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
+  studying.lane.memory.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
   return first;
 }
 
@@ -191,7 +191,7 @@ export async function awaitLateWork(
   // Otherwise they may be the late work of a request that the setup has sent too.
   if (all.length === 0 && occasional.length > 0) studying.learn(rareJobsOf(occasional));
   // It would fall into a later trial.
-  for (const { name } of all) studying.lane.makeCold(name, 'they leave work to a timer');
+  for (const { name } of all) studying.lane.memory.makeCold(name, 'they leave work to a timer');
   const missed = (): readonly LateWork[] => all.filter(({ settleMs }) => settleMs > studying.habits.settleMs);
   const isFixed = survey.options.settleMs !== undefined;
   if (!isFixed && missed().some(({ settleMs }) => settleMs === LONG_SETTLE_MS)) await tryLongWait(studying, requests, comparer);

@@ -7,10 +7,10 @@ import { type Excuse, factsIn, isAppendOnly, sourcesOf } from '../../../../src/r
 import type { Habits } from '../../../../src/races/habits.js';
 import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
+import { withLearned } from '../../../../src/races/judge/learning.js';
 import { isWithin, unique } from '../../../../src/races/judge/paths.js';
 import type { Allowance, Rules } from '../../../../src/races/judge/rules.js';
 import { isAccepted, isRejected, isSuccess } from '../../../../src/races/judge/statuses.js';
-import { withLearned } from '../../../../src/races/judge/learning.js';
 import {
   consultedBy,
   type Observation,
@@ -31,7 +31,8 @@ import {
 import { cachesOf, isServedFromMemory } from '../../../../src/races/tolerances/caches.js';
 import { rearranged } from '../../../../src/races/tolerances/order.js';
 import { serialOf } from '../../../../src/races/trial.js';
-import { EVERY_REQUEST, type Lane } from '../running/lane.js';
+import { EVERY_REQUEST } from '../running/app-memory.js';
+import type { Lane } from '../running/lane.js';
 import type { Basics } from './basics.js';
 import { leftOut, withoutEffect } from './failing.js';
 import { type Fresh, referenceOf, startFresh } from './fresh.js';
@@ -209,7 +210,8 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   const recording = preview === undefined ? await recordsIn(studying, basics, all, new Comparer({ ...origins, caches })) : [];
   const records = [...(origins.records ?? []), ...recording];
 
-  if (studying.habits.reads.length === 0) lane.references.set(EVERY_REQUEST, referenceOf(studying.planOf(serialOf([])), bases, comparer));
+  if (studying.habits.reads.length === 0)
+    lane.memory.references.set(EVERY_REQUEST, referenceOf(studying.planOf(serialOf([])), bases, comparer));
   const logs = sourcesOf(all.flatMap(({ state }) => state.filter(isAppendOnly))).filter(
     (source) => origins.dataFiles?.includes(source) !== true,
   );

@@ -19,7 +19,8 @@ import { kindOf } from '../../../../src/races/sources.js';
 import { restlessIn } from '../../../../src/races/tolerances/random-values.js';
 import { type Serial, serialOf, type Trial } from '../../../../src/races/trial.js';
 import { SURVEY } from '../../../../src/races/trials/survey.js';
-import type { Answer, Lane, Wanted } from '../running/lane.js';
+import type { Lane } from '../running/lane.js';
+import type { PlannedRun, RunResult } from '../running/planned-run.js';
 import { SETTLE_MS } from './polling.js';
 
 /** Polling seldom meets a request in each of these runs, if the request takes less than this part of its period. */
@@ -40,13 +41,13 @@ export const FIRST_HABITS: Habits = {
   transient: [],
 };
 
-export interface Alone extends Answer {
+export interface Alone extends RunResult {
   readonly request: RequestFacts;
   readonly result: Result;
   readonly state: readonly Fact[];
 }
 
-export interface How extends Partial<Pick<Wanted, 'nth' | 'isCold'>> {
+export interface How extends Partial<Pick<PlannedRun, 'nth' | 'isCold'>> {
   readonly habits?: Partial<Habits>;
 }
 
@@ -60,15 +61,15 @@ export interface Idle {
 }
 
 /** A caveat may name what the simulator has refused, and the app has turned into an error of its own. */
-export function withOutput(message: string, { output, run }: Answer): UsageError {
+export function withOutput(message: string, { output, run }: RunResult): UsageError {
   const caveats = run?.caveats?.map(({ text }) => `Caveat: ${text}`) ?? [];
   const heading = output.length === 0 ? 'The app has printed nothing.' : 'The app has printed:';
   return new UsageError([message, ...caveats, heading, ...output.map((line) => `  ${line}`)].join('\n'));
 }
 
 /** Throws UsageError for a run that did not come to its end. */
-function observationOf(answer: Answer, during: string): Observation {
-  const { observation, mistake, run } = answer;
+function observationOf(played: RunResult, during: string): Observation {
+  const { observation, mistake, run } = played;
   if (run === undefined || (observation !== undefined && run.verdict === 'pass')) return observation as Observation;
   // A reason has its message twice, the second time with a stack.
   const lines = [...new Set((run.reason ?? run.violations[0]?.seen ?? run.pending.join('; ')).split('\n'))];
@@ -76,7 +77,7 @@ function observationOf(answer: Answer, during: string): Observation {
     .filter((line, at) => at === 0 || !lines[0]?.endsWith(line))
     .slice(0, REASON_LINES_MAX)
     .join('\n');
-  throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, answer);
+  throw withOutput(mistake ?? `the service fails ${during}: ${reason}`, played);
 }
 
 export function writesFileAfterResponse(steps: readonly AppStep[]): boolean {
@@ -105,18 +106,18 @@ export class Studying {
     return planFor(trial, { ...this.habits, ...habits });
   }
 
-  run(trial: Trial | Serial, { nth = 0, isCold, habits }: How = {}): Promise<Answer> {
+  run(trial: Trial | Serial, { nth = 0, isCold, habits }: How = {}): Promise<RunResult> {
     return this.lane.play({ plan: sampleOf(this.planOf(trial, habits), nth), nth, isCold });
   }
 
   /** Watches the service without requests. */
   async idle(): Promise<Idle> {
-    const answer = await this.run(SURVEY);
-    const survey = observationOf(answer, 'without any request').survey as Survey;
+    const played = await this.run(SURVEY);
+    const survey = observationOf(played, 'without any request').survey as Survey;
     const restless = restlessIn(survey);
     const comparer = new Comparer({ ...restless, dataFiles: [], ignored: [...restless.ignored, ...survey.options.ignore] });
     const unprompted = survey.messages.filter(({ isStep }) => isStep);
-    return { survey, steps: answer.steps, comparer, unprompted };
+    return { survey, steps: played.steps, comparer, unprompted };
   }
 
   async serial(names: readonly string[], how: How = {}): Promise<Observation> {
@@ -155,8 +156,8 @@ export class Studying {
   }
 
   async alone(request: RequestFacts, how: How = {}): Promise<Alone> {
-    const answer = await this.run(serialOf([request.name]), how);
-    const { results, state } = observationOf(answer, `when it gets ${request.name}`);
-    return { ...answer, request, result: results[0] as Result, state };
+    const played = await this.run(serialOf([request.name]), how);
+    const { results, state } = observationOf(played, `when it gets ${request.name}`);
+    return { ...played, request, result: results[0] as Result, state };
   }
 }

@@ -13,6 +13,7 @@ import type { Habits } from '../../habits.js';
 import { startOfCounter } from '../../id-ranges.js';
 import { PATIENCE_MS } from '../../service/waiting.js';
 import type { Store, StoreKind, StorePlace } from '../store.js';
+import { missingCollections } from './collections.js';
 import { counterNamed } from './counters.js';
 import { type Contents, contentsOf, factOf } from './documents.js';
 import { REMEDIES } from './remedies.js';
@@ -171,5 +172,7 @@ export const mongodbKind: StoreKind = {
   protocol: mongodbProtocol,
   remedies: REMEDIES,
   isNamedIn: (text, source) => !OF_START.test(text) && withoutIds(text).includes(`${source.slice(PREFIX.length).split('/').at(-1)}.`),
+  labelOfCounter: (name) => (counterNamed(name) === undefined ? undefined : name),
+  missingIn: missingCollections,
   open: (host, place) => new MongodbStore(host as Server, place),
 };

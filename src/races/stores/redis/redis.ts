@@ -158,6 +158,8 @@ export const redisKind: StoreKind = {
     race: 'Run the commands of the first request in one MULTI or one Lua script.',
     'partial write': 'Run all writes of the request in one MULTI or one Lua script.',
   },
+  // Any string can be a key.
+  labelOfCounter: (name) => `${keySource('')}${name}`,
   isNamedIn: (text, source) => keySource(text.split(' ')[1] ?? '') === source,
   open: (host) => new RedisStore(host as HostHandle<unknown> & RedisMethods),
 };

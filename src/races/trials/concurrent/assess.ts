@@ -4,7 +4,7 @@ import type { Judge, Match } from '../../judge/judge.js';
 import { isConflict, isRejected, statusOf } from '../../judge/statuses.js';
 import type { Observation, Outcome } from '../../observation.js';
 import { inTurn, type Sent, type Serial, type Trial } from '../../trial.js';
-import type { Assessment, Problem } from '../experiment.js';
+import type { Assessment, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
 
 const label = 'at the same time';

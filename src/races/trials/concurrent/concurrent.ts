@@ -2,7 +2,7 @@
 import { isConflict, statusOf } from '../../judge/statuses.js';
 import type { Result } from '../../observation.js';
 import type { Sent, Trial } from '../../trial.js';
-import { type Attempt, type Experiment, levelOf, shownMessage } from '../experiment.js';
+import { levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { assessRace, RACE_PROBLEMS, serialOrders } from './assess.js';
 import { diagnoseRace } from './diagnose.js';
@@ -10,7 +10,7 @@ import type { Race } from './pairs.js';
 import { type Concurrent, CONCURRENT, isOverlapping, playConcurrent } from './play.js';
 import { RACE_ROUNDS } from './rounds.js';
 
-function isRejectedDuringHold({ experiment: { trial }, observation }: Attempt): boolean {
+function isRejectedDuringHold({ planned: { trial }, observation }: TrialResult): boolean {
   if (observation === undefined || observation.isBlockedInApp === true || trial.sent[0]?.holdAt === undefined) return false;
   const [held, other] = observation.results.map(isConflict);
   return held === false && other === true;
@@ -22,7 +22,7 @@ const firstStepOf = (result: Result | undefined): string | undefined => result?.
  * A second instance sends the same messages, unless the first has kept a request from sending them: by a lock in memory, a shared connection,
  * or a rejection. One request twice at the same moment is always tried on two.
  */
-function needsSecondInstance({ experiment: { trial, profiles, isCold }, observation }: Attempt): boolean {
+function needsSecondInstance({ planned: { trial, profiles, isCold }, observation }: TrialResult): boolean {
   const [first, second, third] = trial.sent;
   if (trial.instances === 2 || third !== undefined || second?.holdAt !== undefined) return false;
   if (first?.holdAt === undefined) return isCold !== true && first?.name === second?.name && second?.afterMs === undefined;
@@ -37,7 +37,7 @@ function needsSecondInstance({ experiment: { trial, profiles, isCold }, observat
 }
 
 /** The same, with the second request on a second instance. */
-export function onTwoInstances<T extends Trial>({ trial, ...rest }: Experiment<T>): Experiment<T> {
+export function onTwoInstances<T extends Trial>({ trial, ...rest }: PlannedTrial<T>): PlannedTrial<T> {
   const sent = trial.sent.map((one, at): Sent => (at === 1 ? { ...one, isSecond: true } : one));
   return { ...rest, trial: { ...trial, instances: 2, sent } };
 }
@@ -70,15 +70,15 @@ export const concurrentKind: TrialKind<Concurrent> = {
       : { excuses };
   },
 
-  async followUp(attempt, search) {
-    const { experiment } = attempt;
-    if (levelOf(attempt) === 'error') return [attempt];
-    if (experiment.trial.before.length === 0 && isRejectedDuringHold(attempt)) search.lead(experiment);
-    if (!needsSecondInstance(attempt) || !(await search.hasSecondInstance())) return [attempt];
+  async followUp(result, search) {
+    const { planned } = result;
+    if (levelOf(result) === 'error') return [result];
+    if (planned.trial.before.length === 0 && isRejectedDuringHold(result)) search.lead(planned);
+    if (!needsSecondInstance(result) || !(await search.hasSecondInstance())) return [result];
 
-    const onTwo = await search.pursue(onTwoInstances(experiment));
+    const onTwo = await search.run(onTwoInstances(planned));
     // A second warning would say nothing new.
-    return [attempt, ...onTwo.filter((one) => levelOf(attempt) === undefined || levelOf(one) === 'error')];
+    return [result, ...onTwo.filter((one) => levelOf(result) === undefined || levelOf(one) === 'error')];
   },
 
   diagnose: diagnoseRace,

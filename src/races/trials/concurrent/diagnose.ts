@@ -6,7 +6,7 @@ import type { Message, Outcome } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
 import { isCall, isKept, isRead, kindOf } from '../../sources.js';
 import { isNamed, type Trial } from '../../trial.js';
-import type { Diagnosis, Objection } from '../experiment.js';
+import type { Diagnosis, Objection } from '../planned-trial.js';
 import { FOR_NO_RESPONSE, FOR_REPEATED_CALL, remedyInStore } from '../remedies.js';
 import { RACE_PROBLEMS } from './assess.js';
 import { isPlainRead, type Race } from './pairs.js';

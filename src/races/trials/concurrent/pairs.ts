@@ -4,7 +4,7 @@ import type { Message } from '../../observation.js';
 import { DATA_FILES, FILES, MEMORY, type Profile, withoutLastTimers } from '../../profile.js';
 import { isInStoreOf, isMultiplexed, isToStore } from '../../stores/lookup.js';
 import { nameOfMessage, type Sent } from '../../trial.js';
-import type { Experiment } from '../experiment.js';
+import type { PlannedTrial } from '../planned-trial.js';
 import type { Concurrent } from './play.js';
 
 /** A request that has not ended so long after its usual time waits for the one that is held. */
@@ -15,7 +15,7 @@ export const READ_HOLDS_MAX = 5;
 const PIPELINE_HOLDS_MAX = 4;
 const STATEMENT_HOLDS_MAX = 12;
 
-export type Race = Experiment<Concurrent>;
+export type Race = PlannedTrial<Concurrent>;
 export type Timing = Omit<Sent, 'name'>;
 
 /** At most so many, at even distances. */

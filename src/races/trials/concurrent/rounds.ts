@@ -5,7 +5,7 @@ import { statusOf } from '../../judge/statuses.js';
 import type { Message } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
 import { REPEATS_MAX, repetitionsOf } from '../../trial.js';
-import type { Planning } from '../experiment.js';
+import type { Planning } from '../planned-trial.js';
 import type { Round } from '../trial-kind.js';
 import { likeliestOfEachRoute } from './likelihood.js';
 import { heldAt, holdPoints, interleavings, type Race, raceOf, READ_HOLDS_MAX, skipsReads, type Timing } from './pairs.js';

@@ -8,7 +8,7 @@ import { isAccepted, isConflict, statusOf } from '../../judge/statuses.js';
 import type { Observation, Outcome, Result } from '../../observation.js';
 import { isCall, isRead } from '../../sources.js';
 import { inTurn, type Serial } from '../../trial.js';
-import type { Assessment, Objection, Problem } from '../experiment.js';
+import type { Assessment, Objection, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
 import type { Interrupted } from './play.js';
 

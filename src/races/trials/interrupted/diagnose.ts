@@ -2,7 +2,7 @@
 import { factsIn, jobStateOf, sourcesOf } from '../../facts.js';
 import type { Profile } from '../../profile.js';
 import { isCall } from '../../sources.js';
-import type { Diagnosis, Experiment, Objection, Problem } from '../experiment.js';
+import type { Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
 import { FOR_REPEATED_CALL, remedyInStore, storesOf } from '../remedies.js';
 import { INTERRUPTION_PROBLEMS } from './assess.js';
 import type { Interrupted } from './play.js';
@@ -69,7 +69,7 @@ function remedyOfPartialWrite({ touches }: Profile): string {
 }
 
 export function diagnoseInterruption(
-  { trial, profiles }: Experiment<Interrupted>,
+  { trial, profiles }: PlannedTrial<Interrupted>,
   objection: Objection,
   sources: readonly string[],
 ): Diagnosis {

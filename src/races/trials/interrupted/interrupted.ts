@@ -8,7 +8,7 @@ import type { AppStep } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
 import { isRead } from '../../sources.js';
 import { nameOfMessage } from '../../trial.js';
-import { type Attempt, type Experiment, levelOf, type Pursuit, shownMessage } from '../experiment.js';
+import { type FollowUp, levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice } from './assess.js';
 import { diagnoseInterruption } from './diagnose.js';
@@ -18,7 +18,7 @@ const RESTART_MICROS = 100_000;
 /** By default, BullMQ runs the job of a dead worker again within 90 s, and pg-boss within 17 min. */
 const RECOVERIES_MS: readonly number[] = [125_000, 1_200_000];
 
-type Interruption = Experiment<Interrupted>;
+type Interruption = PlannedTrial<Interrupted>;
 
 function interruptionOf(profile: Profile, how: Pick<Interrupted, 'kind' | 'worker' | 'lostAt' | 'rewritten'>): Interruption {
   return { trial: { ...how, before: [], sent: [{ name: profile.name }], instances: 1 }, profiles: [profile] };
@@ -55,52 +55,52 @@ function interruptionsOf(profile: Profile, habits: Habits): readonly Interruptio
   ];
 }
 
-function variantOf({ experiment }: Attempt<Interrupted>, change: Partial<Interrupted>): Interruption {
-  return { ...experiment, trial: { ...experiment.trial, ...change } };
+function variantOf({ planned }: TrialResult<Interrupted>, change: Partial<Interrupted>): Interruption {
+  return { ...planned, trial: { ...planned.trial, ...change } };
 }
 
 /** A queue or an outbox resumes interrupted work when its lease ends. If the service does so, the trial is judged after that. */
-async function afterRecovery(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
-  const { observation, objection } = attempt;
-  if (observation === undefined || objection === undefined) return attempt;
+async function afterRecovery(result: TrialResult<Interrupted>, search: FollowUp): Promise<TrialResult<Interrupted>> {
+  const { observation, objection } = result;
+  if (observation === undefined || objection === undefined) return result;
   const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
-  const { rewritten = [] } = attempt.experiment.trial;
+  const { rewritten = [] } = result.planned.trial;
   const differing = serials.flatMap(({ state }) => search.comparer.differing(observation.state, state));
   const open = differing.filter((source) => !isRead(source) && !rewritten.includes(source));
   for (const recoveryMs of RECOVERIES_MS) {
-    const waiting = variantOf(attempt, { recoveryMs });
+    const waiting = variantOf(result, { recoveryMs });
     const { state: recovered = [] } = (await search.observe(waiting)) ?? {};
     if (recovered.some((fact) => jobStateOf(fact) === 'active')) continue;
     const work = search.comparer.workBetween(observation.state, recovered);
     const hasResumed = work.some((source) => open.includes(source));
-    return hasResumed ? search.attempt(waiting) : attempt;
+    return hasResumed ? search.assess(waiting) : result;
   }
-  return attempt;
+  return result;
 }
 
 /** The GETs that read the state before the retry may have filled a cache. So a wrong retry is played again without them. */
-async function withoutReading(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
-  const { observation, objection } = attempt;
-  if (observation?.state.some(([source]) => isRead(source)) !== true) return attempt;
+async function withoutReading(result: TrialResult<Interrupted>, search: FollowUp): Promise<TrialResult<Interrupted>> {
+  const { observation, objection } = result;
+  if (observation?.state.some(([source]) => isRead(source)) !== true) return result;
   const isAboutRetry = objection?.problem === INTERRUPTION_PROBLEMS.retry || objection?.problem === INTERRUPTION_PROBLEMS.recordedFailure;
   const mayBeRepaired = objection?.problem === INTERRUPTION_PROBLEMS.halfDone && !observation.results.some(isAccepted);
-  if (!isAboutRetry && !mayBeRepaired) return attempt;
-  const unobserved = await search.attempt(variantOf(attempt, { isUnobserved: true }));
-  return isAboutRetry || levelOf(unobserved) === 'warning' ? unobserved : attempt;
+  if (!isAboutRetry && !mayBeRepaired) return result;
+  const unobserved = await search.assess(variantOf(result, { isUnobserved: true }));
+  return isAboutRetry || levelOf(unobserved) === 'warning' ? unobserved : result;
 }
 
 /** An interrupted request may have left a claim that expires. Its retry is then rejected as "in progress", and a later one succeeds. */
-async function afterLease(attempt: Attempt<Interrupted>, search: Pursuit): Promise<Attempt<Interrupted>> {
-  if (levelOf(attempt) !== 'error' || attempt.observation?.retry?.results.some(isConflict) !== true) return attempt;
+async function afterLease(result: TrialResult<Interrupted>, search: FollowUp): Promise<TrialResult<Interrupted>> {
+  if (levelOf(result) !== 'error' || result.observation?.retry?.results.some(isConflict) !== true) return result;
   // No retry makes up for work that was acknowledged.
   const isAboutFirst = [INTERRUPTION_PROBLEMS.halfDone, INTERRUPTION_PROBLEMS.lostAfterResponse].some(
-    (one) => one === attempt.objection?.problem,
+    (one) => one === result.objection?.problem,
   );
-  if (isAboutFirst && attempt.observation.results.some(isAccepted)) return attempt;
-  const patient = await search.attempt(variantOf(attempt, { isPatient: true }));
+  if (isAboutFirst && result.observation.results.some(isAccepted)) return result;
+  const patient = await search.assess(variantOf(result, { isPatient: true }));
   // Only the patient client shows whether a lock stays.
-  const addsNothing = levelOf(patient) === 'error' && attempt.objection?.problem !== INTERRUPTION_PROBLEMS.retryBlocked;
-  return addsNothing ? attempt : patient;
+  const addsNothing = levelOf(patient) === 'error' && result.objection?.problem !== INTERRUPTION_PROBLEMS.retryBlocked;
+  return addsNothing ? result : patient;
 }
 
 function interruptionText(interruption: Interruption): string {
@@ -120,8 +120,8 @@ export const interruptedKind: TrialKind<Interrupted> = {
   baselines: neverOnceAndTwice,
   assess: assessInterruption,
 
-  async followUp(attempt, search) {
-    const recovered = await afterRecovery(attempt, search);
+  async followUp(result, search) {
+    const recovered = await afterRecovery(result, search);
     const unobserved = await withoutReading(recovered, search);
     return [await afterLease(unobserved, search)];
   },

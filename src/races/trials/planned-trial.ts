@@ -1,4 +1,4 @@
-/** What a search and the kinds of trial hand each other. */
+/** What a search and the kinds of trial hand each other. A kind plans a `PlannedTrial`, and the search plays it and gets a `TrialResult`. */
 import type { Random } from '../../core/ports.js';
 import type { FaultDraw } from '../../core/run.js';
 import type { Excuse } from '../facts.js';
@@ -9,7 +9,7 @@ import type { Baseline, Observation, Outcome, Survey } from '../observation.js';
 import type { Profile } from '../profile.js';
 import type { MessageName, Trial } from '../trial.js';
 
-export interface Experiment<T extends Trial = Trial> {
+export interface PlannedTrial<T extends Trial = Trial> {
   readonly trial: T;
   readonly faults?: readonly FaultDraw[];
   /** Added to the seed. */
@@ -55,9 +55,9 @@ export interface Assessment {
   readonly excuses: readonly Excuse[];
 }
 
-/** An experiment that was played and assessed. */
-export interface Attempt<T extends Trial = Trial> extends Assessment {
-  readonly experiment: Experiment<T>;
+/** A trial that was played and assessed. */
+export interface TrialResult<T extends Trial = Trial> extends Assessment {
+  readonly planned: PlannedTrial<T>;
   readonly observation: Observation | undefined;
   /** Whether it was played in a newly started service. */
   readonly isCold: boolean;
@@ -66,7 +66,7 @@ export interface Attempt<T extends Trial = Trial> extends Assessment {
 }
 
 /** Undefined if nothing is wrong. */
-export const levelOf = ({ objection, failure }: Attempt): Level | undefined =>
+export const levelOf = ({ objection, failure }: TrialResult): Level | undefined =>
   failure === undefined ? objection?.problem.level : (failure.crash?.level ?? 'error');
 
 export interface Diagnosis {
@@ -94,8 +94,8 @@ export interface Planning {
   readonly rules: Rules;
   readonly survey: Survey;
   readonly instances: 1 | 2;
-  /** What earlier rounds have noted with `Pursuit.lead`, in the order of their plans. */
-  readonly leads: readonly Experiment[];
+  /** What earlier rounds have noted with `FollowUp.lead`, in the order of their plans. */
+  readonly leads: readonly PlannedTrial[];
   readonly triples: number;
   readonly random: Random;
   /** Plays a trial without assessing it. */
@@ -106,17 +106,17 @@ export interface Planning {
 }
 
 /** What a follow-up may use. */
-export interface Pursuit {
+export interface FollowUp {
   readonly comparer: Comparer;
   hasSecondInstance(): Promise<boolean>;
   /** Plays a variant of the same trial. */
-  observe(experiment: Experiment): Promise<Observation | undefined>;
+  observe(planned: PlannedTrial): Promise<Observation | undefined>;
   /** Plays and assesses a variant of the same trial. */
-  attempt<T extends Trial>(experiment: Experiment<T>): Promise<Attempt<T>>;
+  assess<T extends Trial>(planned: PlannedTrial<T>): Promise<TrialResult<T>>;
   /** Makes a further trial, which is counted and followed up. */
-  pursue(experiment: Experiment): Promise<readonly Attempt[]>;
-  /** Notes an experiment for later rounds. */
-  lead(experiment: Experiment): void;
+  run(planned: PlannedTrial): Promise<readonly TrialResult[]>;
+  /** Notes a trial for later rounds. */
+  lead(planned: PlannedTrial): void;
 }
 
 const MESSAGE_LENGTH_MAX = 70;
@@ -125,6 +125,6 @@ export const quoted = (text: string): string =>
   `\`${text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`}\``;
 
 /** A message of the first request, for a sentence. */
-export function shownMessage({ profiles }: Experiment, { signature }: MessageName): string {
+export function shownMessage({ profiles }: PlannedTrial, { signature }: MessageName): string {
   return quoted(profiles[0]?.result.messages.find((one) => one.signature === signature)?.text ?? signature);
 }

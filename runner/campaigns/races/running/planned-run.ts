@@ -1,0 +1,21 @@
+/** What a lane gets, and what it returns. A trial may take several runs: its own, its variants and its serial orders. */
+import type { FaultDraw, Run } from '../../../../src/core/run.js';
+import type { Plan } from '../../../../src/races/plan.js';
+import type { Played } from '../../../../src/races/service/playing.js';
+import type { Trial } from '../../../../src/races/trial.js';
+
+export interface PlannedRun {
+  readonly plan: Plan;
+  /** Runs with another number have other times and random values. */
+  readonly nth: number;
+  readonly faults?: readonly FaultDraw[] | undefined;
+  readonly isCold?: boolean | undefined;
+}
+
+export interface RunResult extends Played {
+  /** Undefined for a warm trial, which has always come to its end. */
+  readonly run?: Run;
+  readonly mistake?: string | undefined;
+}
+
+export const requestsIn = ({ before, sent }: Trial): readonly string[] => [...before, ...sent.map(({ name }) => name)];
