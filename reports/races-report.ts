@@ -29,6 +29,7 @@ export interface RaceFinding {
     readonly statuses: readonly string[];
     readonly facts: readonly string[];
   }[];
+  /** Empty if the evidence fits none. */
   readonly remedy: string;
   /** The entries of `bestEffort` with which this trial would pass. */
   readonly bestEffort?: readonly string[];
@@ -66,6 +67,8 @@ export interface RacesReport {
   readonly seed: number;
   /** `unknown`: no error so far, but it was stopped, or no request has anything to race for. */
   readonly verdict: 'pass' | 'violation' | 'unknown';
+  /** Present if warnings fail the command too. */
+  readonly failOn?: 'warning';
   readonly findings: readonly RaceFinding[];
   readonly tried: Tried;
   readonly notTried: readonly string[];
@@ -81,3 +84,7 @@ export interface RacesReport {
   readonly acceptedFile: string;
   readonly wallMs: number;
 }
+
+/** Whether the finding makes the command exit with 1. */
+export const failsSearch = ({ level, accepted }: RaceFinding, failOn: RacesReport['failOn']): boolean =>
+  accepted === undefined && (level === 'error' || failOn === 'warning');

@@ -1,7 +1,7 @@
 /** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
 import { Chalk } from 'chalk';
 import { junitSuite } from './junit.js';
-import type { RaceFinding, RacesReport } from './races-report.js';
+import { failsSearch, type RaceFinding, type RacesReport } from './races-report.js';
 import { shownSteps } from './races-steps.js';
 import { counted, folded, printable, printableLines } from './text.js';
 import { shownText } from './plain-events.js';
@@ -46,7 +46,7 @@ export function findingText(finding: RaceFinding, colour: boolean): string {
       .map((line) => `  ${line}`),
     ...[stepLines, outcomeLines].flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
     '',
-    ...folded(`Usual remedy: ${remedy}`, WIDTH).map((line) => `  ${line}`),
+    ...(remedy === '' ? [] : folded(`Usual remedy: ${remedy}`, WIDTH)).map((line) => `  ${line}`),
     ...(bestEffort === undefined
       ? []
       : [`  If such a write may be lost or repeated, add to the description: ${printable(declaration(bestEffort))}`]),
@@ -113,6 +113,7 @@ export function summaryText({
       : [
           '',
           `To accept a finding, add its id and a reason to ${printable(acceptedFile)}: { ${printable(JSON.stringify(open.at(-1)?.exactId ?? open.at(-1)?.id))}: "why" }`,
+          'To accept all of them, so that only new ones fail, run again with --accept-all.',
         ]),
     '',
   ].join('\n');
@@ -123,10 +124,7 @@ export function racesJunit(report: RacesReport): string {
   const { findings, verdict, notTried, wallMs } = report;
   const cases = findings.map((finding) => ({
     name: finding.id,
-    failure:
-      finding.level === 'error' && finding.accepted === undefined
-        ? { message: titleOf(finding), text: findingText(finding, false) }
-        : undefined,
+    failure: failsSearch(finding, report.failOn) ? { message: titleOf(finding), text: findingText(finding, false) } : undefined,
   }));
   const whole = {
     name: `${report.file} is searched for races`,

@@ -1,7 +1,7 @@
 /** `races`: finds races and partial writes in a service, by comparing concurrent and interrupted requests with serial ones. */
 import type { InferredOptionTypes } from 'yargs';
 import { jsonDocument } from '../../reports/json-document.js';
-import type { RacesReport } from '../../reports/races-report.js';
+import { failsSearch, type RacesReport } from '../../reports/races-report.js';
 import { findingText, summaryText } from '../../reports/races-text.js';
 import { withOptionalPackages } from '../../src/core/optional-package.js';
 import { EXIT } from '../../src/core/run.js';
@@ -38,6 +38,16 @@ const RACES_FLAGS = {
   triples: { type: 'string', describe: `How many trials have three requests; ${TRIPLES_DEFAULT} by default`, coerce: once('triples') },
   budget: { type: 'string', describe: 'Wall time, such as 5m, after which no more runs begin', coerce: once('budget') },
   'fail-fast': { type: 'boolean', default: false, describe: 'Stop at the first error that is not accepted' },
+  'fail-on': {
+    type: 'string',
+    describe: "The lowest level of finding that fails the command, 'error' or 'warning'; 'error' by default",
+    coerce: once('fail-on'),
+  },
+  'accept-all': {
+    type: 'boolean',
+    default: false,
+    describe: 'Add every finding to the file of accepted findings, so that later searches fail only on new ones',
+  },
   cold: { type: 'boolean', default: false, describe: 'Start the app again for every trial, instead of restoring its data' },
   shard: {
     type: 'string',
@@ -74,6 +84,7 @@ export const racesCommand: Command<RacesArguments> = {
       .options(RACES_FLAGS)
       .example('$0 races ./shop.races.js', 'conflicting requests, and crash points')
       .example('$0 races ./shop.races.js --only withdraw', 'one request, after a fix')
+      .example('$0 races ./shop.races.js --accept-all', "accept today's findings")
       .example('$0 races ./shop.races.js --shard 2/4 --out races-2', 'on the second of four machines'),
   handler: async (args) => {
     process.exitCode = await interruptible((signal) => races(args, signal));
@@ -108,6 +119,17 @@ function checkSharing({ shard, queue, 'queue-name': name }: RacesArguments): voi
   if (name !== undefined) checkQueueName(name);
 }
 
+function failOnOf({ 'fail-on': level = 'error' }: RacesArguments): RacesReport['failOn'] {
+  if (level !== 'error' && level !== 'warning') throw new UsageError(`--fail-on must be 'error' or 'warning', not '${level}'`);
+  return level === 'warning' ? level : undefined;
+}
+
+function checkAccepting(args: RacesArguments): void {
+  const partial = (['shard', 'queue', 'fail-fast'] as const).find((flag) => args[flag] !== undefined && args[flag] !== false);
+  if (args['accept-all'] && partial !== undefined)
+    throw new UsageError(`--accept-all needs all findings of one search on one machine; leave out --${partial}`);
+}
+
 const defaultOut = (shard: ShardNumber | undefined): string => (shard === undefined ? OUT_DEFAULT : `${OUT_DEFAULT}/shard-${shard.index}`);
 
 async function joinQueue(queue: string, args: RacesArguments, identity: Identity, signal: AbortSignal): Promise<QueuedSearch> {
@@ -123,7 +145,9 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const budgetMs = args.budget === undefined ? Number.POSITIVE_INFINITY : parseDuration('--budget', args.budget) / 1_000;
   const isOver = (): boolean => performance.now() - begunMs >= budgetMs;
   const number = args.shard === undefined ? undefined : shardOf(args.shard);
+  const failOn = failOnOf(args);
   checkSharing(args);
+  checkAccepting(args);
 
   const out = args.out ?? defaultOut(number);
   // If this command fails, `report` must not take an earlier result for its own.
@@ -132,7 +156,7 @@ async function races(args: RacesArguments, signal: AbortSignal): Promise<number>
   const project = await openProject([file]);
   if (!project.scenarios.some(isRacesScenario))
     throw new UsageError(`'${file}' describes no races; export default defineRaces({ app, hosts, requests })`);
-  const reporting = await Reporting.open({ file, seed: settings.seed, project, out, isPartial: args.only !== undefined, begunMs });
+  const reporting = await Reporting.open({ file, seed: settings.seed, project, out, isPartial: args.only !== undefined, failOn, begunMs });
 
   const shard = number && new Shard(number, await identityOf(file, settings), reporting);
   const queued = args.queue === undefined ? undefined : await joinQueue(args.queue, args, await identityOf(file, settings), signal);
@@ -171,7 +195,7 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
       if (finding.accepted !== undefined) return;
       progress.clear();
       if (!args.json) printText(findingText(finding, colour));
-      if (args['fail-fast'] && finding.level === 'error') throw new Stopped('of --fail-fast');
+      if (args['fail-fast'] && failsSearch(finding, failOnOf(args))) throw new Stopped('of --fail-fast');
     },
   });
   const progress = showProgress(explorer, runs, process.stderr, args.json);
@@ -190,5 +214,6 @@ async function search(args: RacesArguments, parts: Search, signal: AbortSignal):
     ending.abort();
     await threads.end();
   }
+  if (args['accept-all'] && !signal.aborted) await reporting.acceptAll(explorer.findings.all);
   return reportNow(stoppedBecause);
 }

@@ -19,11 +19,21 @@ export interface CheckRacesOptions {
   readonly workers?: number;
   /** Stops at the first error that is not accepted. */
   readonly failFast?: boolean;
+  /** With `warning`, a warning fails the test too. */
+  readonly failOn?: 'error' | 'warning';
   /** Starts the app again for every trial. */
   readonly cold?: boolean;
 }
 
-const OPTIONS: OptionNames<CheckRacesOptions> = { only: true, seed: true, triples: true, workers: true, failFast: true, cold: true };
+const OPTIONS: OptionNames<CheckRacesOptions> = {
+  only: true,
+  seed: true,
+  triples: true,
+  workers: true,
+  failFast: true,
+  failOn: true,
+  cold: true,
+};
 
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
 

@@ -33,6 +33,13 @@ export interface Seen extends RequestFacts {
   readonly steps: readonly AppStep[];
   /** What workers send because of it. */
   readonly workerSteps: readonly AppStep[];
+  readonly workerMessages: readonly Message[];
+  /** Whether a fake calls the app because of it. */
+  readonly causesWebhooks: boolean;
+  /** The items of the setup that it changes or removes. */
+  readonly overwrites: readonly { readonly source: string; readonly shape: string }[];
+  /** The paths of the cells that it changes. */
+  readonly cells: readonly string[];
   /** The sources of the state that it changes. */
   readonly changed: readonly string[];
   /** Whether a second one has an effect again. */
@@ -57,7 +64,7 @@ export const withoutLastTimers = (steps: readonly AppStep[]): readonly AppStep[]
   steps.slice(0, steps.findLastIndex(({ kind }) => kind !== 'timer') + 1);
 
 /** @param hidden what the request writes although no message names it */
-function touchesOf(messages: readonly Message[], hidden: readonly string[]): readonly Message[] {
+export function touchesOf(messages: readonly Message[], hidden: readonly string[] = []): readonly Message[] {
   const touches: Message[] = [];
   let transactionAt = 0;
   for (const message of messages) {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { UsageError } from '../../../src/core/usage-error.js';
 import { isObject, messageOf } from '../../../src/core/values.js';
 import { parseJson, readText } from '../../../src/real/text-file.js';
+import { writeResult } from '../../files/write-whole.js';
 import { exact } from '../../../src/core/secrets/exact-text.js';
 
 export const acceptedPathOf = (file: string): string => exact(`${file.replace(/\.[cm]?[jt]s$/, '')}.accepted.json`);
@@ -21,4 +22,9 @@ export async function readAccepted(path: string): Promise<ReadonlyMap<string, st
   const [bare] = entries.find(([, reason]) => typeof reason !== 'string' || reason.trim() === '') ?? [];
   if (bare !== undefined) throw new UsageError(`'${path}' accepts '${bare}' without a reason; ${form}`);
   return new Map(entries as [string, string][]);
+}
+
+/** Throws UsageError. */
+export function writeAccepted(path: string, accepted: ReadonlyMap<string, string>): Promise<void> {
+  return writeResult(path, 'accepted findings', `${JSON.stringify(Object.fromEntries(accepted), undefined, 2)}\n`);
 }

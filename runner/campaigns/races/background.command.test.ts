@@ -155,8 +155,8 @@ test.each([
   ['late work that the setup also causes', 'order', 'nothing', ['order'], 'lost-update/order'],
   ['a claim that expires soon after a kill', 'pay', 'a job', [], 'partial-write/pay'],
   ['a marker that expires soon after a kill', 'book', 'a job', [], 'partial-write/book'],
-  ['data of the setup that expires soon', 'use', 'a job', ['offer'], 'lost-update/use'],
-  ['a second instance that reads at its start', 'grant', 'polling', [], 'lost-update/grant'],
+  ['data of the setup that expires soon', 'use', 'a job', ['offer'], 'check-then-update/use'],
+  ['a second instance that reads at its start', 'grant', 'polling', [], 'check-then-update/grant'],
 ])('a bug is found despite %s', (_what, name, does, setUp, id) => {
   const post = (route: string) => ['POST', `/${route}`];
   const description = { app: './timers.js', env: { DOES: does }, setUp: setUp.map(post), requests: { [name]: post(name) } };

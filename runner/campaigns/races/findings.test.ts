@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { explains, type Likeness, numbered } from './findings.js';
-import { type Saved, withAcceptance } from './report-of.js';
+import { explains, type Likeness, numbered, takenIds } from './findings.js';
+import { reportOf, type Saved, withAcceptance, withAllAccepted } from './report-of.js';
 import type { Site } from './sites.js';
 
 const handler = { route: 'POST /act', operation: '', writes: ['set views', 'set coins'] };
@@ -57,4 +57,38 @@ test('an exact id stays with its data, whichever finding comes first', () => {
   expect(acceptedBy('lost-update/a@users.views', [coins, saved('lost-update/a#2', 'lost-update/a@users.views')])).toEqual([
     'lost-update/a#2',
   ]);
+});
+
+test('the ids of 0.4.0 stay with a finding whose kind has changed', () => {
+  const renamed = { id: 'lost-update/a', exactId: 'lost-update/a@shifts.doctor' };
+  const skew = { ...saved('write-skew/a', 'write-skew/a@shifts.doctor', renamed.id), renamed };
+  const next = numbered('lost-update/a', takenIds([skew]));
+  const all = [skew, saved(next, 'lost-update/a@users.coins')];
+  for (const id of Object.values(renamed)) expect(acceptedBy(id, all)).toEqual(['write-skew/a']);
+  expect(acceptedBy('lost-update/a#2', all)).toEqual([next]);
+});
+
+test('accepting all keeps the reasons that are there, and covers no later finding', () => {
+  const all = [saved('race/a', 'race/a@x'), saved('race/b', 'race/b@warning'), saved('race/b#2', 'race/b@warning')];
+  const accepted = withAllAccepted(all, new Map([['race/a', 'known']]), 'new');
+  expect(Object.fromEntries(accepted)).toEqual({ 'race/a': 'known', 'race/b@warning': 'new', 'race/b#2': 'new' });
+  const later = saved('race/b', 'race/b@users.coins');
+  expect(withAcceptance(later, [later], accepted).accepted).toBeUndefined();
+});
+
+test.each([
+  [undefined, [], 'pass'],
+  ['warning', [], 'violation'],
+  ['warning', [['race/a', 'known']], 'pass'],
+])('with --fail-on %s and the accepted ids %j, a warning gives the verdict %s', (failOn, accepted, verdict) => {
+  const explored = { notes: [], notTried: [], tried: { pairs: 1 } };
+  const warning = { finding: { id: 'race/a', level: 'warning' }, formerId: 'race/a' };
+  const searched = { file: 'a.js', failOn, unfinished: [], unmatched: [], explored };
+  expect(reportOf(searched as never, [warning] as never, new Map(accepted as never)).verdict).toBe(verdict);
+});
+
+test('data that varies by the schedule explains only differences in that data', () => {
+  const schedule = cause({}, { kind: 'race with its own work', scope: 'route' });
+  expect(explains(schedule, cause({}, { kind: 'partial write', isRace: false }))).toBe(true);
+  expect(explains(schedule, cause({}, { sources: ['orders', 'users'] }))).toBe(false);
 });

@@ -12,17 +12,17 @@ import { Judge } from '../../../src/races/judge/judge.js';
 import type { Profile } from '../../../src/races/profile.js';
 import { isRead, patternOf } from '../../../src/races/sources.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
+import { SCHEDULE_KIND } from '../../../src/races/trials/participants/schedule.js';
 import { type Diagnosis, levelOf, type PlannedTrial, type TrialResult } from '../../../src/races/trials/planned-trial.js';
 import { FOR_CRASH, FOR_NO_RESPONSE } from '../../../src/races/trials/remedies.js';
+import type { Saved } from './report-of.js';
 import type { Recorded } from './running/order.js';
 import { cellsOf, gapOf, handlerOf, haveOtherData, haveOtherSubjects, shareHandler, type Site } from './sites.js';
 
 /** A finding before it is saved. Its `count` and `alsoWith` still grow. */
-export interface Found {
+export interface Found extends Saved {
   readonly finding: Omit<RaceFinding, 'count' | 'alsoWith'> & { count: number; readonly alsoWith: string[] };
   readonly recorded: Recorded;
-  /** Its id in an earlier version. */
-  readonly formerId: string;
   readonly round: number;
   /** Of the trial that it shows. */
   readonly key: string;
@@ -125,7 +125,13 @@ function isElsewhere({ site: known }: Likeness, { site, scope, level }: Likeness
   return !shareHandler(known, site) || haveOtherSubjects(known, site) || (level === 'error' && haveOtherData(known, site));
 }
 
+function variesWith(known: Likeness, { sources }: Likeness): boolean {
+  return sources.length > 0 && sources.every((source) => known.sources.includes(source));
+}
+
 export function explains(known: Likeness, cause: Likeness): boolean {
+  // Data that varies by the schedule alone does so in every trial of its request.
+  if (known.kind === SCHEDULE_KIND && cause.kind !== SCHEDULE_KIND) return variesWith(known, cause);
   if (isElsewhere(known, cause)) return false;
   const isAlike = (known.formerKind ?? known.kind) === (cause.formerKind ?? cause.kind);
   const sharesData = known.sources.some((source) => cause.sources.includes(source));
@@ -147,7 +153,9 @@ function howOf({ planned, objection, failure }: TrialResult): string {
   const kind = trialKindOf(planned.trial);
   const earlier = planned.trial.before.length;
   const edge = earlier === 0 ? '' : `After ${earlier} earlier ${earlier === 1 ? 'one' : 'ones'}, `;
-  const result = failure?.reason.split('\n').slice(0, 3).join('\n') ?? `${kind.isRace ? 'They' : 'It'} ${objection?.problem.says}.`;
+  const result =
+    failure?.reason.split('\n').slice(0, 3).join('\n') ??
+    `${kind.isRace && planned.trial.kind !== 'schedule' ? 'They' : 'It'} ${objection?.problem.says}.`;
   return `${edge}${kind.describe(planned)}. ${result}`;
 }
 
@@ -179,6 +187,12 @@ export function numbered(id: string, taken: readonly string[]): string {
   for (let nth = 2; taken.includes(free); nth++) free = `${id}#${nth}`;
   return free;
 }
+
+/** An id of 0.4.0 stays with its finding, so that it never accepts the next one. */
+export const takenIds = (all: readonly Saved[]): readonly string[] =>
+  all.flatMap(({ finding, renamed }) => [finding.id, renamed?.id ?? finding.id]);
+
+export const releasedIds = (all: readonly Saved[]): readonly string[] => all.map(({ finding, renamed }) => renamed?.id ?? finding.id);
 
 /** After a fix, an id passes to the next finding with that kind and request. This one names the data too, so it stays with its bug. */
 function exactIdOf(id: string, { level, site }: Cause): string {
@@ -229,13 +243,10 @@ export class Findings {
   add(suspicion: TrialResult, recorded: Recorded, comparer: Comparer, bestEffort: readonly string[] | undefined): Found {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
-    const { level, kind, culprit } = cause;
+    const { level, kind, culprit, released } = cause;
     const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${culprit.name}`;
     const finding = {
-      id: numbered(
-        idOf(kind),
-        this.all.map((earlier) => earlier.finding.id),
-      ),
+      id: numbered(idOf(kind), takenIds(this.all)),
       exactId: exactIdOf(idOf(kind), cause),
       level,
       kind,
@@ -256,6 +267,10 @@ export class Findings {
         idOf(cause.formerKind ?? kind),
         this.all.map(({ formerId }) => formerId),
       ),
+      renamed: released && {
+        id: numbered(idOf(released.kind), releasedIds(this.all)),
+        exactId: exactIdOf(idOf(released.kind), { ...cause, level: released.level ?? level }),
+      },
       round: this.round,
       key: keyOf(planned),
     };

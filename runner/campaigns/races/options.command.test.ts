@@ -58,6 +58,7 @@ const OF_CHECK: Cases = {
   triples: [2, /"triples":2/],
   cold: [true, /because of --cold/],
   failFast: [true, /because of --fail-fast/, { requests: { late: ['POST', '/late'] }, settleMs: 40_000 }],
+  failOn: ['warning', /"failOn":"warning"|RacesFound/],
   // No report may depend on a valid number.
   workers: [0, /--workers/],
 };

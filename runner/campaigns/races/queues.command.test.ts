@@ -65,7 +65,7 @@ test.each([
   ['counting', 'unsafe recovery'],
   ['not retried', 'failed job'],
   ['added after a write', 'partial write'],
-  ['added after a check', 'lost update'],
+  ['added after a check', 'check then update'],
 ])('a job that is %s has the finding %s', (job, kind) => expectFinding(`JOB='${job}'`, kind));
 
 test.each([

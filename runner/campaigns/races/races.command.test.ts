@@ -295,6 +295,17 @@ describe('a small description', () => {
     expect(code).toBe(0);
   });
 
+  test('accepts all findings with one command, and then passes', () => {
+    describing(COUNTS);
+    const command = 'npx kelpie-dst races small.races.js --triples 0';
+    expect(project.shell(`${command} --accept-all --fail-fast`)).toMatchObject({ code: 2, output: expect.stringContaining('--fail-fast') });
+    expect(project.shell(`${command} --fail-on note`)).toMatchObject({ code: 2, output: expect.stringContaining("not 'note'") });
+    expect(project.shell(`${command} --accept-all`).code).toBe(0);
+    const { code, output } = project.shell(`${command} --fail-on warning; code=$?; rm small.races.accepted.json; exit $code`);
+    expect(output).toMatch(/^0 errors, 0 warnings, 1 accepted/);
+    expect(code).toBe(0);
+  });
+
   test('takes its requests from a HAR file, and names what fails alone', () => {
     const entries = [
       ['POST', '/'],

@@ -1,6 +1,6 @@
 /** The verdict and the report of a search, from plain data. */
 import { masked } from '../../../reports/credentials.js';
-import type { RaceFinding, RacesReport } from '../../../reports/races-report.js';
+import { failsSearch, type RaceFinding, type RacesReport } from '../../../reports/races-report.js';
 import { EXIT } from '../../../src/core/run.js';
 import { acceptedPathOf } from './accepted.js';
 import type { Explored } from './search/tally.js';
@@ -13,8 +13,10 @@ export type Accepted = ReadonlyMap<string, string>;
 
 export interface Saved {
   readonly finding: RaceFinding;
-  /** Its id in an earlier version. */
+  /** Its id in 0.3.0. */
   readonly formerId: string;
+  /** Its ids in 0.4.0, if it had another kind or level there. */
+  readonly renamed?: { readonly id: string; readonly exactId: string } | undefined;
 }
 
 export interface Searched {
@@ -23,6 +25,7 @@ export interface Searched {
   readonly seed: number;
   /** Whether the search leaves trials out on purpose. */
   readonly isPartial: boolean;
+  readonly failOn?: RacesReport['failOn'];
   readonly explored: Explored;
   /** What is left of it, and why. Empty if it has ended. */
   readonly unfinished: readonly string[];
@@ -32,8 +35,8 @@ export interface Searched {
 }
 
 /** Those under which it may be accepted, the most exact first. */
-function idsOf({ finding: { id, exactId = id }, formerId }: Saved): readonly string[] {
-  const ids = [exactId, id, formerId];
+function idsOf({ finding: { id, exactId = id }, formerId, renamed }: Saved): readonly string[] {
+  const ids = [exactId, renamed?.exactId ?? exactId, id, renamed?.id ?? id, formerId];
   return [...ids, ...ids.map((one) => masked(one))];
 }
 
@@ -50,6 +53,13 @@ export function withAcceptance(saved: Saved, all: readonly Saved[], accepted: Ac
   return reason === undefined ? saved.finding : { ...saved.finding, accepted: reason };
 }
 
+/** Adds each open finding under its most exact id. Two findings may share that, and the second then takes its numbered one. */
+export function withAllAccepted(all: readonly Saved[], accepted: Accepted, reason: string): Accepted {
+  const open = all.filter((one) => withAcceptance(one, all, accepted).accepted === undefined);
+  const ids = open.map((one) => idsOf(one).find((id) => ownerOf(id, all) === one) ?? one.finding.id);
+  return new Map([...accepted, ...ids.map((id) => [masked(id), reason] as const)]);
+}
+
 function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], accepted: Accepted): readonly string[] {
   const found = saved.flatMap(idsOf);
   const gone = [...accepted.keys()].filter((id) => !found.includes(id));
@@ -57,10 +67,10 @@ function unmatchedNotes({ file, unmatched }: Searched, saved: readonly Saved[], 
 }
 
 export function reportOf(searched: Searched, saved: readonly Saved[], accepted: Accepted): RacesReport {
-  const { file, seed, isPartial, unfinished, wallMs } = searched;
+  const { file, seed, isPartial, failOn, unfinished, wallMs } = searched;
   const { notes, notTried, ...explored } = searched.explored;
   const findings = saved.map((one) => withAcceptance(one, saved, accepted));
-  const hasErrors = findings.some((finding) => finding.level === 'error' && finding.accepted === undefined);
+  const hasErrors = findings.some((finding) => failsSearch(finding, failOn));
 
   const hasEnded = unfinished.length === 0;
   const missing = hasEnded && explored.tried.pairs === 0 ? [NOTHING_WRITES] : unfinished;
@@ -71,6 +81,7 @@ export function reportOf(searched: Searched, saved: readonly Saved[], accepted: 
     file,
     seed,
     verdict: hasErrors ? 'violation' : withoutErrors,
+    ...(failOn !== undefined && { failOn }),
     findings,
     ...explored,
     notTried: [...notTried, ...missing],

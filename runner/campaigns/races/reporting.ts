@@ -12,17 +12,18 @@ import { moduleFor, replayCommandOf } from '../../cases/case-module.js';
 import type { Project } from '../../cases/project.js';
 import { unwritten, writeResult } from '../../files/write-whole.js';
 import { expectedOf, verdictOf } from '../../runs/case-verdict.js';
-import { acceptedPathOf, readAccepted } from './accepted.js';
+import { acceptedPathOf, readAccepted, writeAccepted } from './accepted.js';
 import type { Found } from './findings.js';
-import { type Accepted, reportOf, type Saved, type Searched, withAcceptance } from './report-of.js';
+import { type Accepted, reportOf, type Saved, type Searched, withAcceptance, withAllAccepted } from './report-of.js';
 import type { Runs } from './running/runs.js';
 import type { Explorer, SearchProgress } from './search/explorer.js';
 import { LaterErrors } from '../../files/later-errors.js';
 import { exact } from '../../../src/core/secrets/exact-text.js';
 
 const ID_LENGTH_MAX = 120;
+const REASON_FOR_ALL = 'accepted with --accept-all, and not yet reviewed';
 
-export interface ReportingOptions extends Pick<Searched, 'file' | 'seed' | 'isPartial'> {
+export interface ReportingOptions extends Pick<Searched, 'file' | 'seed' | 'isPartial' | 'failOn'> {
   readonly project: Project;
   readonly out: string;
   readonly begunMs: number;
@@ -83,7 +84,7 @@ export async function writeReport(out: string, report: RacesReport): Promise<voi
 }
 
 export class Reporting {
-  readonly accepted: Accepted;
+  accepted: Accepted;
   readonly out: string;
   readonly writes = new LaterErrors();
   readonly #options: ReportingOptions;
@@ -114,16 +115,27 @@ export class Reporting {
   }
 
   savedOf(found: Found): Saved {
-    return { finding: { ...found.finding, ...this.#cases.get(found) }, formerId: found.formerId };
+    return { finding: { ...found.finding, ...this.#cases.get(found) }, formerId: found.formerId, renamed: found.renamed };
+  }
+
+  /** Adds the open ones to the file of accepted findings. Throws UsageError. */
+  async acceptAll(findings: readonly Found[]): Promise<void> {
+    const path = acceptedPathOf(this.#options.file);
+    // The file may have been edited during the search.
+    const before = await readAccepted(path);
+    const all = withAllAccepted(findings, before, REASON_FOR_ALL);
+    if (all.size > before.size) await writeAccepted(path, all);
+    this.accepted = all;
   }
 
   /** @param stoppedBecause undefined if the search has ended */
   searched(explorer: Explorer, { ignored }: Runs, stoppedBecause: string | undefined): Searched {
-    const { file, seed, isPartial, begunMs } = this.#options;
+    const { file, seed, isPartial, failOn, begunMs } = this.#options;
     return {
       file,
       seed,
       isPartial,
+      ...(failOn !== undefined && { failOn }),
       explored: explorer.report(),
       unfinished: stoppedBecause === undefined ? [] : [`${restOf(explorer.progress)}, because ${stoppedBecause}`],
       unmatched: ignored.notes().map((note, at) => ({ note, pattern: ignored.unmatched[at] ?? '' })),

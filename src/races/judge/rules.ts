@@ -43,6 +43,8 @@ const ALLOWANCE = z.strictObject({
 export const RULES = z.strictObject({
   /** Paths whose values differ between equal serial runs. */
   volatile: NAMES,
+  /** Paths whose values depend on the schedule alone. They never become volatile. */
+  scheduled: NAMES.optional(),
   cells: z.array(CELLS).readonly().optional(),
   /** Volatile paths whose values also occur elsewhere. They may be renamed, but must stay equal to themselves. */
   names: NAMES,

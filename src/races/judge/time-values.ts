@@ -52,5 +52,12 @@ export function withDays(value: JsonValue, onTime?: (ms: number) => void): strin
   return ms === undefined ? JSON.stringify(value).replace(TIME, (time) => dayOf(parsed(time))) : dayOf(ms);
 }
 
+/** The times in a leaf, in milliseconds since 1970. */
+export function timesIn(value: JsonValue): readonly number[] {
+  const times: number[] = [];
+  withDays(value, (ms) => times.push(ms));
+  return times;
+}
+
 /** All runs begin in the first seconds of one day, so the time of day shows the offset too. */
 export const shownTime = ({ ms }: Time): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

@@ -19,11 +19,12 @@ export interface Played {
   readonly steps: readonly AppStep[];
   /** The messages that workers have sent meanwhile. */
   readonly workerSteps: readonly AppStep[];
+  readonly workerMessages: readonly Message[];
   /** The last lines that the app has printed. */
   readonly output: readonly string[];
 }
 
-export const NOT_PLAYED: Played = { observation: undefined, hasMissed: false, steps: [], workerSteps: [], output: [] };
+export const NOT_PLAYED: Played = { observation: undefined, hasMissed: false, steps: [], workerSteps: [], workerMessages: [], output: [] };
 
 /** Without colors, and with only the top of each stack. */
 function outputOf(apps: readonly HostHandle<number>[]): readonly string[] {
@@ -74,6 +75,7 @@ export class Playing {
       hasMissed: this.stage.hasMissed,
       steps: this.#steps.map(withRevocability),
       workerSteps: this.#workerSteps.map(withRevocability),
+      workerMessages: this.#workerSteps.flatMap(({ step, sent }) => sent.map((message) => ({ ...message, atMs: step.atMs }))),
       output,
     };
   }

@@ -13,6 +13,7 @@ import { markerOf, markersOf, shapeOfLeaf } from '../judge/masked.js';
 import { type Leaf, unique } from '../judge/paths.js';
 import { type Allowance, recordsOf } from '../judge/rules.js';
 import { isRejected } from '../judge/statuses.js';
+import { timesIn } from '../judge/time-values.js';
 import type { Message, Result } from '../observation.js';
 import type { SentTwice } from '../profile.js';
 import { isKept, isRead, routeOf } from '../sources.js';
@@ -204,6 +205,47 @@ export function recordsOfAllRoutes(
   const isTally = (change: Change): boolean => looksLikeRecord(sent, change, isConsulted) && !isConsulted(change.source);
   const shared = kept(sent.second).filter((change) => isEverywhere(change.source) && isTally(change));
   return recordsIn(sent, shared, 'every request changes it, and nothing reads it');
+}
+
+/** The changes that set a cell to a time of today. */
+export const stampsIn = (changes: readonly Change[]): readonly Change[] =>
+  changes.filter(
+    ({ source, path, after }) =>
+      isKept(source) && path !== source && after.length > 0 && after.every(({ value }) => /^"?<time>"?$/.test(shapeOfLeaf(value))),
+  );
+
+const isNamedIn = (text: string, { path }: Change): boolean => text.split(/\W+/).includes(path.split('.').at(-1) ?? '');
+
+/** Whether the new value lies within the run, unlike the end of a lease. */
+function isPresent({ source, after }: Change, { state }: SentTwice): boolean {
+  const endMs = state.find(([own]) => own === source)?.[2]?.span?.toMs ?? 0;
+  return after.every(({ value }) => timesIn(value).every((ms) => ms <= endMs));
+}
+
+/**
+ * The time of the last activity, such as `users.last_seen`. Every repetition sets it to the present, in a write of its own, and no condition names
+ * it. `codes.used_at` is set only once, so it stays work.
+ * @param repeated what the second of two in turn has changed, by exact values
+ * @param all each request, sent alone
+ */
+export function lastActivityOf(
+  sent: SentTwice,
+  repeated: readonly Change[],
+  all: readonly Pick<SentTwice, 'result'>[],
+): readonly Allowance[] {
+  const conditions = all.flatMap(({ result }) =>
+    result.messages.map(({ text }) => /\bwhere\b.*?(?=\breturning\b|$)/is.exec(text)?.[0] ?? ''),
+  );
+  const stamps = stampsIn(sent.first);
+  const isWrittenApart = (stamp: Change): boolean => {
+    const work = sent.first.filter((change) => change.source === stamp.source && !stamps.includes(change));
+    const writes = sent.result.messages.filter((message) => message.commits && message.writes.has(stamp.source));
+    return writes.some(({ text }) => work.length === 0 || (isNamedIn(text, stamp) && !work.some((change) => isNamedIn(text, change))));
+  };
+  return stamps
+    .filter((stamp) => stampsIn(repeated).some(({ path }) => path === stamp.path) && isPresent(stamp, sent))
+    .filter((stamp) => isWrittenApart(stamp) && !conditions.some((text) => isNamedIn(text, stamp)))
+    .map(({ path }) => ({ path, why: `every ${sent.request.name} sets it to the present, and no condition names it`, coversReads: true }));
 }
 
 export const attempts: Tolerance = {

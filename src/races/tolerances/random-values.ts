@@ -2,7 +2,8 @@
  * A cell that differs between equal serial runs, or keeps changing without any request, is not compared.
  *
  * Needed by: a service that stores a random `etag` as one row of a table of settings.
- * Must not hide: a lost update in the row `size` of the same table and column.
+ * Must not hide: a lost update in the row `size` of the same table and column. Nor a status that depends on whether a worker is quicker than its
+ * request: the study finds such cells, and lists them in `Rules.scheduled`.
  */
 import { factsIn, sourcesOf } from '../facts.js';
 import { differingPaths, pathsInSeconds } from '../judge/changes.js';
@@ -39,7 +40,7 @@ function withVolatile(rules: Rules, paths: readonly string[], [left, right]: Pai
 
 function withDifferences(rules: Rules, pair: Pair): Rules {
   const times = rules.times === undefined ? [] : pathsInSeconds(pair);
-  const paths = differingPaths(...pair).filter((path) => !times.includes(path));
+  const paths = differingPaths(...pair).filter((path) => !times.includes(path) && rules.scheduled?.includes(path) !== true);
   return withVolatile(rules, paths, pair);
 }
 

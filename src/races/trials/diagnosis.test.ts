@@ -5,12 +5,12 @@ import { diagnoseRace } from './concurrent/diagnose.js';
 import { INTERRUPTION_PROBLEMS } from './interrupted/assess.js';
 import { diagnoseInterruption } from './interrupted/diagnose.js';
 
-const outcome = (...statuses: number[]) => ({ state: [], results: statuses.map((status) => ({ status })) });
+const outcome = (...statuses: number[]) => ({ state: [], results: statuses.map((status) => ({ status, messages: [] })) });
 const READ = 'select from accounts';
 const WRITE = 'update accounts set n = 1';
 
 function ofRace(problem, statuses: number[], ...requests: string[][]) {
-  const race = { trial: { sent: [{}, {}] }, profiles: requests.map((texts) => profileSending(texts)) };
+  const race = { trial: { before: [], sent: [{}, {}] }, profiles: requests.map((texts) => profileSending(texts)) };
   return diagnoseRace(
     race as never,
     { problem, outcome: outcome(...statuses), expected: [{ outcomes: [outcome(200, 409)] }] } as never,
@@ -31,7 +31,7 @@ test.each([
   ['has waited, but read nothing', [WRITE], 400, false],
 ])('which requests may have the gap of a lost update, if the other %s', (_how, texts, durationMs, isSuspect) => {
   const profiles = [profileSending([READ, WRITE]), profileSending(texts)];
-  const own = { state: [], results: [{ status: 200 }, { status: 200, durationMs }] };
+  const own = { state: [], results: [0, durationMs].map((ms) => ({ status: 200, durationMs: ms, messages: [] })) };
   const objection = { problem: RACE_PROBLEMS.state, outcome: own, expected: [{ outcomes: [outcome(200, 200)] }] };
   const { culprit, alternative } = diagnoseRace({ trial: { sent: [{}, {}], holdMs: 300 }, profiles } as never, objection as never, []);
   expect(culprit).toBe(profiles[0]);

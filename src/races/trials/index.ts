@@ -4,6 +4,7 @@ import { burstKind } from './burst.js';
 import { concurrentKind } from './concurrent/concurrent.js';
 import { interruptedKind } from './interrupted/interrupted.js';
 import { jobKind } from './job.js';
+import { scheduleKind } from './participants/schedule.js';
 import { serialKind } from './serial.js';
 import { sigtermKind } from './sigterm.js';
 import { stallKind } from './stall.js';
@@ -14,6 +15,7 @@ import { webhookKind } from './webhook.js';
 
 export const TRIAL_KINDS: readonly TrialKind[] = [
   serialKind,
+  scheduleKind,
   concurrentKind,
   interruptedKind,
   startKind,

@@ -5,6 +5,7 @@ import { Judge } from '../judge/judge.js';
 import type { Observation } from '../observation.js';
 import { TOLERANCES } from '../tolerances/index.js';
 import type { Trial } from '../trial.js';
+import { concurrentKind } from './concurrent/concurrent.js';
 import { TRIAL_KINDS } from './index.js';
 import type { Assessment } from './planned-trial.js';
 import { surveyPlayer } from './survey.js';
@@ -24,7 +25,7 @@ export const ROUNDS = TRIAL_KINDS.flatMap(({ rounds, option }) => rounds.map((ro
   (a, b) => a.rank - b.rank,
 );
 /** The place of the round in which each request meets itself. */
-export const FIRST_RACES = ROUNDS.findIndex(({ option }) => option === undefined);
+export const FIRST_RACES = ROUNDS.findIndex(({ plan }) => plan === concurrentKind.rounds[0]?.plan);
 export const OPTIONAL_KINDS: readonly string[] = TRIAL_KINDS.flatMap(({ option }) => option ?? []);
 
 export const playerOf = (trial: Trial): Player => among(PLAYERS, trial);

@@ -70,14 +70,17 @@ export const levelOf = ({ objection, failure }: TrialResult): Level | undefined 
   failure === undefined ? objection?.problem.level : (failure.crash?.level ?? 'error');
 
 export interface Diagnosis {
-  /** Such as `lost update`. It is part of the finding's id, so it must never change. */
+  /** Such as `lost update`. It is part of the finding's id, so an earlier name must stay in the next two fields. */
   readonly kind: string;
-  /** What an earlier version called it, so that an accepted id still matches. */
+  /** What the earliest version called it, so that an accepted id still matches. Suspicions are grouped by it. */
   readonly formerKind?: string;
+  /** Its kind and level in 0.4.0, if one of them was different. */
+  readonly released?: { readonly kind: string; readonly level?: Level };
   /** The request whose code has the gap. */
   readonly culprit: Profile;
   /** Another request whose gap would explain it as well. */
   readonly alternative?: Profile | undefined;
+  /** Empty if the evidence fits none. */
   readonly remedy: string;
   /** The outside route, webhook or job that it is about. Findings with different subjects are different bugs. */
   readonly subject?: string | undefined;

@@ -1,17 +1,16 @@
 /** Turns suspicions into findings. Each must survive more serial runs, and then happen in a newly started service, so that its case replays. */
 import { canonical } from '../../../../src/core/trace.js';
-import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { withLearned } from '../../../../src/races/judge/learning.js';
-import { groupedBy, isWithin, unique } from '../../../../src/races/judge/paths.js';
-import { type Baseline, consultedBy } from '../../../../src/races/observation.js';
+import type { Observation } from '../../../../src/races/observation.js';
 import { planFor } from '../../../../src/races/plan.js';
-import { isRead } from '../../../../src/races/sources.js';
+import type { Trial } from '../../../../src/races/trial.js';
 import { serialsOf } from '../../../../src/races/trials/lookup.js';
 import { levelOf, type PlannedTrial, type TrialResult } from '../../../../src/races/trials/planned-trial.js';
-import { type Findings, type Found, sidesOf, wrongSourcesOf } from '../findings.js';
+import { type Findings, type Found, wrongSourcesOf } from '../findings.js';
 import type { Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
+import { declarationFor } from './declaration.js';
 import { assessedBy, type Knowledge, TrialRunner, unassessed } from './trial-runner.js';
 
 /** Serial runs that an objection must survive, over all orders: if another seed repeats it, and if none does. */
@@ -20,38 +19,16 @@ const SAMPLES = { repeated: 12, rare: 48 };
 /** The baselines that a kind plays itself migrate or wait for long, so it gets so many times fewer. */
 const COSTLY_FACTOR = 6;
 
-/** The entries of `bestEffort` with which an error would pass: those of one source, and rather of one that nothing reads. */
-function declarationFor(result: TrialResult, baselines: readonly Baseline[], comparer: Comparer): readonly string[] | undefined {
-  const { objection, planned } = result;
-  if (objection?.problem.level !== 'error' && objection?.problem.isDeclarable !== true) return undefined;
-  const changes = sidesOf(result, comparer).map(({ own, serial }) =>
-    changesBetween(serial, own, comparer).filter(({ source }) => !isRead(source)),
-  );
-  const consulted = consultedBy(planned.profiles.flatMap((profile) => profile.result.messages));
-  const weightOf = (change: Change): number => 2 * Number(consulted.has(change.source)) + Number(change.path !== change.source);
-  const bySource = groupedBy(
-    changes.flat().sort((a, b) => weightOf(a) - weightOf(b)),
-    ({ source }) => source,
-  );
-
-  const { rules } = comparer;
-  const accepts = (paths: readonly string[]): boolean => {
-    const declared = new Comparer({ ...rules, bestEffort: [...(rules.bestEffort ?? []), ...paths] });
-    const rest = assessedBy(result, baselines, declared).objection?.problem;
-    return rest?.level !== 'error' && rest !== objection.problem;
-  };
-  const outermost = (some: readonly Change[]): readonly string[] =>
-    unique(some.map(({ path }) => path)).filter((path, _at, all) => !all.some((above) => above !== path && isWithin(path, above)));
-  return [...bySource.values()].map(outermost).find(accepts);
-}
-
 export class Confirming {
   knowledge: Knowledge;
   readonly #lane: Lane;
+  readonly #study: Study;
   readonly #findings: Findings;
   readonly #onFinding: (found: Found) => Promise<void>;
 
-  constructor(lane: Lane, { habits, rules, instances }: Study, findings: Findings, onFinding: (found: Found) => Promise<void>) {
+  constructor(lane: Lane, study: Study, findings: Findings, onFinding: (found: Found) => Promise<void>) {
+    const { habits, rules, instances } = study;
+    this.#study = study;
     this.knowledge = { habits, instances, comparer: new Comparer(rules), samples: new Map() };
     this.#lane = lane;
     this.#findings = findings;
@@ -123,7 +100,9 @@ export class Confirming {
     const cold = suspicion.isCold ? suspicion : assessedBy({ ...suspicion, observation: recorded.observation }, baselines, comparer);
     if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.#runCold(planned);
     if (!this.#isDue(cold)) return;
-    await this.#onFinding(this.#findings.add(cold, recorded, comparer, declarationFor(cold, baselines, comparer)));
+    const observe = async (trial: Trial): Promise<Observation | undefined> => (await this.#runner.play({ trial })).observation;
+    const declaration = await declarationFor(cold, baselines, comparer, { ...this.#study, observe });
+    await this.#onFinding(this.#findings.add(cold, recorded, comparer, declaration));
   }
 
   /** The memory of the running app has played a part, so its result says nothing. */

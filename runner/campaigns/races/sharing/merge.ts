@@ -2,7 +2,7 @@
 import type { RaceFinding, Tried } from '../../../../reports/races-report.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { FIRST_RACES } from '../../../../src/races/trials/lookup.js';
-import { explains, numbered } from '../findings.js';
+import { explains, numbered, releasedIds, takenIds } from '../findings.js';
 import type { Saved, Searched } from '../report-of.js';
 import type { Explored } from '../search/tally.js';
 import type { Sighting, StoredShard } from './shard-file.js';
@@ -43,7 +43,7 @@ function groupsOf(sightings: readonly Sighting[]): readonly Group[] {
 const renumbered = (id: string, taken: readonly string[]): string => numbered(id.replace(/#\d+$/, ''), taken);
 
 function findingOf({ first, confirmed: { finding }, explained }: Group, earlier: readonly Saved[]): RaceFinding {
-  const earlierIds = earlier.map((one) => one.finding.id);
+  const earlierIds = takenIds(earlier);
   // A third request may be a bystander.
   const partners = new Set(explained.flatMap(({ requests }) => (requests.length > 2 ? [] : requests)));
   return {
@@ -63,7 +63,9 @@ export function mergedFindings(shards: Shards): readonly Saved[] {
     const formerIds = merged.map((one) => one.formerId);
     const formerId = renumbered(group.confirmed.formerId, formerIds);
     const isEarly = group.first.round <= FIRST_RACES && finding.level === 'error';
-    merged.push({ finding, formerId, place: isEarly ? names.indexOf(finding.requests[0] ?? '') : names.length });
+    const old = group.confirmed.renamed;
+    const renamed = old && { ...old, id: renumbered(old.id, releasedIds(merged)) };
+    merged.push({ finding, formerId, renamed, place: isEarly ? names.indexOf(finding.requests[0] ?? '') : names.length });
   }
   return merged.sort((a, b) => a.place - b.place);
 }
@@ -116,6 +118,7 @@ export function mergedSearch(shards: Shards): Searched {
   const isUnmatched = (pattern: string): boolean => all.every(({ unmatched }) => unmatched.some((one) => one.pattern === pattern));
   return {
     ...first,
+    ...(all.some(({ failOn }) => failOn !== undefined) && { failOn: 'warning' }),
     explored: exploredIn(shards),
     unfinished: unfinishedIn(shards),
     unmatched: first.unmatched.filter(({ pattern }) => isUnmatched(pattern)),

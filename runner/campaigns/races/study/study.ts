@@ -3,9 +3,9 @@ import type { Caveat } from '../../../../src/core/run.js';
 import { canonical } from '../../../../src/core/trace.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
 import { joined } from '../../../../src/races/access.js';
-import { type Excuse, factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
+import { type Excuse, type Fact, factsIn, isAppendOnly, sourcesOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
-import { type Change, changesBetween } from '../../../../src/races/judge/changes.js';
+import { type Change, changesBetween, exactChanges } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { withLearned } from '../../../../src/races/judge/learning.js';
 import { isWithin, unique } from '../../../../src/races/judge/paths.js';
@@ -20,13 +20,15 @@ import {
   type Survey,
 } from '../../../../src/races/observation.js';
 import { type Profile, profileOf, type SentTwice } from '../../../../src/races/profile.js';
-import { isRead, readSource } from '../../../../src/races/sources.js';
+import { isKept, isRead, readSource } from '../../../../src/races/sources.js';
 import {
+  lastActivityOf,
   logEntriesOf,
   rateLimitsOf,
   recordsOfAllRoutes,
   recordsOfRead,
   recordsWithoutWork,
+  stampsIn,
 } from '../../../../src/races/tolerances/attempts.js';
 import { cachesOf, isServedFromMemory } from '../../../../src/races/tolerances/caches.js';
 import { rearranged } from '../../../../src/races/tolerances/order.js';
@@ -37,7 +39,8 @@ import type { Basics } from './basics.js';
 import { leftOut, withoutEffect } from './failing.js';
 import { type Fresh, referenceOf, startFresh } from './fresh.js';
 import { lateWorkId } from './late-work.js';
-import { runsWithoutWork } from './rejections.js';
+import { hasSeveralCommits, runsWithoutWork } from './rejections.js';
+import { withScheduledCells } from './scheduled.js';
 import { type Alone, type Idle, Studying } from './studying.js';
 
 /** Runs of each request twice in turn, from which generated values are learned at first. */
@@ -49,6 +52,8 @@ export interface Study {
   readonly survey: Survey;
   /** Of the requests that can be used. */
   readonly profiles: readonly Profile[];
+  /** The sources that writing requests or background work read. */
+  readonly actedOn: readonly string[];
   readonly instances: 1 | 2;
   /** Sources that are skipped because they look like caches or logs. */
   readonly skipped: readonly Excuse[];
@@ -99,6 +104,19 @@ async function originsOf(
   return ordered.length === 0 ? learned : withLearned({ ...learned, ordered: unique(ordered) }, groups);
 }
 
+/** Only within one run does a new time show as a change. */
+async function activityOf(
+  studying: Studying,
+  one: Studied,
+  comparer: Comparer,
+  all: readonly Pick<SentTwice, 'result'>[],
+): Promise<readonly Allowance[]> {
+  if (!isAccepted(one.again) || !hasSeveralCommits(one.result) || stampsIn(one.first).length === 0) return [];
+  const { name } = one.request;
+  const { previous = [], state = [] } = (await studying.run({ ...serialOf([name, name]), readsBeforeLast: true })).observation ?? {};
+  return lastActivityOf(one, exactChanges(previous, state, comparer), all);
+}
+
 async function recordsIn(studying: Studying, basics: Basics, all: readonly Studied[], comparer: Comparer): Promise<readonly Allowance[]> {
   const { survey } = basics.idle;
   const isGet = ({ request }: Alone): boolean => studying.habits.reads.includes(request.name);
@@ -126,7 +144,8 @@ async function recordsIn(studying: Studying, basics: Basics, all: readonly Studi
       runs.find(({ result, cause }) => isRejected(result) && cause !== 'spoiled'),
       isShown,
     );
-    const known = [...limiters, ...logEntriesOf(one, isConsulted), ...recordsOfAllRoutes(one, everyOne, isConsulted)];
+    const activity = await activityOf(studying, one, comparer, everyOne);
+    const known = [...limiters, ...activity, ...logEntriesOf(one, isConsulted), ...recordsOfAllRoutes(one, everyOne, isConsulted)];
     const isNew = (change: Change): boolean => ![...ofReads, ...limiters].some(({ path }) => isWithin(change.path, path));
     return [...runs.flatMap((run) => recordsWithoutWork(one, { ...run, changes: run.changes.filter(isNew) }, isConsulted)), ...known];
   };
@@ -143,6 +162,7 @@ function profilesOf(
   reads: readonly Studied[],
   { steps: idleSteps }: Idle,
   records: readonly Allowance[],
+  overwritesOf: (state: readonly Fact[]) => Profile['overwrites'],
 ): readonly Profile[] {
   const idle = idleSteps.filter(({ kind }) => kind === 'timer' || kind === 'disk').map(({ object }) => object);
   const periodic = new Set(idle.filter((object, at) => idle.indexOf(object) !== at));
@@ -151,13 +171,17 @@ function profilesOf(
   const stepsOf = (result: Result | undefined): string =>
     String(result?.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature));
 
-  return all.map(({ request, result, again, twice, steps, workerSteps, first, second }) => {
+  return all.map(({ request, result, again, twice, steps, workerSteps, workerMessages, observation, state, first, second }) => {
     const changed = unique(first.map(({ source }) => source));
     return profileOf({
       ...request,
       result,
       steps: steps.filter(({ kind, object }) => kind === 'message' || kind === 'response' || !periodic.has(object)),
       workerSteps,
+      workerMessages,
+      causesWebhooks: (observation?.callbacks ?? []).length > 0,
+      overwrites: overwritesOf(state),
+      cells: first.map(({ path }) => path),
       changed,
       isRepeated: isAccepted(again) && second.some(isWork),
       isCounted: isAccepted(again) && second.length > 0,
@@ -215,10 +239,18 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   const logs = sourcesOf(all.flatMap(({ state }) => state.filter(isAppendOnly))).filter(
     (source) => origins.dataFiles?.includes(source) !== true,
   );
+  const overwritesOf = (state: readonly Fact[]): Profile['overwrites'] =>
+    comparer
+      .minus(bases[0].state, state)
+      .flatMap((fact) => (isKept(fact[0]) ? { source: fact[0], shape: comparer.formsOf(fact).shape } : []));
+  const profiles = profilesOf(all, reads, idle, records, overwritesOf);
+  const rules = { ...origins, caches, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort };
+  const acted = basics.requests.filter(({ request }) => !request.isQuery);
   return {
     habits: studying.habits,
-    rules: { ...origins, caches, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort },
-    profiles: profilesOf(all, reads, idle, records),
+    rules: preview === undefined ? await withScheduledCells(studying, profiles, rules) : rules,
+    profiles,
+    actedOn: unique([...consultedBy(acted.flatMap((one) => [...one.result.messages, ...one.workerMessages])), ...rules.polled]),
     survey: idle.survey,
     instances: idle.survey.options.instances,
     skipped: [

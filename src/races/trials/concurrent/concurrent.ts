@@ -4,7 +4,7 @@ import type { Result } from '../../observation.js';
 import type { Sent, Trial } from '../../trial.js';
 import { levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { assessRace, RACE_PROBLEMS, serialOrders } from './assess.js';
+import { assessRace, isOnlyDeletedTwice, RACE_PROBLEMS, serialOrders } from './assess.js';
 import { diagnoseRace } from './diagnose.js';
 import type { Race } from './pairs.js';
 import { type Concurrent, CONCURRENT, isOverlapping, playConcurrent } from './play.js';
@@ -62,8 +62,10 @@ export const concurrentKind: TrialKind<Concurrent> = {
   play: playConcurrent,
   baselines: serialOrders,
 
-  assess({ isRare }, observation, judge) {
+  assess({ isRare, deleting }, observation, judge) {
     const { objection, excuses } = assessRace(observation, judge);
+    if (objection?.problem === RACE_PROBLEMS.status && deleting !== undefined && isOnlyDeletedTwice(observation, deleting, judge))
+      return { objection: { ...objection, problem: RACE_PROBLEMS.deletedTwice }, excuses };
     if (isRare !== true) return { objection, excuses };
     return objection?.problem.level === 'error'
       ? { objection: { ...objection, problem: RACE_PROBLEMS.dividedPipeline }, excuses }

@@ -11,8 +11,11 @@ import { FOR_NO_RESPONSE, FOR_REPEATED_CALL, remedyInStore } from '../remedies.j
 import { RACE_PROBLEMS } from './assess.js';
 import { isPlainRead, type Race } from './pairs.js';
 import { isHeldWithin, isOverlapping } from './play.js';
+import { type GapKind, refinedKind, writesBack } from './refine.js';
 
 const REMEDIES = {
+  'deleted twice':
+    'The data is right, so this is harmless unless a client acts on the status. To tell the second one, respond with 404 if the delete finds nothing.',
   'lost update':
     'Compute the new value in the store (set n = n + $1, INCRBY), lock the row when it is read (select ... for update), or write only if a version is unchanged.',
   'check then insert':
@@ -30,7 +33,7 @@ const REMEDIES = {
     'A statement, query string, function or trigger cannot see the uncommitted rows of another transaction. Add a unique or exclusion constraint, or take a lock before it reads.',
   'lock released by another':
     'Release a lock only in the request that has taken it, and not in a finally block that a rejected request reaches too.',
-  race: 'Make the steps of the first request atomic with a transaction or a lock.',
+  race: 'Put the writes of the first request into one transaction, so that the other one sees all of them or none.',
   'pipeline that is not atomic': 'Other clients can run between the commands of a pipeline. Send them in one MULTI or one Lua script.',
   'overwritten value':
     'Write only if there is no value yet (coalesce, SET NX, insert ... on conflict do nothing), and respond with what is stored.',
@@ -51,7 +54,12 @@ const REMEDIES = {
 const AFTER_REJECTION =
   "A rejected request must leave nothing behind, so take the lock before the first write. If what differs only counts attempts, as a rate limit does, add it to 'ignore'.";
 
+const FOR_WRITTEN_BACK =
+  'Write only the fields that the request changes. Writing back the others, as they were read, undoes a concurrent update of them.';
+
 type Kind = keyof typeof REMEDIES;
+
+const isGapKind = (kind: Kind): kind is GapKind => ['lost update', 'check then insert', 'check then update', 'write skew'].includes(kind);
 
 interface Gap {
   readonly kind: Kind;
@@ -166,8 +174,21 @@ function kindOfResponses(profiles: readonly Profile[], { problem, outcome }: Obj
 function withRemedy({ kind, culprit }: Gap): Diagnosis {
   // The gap is in the store in which it reads what it also writes.
   const checks = culprit.touches.filter((message) => isPlainRead(message) && [...message.reads].some((one) => culprit.writes.has(one)));
-  const inGap = checks.length > 0 ? checks : culprit.touches.filter(({ isWrite }) => isWrite);
+  const writes = culprit.touches.filter(({ isWrite }) => isWrite);
+  // Without a gap after a read, only a gap between two writes is known to close with a transaction.
+  if (kind === 'race' && writes.length < 2) return { kind, culprit, remedy: '' };
+  const inGap = checks.length > 0 ? checks : writes;
   return { kind, culprit, remedy: remedyInStore(kind, inGap) ?? REMEDIES[kind] };
+}
+
+/** The kind by the tables is that of 0.4.0, so accepted ids may have it. */
+function refined(gap: Gap, race: Race, objection: Objection, { grown }: Evidence): Diagnosis {
+  if (!isGapKind(gap.kind)) return withRemedy(gap);
+  const { culprit } = gap;
+  const partner = race.profiles[culprit === race.profiles[0] ? 1 : 0] as Profile;
+  const kind = refinedKind(gap.kind, race, objection, { culprit, partner, grown });
+  if (kind !== gap.kind) return { ...withRemedy({ kind, culprit }), formerKind: gap.kind, released: { kind: gap.kind } };
+  return kind === 'lost update' && writesBack(culprit, partner) ? { ...gap, remedy: FOR_WRITTEN_BACK } : withRemedy(gap);
 }
 
 export function diagnoseRace(race: Race, objection: Objection, sources: readonly string[]): Diagnosis {
@@ -175,6 +196,10 @@ export function diagnoseRace(race: Race, objection: Objection, sources: readonly
   const [held, other] = race.profiles as readonly [Profile, Profile];
   const isInPipeline = held.touches.some((message) => !message.isStep && isNamed(message, race.trial.sent[0]?.holdAt));
   if (isInPipeline) return withRemedy({ kind: 'pipeline that is not atomic', culprit: held });
+  if (problem === RACE_PROBLEMS.deletedTwice) {
+    const { kind, culprit } = gapOf(race, evidenceOf(objection, sources));
+    return { ...withRemedy({ kind: 'deleted twice', culprit }), released: { kind, level: 'error' } };
+  }
   if (problem !== RACE_PROBLEMS.state && problem !== RACE_PROBLEMS.status)
     return withRemedy({ kind: kindOfResponses(race.profiles, objection), culprit: held });
   if (problem === RACE_PROBLEMS.state && isUnlocked(race.trial, outcome))
@@ -186,9 +211,9 @@ export function diagnoseRace(race: Race, objection: Objection, sources: readonly
   const evidence = evidenceOf(objection, sources);
   const gap = gapOf(race, evidence);
   if (gap.kind === 'lost update' && isOnlyDuplicated(gap.culprit, evidence))
-    return { ...withRemedy({ ...gap, kind: 'check then insert' }), formerKind: gap.kind };
+    return { ...refined({ ...gap, kind: 'check then insert' }, race, objection, evidence), formerKind: gap.kind };
   // If all requests but one got a conflict, the difference comes from a rejected one.
   const isLeftByRejected = withoutRejected.some(({ serial }) => serial.sent.length < 2);
   if (isLeftByRejected) return { ...gap, remedy: AFTER_REJECTION };
-  return { ...withRemedy(gap), alternative: waitingWithGap(race, outcome, evidence) };
+  return { ...refined(gap, race, objection, evidence), alternative: waitingWithGap(race, outcome, evidence) };
 }

@@ -24,11 +24,16 @@ export const spread = <T>(items: readonly T[], max: number): readonly T[] =>
 
 export const heldAt = (message: Message | undefined): Timing => (message === undefined ? {} : { holdAt: nameOfMessage(message) });
 
-export function raceOf(profiles: readonly Profile[], timings: readonly Timing[], before: readonly string[] = []): Race {
+export function holdMsOf(profiles: readonly Profile[]): number {
   const endsMs = profiles.flatMap(({ result }) => [result.durationMs, result.messages.at(-1)?.atMs ?? 0]);
-  const holdMs = HOLD_MS + Math.ceil(Math.max(...endsMs));
+  return HOLD_MS + Math.ceil(Math.max(...endsMs));
+}
+
+export function raceOf(profiles: readonly Profile[], timings: readonly Timing[], before: readonly string[] = []): Race {
+  const holdMs = holdMsOf(profiles);
   const sent = profiles.map(({ name }, at) => ({ name, ...timings[at] }));
-  return { trial: { kind: 'concurrent', before, sent, instances: 1, holdMs }, profiles };
+  const deleting = profiles.filter(({ method }) => method === 'DELETE').map(({ name }) => name);
+  return { trial: { kind: 'concurrent', before, sent, instances: 1, holdMs, ...(deleting.length > 1 && { deleting }) }, profiles };
 }
 
 /** Whether it is unknown at which step the held request uses what the other one changes. */

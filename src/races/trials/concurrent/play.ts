@@ -1,5 +1,6 @@
 /** Held messages are released together, when the last request has ended or has had `holdMs`. If all are held, their statements overlap. */
 import { z } from 'zod';
+import { NAMES } from '../../habits.js';
 import { isAccepted } from '../../judge/statuses.js';
 import type { Observation } from '../../observation.js';
 import { outlasting } from '../../service/client.js';
@@ -19,6 +20,8 @@ export const CONCURRENT = z.strictObject({
   holdMs: z.number().min(0),
   /** The hold divides a pipeline that the server usually reads at once. */
   isRare: z.literal(true).optional(),
+  /** The requests with the method DELETE. */
+  deleting: NAMES.optional(),
 });
 
 export type Concurrent = z.infer<typeof CONCURRENT>;
