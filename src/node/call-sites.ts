@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { framesBelow, loading } from '../sim/guard/gate.js';
-import { hasPositions, originalOf } from './loader/source-positions.js';
+import { hasPositions, originalOf, sourcesIn } from './loader/source-positions.js';
 
 /** From a socket through a driver and an ORM to the user's call. */
 export const FRAMES_DEEP = 64;
@@ -59,6 +59,36 @@ export function authorOf(frame: NodeJS.CallSite): Author {
     return author;
   });
 }
+
+/** By position, and for a file that has no build's map by its name. The code of a thread bounds it. */
+const writers = new Map<string, Written>();
+
+export interface Written {
+  readonly author: Author;
+  readonly file: string;
+}
+
+/**
+ * For reports: who has written the code of a frame, and in which file. Unlike `authorOf`, it sees the packages and the bundler's own code within a
+ * file that the project has built. That depends on source maps, so no fault may follow from it.
+ */
+export function writerOf(frame: NodeJS.CallSite): Written {
+  const file = frame.getFileName() ?? '';
+  const known = writers.get(file) ?? writers.get(positionOf(frame));
+  if (known !== undefined) return known;
+  return loading(() => {
+    const author = authorOf(frame);
+    const isBuilt = author === USER && SINGLE_MODULE.test(file) && isOfBuild(file);
+    const original = isBuilt ? originalOf(frame)?.file : undefined;
+    const isOfBundler = original === undefined || original === file.replace(SINGLE_MODULE, '');
+    const ofBuild = isOfBundler ? { author: PLATFORM, file } : { author: authorOfFile(original), file: original };
+    const written = isBuilt ? ofBuild : { author, file };
+    writers.set(isBuilt || isMappedBundle(file) ? positionOf(frame) : file, written);
+    return written;
+  });
+}
+
+const isOfBuild = (file: string): boolean => sourcesIn(file).some((source) => source !== file.replace(SINGLE_MODULE, ''));
 
 const isMappedBundle = (file: string): boolean => !SINGLE_MODULE.test(file) && hasPositions(file);
 

@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BuildOptions, buildSync } from 'esbuild';
 import { expect, test } from 'vitest';
@@ -23,4 +23,18 @@ test.each([
   const root = built();
   damage(root);
   expect(await printedBy(join(root, 'dist/main.js'))).toEqual(['/app/dist/main.js:1']);
+});
+
+type MapFile = { readonly sources: readonly string[] };
+
+test.each<[string, (map: MapFile) => object]>([
+  ['sections', (map) => ({ version: 3, sections: [{ offset: { line: 0, column: 0 }, map }] })],
+  ['a source that is no file', (map) => ({ ...map, sources: [...map.sources, 'webpack://shop/webpack/bootstrap'] })],
+  ['the URLs of webpack', (map) => ({ ...map, sources: ['webpack://@acme/shop/./src/main.ts?1f0c'] })],
+  ['the URLs of Turbopack', (map) => ({ ...map, sources: ['turbopack:///[project]/src/m%61in.ts'] })],
+  ['a root', (map) => ({ ...map, sourceRoot: '../src', sources: ['main.ts'] })],
+])('a map with %s leads to the source', async (_, change) => {
+  const path = join(built(), 'dist/main.js');
+  writeFileSync(`${path}.map`, JSON.stringify(change(JSON.parse(readFileSync(`${path}.map`, 'utf8')) as MapFile)));
+  expect(await printedBy(path)).toEqual(['/app/src/main.ts:4']);
 });

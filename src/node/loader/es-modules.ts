@@ -278,6 +278,10 @@ export class EsModules {
     return record.namespace;
   }
 
+  has(id: string): boolean {
+    return this.#records.has(id);
+  }
+
   /** `require` of an ES module. */
   require(path: string): unknown {
     const record = this.#linked(path);

@@ -4,6 +4,7 @@ import { UsageError } from '../../core/usage-error.js';
 
 interface Libraries {
   '@jridgewell/remapping': typeof import('@jridgewell/remapping').default;
+  '@jridgewell/trace-mapping': typeof import('@jridgewell/trace-mapping');
   'cjs-module-lexer': typeof import('cjs-module-lexer');
   esbuild: typeof import('esbuild');
   'get-tsconfig': typeof import('get-tsconfig');
@@ -17,6 +18,7 @@ const require = createRequire(import.meta.url);
 
 const LOADERS: { readonly [Name in keyof Libraries]: () => unknown } = {
   '@jridgewell/remapping': () => require('@jridgewell/remapping'),
+  '@jridgewell/trace-mapping': () => require('@jridgewell/trace-mapping'),
   'cjs-module-lexer': () => require('cjs-module-lexer'),
   esbuild: () => require('esbuild'),
   'get-tsconfig': () => require('get-tsconfig'),

@@ -1,11 +1,12 @@
 /** One file of a program, compiled to a function. It has no state of any process, so a thread compiles it once. */
 import { basename } from 'node:path';
 import { compileFunction } from 'node:vm';
-import { buildMapOf } from './build-map.js';
+import { buildMapOf, plainMapOf } from './build-map.js';
 import type { Declarations } from './declarations.js';
+import { mayImport } from './hidden-imports.js';
 import { compileMapped } from './mapped-function.js';
 import { aliasesIn } from './metadata-aliases.js';
-import { commonJsText, esModuleText, hasModuleSyntax, type Links, mayImport, type ModuleText } from './module-text.js';
+import { commonJsText, esModuleText, hasModuleSyntax, type Links, type ModuleText } from './module-text.js';
 import { isPackaged, isTyped } from './resolution.js';
 import type { TransformCache } from './transform-cache.js';
 import { type CompilerOptions, compilesToCommonJs, hasMetadata, hasStrictNull, inlineMap, joinedMaps, toJavaScript } from './typescript.js';
@@ -76,7 +77,7 @@ function transform(
       }
       const isModule = type === 'module' || (mayBeModule && hasModuleSyntax(real, source));
       const text = isModule ? esModuleText(real, source) : commonJsText(real, source);
-      return isOwn ? mapped(text, built) : unmapped(text);
+      return isOwn ? mapped(text, built && plainMapOf(built, real)) : unmapped(text);
     },
   );
 }

@@ -18,6 +18,7 @@ import type {
   Program,
   StringLiteral,
 } from 'oxc-parser';
+import { IMPORT, mayImport, revealImports } from './hidden-imports.js';
 import { library } from './libraries.js';
 import { BEFORE_TEXT } from './mapped-function.js';
 
@@ -53,7 +54,6 @@ export interface ModuleText {
   map(): string;
 }
 
-const IMPORT = '$kelpieImport';
 const BIND = '$kelpieBind';
 const RECORD = '$kelpieModule';
 const DEFAULT = '$kelpieDefault';
@@ -62,8 +62,6 @@ const COMMONJS = 'exports,require,module,__filename,__dirname';
 const SCOPE = `${BIND},global,globalThis,babelHelpers,${IMPORT},${RECORD}`;
 /** These variables follow the properties of the process's `globalThis`, which a program may replace. */
 const OWN_GLOBALS = `var process,console;${BIND}((own)=>{({process,console}=own)});`;
-/** Packages hide `import()` from compilers in `new Function('name', 'return import(name)')`. */
-const HIDDEN_IMPORT = /(?<![\w$.])Function(?=\(\s*(?:(["'`])[\w$, ]*\1\s*,\s*)*["'`]return\b[^"'`]*\bimport\()/g;
 
 function parse(path: string, code: string, sourceType: 'module' | 'commonjs'): ParseResult {
   const parsed = library('oxc-parser').parseSync(path, code, { sourceType, lang: 'js' });
@@ -81,17 +79,14 @@ export function hasModuleSyntax(path: string, code: string): boolean {
   return module.hasModuleSyntax || (errors.length > 0 && parseSync(path, code, { sourceType: 'module', lang: 'js' }).errors.length === 0);
 }
 
-function withOwnImport(code: string, { module }: ParseResult): MagicString {
+function withOwnImport(code: string, parsed: ParseResult): MagicString {
   const text = new (library('magic-string'))(code);
-  for (const { start } of module.dynamicImports) text.update(start, start + 'import'.length, IMPORT);
-  for (const { index } of code.matchAll(HIDDEN_IMPORT)) text.update(index, index + 'Function'.length, `${IMPORT}.Function`);
+  for (const { start } of parsed.module.dynamicImports) text.update(start, start + 'import'.length, IMPORT);
+  revealImports(code, parsed, text);
   return text;
 }
 
 const withoutHashbang = (code: string): string => code.replace(/^#!/, '//');
-
-/** Whether `commonJsText` has to parse the code. */
-export const mayImport = (code: string): boolean => /\bimport\s*\(/.test(code);
 
 const mapOf = (path: string, start: string, body: MagicString): string =>
   body
@@ -294,11 +289,3 @@ class Rewriting {
     }
   }
 }
-
-/** `Function` for code with a hidden import, whose `import()` then is that of the module that makes it. */
-export const functionWith = (ownImport: unknown): unknown =>
-  function hiding(...parts: readonly string[]): unknown {
-    const body = (parts.at(-1) ?? '').replace(/\bimport\(/g, `${IMPORT}(`);
-    // oxlint-disable-next-line typescript/no-implied-eval -- the program has asked for exactly this
-    return (Function(IMPORT, `return function(${parts.slice(0, -1).join()}){${body}}`) as (given: unknown) => unknown)(ownImport);
-  };

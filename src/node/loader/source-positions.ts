@@ -34,6 +34,16 @@ function mapOf(bundle: string): SourceMap | undefined {
   return maps.get(bundle);
 }
 
+/** By bundle. `payload` copies the whole map. */
+const sources = new Map<string, readonly string[]>();
+
+/** The files that the map of a bundle leads to. */
+export function sourcesIn(bundle: string): readonly string[] {
+  const known = sources.get(bundle) ?? (mapOf(bundle)?.payload.sources ?? []).map((source) => resolve(dirname(bundle), source));
+  sources.set(bundle, known);
+  return known;
+}
+
 /** Where a frame is in the code as it was written, from 0. Undefined for a frame that is in no bundle. Reads the current directory. */
 export function originalOf(site: NodeJS.CallSite): { file: string; originalLine: number; originalColumn: number } | undefined {
   const bundle = site.getFileName() ?? '';
