@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Files, projectWith } from '../../src/node/loader/fixtures/projects.js';
 import { missingText } from './init-missing.js';
-import { serverBinaries } from './init-races.js';
+import { serverBinaries } from './draft-servers.js';
 import { repositoryOf, stormJob } from './init-workflow.js';
 import { servicePackages } from './service-packages.js';
 

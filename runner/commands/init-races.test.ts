@@ -12,6 +12,7 @@ test.each<[string, Files, string[]]>([
   ['an optional peer', { [CMS]: needs('pg', 'peerDependencies', { peerDependenciesMeta: { pg: { optional: true } } }) }, []],
   ['a driver of MySQL', { [CMS]: needs('mysql2') }, ['mysql']],
   ['two databases', { [CMS]: needs('mongoose'), 'api/package.json': needs('pg') }, ['postgres', 'mongodb']],
+  ['a tool for every database', { [CMS]: needs('prisma'), 'node_modules/prisma/package.json': needs('mysql2') }, []],
   ['a cycle', { [CMS]: needs('cms') }, []],
   ["the entry's own package", { 'api/package.json': needs('pg') }, ['postgres']],
   ['a development tool', { 'package.json': needs('cms', 'devDependencies'), [CMS]: needs('pg') }, []],
@@ -33,4 +34,53 @@ test.each<[string, Files, string[]]>([
 ])('the servers of a draft, with %s', (_name, files, servers) => {
   const { text } = firstRaces(projectWith({ 'package.json': needs('cms'), 'api/main.js': '', ...files }), 'api/main.js');
   expect(text.match(/\w+(?=\(\))/g) ?? []).toEqual(servers);
+});
+
+const TOOL = { 'node_modules/cms/package.json': '{ "bin": { "cms": "bin/cms" } }', 'node_modules/cms/bin/cms': '' };
+const draftOf = (scripts: object, files: Files, entry = ''): string => {
+  const manifest = JSON.stringify({ scripts, dependencies: { pg: '1', ioredis: '1', cms: '1', prisma: '1' } });
+  return firstRaces(projectWith({ 'package.json': manifest, 'server.js': '', ...TOOL, ...files }), entry).text;
+};
+
+test.each<[object, Files, RegExp]>([
+  [{ start: 'node ./bin/www' }, { 'bin/www': '' }, /app: '\.\/bin\/www',\n {2}strict/],
+  [{ start: 'cms start --title "a b"' }, {}, /app: '\.\/node_modules\/cms\/bin\/cms',\n {2}args: \['start', '--title', 'a b'\]/],
+  [{ start: 'cms start', 'start:prod': 'node dist/main' }, { 'src/main.ts': '' }, /app: '\.\/src\/main\.ts'/],
+  [
+    { start: 'cross-env MODE=prod npm run serve', serve: 'node --env-file .env -r ./trace.js server' },
+    {},
+    /app: '\.\/server\.js'[^]*MODE: 'prod', NODE_OPTIONS: '-r \.\/trace\.js'/,
+  ],
+  [{ start: 'cms migrate && node server.js' }, {}, /server\.js[^]*program: '\.\/node_modules\/cms\/bin\/cms', args: \['migrate'\] \}/],
+  [
+    { start: 'node .', 'migrate:down': 'tsx down.ts', 'db:migrate': 'DATABASE_URL=postgres://localhost/dev tsx up.ts' },
+    { 'index.js': '', 'down.ts': '', 'up.ts': 'process.env.PG_URL' },
+    /program: '\.\/up\.ts', env: \{ PG_URL: 'postgres:\/\/postgres@db\/postgres' \}/,
+  ],
+  [
+    { start: 'node server.js', migrate: 'prisma migrate deploy' },
+    { 'node_modules/prisma/package.json': '{ "bin": "a.js" }', 'node_modules/prisma/a.js': '', 'prisma/migrations/1/migration.sql': '' },
+    /schema: \{ files: '\.\/prisma\/migrations' \}/,
+  ],
+])('a draft follows the scripts %j', (scripts, files, expected) => expect(draftOf(scripts, files)).toMatch(expected));
+
+test('a script that names no module asks for one', () => {
+  expect(() => draftOf({ start: 'npm start' }, {})).toThrow(/script 'start' .* --races \.\/server\.js/);
+  expect(draftOf({}, { 'bin/www': '' }, 'bin/www')).toContain("app: './bin/www'");
+});
+
+test('a draft sets the variables that the imports of the entry read', () => {
+  const text = draftOf(
+    {},
+    {
+      'server.js': "import './settings.js';\n// process.env.OLD_SECRET\nconst { REDIS_HOST, MAIL_URL, LEVEL = 'info' } = process.env;",
+      'settings.js': "export default [process.env.DB_HOST ?? 'localhost', process.env['DB_USER'], process.env.JWT_SECRET];",
+      'unused.js': 'process.env.OTHER_SECRET',
+      '.env': 'JWT_SECRET=madeUpInFile',
+    },
+    'server.js',
+  );
+  expect(text).toMatch(
+    /reads MAIL_URL\.\n {2}env: \{ DB_HOST: 'db', DB_USER: 'postgres', REDIS_HOST: 'redis', JWT_SECRET: 'made-up[\w-]+' \}/,
+  );
 });

@@ -1,58 +1,19 @@
-/** `init --races`: a first description of a service, from what its project shows: packages, migrations, an OpenAPI document and routes. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+/** `init --races`: a first description of a service, from what its project shows: scripts, packages, variables, migrations, an OpenAPI document and routes. */
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, extname, join, relative, resolve, sep } from 'node:path';
 import { UsageError } from '../../src/core/usage-error.js';
-import { MONGOD, MYSQLD, type ServerBinary } from '../../src/servers/lockstep/programs.js';
+import type { ServerBinary } from '../../src/servers/lockstep/programs.js';
+import { draftedVariables, hostOf, type Server, serverBinaries, serversOf } from './draft-servers.js';
+import { migrationProgram, type ScriptProgram, startPrograms } from './project-scripts.js';
+import { variablesReadBy } from './read-variables.js';
 import { servicePackages } from './service-packages.js';
-
-interface Server {
-  readonly maker: string;
-  readonly clients: readonly string[];
-  readonly port: number;
-  /** Whether a schema in SQL is for it. */
-  readonly hasSql: boolean;
-  readonly binary?: ServerBinary;
-  urlOf(host: string): string;
-}
-
-const DATABASES: readonly Server[] = [
-  {
-    maker: 'postgres',
-    clients: ['pg', 'postgres', 'pg-promise', 'slonik', '@prisma/adapter-pg'],
-    port: 5_432,
-    hasSql: true,
-    urlOf: (host) => `postgres://postgres@${host}/postgres`,
-  },
-  {
-    maker: 'mysql',
-    clients: ['mysql2', 'mysql', 'mariadb'],
-    port: 3_306,
-    hasSql: true,
-    binary: MYSQLD,
-    urlOf: (host) => `mysql://root@${host}/app`,
-  },
-  {
-    maker: 'mongodb',
-    clients: ['mongodb', 'mongoose'],
-    port: 27_017,
-    hasSql: false,
-    binary: MONGOD,
-    urlOf: (host) => `mongodb://${host}/app`,
-  },
-];
-const REDIS: Server = {
-  maker: 'redis',
-  clients: ['redis', 'ioredis', 'bullmq', 'bull'],
-  port: 6_379,
-  hasSql: false,
-  urlOf: (host) => `redis://${host}`,
-};
 
 const SCHEMAS = ['schema.sql', 'db/schema.sql', 'prisma/migrations', 'drizzle', 'migrations', 'db/migrations'];
 const DOCUMENTS = ['.', 'docs', 'api'].flatMap((directory) =>
   ['openapi', 'swagger'].flatMap((name) => ['yaml', 'yml', 'json'].map((ending) => join(directory, `${name}.${ending}`))),
 );
 const ROUTE = /\.(get|post|put|patch|delete)\(\s*['"`](\/[\w\-/:.]*)['"`]/g;
+const NAMED_MAX = 15;
 
 export interface FirstRaces {
   /** Of the description, in the project. */
@@ -80,73 +41,111 @@ function requestLines(source: string): readonly string[] {
   );
 }
 
-/** The first database is the host `db`, and any other server has the name of its function. */
-function partsOf(server: Server, isFirst: boolean, options: string): Readonly<Record<'host' | 'port' | 'env', string>> {
-  const isMain = isFirst && server !== REDIS;
-  const host = isMain ? 'db' : server.maker;
-  return {
-    host: `${host}: ${server.maker}(${options})`,
-    port: `${server.port}: '${host}'`,
-    env: `${isMain ? 'DATABASE' : server.maker.toUpperCase()}_URL: '${server.urlOf(host)}'`,
-  };
+const listOf = (items: readonly string[]): string => `[${items.map(quoted).join(', ')}]`;
+
+function objectOf(values: Readonly<Record<string, string>>): string {
+  const fields = Object.entries(values).map(([name, value]) => `${/^\d/.test(name) ? quoted(name) : name}: ${quoted(value)}`);
+  return `{ ${fields.join(', ')} }`;
 }
 
-const serversOf = (packages: ReadonlySet<string>): readonly Server[] =>
-  [...DATABASES, REDIS].filter(({ clients }) => clients.some((name) => packages.has(name)));
+/** Throws UsageError if there is none. @param entry empty for the program of the script `start` */
+function appOf(project: string, entry: string): ScriptProgram {
+  const started = startPrograms(project);
+  if (entry === '') {
+    if (started[0] !== undefined) return started[0];
+    throw new UsageError(
+      `--races: the script 'start' of package.json names no module that exists; install the packages, or name the module that starts your service, as in --races ./server.js`,
+    );
+  }
+  const path = [resolve(entry), resolve(project, entry)].find((one) => existsSync(one) && statSync(one).isFile());
+  if (path === undefined) throw new UsageError(`--races: there is no file '${entry}'; name the module that starts your service`);
+  return started.find((one) => realpathSync(one.path) === realpathSync(path)) ?? { path, args: [], env: {} };
+}
 
-/** The programs of the real servers whose clients are among the packages. */
-export const serverBinaries = (packages: ReadonlySet<string>): readonly ServerBinary[] =>
-  serversOf(packages).flatMap(({ binary }) => binary ?? []);
+function sqlFilesIn(project: string): string | undefined {
+  const hasSql = (path: string): boolean =>
+    path.endsWith('.sql') || readdirSync(join(project, path), { recursive: true }).some((name) => String(name).endsWith('.sql'));
+  const schema = SCHEMAS.find((path) => existsSync(join(project, path)));
+  return schema !== undefined && hasSql(schema) ? schema : undefined;
+}
 
-/** Throws UsageError if the entry module does not exist. */
+/** The value of the option `schema` of the main database. */
+function schemaOf(project: string, server: Server): string | undefined {
+  const migration = migrationProgram(project);
+  if (migration === undefined) {
+    const files = server.hasSql ? sqlFilesIn(project) : undefined;
+    return files === undefined ? undefined : `{ files: ${near(files)} }`;
+  }
+  const drafted = draftedVariables(variablesReadBy(migration.path, project), [server]).env;
+  // It gets this one from its server.
+  const { DATABASE_URL: _given, ...env } = { ...migration.env, ...drafted };
+  const fields = [
+    `program: ${near(relative(project, migration.path))}`,
+    ...(migration.args.length === 0 ? [] : [`args: ${listOf(migration.args)}`]),
+    ...(Object.keys(env).length === 0 ? [] : [`env: ${objectOf(env)}`]),
+  ];
+  return `{ ${fields.join(', ')} }`;
+}
+
+function hostLines(project: string, servers: readonly Server[]): readonly string[] {
+  if (servers.length === 0) return [];
+  const main = servers.find((server) => hostOf(server, servers) === 'db');
+  const schema = main && schemaOf(project, main);
+  const optionsOf = (server: Server): string => (server === main && schema !== undefined ? `{ schema: ${schema} }` : '');
+  const hosts = servers.map((server) => `${hostOf(server, servers)}: ${server.maker}(${optionsOf(server)})`);
+  const ports = servers.map((server) => `${server.port}: '${hostOf(server, servers)}'`);
+  const advice = `  // Unless the service creates its tables: ${main?.maker}({ schema: { files: './migrations' } }), or { program: './migrate.js' }.`;
+  return [
+    ...(main?.hasSql === true && schema === undefined ? [advice] : []),
+    `  hosts: { ${hosts.join(', ')} },`,
+    '  // The service finds these hosts on localhost, or by its environment.',
+    `  ports: { ${ports.join(', ')} },`,
+  ];
+}
+
+function envLines(project: string, app: ScriptProgram, servers: readonly Server[]): readonly string[] {
+  const drafted = draftedVariables(variablesReadBy(app.path, project), servers);
+  // An address in the script is that of a real server.
+  const env = { ...app.env, ...drafted.env };
+  const unknown = drafted.unknown.filter((name) => !(name in env));
+  const more = unknown.length > NAMED_MAX ? ` and ${unknown.length - NAMED_MAX} more` : '';
+  return [
+    ...(unknown.length === 0 ? [] : [`  // It also reads ${unknown.slice(0, NAMED_MAX).join(', ')}${more}.`]),
+    ...(Object.keys(env).length === 0 ? [] : [`  env: ${objectOf(env)},`]),
+  ];
+}
+
+/** Throws UsageError if the entry module does not exist. @param entry empty for the program of the script `start` */
 export function firstRaces(project: string, entry: string): FirstRaces {
-  const real = [resolve(entry), resolve(project, entry)].find((path) => extname(path) !== '' && existsSync(path));
-  if (real === undefined) throw new UsageError(`--races: there is no file '${entry}'; name the module that starts your service`);
-  const packages = servicePackages(project, real);
-  const [schema, openapi] = [SCHEMAS, DOCUMENTS].map((paths) => paths.find((path) => existsSync(join(project, path))));
-  const hasSql =
-    schema !== undefined &&
-    (schema.endsWith('.sql') || readdirSync(join(project, schema), { recursive: true }).some((name) => String(name).endsWith('.sql')));
+  const app = appOf(project, entry);
+  const packages = servicePackages(project, app.path);
   const servers = serversOf(packages);
-  const withSchema = servers.find((server) => server.hasSql);
-  const parts = servers.map((server, at) =>
-    partsOf(server, at === 0, server === withSchema && hasSql ? `{ schema: { files: ${near(schema)} } }` : ''),
-  );
-  const all = (part: 'host' | 'port' | 'env'): string => `{ ${parts.map((one) => one[part]).join(', ')} }`;
+  const openapi = DOCUMENTS.find((path) => existsSync(join(project, path)));
   const lines = [
     `import { ${['defineRaces', ...servers.map(({ maker }) => maker)].join(', ')} } from 'kelpie-dst';`,
     '',
     'export default defineRaces({',
-    `  app: ${near(relative(project, real))},`,
+    `  app: ${near(relative(project, app.path))},`,
+    ...(app.args.length === 0 ? [] : [`  args: ${listOf(app.args)},`]),
     '  strict: true,',
-    ...(withSchema !== undefined && !hasSql
-      ? [
-          `  // Unless the service creates its tables: ${withSchema.maker}({ schema: { files: './migrations' } }), or { program: './migrate.js' }.`,
-        ]
-      : []),
-    ...(servers.length === 0
-      ? []
-      : [
-          `  hosts: ${all('host')},`,
-          '  // The service finds these hosts by its environment, or on localhost.',
-          `  env: ${all('env')},`,
-          `  ports: ${all('port')},`,
-        ]),
+    ...hostLines(project, servers),
+    ...envLines(project, app, servers),
     '  // Requests that make the data which the others need. A function can pass ids and tokens on.',
     '  setUp: [],',
     ...(openapi === undefined
       ? [
           '  // Give each a body with which it succeeds alone. The responses to GET requests count as state.',
           '  requests: {',
-          ...requestLines(readFileSync(real, 'utf8')),
+          ...requestLines(readFileSync(app.path, 'utf8')),
           '  },',
         ]
       : [`  openapi: ${near(openapi)},`]),
     '});',
     '',
   ];
+  const ending = extname(app.path);
   return {
-    path: `${basename(real, extname(real))}.races.${real.endsWith('ts') ? 'ts' : 'js'}`,
+    path: `${basename(app.path, ending)}.races.${ending.endsWith('ts') ? 'ts' : 'js'}`,
     text: lines.join('\n'),
     needsPglite: servers.some(({ maker }) => maker === 'postgres'),
     binaries: serverBinaries(packages),

@@ -13,7 +13,8 @@ import { findProgram, installationOf, type ServerBinary } from '../../src/server
 import { INSTALL } from '../../src/servers/postgres/binary/builds.js';
 import { once } from './flags.js';
 import { missingText, type Source } from './init-missing.js';
-import { firstRaces, serverBinaries } from './init-races.js';
+import { serverBinaries } from './draft-servers.js';
+import { firstRaces } from './init-races.js';
 import { type Job, racesJob, type Repository, repositoryOf, stormJob, workflowOf } from './init-workflow.js';
 import { servicePackages } from './service-packages.js';
 import { exact } from '../../src/core/secrets/exact-text.js';
@@ -60,9 +61,10 @@ interface Manifest {
 const INIT_FLAGS = {
   races: {
     type: 'string',
-    requiresArg: true,
-    describe: "Write only a description and a CI workflow for 'races', of the service with this entry module",
-    coerce: once('races'),
+    describe:
+      "Write only a description and a CI workflow for 'races', of the service with this entry module; by default that of the script 'start'",
+    // Without a value, it is empty.
+    coerce: (value: string | readonly string[] | undefined) => (value === '' ? value : once('races')(value)),
   },
 } as const;
 
@@ -73,7 +75,8 @@ export const initCommand: Command<{ folder: string; races: string | undefined }>
       .positional('folder', { type: 'string', default: '.', describe: 'Directory of the project, which has its package.json' })
       .options(INIT_FLAGS)
       .example('$0 init', 'in the project itself')
-      .example('$0 init --races ./server.ts', 'to look for races in a service'),
+      .example('$0 init --races', "to look for races in what 'npm start' runs")
+      .example('$0 init --races ./server.ts', 'or in the service with this entry module'),
   handler: async ({ folder, races }) => {
     printText(races === undefined ? init(folder) : await initRaces(folder, races));
   },

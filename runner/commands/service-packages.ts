@@ -3,7 +3,9 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { projectFolder } from '../../src/node/loader/project-folder.js';
 
-interface Manifest {
+export interface Manifest {
+  readonly scripts?: Readonly<Record<string, unknown>>;
+  readonly bin?: string | Readonly<Record<string, unknown>>;
   readonly dependencies?: object;
   readonly devDependencies?: object;
   readonly optionalDependencies?: object;
@@ -13,8 +15,10 @@ interface Manifest {
 
 /** It depends on a Redis client for its own queue. */
 const THIS_PACKAGE = 'kelpie-dst';
+/** Command-line tools that bring a driver for each database that they support. */
+const WITH_EVERY_DRIVER: ReadonlySet<string> = new Set(['prisma', 'drizzle-kit']);
 
-function manifestIn(directory: string): Manifest {
+export function manifestIn(directory: string): Manifest {
   try {
     return { ...(JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8').trim()) as Manifest) };
   } catch {
@@ -23,7 +27,7 @@ function manifestIn(directory: string): Manifest {
   }
 }
 
-function installedAt(name: string, from: string): string | undefined {
+export function installedAt(name: string, from: string): string | undefined {
   const directory = join(from, 'node_modules', name);
   if (existsSync(directory)) return realpathSync(directory);
   return dirname(from) === from ? undefined : installedAt(name, dirname(from));
@@ -50,7 +54,7 @@ export function servicePackages(project: string, entry?: string): ReadonlySet<st
     if (directory === undefined) continue;
     for (const name of neededBy(manifestIn(directory))) {
       names.add(name);
-      directories.add(installedAt(name, directory));
+      if (!WITH_EVERY_DRIVER.has(name)) directories.add(installedAt(name, directory));
     }
   }
   return names;
