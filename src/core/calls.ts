@@ -13,6 +13,8 @@ export interface CallTracker {
   runs(event: { readonly at: Micros }): void;
   /** The running process writes to a TCP connection. Both ends give it the same name. */
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void;
+  /** The running process has written these bytes, but they are held back. `writes` gets them later, in the same order. */
+  delays(connection: string, isServer: boolean, bytes: Uint8Array): void;
   /** A process begins an operation of its disk. */
   usesFile(node: NodeId, operation: string, path: string): void;
   /** A Redis host reads or changes a key, or finds that it expired this long ago. */

@@ -57,6 +57,8 @@ export interface TcpConnection {
   readonly waitingBytes: number;
   /** Sends bytes, which must not change afterwards. Calls `done` at once, or when the send buffer has taken them all, but never after `close`. */
   send(bytes: Uint8Array, done: (failure?: WriteFailure) => void): void;
+  /** The program has written these bytes now, and `send` gets them later. A report then still knows who wrote them. */
+  announce(bytes: Uint8Array): void;
   greet(hello: TlsHello): void;
   /** Sends nothing more, and still receives (half-close). */
   end(): void;

@@ -10,12 +10,12 @@ import { promiseHooks } from 'node:v8';
 import type { Awaiting } from '../../../src/core/observed.js';
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { StepKind } from '../../../src/core/steps.js';
-import { type Author, authorOf, FRAMES_DEEP, PLATFORM, positionOf, USER } from '../../../src/node/call-sites.js';
+import { type Author, FRAMES_DEEP, PLATFORM, positionOf, USER } from '../../../src/node/call-sites.js';
 import { enableWithoutPromises } from '../../../src/sim/guard/escapes.js';
 import { framesBelow, running, unguarded } from '../../../src/sim/guard/gate.js';
 import { headOf, topicOfBytes } from '../../../src/sim/step-labels.js';
 import { stackHere, userLine } from '../source-lines.js';
-import { functionOf, isCarrier, isLogic, logicIn } from './package-lines.js';
+import { authorOf, builtLineOf, functionOf, isCarrier, isLogic, lineOfFrame, logicIn } from './package-lines.js';
 
 /** A call into a package makes its first promise within a few frames. The later ones inherit the origin. */
 const FRAMES_SHALLOW = 8;
@@ -110,6 +110,8 @@ export class CallOrigins {
   readonly #openers = new Map<string, Origin | undefined>();
   /** By connection: the write of a statement whose rest is still to come. */
   readonly #unfinished = new Map<string, Write>();
+  /** By connection and direction: writes that are held back, oldest first. */
+  readonly #delayed = new Map<string, Write[]>();
   /** Pending reactions that the user's code has made, by `await` or `then`. */
   readonly #awaited = new Map<object, Awaiting>();
   /** Called whenever the user's code is seen to run at another line. */
@@ -190,14 +192,30 @@ export class CallOrigins {
     if (parser !== undefined) this.#contexts.set(parser, this.#context);
   }
 
+  /** Its caller leaves the queue now. Otherwise the write of the next caller, which overtakes it, would be taken for its own. */
+  delays(connection: string, isServer: boolean, bytes: Uint8Array): void {
+    const key = `${connection} ${isServer}`;
+    this.#delayed.set(key, [...(this.#delayed.get(key) ?? []), this.#attribute(connection, isServer, bytes)]);
+  }
+
   writes(connection: string, isServer: boolean, bytes: Uint8Array): void {
+    const key = `${connection} ${isServer}`;
+    const delayed = this.#delayed.get(key)?.shift();
+    if (delayed?.bytes === bytes) return void (this.lastWrite = delayed);
+    // What is left belongs to a process that has died.
+    this.#delayed.delete(key);
+    this.#attribute(connection, isServer, bytes);
+  }
+
+  #attribute(connection: string, isServer: boolean, bytes: Uint8Array): Write {
     const unfinished = isServer ? undefined : this.#unfinished.get(connection);
     const isUnrelated = unfinished !== undefined && PREPARE.test(headOf(unfinished.bytes)) && topicOfBytes(bytes) !== 'execute';
     const begun = isUnrelated ? undefined : unfinished;
     this.lastWrite = begun === undefined ? this.#writeOf(connection, isServer, bytes) : { ...begun, bytes };
-    if (isServer) return;
+    if (isServer) return this.lastWrite;
     if (FLUSH.test(headOf(bytes.subarray(-SYNC_BYTES))) || PREPARE.test(headOf(bytes))) this.#unfinished.set(connection, this.lastWrite);
     else this.#unfinished.delete(connection);
+    return this.lastWrite;
   }
 
   #writeOf(connection: string, isServer: boolean, bytes: Uint8Array): Write {
@@ -206,7 +224,7 @@ export class CallOrigins {
     if (topic === '' && last?.connection === connection && !SYNC.test(headOf(last.bytes.subarray(-SYNC_BYTES)))) {
       return { ...last, bytes };
     }
-    const frames = framesBelow(CallOrigins.prototype.writes, FRAMES_DEEP);
+    const frames = framesBelow(this.#attribute, FRAMES_DEEP);
     const inherited = this.#context.origin;
     const own = this.#originOf(frames);
     const isFirst = !this.#openers.has(connection);
@@ -314,6 +332,9 @@ export class CallOrigins {
 
   /** Only a formatted stack has the positions of every kind of source map. */
   #linesOf(frame: NodeJS.CallSite, outer: NodeJS.CallSite | undefined): readonly (string | undefined)[] {
+    const built = builtLineOf(frame);
+    // A formatted stack also has the bundler's code as lines of the user.
+    if (built !== undefined) return [built, outer && (builtLineOf(outer) ?? lineOfFrame(outer))];
     const position = `${positionOf(frame)} ${outer === undefined ? '' : positionOf(outer)}`;
     const lines =
       this.#lines.get(position) ??

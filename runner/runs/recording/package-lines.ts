@@ -3,7 +3,7 @@
  * pass statements on. Drivers and ORMs are known by name, and the application's own helpers by what they send.
  */
 import { relative } from 'node:path';
-import { authorOf, FRAMES_DEEP, PLATFORM, USER } from '../../../src/node/call-sites.js';
+import { type Author, FRAMES_DEEP, PLATFORM, positionOf, USER, writerOf } from '../../../src/node/call-sites.js';
 import { pathOf } from '../../../src/node/loader/commonjs.js';
 import { originalOf } from '../../../src/node/loader/source-positions.js';
 import { unguarded } from '../../../src/sim/guard/gate.js';
@@ -12,6 +12,9 @@ const CARRIERS = [
   /^(?:pg|pg-.*|postgres|mysql2?|mariadb|slonik|@slonik\/.*|ioredis|iovalkey|redis|@redis\/.*|bull|bullmq|axios|follow-redirects|got|node-fetch|undici)$/,
   /^(?:knex|objection|bookshelf|kysely|drizzle-orm|typeorm|sequelize|sequelize-.*|\.prisma|@(?:sequelize|prisma|mikro-orm)\/.*)$/,
   /^(?:mongodb|bson|mongoose|mongoose-.*|kareem|mquery|monk|papr|@typegoose\/.*|connect-mongo)$/,
+  /^(?:graceful-fs|fs-extra|jsonfile|write-file-atomic|atomically|universalify|mkdirp|lockfile|proper-lockfile)$/,
+  // A product's own layer over those, such as `@strapi/database` or `@payloadcms/db-postgres`.
+  /^@[^/]+\/(?:db|database|orm|drizzle|knex|kysely|mongoose|prisma|sequelize|typeorm)(?:-.*)?$|-(?:db|database|orm)$/,
   // What those, and compiled code, call through.
   /^(?:tarn|generic-pool|retry-as-promised|standard-as-callback|bluebird|lodash|rxjs|tslib|@babel\/runtime|@swc\/helpers|@opentelemetry\/.*)$/,
 ];
@@ -21,11 +24,12 @@ const ADAPTER = /[\\/-](?:adapter|driver|dialect)s?[\\/-](?!.*node_modules)/;
 /** By file and package. The code of a thread bounds it. */
 const carriers = new Map<string, boolean>();
 
+export const authorOf = (frame: NodeJS.CallSite): Author => writerOf(frame).author;
+
 /** Whether the frame is in a package that only carries calls to a server. */
 export function isCarrier(frame: NodeJS.CallSite): boolean {
-  const author = authorOf(frame);
+  const { author, file } = writerOf(frame);
   if (author === USER || author === PLATFORM) return false;
-  const file = frame.getFileName() ?? '';
   const key = author + file;
   if (!carriers.has(key)) carriers.set(key, ADAPTER.test(file) || CARRIERS.some((names) => names.test(author)));
   return carriers.get(key) === true;
@@ -52,6 +56,18 @@ export const lineOfFrame = (frame: NodeJS.CallSite): string =>
     const file = relative(process.cwd(), original?.file ?? pathOf(frame.getFileName() ?? ''));
     return `${file}:${original === undefined ? frame.getLineNumber() : original.originalLine + 1}`;
   });
+
+/** By position. The code of a thread bounds it. */
+const builtLines = new Map<string, string>();
+
+/** Undefined unless the frame is in a file that the project has built with a source map. */
+export function builtLineOf(frame: NodeJS.CallSite): string | undefined {
+  if (writerOf(frame).file === (frame.getFileName() ?? '')) return undefined;
+  const position = positionOf(frame);
+  const line = builtLines.get(position) ?? lineOfFrame(frame);
+  builtLines.set(position, line);
+  return line;
+}
 
 /** A statement, a command or a call that the logic of a package has made. */
 export interface PackageCall {

@@ -82,6 +82,10 @@ export class Recording implements CallTracker {
     this.origins.writes(connection, isServer, bytes);
   }
 
+  delays(connection: string, isServer: boolean, bytes: Uint8Array): void {
+    this.origins.delays(connection, isServer, bytes);
+  }
+
   sourceOfStep(kind: StepKind, cause: number): string | undefined {
     return this.origins.sourceOfStep(kind, cause);
   }
@@ -94,13 +98,15 @@ export class Recording implements CallTracker {
     if (kind === undefined || (last?.words === words && last.node === node) || this.#noted >= NOTES_MAX) return;
     const origin = this.origins.here();
     // Packages read their own files, and a Redis host keeps its keys in one.
-    if (origin?.line === undefined || path.includes('node_modules/')) return;
+    if (origin === undefined || path.includes('node_modules/')) return;
+    const source = origin.line ?? this.#lineInPackage(origin);
+    if (source === undefined) return;
     const names = [
       ...(operation === 'sync-directory' ? [] : [`file ${node}:${path}`]),
       ...(OF_NAMES.has(operation) ? [`names ${node}`] : []),
     ];
     const access = kind === 'read' ? { reads: names } : { writes: names };
-    this.#note({ at: this.origins.now, node, kind, words, source: origin.line, within: origin.request, ...access });
+    this.#note({ at: this.origins.now, node, kind, words, source, within: origin.request, ...access });
   }
 
   usesKey(key: string, use: 'read' | 'write' | { readonly expiredMicros: Micros }): void {
@@ -129,6 +135,12 @@ export class Recording implements CallTracker {
     if (body.type === 'boot') this.#down.delete(node);
     if (body.type === 'request') this.#http.asks(event);
     if (body.type === 'answer' || body.type === 'request.failed') this.#http.ends(event);
+  }
+
+  /** For a service that is a package, while it handles a request. */
+  #lineInPackage({ request }: Origin): string | undefined {
+    const frame = this.origins.inPackage?.[0];
+    return request === undefined || frame === undefined ? undefined : lineOfFrame(frame);
   }
 
   #recordSend(event: TraceEvent): void {

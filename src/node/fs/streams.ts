@@ -1,4 +1,5 @@
 /** Node's own file streams over the functions of the simulated disk. */
+import { AsyncResource } from 'node:async_hooks';
 import * as fs from 'node:fs';
 import { unguarded } from '../../sim/guard/gate.js';
 import type { FileHandle } from './file-handle.js';
@@ -23,7 +24,9 @@ export function streamsOver(functions: StreamFunctions, handleOf: (value: unknow
       const options = optionsOf(given);
       const handle = handleOf(options.fd);
       if (handle === undefined) {
-        construct(Base, this, path, { ...options, fs: options.fs ?? functions });
+        // A recorded run does not see the tick that the constructor sets outside the guard, and would lose who has made the stream.
+        const open = AsyncResource.bind((...args: Parameters<typeof fs.open>) => functions.open(...args));
+        construct(Base, this, path, { ...options, fs: options.fs ?? Object.create(functions, { open: { value: open } }) });
         return undefined;
       }
       if (options.fs !== undefined) throw stateError('ERR_METHOD_NOT_IMPLEMENTED', 'The FileHandle with fs method is not implemented');

@@ -62,7 +62,7 @@ export class Callbacks {
         if (this.#held === this.#begun.length) line.hold();
         this.#begun.push({ conversation, nth: count - 1, sender, atMs: this.#nowMs() - this.#sinceMs });
       }
-      line.write((then) => send(bytes, then), done);
+      line.write((then) => send(bytes, then), done, bytes);
     };
     const data = handler.data.bind(handler);
     handler.data = (bytes) => {

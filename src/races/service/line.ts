@@ -3,7 +3,7 @@ import type { RunningProcess } from '../../core/environment.js';
 import type { TcpConnection, TcpHandler } from '../../core/tcp.js';
 import { END_OF_HEAD, httpMessagesIn } from '../../wire/http.js';
 
-/** A held message looks for its release by a timer of its own, so that the trace keeps its line and its request. */
+/** A held message looks for its release by a timer of its own, so that it is sent in a turn of its process. */
 export const LOOK_MS = 2;
 
 /** Such a response may rightly be silent for any time, so it is not stalled. */
@@ -61,8 +61,9 @@ export class Line {
   }
 
   /** Writes now, or after what is held. The program takes a held write for sent. */
-  write(send: (done: Done) => void, done: Done): void {
+  write(send: (done: Done) => void, done: Done, bytes?: Uint8Array): void {
     if (!this.isHolding) return send(done);
+    if (bytes !== undefined) this.#connection.announce(bytes);
     this.#held.at(-1)?.push(() => send(() => undefined));
     done();
   }

@@ -379,12 +379,13 @@ export class Tap {
   }
 
   #write({ process, line, send, conversation }: Tapped, bytes: Uint8Array, messages: readonly Message[], done: Done): void {
-    line.write((then) => {
+    const sendNow = (then: Done): void => {
       this.sending = messages;
       send(bytes, then);
       this.sending = [];
       // A fault may have killed the process before the write.
       if (process.isAlive()) conversation?.sent.push(bytes);
-    }, done);
+    };
+    line.write(sendNow, done, bytes);
   }
 }

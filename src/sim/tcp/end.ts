@@ -132,9 +132,12 @@ export class End implements TcpConnection, OutboxOwner, Probed {
 
   // Called by the program.
 
+  announce(bytes: Uint8Array): void {
+    this.#tcp.host.calls?.delays(nameOf(this), this.isServer, bytes);
+  }
+
   send(bytes: Uint8Array, done: Write['done']): void {
-    const client = this.isServer ? this.remote : this.local;
-    this.#tcp.host.calls?.writes(`${client.node}:${client.port}`, this.isServer, bytes);
+    this.#tcp.host.calls?.writes(nameOf(this), this.isServer, bytes);
     this.#waits();
     this.#tcp.host.steps?.message(this.owner, 'send', this.remote.node, bytes);
     if (!this.owner.alive) return;
@@ -482,4 +485,10 @@ export class End implements TcpConnection, OutboxOwner, Probed {
         return this.handler?.data(item.bytes);
     }
   }
+}
+
+/** The same for both ends. */
+function nameOf({ isServer, local, remote }: End): string {
+  const client = isServer ? remote : local;
+  return `${client.node}:${client.port}`;
 }
