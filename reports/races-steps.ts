@@ -1,13 +1,18 @@
 /** Chooses and shortens the steps that the text of a finding shows. A request through an ORM has dozens. */
-import { cut, cutSql } from '../src/wire/cut-sql.js';
+import { cut, cutSql, plainSql } from '../src/wire/cut-sql.js';
 import { isRoutineSql, queriedTables, writtenTables } from '../src/wire/sql.js';
 import type { RaceFinding, RaceStep } from './races-report.js';
 import { counted } from './text.js';
 
 const STEPS_MAX = 14;
-const STEP_LENGTH_MAX = 120;
+const STEP_LENGTH_MAX = 140;
 const RESULT_LENGTH_MAX = 36;
-const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file |collection )?([^\s#]*?\w)[^\w\s]*[:#]/;
+const COLUMNS_MAX = 3;
+/** The column, then the path within its JSON, and the value. */
+const CELL = /(?<=\s)(\w+)[^\s=]*=(?:"(?:[^"\\]|\\.)*"|\S*)/g;
+/** The arrow is an operator of SQL too. */
+const STEP_OF_SQL = /^(waits for a lock: )?(.*?)( -> (?:[A-Z]+ \d|error |\d+ rows?\b).*|(?<=^waits .*))$/;
+const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file \/?|collection )?([^\s#]*?\w)[^\w\s]*[:#]/;
 const ONLY_READS = /^(?:select|h?get\w*|exists|reads|\S+\.(?:find|findOne|aggregate|count|distinct|getMore))\b/i;
 
 /** In the order in which steps are kept. A *decisive* step is a request's first write to some data, or its last read before that. */
@@ -20,13 +25,22 @@ interface Use {
   readonly name: string | undefined;
 }
 
-/** Keeps some of the statement and of its result. The rows that an insert returns say little. */
-function shortened(text: string): string {
-  if (text.length <= STEP_LENGTH_MAX) return text;
-  const [, statement = text, result = ''] = /^(.*?)( -> .*)?$/.exec(text) ?? [];
-  const brief = result.replace(/^( -> (?:INSERT 0|DELETE) \d+).*/, '$1');
+/** The columns whose values differ between the outcomes. */
+function differingColumns({ outcomes }: RaceFinding): readonly string[] {
+  const cells = outcomes.map(({ facts }) => facts.flatMap((fact) => [...fact.matchAll(CELL)]));
+  const differing = cells.flat().filter(([cell]) => !cells.every((own) => own.some(([other]) => other === cell)));
+  return [...new Set(differing.map(([, column = '']) => column))].slice(0, COLUMNS_MAX);
+}
+
+/** Keeps some of the statement and of its result. Returned rows say little after a write, and without their columns. */
+function shortened(text: string, columns: readonly string[]): string {
+  const [, wait = '', sent = text, result = ''] = STEP_OF_SQL.exec(text) ?? /^()(.*?)( -> .*)?$/.exec(text) ?? [];
+  const statement = plainSql(sent);
+  if ((wait + statement + result).length <= STEP_LENGTH_MAX) return wait + statement + result;
+  const isUnnamed = /^select \.\.\. /i.test(statement) && result.length > RESULT_LENGTH_MAX;
+  const brief = result.replace(isUnnamed ? /^( -> (?:SELECT \d+|\d+ rows?)).*/ : /^( -> (?:INSERT 0|UPDATE|DELETE) \d+).*/, '$1');
   const end = cut(brief, RESULT_LENGTH_MAX);
-  return cutSql(statement.replace(/\s+returning\s.*/i, ''), STEP_LENGTH_MAX - end.length) + end;
+  return wait + cutSql(statement.replace(/\s+returning\s[^)]*$/i, ''), STEP_LENGTH_MAX - wait.length - end.length, columns) + end;
 }
 
 function useOf(step: RaceStep, names: readonly string[]): Use {
@@ -69,9 +83,10 @@ function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): Re
 export function shownSteps(finding: RaceFinding): readonly RaceStep[] {
   const steps = finding.steps.filter(({ text }) => !isRoutineSql(text));
   const kept = steps.length <= STEPS_MAX ? new Set(steps) : mostRelevant(steps, finding);
+  const columns = differingColumns(finding);
   const left = steps.length - kept.size;
   return [
-    ...steps.filter((step) => kept.has(step)).map((step) => ({ ...step, text: shortened(step.text) })),
+    ...steps.filter((step) => kept.has(step)).map((step) => ({ ...step, text: shortened(step.text, columns) })),
     ...(left === 0 ? [] : [{ request: '', text: `(${counted(left, 'more step')} in the replay)` }]),
   ];
 }

@@ -27,3 +27,14 @@ test('of many steps, the check and the write of each request stay, even among ot
     'a  insert into users values (1)',
   ]);
 });
+
+test('a long write keeps its condition, and the column whose value is wrong', () => {
+  const assignments = Array.from({ length: 30 }, (_, nth) => `"field${nth}" = data -> 'a'`).join(', ');
+  const steps = [
+    { request: 'a', text: `update "posts" set ${assignments}, "title" = 'Old' where "posts"."id" = 7 returning * -> UPDATE 1 (7, Old)` },
+  ];
+  const outcomes = ['New', 'Old'].map((title) => ({ label: title, statuses: [], facts: [`posts: title="${title}" field29="a b=c"`] }));
+  const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
+  expect(shown).toMatch(/update posts set field0 .* title = 'Old', \.\.\. where id = 7 -> UPDATE 1\n/);
+  expect(shown).not.toContain('field29 =');
+});

@@ -29,6 +29,8 @@ export interface Awaiting {
 export interface Observed extends Access {
   /** The request, statement or command, such as `POST /transfer {"amount":1}`. */
   readonly request?: string;
+  /** A statement for which `request` has no room, with more of its values. */
+  readonly statement?: string;
   /** Its response, such as `500 {"error":"locked"}`. */
   readonly result?: string;
   /** Of the request and the response, with credentials masked. */

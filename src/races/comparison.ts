@@ -1,12 +1,10 @@
 /** Puts a wrong outcome beside the serial ones, with only what differs between them. */
-import { cut } from '../wire/cut-sql.js';
-import { type Fact, factsIn, sourcesOf } from './facts.js';
+import { factText } from './fact-text.js';
+import { type Fact, sourcesOf } from './facts.js';
 import type { Comparer } from './judge/comparer.js';
-import { type Masked, MASKED, render } from './judge/masked.js';
-import { groupedBy, unique } from './judge/paths.js';
+import { groupedBy } from './judge/paths.js';
 import { recordsOf } from './judge/rules.js';
 import { statusOf } from './judge/statuses.js';
-import { shownTime } from './judge/time-values.js';
 import { responseFacts } from './observation.js';
 import { isRead, kindOf } from './sources.js';
 import { storeKindOf } from './stores/lookup.js';
@@ -23,11 +21,7 @@ export interface ComparedOutcome {
   readonly facts: readonly string[];
 }
 
-const FACT_LENGTH_MAX = 110;
 const FACTS_MAX = 4;
-const ID_LENGTH = 9;
-/** The order of the cells of a fact. */
-const RANK = { differing: 0, plain: 1, generated: 2 };
 
 /** For a source of which only other outcomes show something. */
 function lackingText(source: string): string {
@@ -42,51 +36,6 @@ function labelOf(baseline: Trial, trial: Trial): string {
   if (trialKindOf(trial).isRace && sent.length > 0)
     return `${sent.length < trial.sent.length ? 'only ' : ''}${sent.map(({ name }) => name).join(', then ')}`;
   return ['not sent', 'sent once', 'sent twice'][sent.length] ?? '';
-}
-
-/** The leaves of a value by their paths, without those that say nothing. */
-function leavesOf(value: Masked, path = ''): readonly (readonly [path: string, leaf: Masked])[] {
-  if (typeof value === 'string') return value === MASKED ? [] : [[path, value]];
-  if ('items' in value) return value.items.length === 0 ? [[path, '[]']] : value.items.flatMap((item) => leavesOf(item, `${path}[]`));
-  const isName = /^(?:key|path)$/.test(path) && value.fields.every(([key]) => /^"\d+"$/.test(key));
-  if (isName && value.fields.length === 0) return [];
-  if (isName) return [[path, value.fields.map(([, part]) => render(part, shownId).replaceAll('"', '')).join(path === 'key' ? ':' : '/')]];
-  return value.fields.flatMap(([key, field]) => leavesOf(field, `${path}${path === '' ? '' : '.'}${render(key).replaceAll('"', '')}`));
-}
-
-const shownId = (id: string): string => cut(id, ID_LENGTH);
-
-/** The cells in which a fact has another time of day than a peer that is otherwise equal. */
-function timesOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): readonly string[] {
-  const sameDay = peers.filter((peer) => comparer.formsOf(peer).shape === comparer.formsOf(fact).shape);
-  const times = sameDay.flatMap((peer) => comparer.otherTimes(fact, peer));
-  return unique(times.map((time) => `${time.path.slice(fact[0].length + 1)}=${shownTime(time)}`));
-}
-
-/** @param peers the facts of the other outcomes. What tells this one from them comes first. */
-function textOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): string {
-  const [source] = fact;
-  const cellsOf = (one: Fact): readonly { shape: string; text: string }[] =>
-    leavesOf(comparer.formsOf(one).masked).map(([path, leaf]) => ({
-      shape: `${path}=${render(leaf)}`,
-      text: `${path && `${path}=`}${render(leaf, shownId)}`,
-    }));
-  const cells = cellsOf(fact);
-  const others = factsIn(peers, source)
-    .filter((peer) => !comparer.isAlike(peer, fact))
-    .map((peer) => cellsOf(peer).map(({ shape }) => shape));
-  const sharedWith = (shapes: readonly string[]): number => shapes.filter((one) => cells.some(({ shape }) => shape === one)).length;
-  const [nearest] = others.toSorted((a, b) => sharedWith(b) - sharedWith(a));
-
-  const rankOf = (shape: string): number => {
-    if (nearest?.includes(shape) === false) return RANK.differing;
-    return /<time|<random>|<id |null$/.test(shape) ? RANK.generated : RANK.plain;
-  };
-  const isName = (shape: string): boolean => comparer.rules.names.some((path) => `${source}.${shape}` === `${path}=<random>`);
-  const telling = cells.filter(({ shape }) => rankOf(shape) !== RANK.generated || isName(shape));
-  const shown = (telling.length > 0 ? telling : cells).toSorted((a, b) => rankOf(a.shape) - rankOf(b.shape));
-  const text = `${source}: ${[...timesOf(fact, peers, comparer), ...shown.map((cell) => cell.text)].join(' ')}`;
-  return cut(text, FACT_LENGTH_MAX);
 }
 
 type Bags = readonly (readonly Fact[])[];
@@ -108,7 +57,7 @@ function distinctive(facts: Bags, showsBodies: boolean, comparer: Comparer): Bag
 function linesOf(all: readonly Fact[], shown: Bags, at: number, showsBodies: boolean, comparer: Comparer): readonly string[] {
   const listed = showsBodies ? (shown[at] ?? []) : all.filter((fact) => shown.flat().some((one) => comparer.isAlike(fact, one)));
   const peers = shown.toSpliced(at, 1).flat();
-  const texts = listed.toSorted(([a], [b]) => Number(a > b) - Number(a < b)).map((fact) => textOf(fact, peers, comparer));
+  const texts = listed.toSorted(([a], [b]) => Number(a > b) - Number(a < b)).map((fact) => factText(fact, peers, comparer));
   const withCounts = [...groupedBy(texts, String)].map(([text, { length }]) => (length > 1 ? `${length} times ${text}` : text));
   const lacking = sourcesOf(shown.flat()).filter((source) => !sourcesOf(listed).includes(source));
   const lines = [...(showsBodies ? texts : withCounts), ...lacking.map(lackingText)];

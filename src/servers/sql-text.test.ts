@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { shortSql, tablesOf } from './sql-text.js';
+import { shownSql, tablesOf } from './sql-text.js';
 
 test.each([
   ['select * from "public"."Order" o join items on true for update of o', 'Order items', ''],
@@ -13,7 +13,7 @@ test.each([
 
 test('values replace their parameters, and a long list of columns gives way to the condition', () => {
   const columns = Array.from({ length: 20 }, (_, nth) => `"u"."column${nth}"`).join(', ');
-  expect(shortSql(`SELECT ${columns}\n FROM users u WHERE id = $1 and name = $2 and x = $3`, ['7', 'ann', null])).toBe(
+  expect(shownSql(`SELECT ${columns}\n FROM users u WHERE id = $1 and name = $2 and x = $3`, ['7', 'ann', null]).request).toBe(
     "SELECT ... FROM users u WHERE id = 7 and name = 'ann' and x = null",
   );
 });

@@ -6,7 +6,8 @@ import { plainName, queriedTables, writtenTables } from '../wire/sql.js';
 import { statementsIn } from '../wire/sql-statements.js';
 
 const LENGTH_MAX = 160;
-const COLUMNS_LENGTH_MAX = 50;
+/** A report of `races` chooses among the values of a write once it knows which cells are wrong. */
+const WRITE_LENGTH_MAX = 2_000;
 const CHANNEL = /^\s*(listen|notify)\s+("[^"]+"|\w+)/i;
 
 const USES_DATA = /^(?:\s|--.*\n|\/\*[^*]*\*\/)*(?:select|insert|update|delete|merge|with|call)\b/i;
@@ -25,17 +26,14 @@ export function tablesOf(sql: string): Required<Access> {
 
 const literal = (value: string | null): string => (value === null ? 'null' : /^-?[\d.]+$/.test(value) ? value : `'${value}'`);
 
-/** One line with the values in place of their parameters. The long lists of columns that ORMs write go first. */
-export function shortSql(sql: string, values: readonly (string | null)[]): string {
+/** One line with the values in place of their parameters. */
+export function shownSql(sql: string, values: readonly (string | null)[]): { readonly request: string; readonly statement?: string } {
   const line = sql
     .replace(/\s+/g, ' ')
     .trim()
     .replace(/\$(\d+)/g, (parameter, nth: string) => (Number(nth) <= values.length ? literal(values[Number(nth) - 1] ?? null) : parameter));
-  if (line.length <= LENGTH_MAX) return line;
-  const short = line.replace(/\b(select|returning) (.*?)(?= from |$)/gi, (whole, verb: string, columns: string) =>
-    columns.length <= COLUMNS_LENGTH_MAX ? whole : `${verb} ...`,
-  );
-  return cutSql(short, LENGTH_MAX);
+  const request = cutSql(line, LENGTH_MAX);
+  return request === line || !/^(?:insert|update)\b/i.test(line) ? { request } : { request, statement: cutSql(line, WRITE_LENGTH_MAX) };
 }
 
 /** Whether the service would not work if the statement were invalid. */

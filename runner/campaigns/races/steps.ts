@@ -9,7 +9,7 @@ import { storeKindOf } from '../../../src/races/stores/lookup.js';
 
 /** Statements and commands as a server got them, and the calls of the app. */
 function textOf(event: TraceEvent): string | undefined {
-  const { body, observed: { request, result = '', headers } = {} } = event;
+  const { body, observed: { request, statement = request, result = '', headers } = {} } = event;
   // The requests of the trial are not the work of the app.
   if (event.node === 'test') return undefined;
   if (body.type === 'request.failed') return plainWords(event);
@@ -19,9 +19,9 @@ function textOf(event: TraceEvent): string | undefined {
     return shownText(`calls ${String(body.to)}: ${request?.startsWith(own) === true ? request : own}`);
   }
   if (request === undefined || request === '') return undefined;
-  if (isLockWait(body.type)) return shownText(`waits for a lock: ${request}`);
+  if (isLockWait(body.type)) return shownText(`waits for a lock: ${statement}`);
   const isEcho = result === '' || result.toLowerCase() === request.toLowerCase().split(' ')[0];
-  return body.type === 'handle' && headers === undefined ? shownText(isEcho ? request : `${request} -> ${result}`) : undefined;
+  return body.type === 'handle' && headers === undefined ? shownText(isEcho ? `${statement}` : `${statement} -> ${result}`) : undefined;
 }
 
 type Origin = { readonly within?: number | undefined; readonly source?: string | undefined };
@@ -33,6 +33,13 @@ const FINDS_NOTHING = / -> (?:(?:SELECT|UPDATE|DELETE) 0|0 (?:rows|documents)(?:
 function concerns(text: string, source: string): boolean {
   if (isCall(source)) return text.startsWith(`calls ${source.split(/[ /]/)[2]}:`);
   return storeKindOf(source)?.isNamedIn(text, source) === true;
+}
+
+/** A file is read in parts. The later ones matter only if another request has changed that file in place. */
+function goesOnReading(steps: readonly RaceStep[], request: string | undefined, text: string): boolean {
+  const lastAt = steps.findLastIndex((step) => step.request === request);
+  const file = text.slice(text.indexOf(' '));
+  return steps[lastAt]?.text === text && !steps.slice(lastAt).some((step) => step.text !== text && step.text.endsWith(file));
 }
 
 /** @param sources where the state is wrong. What jobs and timers do there is shown too. */
@@ -91,7 +98,10 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
       if (watched !== undefined) add(text, event, watched.as ?? ('from' in body ? String(body.from) : event.node));
       else add(text, event, isOfRace ? '(app)' : isNews && sources.some((source) => concerns(text, source)) ? '(background)' : undefined);
     }
-    for (const note of observed?.notes ?? []) add(shownText(note.words), note);
+    for (const note of observed?.notes ?? []) {
+      const text = shownText(note.words);
+      if (note.kind !== 'read' || !goesOnReading(steps, requests.get(note.within ?? -1), text)) add(text, note);
+    }
   }
   // Where there are statements, they show the order.
   const work = steps.filter(({ text }) => !/^(?:arrives|responds \d+)$/.test(text));

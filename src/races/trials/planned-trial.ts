@@ -1,6 +1,7 @@
 /** What a search and the kinds of trial hand each other. A kind plans a `PlannedTrial`, and the search plays it and gets a `TrialResult`. */
 import type { Random } from '../../core/ports.js';
 import type { FaultDraw } from '../../core/run.js';
+import { cutSql } from '../../wire/cut-sql.js';
 import type { Excuse } from '../facts.js';
 import type { Habits } from '../habits.js';
 import type { Comparer } from '../judge/comparer.js';
@@ -122,10 +123,9 @@ export interface FollowUp {
   lead(planned: PlannedTrial): void;
 }
 
-const MESSAGE_LENGTH_MAX = 70;
+const MESSAGE_LENGTH_MAX = 73;
 
-export const quoted = (text: string): string =>
-  `\`${text.length <= MESSAGE_LENGTH_MAX ? text : `${text.slice(0, MESSAGE_LENGTH_MAX)}...`}\``;
+export const quoted = (text: string): string => `\`${cutSql(text, MESSAGE_LENGTH_MAX)}\``;
 
 /** A message of the first request, for a sentence. */
 export function shownMessage({ profiles }: PlannedTrial, { signature }: MessageName): string {

@@ -21,6 +21,8 @@ export interface Moment {
 /** A command in the words of its product, with its values. */
 export interface Command extends Access {
   readonly text: string;
+  /** See `Observed.statement`. */
+  readonly statement?: string;
   /** The number of its transaction, from 1 in each run. 0 outside of one. */
   readonly transaction: number;
 }

@@ -162,7 +162,7 @@ export class Sessions {
   }
 
   #reportOutcome({ number, sent }: Session, outcome: Outcome, bytes: string): void {
-    const { text, result, errorCode, endsTransaction, transaction, reads = [], writes = [] } = outcome;
+    const { text, statement, result, errorCode, endsTransaction, transaction, reads = [], writes = [] } = outcome;
     const ended = {
       body: text,
       values: [],
@@ -174,7 +174,7 @@ export class Sessions {
     };
     this.#events.ended(this.#originOf({ session: number, transaction }), ended, {
       sent,
-      observed: () => ({ request: text, reads, writes }),
+      observed: () => ({ request: text, reads, writes, ...(statement !== undefined && { statement }) }),
     });
   }
 

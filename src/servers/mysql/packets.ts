@@ -1,6 +1,6 @@
 /** The packets of MySQL's client/server protocol, and the integers and strings in them. */
 
-export const HEADER_BYTES = 4;
+const HEADER_BYTES = 4;
 /** A packet of this length is continued by the next. */
 const PAYLOAD_BYTES_MAX = 0xff_ff_ff;
 

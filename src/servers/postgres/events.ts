@@ -1,7 +1,7 @@
 /** The statements of PostgreSQL as events. */
 import type { Tracer } from '../../core/ports.js';
 import { cut, type Origin, SessionEvents, type Shown } from '../session-events.js';
-import { shortSql, tablesOf } from '../sql-text.js';
+import { shownSql, tablesOf } from '../sql-text.js';
 import type { Outcome, Statement } from './statements.js';
 
 /** Characters that an event keeps. */
@@ -32,14 +32,14 @@ export class ServerEvents {
       rows: firstRows.map((row) => shown(row)),
       ...(error === undefined ? {} : { sqlstate: error.code }),
     };
-    this.#events.ended(origin, ended, { sent, observed: () => ({ request: shortSql(sql, shown(values, Infinity)), ...tablesOf(sql) }) });
+    this.#events.ended(origin, ended, { sent, observed: () => ({ ...shownSql(sql, shown(values, Infinity)), ...tablesOf(sql) }) });
   }
 
   waits(origin: Origin, statement: Statement | undefined, blockers: readonly Origin[]): void {
     const { sql = '', values = [], sent } = statement ?? {};
     this.#events.waits(origin, sql, blockers, {
       sent,
-      observed: () => ({ request: shortSql(sql, shown(values, Infinity)), reads: Object.values(tablesOf(sql)).flat() }),
+      observed: () => ({ ...shownSql(sql, shown(values, Infinity)), reads: Object.values(tablesOf(sql)).flat() }),
     });
   }
 

@@ -3,7 +3,7 @@ import type { Caveat } from '../../../core/run.js';
 import type { Operation } from '../../../wire/protocol.js';
 import type { Command, Outcome } from '../../lockstep/relay.js';
 import { cut, tuple } from '../../session-events.js';
-import { invalidSql, shortSql, tablesOf, usesOwnData } from '../../sql-text.js';
+import { invalidSql, shownSql, tablesOf, usesOwnData } from '../../sql-text.js';
 import { mysqlOperation } from '../protocol.js';
 import { remembered } from '../remembered.js';
 import { codeOf, standardSql, withLiterals } from '../sql-text.js';
@@ -52,7 +52,8 @@ export class Statement {
   /** @param literals of its parameters */
   commandWith(literals: readonly string[], transaction: number): Command {
     const shown = literals.map((literal) => (literal.length <= VALUE_LENGTH_MAX ? literal : `${cut(literal, VALUE_LENGTH_MAX)}'`));
-    return { text: shortSql(withLiterals(this.operation.text, shown), []), transaction, ...this.#tables };
+    const { request, ...longer } = shownSql(withLiterals(this.operation.text, shown), []);
+    return { text: request, ...longer, transaction, ...this.#tables };
   }
 
   resultOf(response: Response, isBinary: boolean): Pick<Outcome, 'result' | 'errorCode'> {
