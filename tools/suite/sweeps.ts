@@ -53,7 +53,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
   },
   'runner/campaigns/races/remedies.test.ts': { seconds: 110, sample: /service (?:code|branches) remove/ },
   'runner/campaigns/races/verdicts.test.ts': { seconds: 55, sample: /on the counter / },
-  'runner/campaigns/races/warm.command.test.ts': { seconds: 35, sample: /migrates once/ },
+  'runner/campaigns/races/warm.command.test.ts': { seconds: 50, sample: /migrates once|of the start: files/ },
   'runner/campaigns/races/requests.command.test.ts': { seconds: 6, sample: /an upload/ },
   'runner/campaigns/races/responses.command.test.ts': { seconds: 30, sample: /marks a limit/ },
   'runner/campaigns/races/schemas.command.test.ts': { seconds: 119, sample: /a trigger that sets a total/ },

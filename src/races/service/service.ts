@@ -4,19 +4,19 @@ import { UsageError } from '../../core/usage-error.js';
 import { messageOf } from '../../core/values.js';
 import { currentProcess } from '../../node/process/current-process.js';
 import { changesStore } from '../../wire/protocol.js';
+import { cannotRestore, hasNoStore, writesFiles } from '../cold-reasons.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';
-import { type Excuse, type Fact, isAppendOnly, type Period, sourcesOf } from '../facts.js';
-import { unique } from '../judge/paths.js';
+import { type Excuse, type Fact, type Period, sourcesOf } from '../facts.js';
 import { type NamedRequests, requestsOf } from '../named-requests.js';
 import { consultedBy } from '../observation.js';
 import { readSource } from '../sources.js';
 import { callFacts } from '../stores/calls/call-facts.js';
 import type { Call } from '../stores/calls/calls.js';
-import { fileFacts } from '../stores/files.js';
 import { isToStore } from '../stores/lookup.js';
 import type { Store } from '../stores/store.js';
 import { TOLERANCES } from '../tolerances/index.js';
 import type { Sent } from '../trial.js';
+import { AppFiles } from './app-files.js';
 import { contentOf, type Exchange, send } from './client.js';
 import { ServiceHosts, type Surroundings } from './hosts.js';
 import { SignedRequests } from './signed-requests.js';
@@ -67,7 +67,7 @@ export class Service {
   #saved: Snapshot['stores'] | undefined;
   #setup: unknown;
   #requests: SignedRequests | undefined;
-  #filesAfterSetup = '';
+  readonly #files: AppFiles;
   #setupPeriod: Period = { fromMs: 0, toMs: 0 };
   #sinceMs = Date.now();
   readonly #directory: string;
@@ -79,6 +79,7 @@ export class Service {
     this.hosts = new ServiceHosts(definition, surroundings);
     this.tap = surroundings.tap;
     this.#directory = surroundings.directory;
+    this.#files = new AppFiles(this.tap.processes, definition.ignore ?? []);
   }
 
   get stores(): readonly Store[] {
@@ -87,9 +88,10 @@ export class Service {
 
   /** Why the next trial cannot begin in this run. */
   get obstacle(): string | undefined {
-    if (this.stores.length === 0) return 'its state is in no store';
-    if (this.#saved === undefined) return 'a store has data that cannot be restored';
-    return this.#dataFiles() === this.#filesAfterSetup ? undefined : 'the app writes files';
+    if (this.stores.length === 0) return hasNoStore(sourcesOf(this.#files.facts()));
+    if (this.#saved === undefined) return cannotRestore(this.stores.flatMap((store) => store.unsaved?.() ?? []));
+    const changed = this.#files.changed();
+    return changed.length === 0 ? undefined : writesFiles('the app', changed);
   }
 
   /** Starts it, or puts back the data that it had after its start. Throws UsageError if it does not start, or the setup fails. */
@@ -167,7 +169,7 @@ export class Service {
     const { tap } = this;
     const calls = callFacts(tap.calls());
     const excusesOf = (file: string): readonly Excuse[] => TOLERANCES.flatMap((tolerance) => tolerance.omitsFile?.(file, tap.habits) ?? []);
-    const files = this.#files();
+    const files = this.#files.facts();
     this.excuses.push(...calls.excuses, ...sourcesOf(files).flatMap(excusesOf));
     const kept = files.filter(([source]) => excusesOf(source).length === 0);
     const facts = [...this.stores.flatMap((store) => store.facts()), ...kept, ...calls.facts];
@@ -185,20 +187,6 @@ export class Service {
     return [readSource(name), { status: response.status, body: contentOf(response, this.tap.apps) }, { uses: [...consultedBy(messages)] }];
   }
 
-  #files(): readonly Fact[] {
-    return [...this.tap.processes.values()].flatMap(fileFacts);
-  }
-
-  #dataFiles(): string {
-    return JSON.stringify(
-      unique(
-        this.#files()
-          .filter((file) => !isAppendOnly(file))
-          .map(([, value]) => JSON.stringify(value)),
-      ),
-    );
-  }
-
   async #start(instances: number): Promise<void> {
     const { snapshot } = this;
     const startsOnData = snapshot !== undefined && this.tap.habits.startsOnData === true;
@@ -208,7 +196,7 @@ export class Service {
     const messages = this.tap.begin();
     await this.#startApps(instances);
     this.writesAtStart = messages.some((message) => isToStore(message) && changesStore(message) && message.changesNothing !== true);
-    const filesAtStart = this.#dataFiles();
+    this.#files.mark();
     this.hasMigrated = this.tap.hasUsedStore;
 
     this.#setup = snapshot === undefined ? await this.#setUp() : structuredClone(snapshot.setup);
@@ -225,8 +213,9 @@ export class Service {
     await this.settle();
 
     this.#setupPeriod = { fromMs: snapshot === undefined ? this.#sinceMs : this.#runBeganMs, toMs: Date.now() };
-    this.#filesAfterSetup = this.#dataFiles();
-    if (this.#filesAfterSetup !== filesAtStart) this.againstSnapshot = 'the setup writes files';
+    const written = this.#files.changed();
+    if (written.length > 0) this.againstSnapshot = writesFiles('the setup', written);
+    this.#files.mark();
     if (!isPlainData(this.#setup)) this.againstSnapshot = "'setUp' returns something that is not JSON";
   }
 
@@ -240,11 +229,13 @@ export class Service {
   async #scaleTo(instances: number): Promise<void> {
     const { background, warmUpMs } = this.tap.habits;
     if (instances === 1 && (background.length > 0 || warmUpMs !== undefined)) await this.hosts.stopSecond();
+    this.#files.unused = this.tap.apps.slice(instances);
     if (instances <= this.hosts.running) return;
     // A start may read the data into memory.
     await this.#restore();
     await this.#startApps(instances);
     await this.#warmUp();
+    this.#files.mark(this.tap.apps.slice(1));
   }
 
   async #warmUp(): Promise<void> {

@@ -19,6 +19,8 @@ export interface Store<Saved = unknown> {
   facts(): readonly Fact[];
   /** Undefined if it has data that it cannot restore. */
   save(): Saved | undefined;
+  /** What keeps `save` from working, such as `the stream redis events`. */
+  unsaved?(): readonly string[];
   /** Clients may be connected, but have no open transaction. */
   restore(saved: Saved): void;
   /** What `save` cannot hold, such as tables that the app has created. A later run opens the store with it. */

@@ -2,6 +2,7 @@
  * Detects state in the memory of the app, such as a rate limit in a Map. Only stored data is restored between warm trials. So each request is sent
  * alone again afterwards. If it then behaves differently than in a new process, warm results are dropped, and all its trials are cold.
  */
+import { keepsState } from '../../../../src/races/cold-reasons.js';
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import type { Outcome } from '../../../../src/races/observation.js';
 import type { Plan } from '../../../../src/races/plan.js';
@@ -11,7 +12,6 @@ import { isReusable } from './runs.js';
 
 /** Stands for every request among those that need a new start. */
 export const EVERY_REQUEST = '*';
-const KEEPS_STATE = 'the service behaves differently once it has run for a while, as with state in memory';
 /** How long a warm run lasts in simulated time. Tokens of the setup often expire after 15 minutes, and some after 5. */
 const AGE_MS_MAX = { usual: 840_000, short: 200_000 };
 const TOO_MANY_REQUESTS = 429;
@@ -19,7 +19,8 @@ const TOO_MANY_REQUESTS = 429;
 /** What a request does alone in a new process. */
 export interface Reference {
   readonly plan: Plan;
-  isMetBy(outcome: Outcome): boolean;
+  /** Undefined if a new process has this outcome too. */
+  differenceOf(outcome: Outcome): string | undefined;
 }
 
 /** Whether a limit or a set in memory may have turned the requests away. It may have reset before the next check. */
@@ -54,8 +55,8 @@ export class AppMemory {
   }
 
   /** A request has behaved differently in a warm run. If that was old, a token may just have expired, so shorter runs are tried first. */
-  distrust(name: string): void {
-    if (this.oldestMs <= AGE_MS_MAX.short) return this.makeCold(name, KEEPS_STATE);
+  distrust(name: string, difference: string): void {
+    if (this.oldestMs <= AGE_MS_MAX.short) return this.makeCold(name, keepsState(difference));
     this.#ageMsMax = AGE_MS_MAX.short;
     this.#suspect();
   }
@@ -74,7 +75,8 @@ export class AppMemory {
       const reference = this.references.get(name);
       if (reference === undefined || (name === EVERY_REQUEST && this.isSuspected)) continue;
       const { observation } = (await play(reference.plan)) ?? {};
-      if (observation === undefined || !reference.isMetBy(observation)) this.#doubt(name);
+      const difference = observation === undefined ? 'it fails once it has run for a while' : reference.differenceOf(observation);
+      if (difference !== undefined) this.#doubt(name, difference);
     }
   }
 
@@ -84,8 +86,8 @@ export class AppMemory {
     this.#ageMsMax = Math.min(this.#ageMsMax, other.#ageMsMax);
   }
 
-  #doubt(name: string): void {
-    if (this.doubted.has(name)) return this.distrust(name);
+  #doubt(name: string, difference: string): void {
+    if (this.doubted.has(name)) return this.distrust(name, difference);
     this.doubted.add(name);
     this.#suspect();
   }

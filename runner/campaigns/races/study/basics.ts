@@ -1,12 +1,13 @@
 /** The first part of a study: what the service does in the background, and what each request does once. It takes two runs for each request. */
 import type { Caveat } from '../../../../src/core/run.js';
 import { UsageError } from '../../../../src/core/usage-error.js';
+import { otherStatus } from '../../../../src/races/cold-reasons.js';
 import { type Fact, factsIn } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import { changesBetween, isAppended } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { unique } from '../../../../src/races/judge/paths.js';
-import { isSuccess } from '../../../../src/races/judge/statuses.js';
+import { isSuccess, statusOf } from '../../../../src/races/judge/statuses.js';
 import { consultedBy, type RequestFacts, type Survey } from '../../../../src/races/observation.js';
 import { isCall } from '../../../../src/races/sources.js';
 import { STORE_KINDS } from '../../../../src/races/stores/index.js';
@@ -59,7 +60,7 @@ async function firstAlone(studying: Studying, request: RequestFacts): Promise<Al
   const warm = await studying.alone(request);
   if (works(warm)) return warm;
   const cold = await studying.alone(request, { isCold: true });
-  if (works(cold)) studying.lane.memory.distrust(request.name);
+  if (works(cold)) studying.lane.memory.distrust(request.name, otherStatus(statusOf(warm.result), statusOf(cold.result)));
   return cold;
 }
 

@@ -1,6 +1,8 @@
 /** Sends each request to a new process. That shows whether runs can start from the data of the setup, and what warm trials must resemble. */
 import { joined } from '../../../../src/races/access.js';
+import { listOf, otherStatus } from '../../../../src/races/cold-reasons.js';
 import type { Fact } from '../../../../src/races/facts.js';
+import { changesBetween } from '../../../../src/races/judge/changes.js';
 import { Comparer } from '../../../../src/races/judge/comparer.js';
 import { withLearned } from '../../../../src/races/judge/learning.js';
 import { unique } from '../../../../src/races/judge/paths.js';
@@ -24,14 +26,22 @@ const statusesOfReads = ({ state }: Outcome): readonly number[] =>
   state.flatMap(([source, value]) => (isRead(source) ? [(value as { status: number }).status] : []));
 const courseOf = (outcome: Outcome | undefined): string =>
   JSON.stringify(outcome && [outcome.results.map(statusOf), statusesOfReads(outcome), writtenBy(outcome)]);
+const statusesOf = (outcome: Outcome): string => [...outcome.results.map(statusOf), ...statusesOfReads(outcome)].join(', ');
 const subjectOf = ({ sent }: Serial): string => sent[0]?.name ?? EVERY_REQUEST;
 
 /** A new process may read more, since its caches are empty. */
 export function referenceOf(plan: Plan, usual: readonly Outcome[], comparer: Comparer): Reference {
   const factsOf = ({ state, results }: Outcome): readonly Fact[] => [...state, ...responseFacts(results)];
-  const isMetBy = (outcome: Outcome): boolean =>
-    usual.some((one) => courseOf(one) === courseOf(outcome) && comparer.isEqual(factsOf(one), factsOf(outcome)));
-  return { plan, isMetBy };
+  const differenceOf = (outcome: Outcome): string | undefined => {
+    if (usual.some((one) => courseOf(one) === courseOf(outcome) && comparer.isEqual(factsOf(one), factsOf(outcome)))) return undefined;
+    const cold = usual.find((one) => courseOf(one) === courseOf(outcome)) ?? usual[0] ?? outcome;
+    if (statusesOf(outcome) !== statusesOf(cold)) return otherStatus(statusesOf(outcome), statusesOf(cold));
+    if (writtenBy(outcome) !== writtenBy(cold))
+      return `it writes ${writtenBy(outcome) || 'nothing'} once it has run for a while, and ${writtenBy(cold) || 'nothing'} after a start`;
+    const cells = unique(changesBetween(factsOf(cold), factsOf(outcome), comparer).map(({ path }) => path));
+    return `${listOf(cells) || 'an id'} is not the same as after a start`;
+  };
+  return { plan, differenceOf };
 }
 
 /** The first trial that takes another course in this way than after the whole setup. */
@@ -43,8 +53,8 @@ async function firstUnlike(studying: Studying, trials: readonly Serial[], how: H
 
 interface Checked {
   readonly trial: Serial;
-  /** Undefined if no new process has the outcome of the warm run. */
-  readonly reference: Reference | undefined;
+  /** If no new process has the outcome of the warm run, how that differs. */
+  readonly reference: Reference | string;
   /** Outcomes that differ only by what the service generates. */
   readonly samples: readonly Outcome[];
 }
@@ -54,13 +64,15 @@ async function againstWarm(studying: Studying, whole: Studying, trial: Serial, p
   const names = trial.sent.map(({ name }) => name);
   const warm = await whole.serial(names);
   const cold: Outcome[] = [];
+  let difference: string | undefined;
   for (let nth = 0; nth < SEEDS_MAX; nth++) {
     cold.push(await studying.serial(names, { nth, isCold: true, habits: nth === SEEDS_MAX - 1 ? { lateMs: LATE_MS } : {} }));
     const reference = referenceOf(studying.planOf(trial), cold, new Comparer(withLearned(plain.rules, [cold])));
     const needsMore = studying.lane.memory.doubted.has(subjectOf(trial)) && nth < SEEDS_MAX - 1;
-    if (!needsMore && reference.isMetBy(warm)) return { trial, reference, samples: [...cold, warm] };
+    difference = reference.differenceOf(warm);
+    if (!needsMore && difference === undefined) return { trial, reference, samples: [...cold, warm] };
   }
-  return { trial, reference: undefined, samples: cold };
+  return { trial, reference: difference ?? '', samples: cold };
 }
 
 export interface Fresh {
@@ -72,7 +84,7 @@ export interface Fresh {
 
 function adopt(lane: Lane, checked: readonly Checked[], declined: string | undefined): Fresh {
   for (const { trial, reference } of checked) {
-    if (reference === undefined) lane.memory.distrust(subjectOf(trial));
+    if (typeof reference === 'string') lane.memory.distrust(subjectOf(trial), reference);
     else lane.memory.references.set(subjectOf(trial), reference);
   }
   return { samples: checked.map(({ samples }) => samples), declined };
@@ -100,8 +112,8 @@ export async function startFresh(studying: Studying, names: readonly string[], {
   if (unlikeOnce !== undefined) return decline(unlikeOnce);
 
   const checked = await check(new Studying(lane, { ...whole.habits, ...habits }));
-  const unmet = checked.filter(({ reference }) => reference === undefined).map(({ trial }) => trial);
-  const needsSetup = (await check(whole, unmet)).find(({ reference }) => reference !== undefined)?.trial;
+  const unmet = checked.filter(({ reference }) => typeof reference === 'string').map(({ trial }) => trial);
+  const needsSetup = (await check(whole, unmet)).find(({ reference }) => typeof reference !== 'string')?.trial;
   const unlike = needsSetup ?? (await firstUnlike(whole, twice, { habits }));
   if (unlike !== undefined) return decline(unlike);
   studying.learn(habits);

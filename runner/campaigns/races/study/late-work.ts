@@ -1,5 +1,6 @@
 /** Work that is left to a timer or a slow worker, such as a write-behind buffer. Trials must wait for it, or they see it only by accident. */
 import type { Caveat } from '../../../../src/core/run.js';
+import { leavesWork } from '../../../../src/races/cold-reasons.js';
 import { jobStateOf } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
@@ -49,15 +50,14 @@ function changesOf(observation: Pick<Observation, 'state' | 'later'> | undefined
   return later.map((after, at) => comparer.workBetween(later[at - 1] ?? state, after));
 }
 
-function isAtRest({
-  survey: {
-    states: [state = [], ...later],
-  },
-  comparer,
-}: Idle): boolean {
+/** The sources that change in the first half of the survey, and not in the second. */
+function changedOnce({ survey, comparer }: Idle): readonly string[] {
+  const [state = [], ...later] = survey.states;
   const [first = [], second = []] = changesOf({ state, later }, comparer);
-  return first.every((source) => second.includes(source));
+  return first.filter((source) => !second.includes(source));
 }
+
+const isAtRest = (idle: Idle): boolean => changedOnce(idle).length === 0;
 
 /** Whether a request succeeds without the warm-up, and fails after it. Only new processes can show that. */
 async function comesTooLate(waiting: Studying, prompt: Studying, { name }: RequestFacts): Promise<boolean> {
@@ -91,7 +91,7 @@ export async function warmedUp(studying: Studying): Promise<Idle> {
     return { ...idle, unprompted: [...first.unprompted, ...idle.unprompted] };
   }
   // It would fall into one of the warm trials.
-  studying.lane.memory.makeCold(EVERY_REQUEST, 'the start or the setup leaves work to a timer');
+  studying.lane.memory.makeCold(EVERY_REQUEST, leavesWork('the start or the setup', changedOnce(first)));
   return first;
 }
 
@@ -191,7 +191,7 @@ export async function awaitLateWork(
   // Otherwise they may be the late work of a request that the setup has sent too.
   if (all.length === 0 && occasional.length > 0) studying.learn(rareJobsOf(occasional));
   // It would fall into a later trial.
-  for (const { name } of all) studying.lane.memory.makeCold(name, 'they leave work to a timer');
+  for (const { name, sources } of all) studying.lane.memory.makeCold(name, leavesWork('the response', sources));
   const missed = (): readonly LateWork[] => all.filter(({ settleMs }) => settleMs > studying.habits.settleMs);
   const isFixed = survey.options.settleMs !== undefined;
   if (!isFixed && missed().some(({ settleMs }) => settleMs === LONG_SETTLE_MS)) await tryLongWait(studying, requests, comparer);

@@ -86,6 +86,17 @@ export class Keys {
     return [['FLUSHALL'], ...ofKeys.flatMap((commands) => commands ?? []), ['SELECT', 0]];
   }
 
+  /** The keys for which there are no such commands, each with the reason. */
+  unrestorable(): readonly string[] {
+    const keys = this.each((key, database) => {
+      if (this.#restoring(key, database) !== undefined) return [];
+      return [
+        `the Redis key ${key} (${this.typeOf(key) === 'stream' ? 'a stream that is empty, binary or has a consumer group' : 'binary data'})`,
+      ];
+    });
+    return keys.flat();
+  }
+
   #restoringStream(key: string, entries: List): readonly RedisWords[] {
     if (this.#command<List>('XINFO', 'GROUPS', key).length > 0) return [];
     return (entries as readonly [string, string[]][]).map(([id, fields]) => ['XADD', key, id, ...fields]);

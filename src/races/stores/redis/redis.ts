@@ -80,6 +80,10 @@ class RedisStore implements Store<readonly RedisWords[]> {
     return this.#keys.restoringCommands();
   }
 
+  unsaved(): readonly string[] {
+    return this.#keys.unrestorable();
+  }
+
   restore(commands: readonly RedisWords[]): void {
     for (const words of commands) this.#command(...words);
   }
