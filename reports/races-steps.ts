@@ -7,15 +7,17 @@ import { counted } from './text.js';
 const STEPS_MAX = 14;
 const STEP_LENGTH_MAX = 140;
 const RESULT_LENGTH_MAX = 36;
+const ERROR_LENGTH_MAX = 70;
 const COLUMNS_MAX = 3;
 /** The column, then the path within its JSON, and the value. */
 const CELL = /(?<=\s)(\w+)[^\s=]*=(?:"(?:[^"\\]|\\.)*"|\S*)/g;
+const GENERATED_ID = /="?[\w-]{6}\.{3}"?$/;
 /** The arrow is an operator of SQL too. */
 const STEP_OF_SQL = /^(waits for a lock: )?(.*?)( -> (?:[A-Z]+ \d|error |\d+ rows?\b).*|(?<=^waits .*))$/;
 const NAME_OF_FACT = /^(?:\d+ times )?(?:redis |file \/?|collection )?([^\s#]*?\w)[^\w\s]*[:#]/;
 const ONLY_READS = /^(?:select|h?get\w*|exists|reads|\S+\.(?:find|findOne|aggregate|count|distinct|getMore))\b/i;
 
-/** In the order in which steps are kept. A *decisive* step is a request's first write to some data, or its last read before that. */
+/** In the order in which steps are kept. A *decisive* step is a request's first or last write to some data, its first after another request has run, or the step before one of those. */
 const RANK = { event: 0, decisive: 1, ofDiffering: 2, write: 3, readOfWritten: 4, unrelatedRead: 5 } as const;
 
 interface Use {
@@ -25,11 +27,13 @@ interface Use {
   readonly name: string | undefined;
 }
 
-/** The columns whose values differ between the outcomes. */
+/** The columns whose values differ between the outcomes, apart from generated ids. If only the number of rows does, their first columns. */
 function differingColumns({ outcomes }: RaceFinding): readonly string[] {
   const cells = outcomes.map(({ facts }) => facts.flatMap((fact) => [...fact.matchAll(CELL)]));
-  const differing = cells.flat().filter(([cell]) => !cells.every((own) => own.some(([other]) => other === cell)));
-  return [...new Set(differing.map(([, column = '']) => column))].slice(0, COLUMNS_MAX);
+  const plain = cells.flat().filter(([cell]) => !GENERATED_ID.test(cell));
+  const differing = plain.filter(([cell]) => !cells.every((own) => own.some(([other]) => other === cell)));
+  const columnsOf = (some: typeof plain): readonly string[] => [...new Set(some.map(([, column = '']) => column))];
+  return differing.length > 0 ? columnsOf(differing).slice(0, COLUMNS_MAX) : columnsOf(plain).slice(0, COLUMNS_MAX - 1);
 }
 
 /** Keeps some of the statement and of its result. Returned rows say little after a write, and without their columns. */
@@ -39,7 +43,7 @@ function shortened(text: string, columns: readonly string[]): string {
   if ((wait + statement + result).length <= STEP_LENGTH_MAX) return wait + statement + result;
   const isUnnamed = /^select \.\.\. /i.test(statement) && result.length > RESULT_LENGTH_MAX;
   const brief = result.replace(isUnnamed ? /^( -> (?:SELECT \d+|\d+ rows?)).*/ : /^( -> (?:INSERT 0|UPDATE|DELETE) \d+).*/, '$1');
-  const end = cut(brief, RESULT_LENGTH_MAX);
+  const end = cut(brief, brief.startsWith(' -> error') ? ERROR_LENGTH_MAX : RESULT_LENGTH_MAX);
   return wait + cutSql(statement.replace(/\s+returning\s[^)]*$/i, ''), STEP_LENGTH_MAX - wait.length - end.length, columns) + end;
 }
 
@@ -53,8 +57,12 @@ function useOf(step: RaceStep, names: readonly string[]): Use {
 
 function isDecisive(use: Use, all: readonly Use[]): boolean {
   const own = all.filter(({ step, name }) => step.request === use.step.request && name === use.name);
-  const writeAt = own.findIndex(({ isRead }) => !isRead);
-  return writeAt === -1 ? use === own[0] : use === own[writeAt] || use === own[writeAt - 1];
+  const writes = own.filter(({ isRead }) => !isRead);
+  const [first] = writes;
+  if (first === undefined) return use === own[0];
+  const otherAt = all.findIndex((other, at) => at > all.indexOf(first) && other.step.request !== use.step.request);
+  const late = otherAt === -1 ? undefined : writes.find((write) => all.indexOf(write) > otherAt);
+  return [first, late, writes.at(-1)].some((write) => write !== undefined && [write, own[own.indexOf(write) - 1]].includes(use));
 }
 
 function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): ReadonlySet<RaceStep> {

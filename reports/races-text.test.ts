@@ -38,3 +38,16 @@ test('a long write keeps its condition, and the column whose value is wrong', ()
   expect(shown).toMatch(/update posts set field0 .* title = 'Old', \.\.\. where id = 7 -> UPDATE 1\n/);
   expect(shown).not.toContain('field29 =');
 });
+
+test('of many steps on one table, the write after the other request stays, with its check', () => {
+  const draft = [
+    'insert into posts values (0)',
+    ...Array.from({ length: 8 }, (_, nth) => `select ${nth} from posts`),
+    'select slug from posts',
+  ];
+  const of = (request: string, texts: readonly string[]) => texts.map((text) => ({ request, text }));
+  const steps = [...of('a', draft), ...of('b', [...draft, 'insert into posts values (1)']), ...of('a', ['insert into posts values (1)'])];
+  const outcomes = [{ label: 'at the same time', statuses: [], facts: ['2 times posts: slug=1'] }];
+  const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
+  expect(shown.match(/[ab](?= {2}.*(?:slug from|\(1\)))/g)).toEqual(['a', 'b', 'b', 'a']);
+});

@@ -57,7 +57,13 @@ function distinctive(facts: Bags, showsBodies: boolean, comparer: Comparer): Bag
 function linesOf(all: readonly Fact[], shown: Bags, at: number, showsBodies: boolean, comparer: Comparer): readonly string[] {
   const listed = showsBodies ? (shown[at] ?? []) : all.filter((fact) => shown.flat().some((one) => comparer.isAlike(fact, one)));
   const peers = shown.toSpliced(at, 1).flat();
-  const texts = listed.toSorted(([a], [b]) => Number(a > b) - Number(a < b)).map((fact) => factText(fact, peers, comparer));
+  const sorted = listed.toSorted(([a], [b]) => Number(a > b) - Number(a < b));
+  const usual = sorted.map((fact) => factText(fact, peers, comparer));
+  // Two different rows must not read as one that is there twice.
+  const texts = sorted.map((fact, nth) => {
+    const twins = sorted.filter((other, otherNth) => usual[otherNth] === usual[nth] && !comparer.isAlike(other, fact));
+    return twins.length === 0 ? (usual[nth] ?? '') : factText(fact, twins, comparer);
+  });
   const withCounts = [...groupedBy(texts, String)].map(([text, { length }]) => (length > 1 ? `${length} times ${text}` : text));
   const lacking = sourcesOf(shown.flat()).filter((source) => !sourcesOf(listed).includes(source));
   const lines = [...(showsBodies ? texts : withCounts), ...lacking.map(lackingText)];

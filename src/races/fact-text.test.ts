@@ -15,7 +15,8 @@ test.each<[string, JsonValue, JsonValue, string]>([
     { ...WIDE, in: { a: 1, b: { c: 1, d: 2 } } },
     'in.b=(missing) a="same" b="same" ...',
   ],
-  ['so is a missing item', { tags: ['a', 'b'] }, { tags: ['a', 'b', 'b'] }, 'tags[] lacks "b" tags[]="a" tags[]="b"'],
+  ['but not that of another item', { id: 1 }, { error: 'taken' }, 'id=1'],
+  ['a missing item is named', { tags: ['a', 'b'] }, { tags: ['a', 'b', 'b'] }, 'tags[] lacks "b" tags[]="a" tags[]="b"'],
   ['a long value is cut around its difference', { body: `${LONG}old` }, { body: `${LONG}new` }, 'body=...word word word old"'],
 ])('%s', (_, own, other, text) => {
   expect(factText(['items', own], [['items', other]], new Comparer({ volatile: [], names: [], ignored: [] }))).toBe(`items: ${text}`);

@@ -63,6 +63,8 @@ function timesOf(fact: Fact, peers: readonly Fact[], comparer: Comparer): readon
 /** What only the peer has: the outermost field that is absent here, or the items that a list lacks. */
 function lackingIn(cells: readonly Cell[], peer: readonly Cell[]): readonly string[] {
   const changed = minus(cells, peer);
+  // With nothing in common, the peer is another item.
+  if (changed.length === cells.length) return [];
   const has = (above: string): boolean => cells.some(({ path }) => isWithin(path, above));
   const texts = minus(peer, cells).flatMap(({ path, value }) => {
     // Another value in its place says enough.

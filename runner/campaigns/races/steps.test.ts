@@ -32,3 +32,28 @@ test('shows what a job does with the wrong data, without idle polling and other 
   const shown = { request: '(background)', text: 'update stock set n = n - 1 -> UPDATE 1' };
   expect(stepsOf(trace as unknown as TraceEvent[], ['stock'])).toEqual([shown, shown]);
 });
+
+test('a statement without an origin belongs to the request of its transaction', () => {
+  const statement = (request: string, transaction: number, within?: number) => ({
+    body: { type: 'handle', from: 'app', pid: 1, transaction },
+    observed: { request },
+    within,
+  });
+  const arrival = [{ body: { type: 'races.send', name: 'order' } }, { body: { type: 'handle', from: 'test' } }];
+  const events = [...arrival, statement('select 1', 7, 1), statement('select 2', 7), statement('select 3', 8)];
+  const steps = stepsOf(events.map((event, index) => ({ ...event, index })) as unknown as TraceEvent[]);
+  expect(steps.map(({ request }) => request)).toEqual(['order', 'order', '(app)']);
+});
+
+test.each([
+  [['reads a', 'reads a', 'reads b'], []],
+  [
+    ['reads a', 'reads a', 'writes to b'],
+    ['reads a', 'writes to b'],
+  ],
+])('a file is read once, and only in a race that changes one: %j', (words, shown) => {
+  const notes = words.map((one) => ({ kind: one.startsWith('reads') ? 'read' : 'unsynced', words: one, within: 1 }));
+  const events = [{ body: { type: 'races.send', name: 'add' } }, { body: { type: 'handle', from: 'test' }, observed: { notes } }];
+  const steps = stepsOf(events.map((event, index) => ({ ...event, index })) as unknown as TraceEvent[]);
+  expect(steps.map(({ text }) => text).filter((text) => text !== 'arrives')).toEqual(shown);
+});

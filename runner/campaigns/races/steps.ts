@@ -52,6 +52,8 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
   const counts = new Map<string, number>();
   /** What servers got outside the race: in the setup, or in the background. */
   const routine = new Set<string | undefined>();
+  /** By transaction: the request of its earlier statements. */
+  const owners = new Map<string, number | undefined>();
   let open = 0;
   let isRacing = false;
   let watched: Extract<RacesEvent, { type: 'races.watch' }> | undefined;
@@ -91,19 +93,25 @@ export function stepsOf(trace: readonly TraceEvent[], sources: readonly string[]
       add(shownText(`responds ${observed.result.split(' ')[0]}`), { within: observed.partner, source: event.source });
     } else {
       if (open === 0) routine.add(observed?.request);
-      // A pool may lose track of who has sent a statement.
-      const isOfRace = open > 0 && event.within === undefined && 'pid' in body && !routine.has(observed?.request);
+      // A pool, or the queue of a client, may lose track of who has sent a statement.
+      const transaction = 'transaction' in body && body.transaction !== 0 ? `${event.node} ${String(body.transaction)}` : undefined;
+      const origin = { source: event.source, within: event.within ?? owners.get(transaction ?? '') };
+      if (transaction !== undefined) owners.set(transaction, origin.within);
+      const isOfRace = open > 0 && origin.within === undefined && 'pid' in body && !routine.has(observed?.request);
       const text = textOf(event);
       const isNews = isRacing && text !== undefined && !FINDS_NOTHING.test(text) && steps.slice(-2).some((one) => one.text !== text);
-      if (watched !== undefined) add(text, event, watched.as ?? ('from' in body ? String(body.from) : event.node));
-      else add(text, event, isOfRace ? '(app)' : isNews && sources.some((source) => concerns(text, source)) ? '(background)' : undefined);
+      if (watched !== undefined) add(text, origin, watched.as ?? ('from' in body ? String(body.from) : event.node));
+      else add(text, origin, isOfRace ? '(app)' : isNews && sources.some((source) => concerns(text, source)) ? '(background)' : undefined);
     }
     for (const note of observed?.notes ?? []) {
       const text = shownText(note.words);
       if (note.kind !== 'read' || !goesOnReading(steps, requests.get(note.within ?? -1), text)) add(text, note);
     }
   }
+  // A framework reads its manifests and templates. Such reads matter only in a race that changes files.
+  const changesFiles = steps.some(({ text }) => /^(?:writes to|truncates|renames|removes) /.test(text));
+  const telling = changesFiles ? steps : steps.filter(({ text }) => !text.startsWith('reads '));
   // Where there are statements, they show the order.
-  const work = steps.filter(({ text }) => !/^(?:arrives|responds \d+)$/.test(text));
-  return work.some(({ request }) => request !== '') ? work : steps;
+  const work = telling.filter(({ text }) => !/^(?:arrives|responds \d+)$/.test(text));
+  return work.some(({ request }) => request !== '') ? work : telling;
 }
