@@ -8,13 +8,13 @@ import { projectWith } from './loader/fixtures/projects.js';
 import { simulation } from './simulation.js';
 
 /** Runs the program beside a peer, under connection resets. */
-async function runsOf(program, options = {}, seeds = 1) {
+async function runsOf(program, options = {}, seeds = 1, durationMs = 10_000) {
   const entry = join(projectWith({ 'main.cjs': program }), 'main.cjs');
   const peer = join(projectWith({ 'peer.cjs': PEER }), 'peer.cjs');
   const scenario = simulation('restarts', { faults: ['network/connection-reset'], ...options }, async (sim) => {
     await sim.host('peer', peer).listening();
     sim.host('node', entry, { restart: 'always' });
-    await sim.sleep(10_000);
+    await sim.sleep(durationMs);
   });
   await prepareHere(scenario);
   const results = [];
@@ -46,10 +46,20 @@ test('with strict, it fails the run', async () => {
   for (const { run } of failed) expect(run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('lost the peer') });
 });
 
-test('a handler that logs the error and exits does not hide it', async () => {
-  const results = await runsOf(`${THROWS}; process.on('uncaughtException', () => setTimeout(process.exit, 5, 1))`, { strict: true }, 4);
-  expect(results.map(({ run }) => run.verdict)).toEqual(['pass', 'pass', 'pass', 'pass']);
-  expect(results.flatMap(idsOf)).toContain('uncaught/node/Error: lost the peer at N');
+test.each([1, 0])('a handler that logs the error and exits with %d does not hide it', async (code) => {
+  const program = `process.on('uncaughtException', () => setTimeout(process.exit, 5, ${code}));
+    setTimeout(() => { throw new Error("no key 'correct-horse-9', port 80.") }, 4000)`;
+  const [[plain], [strict]] = [await runsOf(program, { faults: [] }), await runsOf(program, { faults: [], strict: true })];
+  expect(plain.run.verdict).toBe('pass');
+  expect(idsOf(plain)).toContain("uncaught/node/Error: no key 'N', port N.");
+  expect(strict.run).toMatchObject({ verdict: 'crash', reason: expect.stringContaining('no key') });
+});
+
+test('an error that a program has survived is not the cause of a much later exit', async () => {
+  const program = `process.on('uncaughtException', () => {}); setTimeout(() => missing(), 10); setTimeout(process.exit, 40000, 1)`;
+  const [result] = await runsOf(program, { faults: [], strict: true }, 1, 60_000);
+  expect(result.run.verdict).toBe('pass');
+  expect(idsOf(result)).toEqual(['restarted/node']);
 });
 
 test('a program that exits on purpose after a fault has no caveat', async () => {

@@ -1,5 +1,5 @@
 /** Decides what follows when a program fails: a handler of its own takes the error, its supervisor restarts it, or the run ends. */
-import type { NodeId } from '../core/ports.js';
+import type { Micros, NodeId } from '../core/ports.js';
 import { refusalIn } from '../core/refusal.js';
 import type { Caveat } from '../core/run.js';
 import type { Scenario } from '../core/scenario.js';
@@ -49,6 +49,8 @@ export function failingOnError(check: TraceListener, failRun: FailuresOptions['f
 
 /** A printed error has its message above its stack and its properties. */
 const PRINTED_ERROR_LINES_MAX = 30;
+/** A handler of uncaught errors may flush logs and drain connections before it exits. A later exit has another cause. */
+const SHUTDOWN_MICROS_MAX = 30_000_000;
 
 export class Failures {
   /** The message of a refused function, if a program has died of it. */
@@ -61,7 +63,7 @@ export class Failures {
   readonly #failedStarts = new FailedStarts();
   readonly #uncaught = new UncaughtErrors();
   /** The latest error that a process has got in a handler such as `uncaughtException`, which often logs it and exits. */
-  readonly #handled = new WeakMap<Process, string>();
+  readonly #handled = new WeakMap<Process, { readonly text: string; readonly at: Micros }>();
 
   constructor(options: FailuresOptions) {
     this.#options = options;
@@ -74,9 +76,9 @@ export class Failures {
 
   /** Nothing has caught an error. That of a dead process is ignored, unless it comes from the step in which its function returned. */
   crashed(process: Process, thrown: unknown, rejected?: Promise<unknown>): void {
-    const { kernel, hosts, machines, scenario, failRun } = this.#options;
+    const { kernel, hosts, machines, failRun } = this.#options;
     let error = thrown;
-    this.#handled.set(process, textOf(thrown));
+    this.#handled.set(process, { text: textOf(thrown), at: kernel.now() });
     try {
       if (process.alive && process.uncaught?.(thrown, rejected) === true) return;
     } catch (fromHandler) {
@@ -89,8 +91,8 @@ export class Failures {
     const machine = machines.get(process.node);
     this.refusal ??= refusalIn(text);
     if (this.refusal === undefined && machine !== undefined && hosts.failed(process, machine)) {
-      if (isOn(scenario.strict) && scenario.judgesRestarts !== true) return failRun(`${process.node} crashed: ${whole}`);
-      return this.#restarts(process, whole, text);
+      if (this.#reportUncaught(process, text, whole)) this.#restarts(process, whole);
+      return;
     }
     if (process.failsRun && error instanceof UsageError) this.#badInput = error.message;
     // A Node program has no `sim`, so its errors are those of the system.
@@ -123,7 +125,12 @@ export class Failures {
   /** A program has ended itself. Returns false if it starts again. */
   exited(process: Process, machine: Machine, code: number): boolean {
     const staysDown = this.#options.hosts.exited(process, machine, code);
-    if (code === 0) return staysDown;
+    if (code === 0) {
+      // A handler may shut down gracefully, as it does for a signal.
+      const handled = process.stopping || !this.#options.hosts.alwaysRestarts(process.node) ? undefined : this.#lastUncaught(process);
+      if (handled !== undefined) this.#reportUncaught(process, handled);
+      return staysDown;
+    }
     const why = `exit code ${code}, after printing ${JSON.stringify(machine.logs.at(-1) ?? '')}`;
     if (!process.stopping) this.#options.ledger?.failed(process, why);
     if (!staysDown) this.#restartsAfterExit(process, machine, why);
@@ -132,21 +139,35 @@ export class Failures {
   }
 
   #restartsAfterExit(process: Process, { logs }: Machine, why: string): void {
-    const handled = this.#handled.get(process);
+    const handled = this.#lastUncaught(process);
     // A program may print a refusal and do without the function. It has died of one only if it exits in the same step.
     const printed = process.refusedInStep === process.steps ? logs.slice(-PRINTED_ERROR_LINES_MAX) : [];
     this.refusal ??= refusalIn([handled ?? '', ...printed].join('\n'));
-    if (this.refusal === undefined) this.#restarts(process, why, handled);
-    else this.#options.failRun(`${process.node} ended with ${why}`);
+    if (this.refusal !== undefined) this.#options.failRun(`${process.node} ended with ${why}`);
+    else if (handled === undefined || this.#reportUncaught(process, handled)) this.#restarts(process, why);
   }
 
-  /** @param uncaught the error of which the process has died, if any */
-  #restarts(process: Process, why: string, uncaught: string | undefined): void {
-    const { plan, scenario, caveat, failRun } = this.#options;
-    if (scenario.judgesRestarts !== true) {
-      const named = uncaught === undefined ? undefined : this.#uncaught.caveatOf(process.node, uncaught);
-      if (named !== undefined) caveat(named);
+  /** The error for which a handler ends the process now, if any. */
+  #lastUncaught(process: Process): string | undefined {
+    const handled = this.#handled.get(process);
+    return handled !== undefined && this.#options.kernel.now() - handled.at <= SHUTDOWN_MICROS_MAX ? handled.text : undefined;
+  }
+
+  /** A process that is restarted has died of this error. Returns whether the run goes on. @param whole with its stack */
+  #reportUncaught({ node }: Process, error: string, whole = error): boolean {
+    const { scenario, caveat, failRun } = this.#options;
+    if (scenario.judgesRestarts === true) return true;
+    if (isOn(scenario.strict)) {
+      failRun(`${node} crashed: ${whole}`);
+      return false;
     }
+    const named = this.#uncaught.caveatOf(node, error);
+    if (named !== undefined) caveat(named);
+    return true;
+  }
+
+  #restarts(process: Process, why: string): void {
+    const { plan, caveat, failRun } = this.#options;
     if (!plan.hasFired) caveat(restarted(process.node));
     const reason = plan.actsOn('disk') ? undefined : this.#failedStarts.add(process, why);
     if (reason !== undefined) failRun(reason);

@@ -189,11 +189,15 @@ export class HostControl implements Hosts {
     return !restarts && (!process.stopping || this.#leftDown.has(process.node));
   }
 
+  alwaysRestarts(node: NodeId): boolean {
+    return this.#policies.get(node) === 'always';
+  }
+
   /** Called when a process has ended for any reason. */
   ended(process: Process, machine: Machine, how: 'exit' | 'kill' | 'crash'): void {
     this.#repeating.delete(process.node);
     if (how === 'exit' && !process.stopping) {
-      if (this.#policies.get(process.node) === 'always') {
+      if (this.alwaysRestarts(process.node)) {
         this.#repeating.add(process.node);
         this.#startLater(machine);
       } else if (this.#started.has(process.node)) {

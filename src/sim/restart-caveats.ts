@@ -5,6 +5,8 @@ import type { Caveat } from '../core/run.js';
 const ERROR_CHARACTERS_MAX = 200;
 /** Bounds the report of a program whose messages differ in words. */
 const ERRORS_PER_HOST_MAX = 3;
+const WORD = /[^\s'"`()]*[^\s'"`(),.:;]/g;
+const VARIES = /\b\d|\b[\da-f-]*\d[\da-f-]{4,}\b/i;
 
 export const restarted = (node: NodeId): Caveat => ({
   id: `restarted/${node}`,
@@ -14,7 +16,8 @@ export const restarted = (node: NodeId): Caveat => ({
 /** Words with digits are ports, ids or times. Without them, one error has one caveat in all runs of a storm. */
 function generalised(error: string): string {
   const [firstLine = ''] = error.split('\n');
-  return firstLine.slice(0, ERROR_CHARACTERS_MAX).replace(/\b\d[\w.:-]*\b|\b[\da-f-]*\d[\da-f-]{4,}\b/gi, 'N');
+  // A whole word goes, since the rest of a credential would no longer be masked.
+  return firstLine.slice(0, ERROR_CHARACTERS_MAX).replace(WORD, (word) => (VARIES.test(word) ? 'N' : word));
 }
 
 export class UncaughtErrors {
