@@ -1,5 +1,7 @@
 /** The bodies of HTTP messages: how a request of a description is encoded, and how a compressed one is read. */
 import zlib from 'node:zlib';
+import { isObject } from '../core/values.js';
+import { structured } from './sources.js';
 
 type Encoded = readonly [body: string | Uint8Array | undefined, type?: string | undefined];
 
@@ -68,4 +70,13 @@ export function firstHalfOf(body: Buffer): Buffer {
   const from = fileAt === -1 ? 0 : body.indexOf('\r\n\r\n', fileAt) + '\r\n\r\n'.length;
   const to = fileAt === -1 ? -1 : body.indexOf('\r\n--', from);
   return body.subarray(0, Math.floor((from + (to === -1 ? body.length : to)) / 2));
+}
+
+export type Field = readonly [name: string, value: unknown];
+
+/** Of an object or a form, even if it is given as a string. */
+export function fieldsOf(body: unknown, contentType: string | undefined): readonly Field[] {
+  const content = typeof body === 'string' ? structured(body, contentType) : body;
+  if (!isObject(content) || ArrayBuffer.isView(content) || Array.isArray(content)) return [];
+  return Symbol.iterator in content ? [...(content as Iterable<Field>)] : Object.entries(content);
 }

@@ -4,6 +4,7 @@ import { UsageError } from '../core/usage-error.js';
 import { isObject } from '../core/values.js';
 import { loading } from '../sim/guard/gate.js';
 import { isReadMethod } from '../wire/http.js';
+import { fieldsOf } from './bodies.js';
 import { checkRequest, type RaceHeaders, type RaceRequest, type RacesDefinition } from './definition.js';
 import { type Fields, type Imported, readDocument } from './imported/document.js';
 import { exactJson } from './imported/exact-numbers.js';
@@ -11,7 +12,7 @@ import { harRequests } from './imported/har.js';
 import { openApiRequests } from './imported/openapi.js';
 import type { RequestFacts } from './observation.js';
 import { plainHeaders } from './service/client.js';
-import { routeOf, structured } from './sources.js';
+import { routeOf } from './sources.js';
 import { isGraphQlQuery } from './stores/calls/call-facts.js';
 
 /** About one packet. */
@@ -48,12 +49,6 @@ function sizeOf(body: unknown): RequestFacts['body'] {
   if (body === undefined || body === null || body === '') return 'none';
   const isJson = ['[object Object]', '[object Array]', '[object URLSearchParams]'].includes(Object.prototype.toString.call(body));
   return (isJson || typeof body !== 'object') && exactJson(body).length <= SHORT_BODY_LENGTH ? 'short' : 'upload';
-}
-
-function fieldsOf(body: unknown, contentType: string | undefined): readonly (readonly [string, unknown])[] {
-  const content = typeof body === 'string' ? structured(body, contentType) : body;
-  if (!isObject(content) || ArrayBuffer.isView(content) || Array.isArray(content)) return [];
-  return Symbol.iterator in content ? [...(content as Iterable<readonly [string, unknown]>)] : Object.entries(content);
 }
 
 export function operationOf([, path, body, headers = {}]: RaceRequest): string {

@@ -3,6 +3,7 @@ import type { RaceRequest } from '../definition.js';
 import { SignedRequests } from './signed-requests.js';
 
 const TEN_MINUTES_MS = 600_000;
+const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => vi.useRealTimers());
@@ -23,6 +24,14 @@ const jwt = (claims: object): string => `Bearer eyJhbGciOiJIUzI1NiJ9.${Buffer.fr
 test.each<[string, (nowMs: number) => RaceRequest]>([
   ['a header', (nowMs) => ['POST', '/', 'paid', { 'stripe-signature': `t=${nowMs}` }]],
   ['the body', (nowMs) => ['POST', '/', { event: 'bounced', signature: { timestamp: nowMs } }]],
+  ['the header of PayPal', (nowMs) => ['POST', '/', 'paid', { 'paypal-transmission-sig': `${nowMs}` }]],
+  ['the authorization of AWS', (nowMs) => ['POST', '/', 'paid', { authorization: `AWS4-HMAC-SHA256 Signature=${nowMs}` }]],
+  ['the query', (nowMs) => ['POST', `/?order=1&expires=${nowMs}&sig=${nowMs}`]],
+  ['a string of JSON', (nowMs) => ['POST', '/', JSON.stringify({ MessageId: 'a', Timestamp: nowMs, Signature: `${nowMs}` })]],
+  [
+    'a form',
+    (nowMs) => ['POST', '/', new URLSearchParams({ timestamp: `${nowMs}`, token: `${nowMs}`, signature: `${nowMs}` }).toString(), FORM],
+  ],
   ['a JWT that has expired', (nowMs) => ['POST', '/', 'paid', { authorization: jwt({ exp: nowMs / 1_000 + 300 }) }]],
 ])('each attempt gets a new signature in %s', (_where, at) => {
   expect(attemptsOf(() => at(Date.now()))).toMatchObject({ first: at(TEN_MINUTES_MS), retry: at(2 * TEN_MINUTES_MS), caveats: [] });

@@ -5,12 +5,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Caveat } from '../../core/run.js';
 import { isObject } from '../../core/values.js';
+import { type Field, fieldsOf } from '../bodies.js';
 import type { RaceRequest } from '../definition.js';
 import { structured } from '../sources.js';
 
 type Requests = ReadonlyMap<string, RaceRequest>;
 
-const SIGNATURE_HEADER = /signature|hmac|verification/;
+/** Of a header, a query parameter or a field, such as `paypal-transmission-sig`, `X-Amz-Signature` and the `Signature` of SNS. */
+const SIGNATURE = /signature|hmac|(?:^|[-_])sign?$/i;
+const SIGNATURE_HEADER = new RegExp(`${SIGNATURE.source}|verification`, 'i');
+/** The schemes of AWS, Azure, Hawk, OAuth 1 and HTTP Signatures. */
+const SIGNED_AUTHORIZATION = /^(?:\S*hmac|hawk |signature |sharedkey)|signature=/i;
+/** Beside a signature in the query or the body, these change with it. */
+const OF_ATTEMPT = /timestamp|nonce|expires|date$|^(?:ts|token)$/i;
 /** Such as `webhook-id` and `x-github-delivery`. A receiver recognizes a repeated event by them. */
 const IDENTITY_HEADER = /idempoten|[-_]id$|delivery/;
 const JWT_PAYLOAD = /\beyJ[\w-]+\.(eyJ[\w-]+)\./;
@@ -23,16 +30,33 @@ function isExpiredJwt(header: string): boolean {
   return isObject(claims) && 'exp' in claims && Number(claims.exp) * 1_000 <= Date.now();
 }
 
-/** The headers with a signature or an expired JWT. Mailgun has its signature in the body. */
-function signaturesOf([, , body, headers = {}]: RaceRequest): readonly unknown[] {
-  const signing = Object.entries(headers).filter(([name, value]) => SIGNATURE_HEADER.test(name) || isExpiredJwt(value));
-  return isObject(body) && 'signature' in body ? [...signing, body.signature] : signing;
+const isSignature = ([name]: Field): boolean => SIGNATURE.test(name);
+const queryOf = (path: string): readonly Field[] => [...new URLSearchParams(path.split('?')[1])];
+
+/** The headers with a signature or an expired JWT. Mailgun has its signature in the body, and a signed URL in the query. */
+function signaturesOf([, path, body, headers = {}]: RaceRequest): readonly unknown[] {
+  const isSigning = ([name, value]: readonly [string, string]): boolean =>
+    SIGNATURE_HEADER.test(name) || (name === 'authorization' && SIGNED_AUTHORIZATION.test(value)) || isExpiredJwt(value);
+  return [
+    ...Object.entries(headers).filter(isSigning),
+    ...[...queryOf(path), ...fieldsOf(body, headers['content-type'])].filter(isSignature),
+  ];
 }
+
+const withoutAttempt = (fields: readonly Field[]): readonly Field[] =>
+  fields.some(isSignature) ? fields.filter((field) => !isSignature(field) && !OF_ATTEMPT.test(field[0])) : fields;
 
 /** What all attempts of one event have in common. */
 function eventOf([method, path, body, headers = {}]: RaceRequest): unknown {
-  const content = isObject(body) && 'signature' in body ? { ...body, signature: undefined } : body;
-  return [method, path, content, Object.entries(headers).filter(([name]) => IDENTITY_HEADER.test(name))];
+  const fields = fieldsOf(body, headers['content-type']);
+  const content = fields.some(isSignature) ? withoutAttempt(fields) : body;
+  return [
+    method,
+    path.split('?')[0],
+    withoutAttempt(queryOf(path)),
+    content,
+    Object.entries(headers).filter(([name]) => IDENTITY_HEADER.test(name)),
+  ];
 }
 
 function hasSameSignatures(request: RaceRequest, renewed: RaceRequest = request): boolean {
