@@ -30,6 +30,9 @@ test.each([
   ['set @@net_read_timeout = 5', []],
   ['create function f() returns int not deterministic return 1', ['mysql/undeclared-function']],
   ['create function f() returns int reads sql data return 1', []],
+  ["prepare s from 'insert into t values (uuid())'", ['mysql/unpinned-prepare']],
+  ["set @sql = concat('update ', @name, ' set id = UUID()')", ['mysql/unpinned-prepare']],
+  ["set @id = uuid(); prepare s from 'select ?'; select 'uuid()'", []],
 ])('%s has the caveats %j', (sql, ids) => {
   expect(rewrite(sql).caveats.map(({ id }) => id)).toEqual(ids);
 });

@@ -2,7 +2,7 @@
 import type { Caveat } from '../../../core/run.js';
 import type { Moment } from '../../lockstep/relay.js';
 import { encodedString } from '../packets.js';
-import { codeOf, replaceInCode, standardSql } from '../sql-text.js';
+import { codeOf, replaceInCode, standardSql, withoutComments } from '../sql-text.js';
 import { OWN_PREFIX } from './functions.js';
 import type { Response, Table } from './results.js';
 import { UNLIKE_PRODUCTION } from './settings.js';
@@ -24,6 +24,9 @@ const calls = (names: string): string =>
 const UUID_CALL = new RegExp(String.raw`${calls('uuid')}\s*\)`, 'gi');
 const WAITING_CALL = new RegExp(calls('sleep|get_lock'), 'gi');
 const REFUSED_CALL = new RegExp(calls('uuid_short|random_bytes|benchmark|source_pos_wait|master_pos_wait'), 'i');
+/** The server parses such a string itself, so no call in it is rewritten. */
+const MAKES_SQL = /\b(?:prepare\s+\S+\s+from|set\s+@\w+\s*:?=)[^;]*/gi;
+const UNPINNED_CALL = new RegExp(calls('uuid|uuid_short|random_bytes|sleep|get_lock'), 'gi');
 const REFUSED_STATEMENT =
   /(?:^|;)\s*(shutdown|restart|xa|install|uninstall|clone|change\s+replication|alter\s+instance|set\s+global\s+innodb_deadlock_detect)\b/i;
 /** No account exists but root. */
@@ -87,6 +90,11 @@ const PRIVATE_SETTING: Caveat = {
   text: 'A client read a variable that the private server has set for its own purposes, such as max_connections or log_bin. Production has another value.',
 };
 
+const UNPINNED_PREPARE: Caveat = {
+  id: 'mysql/unpinned-prepare',
+  text: 'A string for PREPARE has a function such as UUID() or SLEEP(), which uses the real clock or randomness there, so the same seed may give another run. Pass its value as a parameter.',
+};
+
 const INNER_TIMEOUT: Caveat = {
   id: 'mysql/inner-timeout',
   text: 'A timeout was set in a stored program, in a schema or in query(), and had no effect. Let the client set it in a statement of its own.',
@@ -118,6 +126,13 @@ function refuseUnpinned(code: string): void {
     );
   const statement = REFUSED_STATEMENT.exec(code)?.[1];
   if (statement !== undefined) throw new Error(`${statement.toUpperCase()} is not simulated; leave the statement out under test`);
+}
+
+function hasCallInString(sql: string, code: string): boolean {
+  const callsIn = (text: string): number => text.match(UNPINNED_CALL)?.length ?? 0;
+  return [...code.matchAll(MAKES_SQL)].some(
+    ({ 0: part, index }) => callsIn(withoutComments(sql.slice(index, index + part.length))) > callsIn(part),
+  );
 }
 
 function renamed(column: Buffer, nameOf: (rewritten: string) => string): Buffer {
@@ -191,6 +206,7 @@ export function rewrite(original: string): Rewritten {
       ...CAVEATS.flatMap(([pattern, caveat]) => (pattern.test(words) ? [caveat] : [])),
       ...(READS_PRIVATE_SETTING.test(/^\s*show\b/i.test(code) ? original : code) ? [PRIVATE_SETTING] : []),
       ...(hasInnerTimeout ? [INNER_TIMEOUT] : []),
+      ...(hasCallInString(original, code) ? [UNPINNED_PREPARE] : []),
     ],
     restore: (response, isText) => ({
       ...response,
