@@ -23,15 +23,42 @@ function inBase64(bytes: readonly number[]): readonly string[] {
   return [btoa(binary), ...inner].flatMap((text) => [text, text.replaceAll('+', '-').replaceAll('/', '_')]);
 }
 
+/** Each part of a URL escapes other characters. */
+function inUrls(secret: string): readonly string[] {
+  // `encodeURIComponent` throws for half a surrogate pair.
+  const whole = secret.replace(/\p{Cs}/gu, '');
+  const { password, search } = Object.assign(new URL('https://user@host'), { password: whole, search: `=${whole}` });
+  const inForm = new URLSearchParams({ '': whole }).toString().slice(1);
+  const all = [encodeURIComponent(whole), encodeURI(whole), inForm, password, search.slice('?='.length)];
+  return all.flatMap((text) => [text, text.replace(/%[\dA-F]{2}/g, (escape) => escape.toLowerCase())]);
+}
+
+/** As standard SQL, the drivers of MySQL, `util.inspect` and a shell write it. */
+function inQuotes(secret: string): readonly string[] {
+  const withBackslashes = (special: RegExp): string => secret.replace(special, '\\$&').replaceAll('\n', '\\n');
+  return [
+    secret.replaceAll("'", "''"),
+    withBackslashes(/['"\\]/g),
+    withBackslashes(/['\\]/g),
+    withBackslashes(/\\/g),
+    secret.replaceAll("'", "'\\''"),
+  ];
+}
+
+/** As in the error page of a web framework. */
+function inHtml(secret: string): readonly string[] {
+  const escaped = secret.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
+  return ['&#39;', '&#x27;'].map((apostrophe) => escaped.replaceAll("'", apostrophe));
+}
+
 function spellingsOf(secret: string): readonly string[] {
   const bytes = [...new TextEncoder().encode(secret)];
-  const inForm = new URLSearchParams({ '': secret }).toString().slice(1);
-  // `encodeURIComponent` throws for half a surrogate pair.
-  const inUrl = encodeURIComponent(secret.replace(/\p{Cs}/gu, ''));
   const inHex = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('');
   // Reports split values into lines, and keys and paths at their separators.
   const parts = [...secret.split(/\s|\\n/), ...secret.split(/[^\w-]/)].filter((one) => one.length >= PART_LENGTH_MIN && isGenerated(one));
-  return [secret, inJson(secret), inJson(inJson(secret)), secret.replaceAll("'", "''"), inUrl, inForm, inHex, ...inBase64(bytes), ...parts];
+  const quoted = [secret, ...inQuotes(secret)].flatMap((text) => [text, inJson(text)]);
+  const encoded = [...inUrls(secret), ...inHtml(secret), inHex, inHex.toUpperCase(), ...inBase64(bytes)];
+  return [...new Set([...quoted, inJson(inJson(secret)), ...encoded, ...parts])];
 }
 
 const slotAt = (text: string, at: number): number =>

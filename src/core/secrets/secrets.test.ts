@@ -50,6 +50,16 @@ test('a secret is found in every encoding', () => {
 });
 
 test.each([
+  ['the password of a URL', `it's%40%22$&%5C%C3%BC%3C9`],
+  ['a query', `it%27s@%22$&\\%C3%BC%3C9`],
+  ['escapes in lower case', `it's%40%22%24%26%5c%c3%bc%3c9`],
+  ['a statement of MySQL', String.raw`it\'s@\"$&\\ü<9`],
+  ['HTML', 'it&#39;s@&quot;$&amp;\\ü&lt;9'],
+  ['a shell', `it'\\''s@"$&\\ü<9`],
+  ['hexadecimal in upper case', '69742773402224265CC3BC3C39'],
+])('a secret is found as in %s', (_where, text) => expect(maskedBy(`it's@"$&\\ü<9`, `<${text}>`)).toBe('<***>'));
+
+test.each([
   [KEY, 'id=madeU... and "madeUpKeyFo"', 'id=***... and "***"'],
   [KEY, 'madeUpKeyForAnother', 'madeUpKeyForAnother'],
   ['order-service-secret', 'order-service fails', 'order-service fails'],
