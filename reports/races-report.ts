@@ -62,6 +62,12 @@ export interface Tried {
   readonly warmRuns: number;
 }
 
+/** A request, the job that a request starts, or a periodic job. */
+export interface Participant {
+  readonly name: string;
+  readonly trials: Readonly<Record<string, number>>;
+}
+
 export interface RacesReport {
   readonly file: string;
   readonly seed: number;
@@ -71,6 +77,8 @@ export interface RacesReport {
   readonly failOn?: 'warning';
   readonly findings: readonly RaceFinding[];
   readonly tried: Tried;
+  /** The trials of each request and job, by what was done to it, such as `killed`. */
+  readonly participants?: readonly Participant[];
   readonly notTried: readonly string[];
   /** Parts of the state that are ignored, or differ even between equal serial runs. */
   readonly notCompared: readonly string[];

@@ -1,7 +1,7 @@
 /** The findings and the summary of `kelpie-dst races`, for a terminal and as JUnit XML. */
 import { Chalk } from 'chalk';
 import { junitSuite } from './junit.js';
-import { failsSearch, type RaceFinding, type RacesReport } from './races-report.js';
+import { failsSearch, type Participant, type RaceFinding, type RacesReport } from './races-report.js';
 import { shownSteps } from './races-steps.js';
 import { counted, folded, printable, printableLines } from './text.js';
 import { shownText } from './plain-events.js';
@@ -16,6 +16,11 @@ const declaration = (paths: readonly string[]): string =>
 
 const excuseText = ({ what, why, trials }: RacesReport['excuses'][number]): string =>
   `${what}${trials === undefined ? '' : ` in ${counted(trials, 'trial')}`}: ${why}`;
+
+function participantText({ name, trials }: Participant): string {
+  const tried = Object.entries(trials).map(([how, count]) => `${count} ${how}`);
+  return `${name}: ${tried.join(', ') || 'no trial'}`;
+}
 
 export function findingText(finding: RaceFinding, colour: boolean): string {
   const paint = new Chalk({ level: colour ? 1 : 0 });
@@ -64,6 +69,7 @@ function listed(label: string, items: readonly string[]): readonly string[] {
 export function summaryText({
   findings,
   tried,
+  participants = [],
   notTried,
   notCompared,
   excuses,
@@ -96,6 +102,7 @@ export function summaryText({
     `${counts.join(', ')} in ${counted(tried.requests, 'request')}${verdict === 'unknown' ? ', and no result: see what was not tried' : ''}`,
     ...open.map(lineOf),
     ...listed('tried', [work.join(', '), kinds.flatMap(([kind, trials]) => some(trials, `${kind} trial`)).join(', ')].filter(Boolean)),
+    ...listed('participants', participants.map(participantText)),
     ...listed('did not apply', [kinds.flatMap(([kind, trials]) => (trials === 0 ? [kind] : [])).join(', ')].filter(Boolean)),
     ...listed('not tried', notTried),
     ...listed('not compared', notCompared.length === 0 ? [] : folded(notCompared.join(', '), WIDTH - 16)),

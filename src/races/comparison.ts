@@ -31,7 +31,7 @@ function lackingText(source: string): string {
 
 function labelOf(baseline: Trial, trial: Trial): string {
   const { sent } = baseline;
-  const own = trialKindOf(trial).labelOf?.(baseline);
+  const own = (trialKindOf(trial).labelOf ?? trialKindOf(baseline).labelOf)?.(baseline);
   if (own !== undefined) return own;
   if (trialKindOf(trial).isRace && sent.length > 0)
     return `${sent.length < trial.sent.length ? 'only ' : ''}${sent.map(({ name }) => name).join(', then ')}`;
@@ -99,5 +99,5 @@ export function objectionText(trial: Trial, objection: Objection, comparer: Comp
   const lines = compare(trial, objection, comparer).map(
     ({ label, statuses, facts }) => `${label}: ${[statuses.join(', '), ...facts].filter(Boolean).join('; ')}`,
   );
-  return [`${subject || 'two instances'} ${objection.problem.says}`, ...lines].join(' | ');
+  return [`${subject || (trial.kind === 'job' ? 'a job' : 'two instances')} ${objection.problem.says}`, ...lines].join(' | ');
 }

@@ -80,7 +80,7 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly gracePeriodMs?: number;
   /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall` or `token`. */
   readonly skip?: readonly string[];
-  /** 1 for a service that never runs twice at the same time; 2 by default. */
+  /** 1 if neither the app nor a worker ever runs twice at the same time; 2 by default. */
   readonly instances?: 1 | 2;
   /** The work of a request has ended when the service sends nothing for so many simulated milliseconds. By default 1,500, or more if it polls. */
   readonly settleMs?: number;

@@ -98,6 +98,8 @@ export interface Survey {
   /** Those of the app. */
   readonly messages: readonly Message[];
   readonly ofOtherHosts: readonly Message[];
+  /** The names of the hosts that are workers. */
+  readonly workers: readonly string[];
   readonly durationMs: number;
   /** Whether a snapshot would save migrations or a setup, and why there can be none. */
   readonly snapshot: { readonly isUseful: boolean; readonly obstacle: string | undefined };

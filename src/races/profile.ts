@@ -2,9 +2,11 @@
 import { isReadMethod } from '../wire/http.js';
 import { type Access, ANY, joined } from './access.js';
 import type { Fact } from './facts.js';
-import type { Change } from './judge/changes.js';
+import { type Change, changesBetween } from './judge/changes.js';
+import type { FactComparer } from './judge/comparing.js';
+import { unique } from './judge/paths.js';
 import type { AppStep, Message, RequestFacts, Result } from './observation.js';
-import { kindOf } from './sources.js';
+import { isKept, kindOf } from './sources.js';
 import { isToStore } from './stores/lookup.js';
 
 /** Resources besides the sources of stores and other hosts. */
@@ -55,6 +57,19 @@ export interface Seen extends RequestFacts {
 export interface Profile extends Access, Seen {
   /** Its messages, each with all that it may use: what triggers write, and for the end of a transaction, what ran in it. */
   readonly touches: readonly Message[];
+}
+
+export type Effects = Pick<Seen, 'changed' | 'cells' | 'overwrites'>;
+
+/** What a request has done, from the states before and after it. */
+export function effectsBetween(before: readonly Fact[], after: readonly Fact[], comparer: FactComparer): Effects {
+  const changes = changesBetween(before, after, comparer);
+  const replaced = comparer.minus(before, after).filter(([source]) => isKept(source));
+  return {
+    changed: unique(changes.map(({ source }) => source)),
+    cells: changes.map(({ path }) => path),
+    overwrites: replaced.map((fact) => ({ source: fact[0], shape: comparer.formsOf(fact).shape })),
+  };
 }
 
 export const isWriter = ({ writes }: Profile): boolean => writes.size > 0;

@@ -171,7 +171,13 @@ export function racesScenario(definition: RacesDefinition, file: string): RacesS
   async function play(plan: Plan, platform: Platform, stage: Stage<Parts>): Promise<Observation | undefined> {
     const { habits } = plan;
     const tap = new Tap(habits, () => platform.clock.monotonicMicros() / 1_000);
-    const surroundings = { host: hostStarter(stage.hosts, environment), tap, directory: dirname(file), remembered };
+    const surroundings = {
+      host: hostStarter(stage.hosts, environment),
+      tap,
+      calendar: stage.calendar,
+      directory: dirname(file),
+      remembered,
+    };
     const service = new Service(await stage.parts.program(), surroundings, habits.usesSnapshot ? prepared?.snapshot : undefined);
     const playing = new Playing(new TrialStage(service, platform));
     current.playing = playing;

@@ -14,6 +14,8 @@ const SENT = z.strictObject({
   holdsReply: z.literal(true).optional(),
   /** That message is a query string. It travels, and the server stops before its statement with this index. */
   holdsStatement: z.int().min(1).optional(),
+  /** That message is released so much later than those of the other requests. */
+  lagMs: z.number().min(0).optional(),
   /** It is sent without its body and headers, to provoke a rejection. */
   isSpoiled: z.literal(true).optional(),
   /** Only the first half of its body is sent. */

@@ -51,6 +51,7 @@ export const SWEEPS: Readonly<Record<string, Sweep>> = {
     seconds: 304,
     sample: /any number of workers|ignores its idempotency|a rate limit may count/,
   },
+  'runner/campaigns/races/participants.test.ts': { seconds: 110, sample: /story (?:cancel|billing) / },
   'runner/campaigns/races/remedies.test.ts': { seconds: 110, sample: /service (?:code|branches) remove/ },
   'runner/campaigns/races/verdicts.test.ts': { seconds: 55, sample: /on the counter / },
   'runner/campaigns/races/warm.command.test.ts': { seconds: 50, sample: /migrates once|of the start: files/ },

@@ -5,12 +5,14 @@
 import type { RaceFinding } from '../../../reports/races-report.js';
 import { canonical } from '../../../src/core/trace.js';
 import { compare } from '../../../src/races/comparison.js';
+import { describedName } from '../../../src/races/derived-requests.js';
 import { type Change, changesBetween } from '../../../src/races/judge/changes.js';
 import type { Comparer } from '../../../src/races/judge/comparer.js';
 import type { Sides } from '../../../src/races/judge/comparing.js';
 import { Judge } from '../../../src/races/judge/judge.js';
 import type { Profile } from '../../../src/races/profile.js';
 import { isRead, patternOf } from '../../../src/races/sources.js';
+import type { Trial } from '../../../src/races/trial.js';
 import { trialKindOf } from '../../../src/races/trials/lookup.js';
 import { SCHEDULE_KIND } from '../../../src/races/trials/participants/schedule.js';
 import { type Diagnosis, levelOf, type PlannedTrial, type TrialResult } from '../../../src/races/trials/planned-trial.js';
@@ -149,14 +151,19 @@ export function explains(known: Likeness, cause: Likeness): boolean {
   return isAlike || known.sources.length === 0 || cause.sources.length === 0 || sharesData;
 }
 
+function startOf({ before, sent, kind }: Trial): string {
+  if (before.length === 0) return '';
+  if (kind === 'job') return `${before.join(', ')} was sent first. `;
+  const areRepetitions = sent.every(({ name }) => before.includes(name));
+  return `After ${areRepetitions ? `${before.length} earlier ${before.length === 1 ? 'one' : 'ones'}` : before.join(', ')}, `;
+}
+
 function howOf({ planned, objection, failure }: TrialResult): string {
   const kind = trialKindOf(planned.trial);
-  const earlier = planned.trial.before.length;
-  const edge = earlier === 0 ? '' : `After ${earlier} earlier ${earlier === 1 ? 'one' : 'ones'}, `;
   const result =
     failure?.reason.split('\n').slice(0, 3).join('\n') ??
-    `${kind.isRace && planned.trial.kind !== 'schedule' ? 'They' : 'It'} ${objection?.problem.says}.`;
-  return `${edge}${kind.describe(planned)}. ${result}`;
+    `${kind.isRace && objection?.problem.isOfOne !== true ? 'They' : 'It'} ${objection?.problem.says}.`;
+  return `${startOf(planned.trial)}${kind.describe(planned)}. ${result}`;
 }
 
 /**
@@ -244,7 +251,7 @@ export class Findings {
     const { planned, objection } = suspicion;
     const cause = causeOf(suspicion, comparer);
     const { level, kind, culprit, released } = cause;
-    const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${culprit.name}`;
+    const idOf = (ofKind: string): string => `${ofKind.replaceAll(' ', '-')}/${describedName(culprit.name)}`;
     const finding = {
       id: numbered(idOf(kind), takenIds(this.all)),
       exactId: exactIdOf(idOf(kind), cause),

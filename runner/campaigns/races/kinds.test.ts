@@ -32,7 +32,7 @@ test.each([
   ['burst', 'standstill', 'exhausted-pool/act', { env: { POOL: '70' } }],
   ['burst', 'held connection', 'exhausted-pool/act', { env: { POOL_TIMEOUT_MS: '2000' } }],
   ['burst', 'leak', 'exhausted-pool/act', { env: { POOL_TIMEOUT_MS: '2000' } }],
-  ['job', 'interest', 'race-with-a-periodic-job/act', {}],
+  ['job', 'interest', 'race-with-a-periodic-job/act', { instances: 1 }],
   ['webhook', 'late call', 'early-webhook/act', {}],
   ['webhook', 'ordered', 'webhook-applied-twice/later', EVENTS],
   ['stall', 'callers', 'call-without-a-timeout/act', TWO_ROUTES],

@@ -1,5 +1,6 @@
 /** Starts the hosts of a description: its servers, its other programs, and the instances of its app. */
 import { resolve } from 'node:path';
+import type { Calendar } from '../../core/calendar.js';
 import type { ProgramOptions } from '../../core/environment.js';
 import type { HostHandle, HostOptions } from '../../core/hosts.js';
 import { UsageError } from '../../core/usage-error.js';
@@ -16,6 +17,7 @@ const LOCAL = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])$/;
 export interface Surroundings {
   readonly host: Sim['host'];
   readonly tap: Tap;
+  readonly calendar: Calendar | undefined;
   /** Of the file with the definition. */
   readonly directory: string;
   /** What the store of each host keeps between runs. */
@@ -71,9 +73,7 @@ export class ServiceHosts {
 
   /** @param images those of stores, by the name of the host */
   async startOthers(images?: ReadonlyMap<string, unknown>): Promise<void> {
-    const hosts = Object.entries(this.#definition.hosts ?? {}).map(
-      ([name, one]): Described => ({ name, ...(typeof one === 'object' ? one : { program: one }) }),
-    );
+    const hosts = this.#described();
     for (const { name, program, ...options } of [...hosts.filter(isServer), ...hosts.filter((one) => !isServer(one))]) {
       if (typeof program === 'string' && options.outside !== true) this.#in.tap.workers.add(name);
       const handle = typeof program === 'string' ? this.#startProgram(name, program, options) : this.#in.host(name, program, options);
@@ -103,6 +103,23 @@ export class ServiceHosts {
     return this.#listening(handle, this.#port);
   }
 
+  /** Starts a second instance of a worker. */
+  startCopy(worker: string): void {
+    const { name: _name, program, ...options } = this.#described().find(({ name }) => name === worker) ?? {};
+    if (typeof program !== 'string')
+      throw new UsageError(`the description has no worker '${worker}' any more; run 'kelpie-dst races' again`);
+    const copy = `${worker}-second`;
+    this.#in.tap.workers.add(copy);
+    this.#in.tap.copies.set(copy, worker);
+    this.#startProgram(copy, program, options);
+  }
+
+  /** Moves all wall clocks to this date, unless it has passed. Long timers wait for `LongTimers.catchUp`. */
+  skipTo(dateMs: number): void {
+    const micros = Math.floor(dateMs - Date.now()) * 1_000;
+    if (micros > 0) this.#in.calendar?.skip(micros);
+  }
+
   async stopSecond(): Promise<void> {
     const [, second] = this.apps;
     if (second === undefined || this.#isSecondStopped) return;
@@ -113,6 +130,13 @@ export class ServiceHosts {
   /** Waits until the first instance listens again. */
   restarted(): Promise<void> {
     return this.#listening(this.apps[0] as HostHandle<number>, this.#port ?? this.#in.tap.port);
+  }
+
+  #described(): readonly Described[] {
+    return Object.entries(this.#definition.hosts ?? {}).map(([name, one]) => ({
+      name,
+      ...(typeof one === 'object' ? one : { program: one }),
+    }));
   }
 
   #openStore(kind: StoreKind, handle: HostHandle<unknown>, image: unknown): void {

@@ -7,6 +7,7 @@ import { changesStore } from '../../wire/protocol.js';
 import { cannotRestore, hasNoStore, writesFiles } from '../cold-reasons.js';
 import { checkRequest, type RaceRequest, type RaceResponse, type RacesDefinition } from '../definition.js';
 import { type Excuse, type Fact, type Period, sourcesOf } from '../facts.js';
+import { requestNamed } from '../derived-requests.js';
 import { type NamedRequests, requestsOf } from '../named-requests.js';
 import { consultedBy } from '../observation.js';
 import { readSource } from '../sources.js';
@@ -118,7 +119,7 @@ export class Service {
   }
 
   send({ name, isSecond, isSpoiled, ...manner }: Sent): Exchange {
-    const request = this.#requests?.attemptOf(name);
+    const request = requestNamed(name, (described) => this.#requests?.attemptOf(described));
     if (request === undefined) throw new UsageError(`the description has no request '${name}' any more; run 'kelpie-dst races' again`);
     const [method, path] = request;
     return send(this.hosts.urlOf(isSecond === true ? 1 : 0), isSpoiled === true ? [method, path, {}] : request, manner);

@@ -10,6 +10,7 @@ import { accessOfCall, callProtocol } from '../stores/calls/protocol.js';
 import { isNamed, type MessageName } from '../trial.js';
 import { Callbacks } from './callbacks.js';
 import { type Done, Line } from './line.js';
+import { LongTimers } from './long-timers.js';
 
 export interface Aim {
   readonly at: MessageName;
@@ -103,6 +104,9 @@ export class Tap {
   readonly ports = new Set<number>();
   readonly nowMs: () => number;
   readonly callbacks: Callbacks;
+  readonly longTimers = new LongTimers();
+  /** For the second instance of a worker, the name of the first. Their messages have the same signatures. */
+  readonly copies = new Map<string, string>();
   /** Called before each step of any host is written. */
   onStep: ((message: Message, line: Line) => void) | undefined;
   habits: Habits;
@@ -213,6 +217,7 @@ export class Tap {
     const { tcp, node } = process;
     if (this.apps.includes(node)) this.processes.set(node, process);
     this.incarnations.set(node, process.incarnation);
+    if (this.apps.includes(node) || this.workers.has(node)) this.longTimers.attach(process);
 
     const connect = tcp.connect.bind(tcp);
     tcp.connect = (from, to, handler) => {
@@ -283,7 +288,7 @@ export class Tap {
     const all = tapped.reader
       .sent(bufferOf(bytes))
       .map((one) => this.#follow(tapped, one))
-      .map((one) => (isApp ? one : { ...one, signature: `${node}: ${one.signature}` }));
+      .map((one) => (isApp ? one : { ...one, signature: `${this.copies.get(node) ?? node}: ${one.signature}` }));
     for (const one of all) if (this.#isStrayWrite(one)) this.strayWrites.add(one.signature);
     const operations = all.filter((one) => this.#isForeground(this.#sessionOf(tapped, one), one));
     if (operations.some(({ isStep }) => isStep)) this.activeAtMs = this.nowMs();

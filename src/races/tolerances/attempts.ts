@@ -216,6 +216,14 @@ export const stampsIn = (changes: readonly Change[]): readonly Change[] =>
 
 const isNamedIn = (text: string, { path }: Change): boolean => text.split(/\W+/).includes(path.split('.').at(-1) ?? '');
 
+/** Whether the `WHERE` of a statement of these requests names the column. */
+export function isInCondition(change: Change, all: readonly Pick<SentTwice, 'result'>[]): boolean {
+  const statements = all
+    .flatMap(({ result }) => result.messages)
+    .filter(({ reads, writes }) => reads.has(change.source) || writes.has(change.source));
+  return statements.some(({ text }) => isNamedIn(/\bwhere\b.*?(?=\breturning\b|$)/is.exec(text)?.[0] ?? '', change));
+}
+
 /** Whether the new value lies within the run, unlike the end of a lease. */
 function isPresent({ source, after }: Change, { state }: SentTwice): boolean {
   const endMs = state.find(([own]) => own === source)?.[2]?.span?.toMs ?? 0;
@@ -233,9 +241,6 @@ export function lastActivityOf(
   repeated: readonly Change[],
   all: readonly Pick<SentTwice, 'result'>[],
 ): readonly Allowance[] {
-  const conditions = all.flatMap(({ result }) =>
-    result.messages.map(({ text }) => /\bwhere\b.*?(?=\breturning\b|$)/is.exec(text)?.[0] ?? ''),
-  );
   const stamps = stampsIn(sent.first);
   const isWrittenApart = (stamp: Change): boolean => {
     const work = sent.first.filter((change) => change.source === stamp.source && !stamps.includes(change));
@@ -244,7 +249,7 @@ export function lastActivityOf(
   };
   return stamps
     .filter((stamp) => stampsIn(repeated).some(({ path }) => path === stamp.path) && isPresent(stamp, sent))
-    .filter((stamp) => isWrittenApart(stamp) && !conditions.some((text) => isNamedIn(text, stamp)))
+    .filter((stamp) => isWrittenApart(stamp) && !isInCondition(stamp, all))
     .map(({ path }) => ({ path, why: `every ${sent.request.name} sets it to the present, and no condition names it`, coversReads: true }));
 }
 

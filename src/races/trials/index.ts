@@ -3,7 +3,7 @@ import { abortKind } from './abort.js';
 import { burstKind } from './burst.js';
 import { concurrentKind } from './concurrent/concurrent.js';
 import { interruptedKind } from './interrupted/interrupted.js';
-import { jobKind } from './job.js';
+import { jobKind } from './participants/job.js';
 import { scheduleKind } from './participants/schedule.js';
 import { serialKind } from './serial.js';
 import { sigtermKind } from './sigterm.js';

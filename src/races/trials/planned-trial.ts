@@ -31,6 +31,8 @@ export interface Problem {
   readonly label: string;
   /** Whether the responses are wrong, and not the state. */
   readonly showsBodies?: true;
+  /** Whether it is about one participant, although the trial is a race. */
+  readonly isOfOne?: true;
   /** Whether another warning about the same requests would say more. */
   readonly isVague?: true;
   /** Whether `bestEffort` is the answer to this warning, if the team accepts it. */

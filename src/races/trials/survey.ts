@@ -41,6 +41,7 @@ export const surveyPlayer: Player<typeof SURVEY> = {
     const isUseful = service.stores.length > 0 && (hasSetup || service.hasMigrated);
     const survey: Survey = {
       ...(await watch(stage)),
+      workers: [...stage.tap.workers],
       requests: service.named.facts,
       unusable: service.named.unusable,
       rejectedInSetup: service.rejectedInSetup,

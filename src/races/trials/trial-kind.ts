@@ -27,9 +27,11 @@ export interface TrialKind<T extends Trial = Trial> extends Player<T> {
   readonly option?: string;
   /** The counts of the summary to which a trial adds, if it has no `option`. */
   countsAs?(trial: T): readonly string[];
+  /** Who takes part in a trial, each with what is done to it. By default its requests, with the `option`. */
+  participantsOf?(planned: PlannedTrial<T>): readonly (readonly [name: string, tried: string])[];
   baselines(trial: T, habits: Habits): Baselines;
   /** What the report calls a baseline, if not by its requests. */
-  labelOf?(baseline: Trial): string;
+  labelOf?(this: void, baseline: Trial): string;
   /** It is pure. */
   assess(trial: T, observation: Observation, judge: Judge): Assessment;
   /** Plays the variants that a result calls for, and returns the results that stand in its place. */

@@ -1,5 +1,6 @@
 /** What a lane gets, and what it returns. A trial may take several runs: its own, its variants and its serial orders. */
 import type { FaultDraw, Run } from '../../../../src/core/run.js';
+import { describedName } from '../../../../src/races/derived-requests.js';
 import type { Plan } from '../../../../src/races/plan.js';
 import type { Played } from '../../../../src/races/service/playing.js';
 import type { Trial } from '../../../../src/races/trial.js';
@@ -18,4 +19,7 @@ export interface RunResult extends Played {
   readonly mistake?: string | undefined;
 }
 
-export const requestsIn = ({ before, sent }: Trial): readonly string[] => [...before, ...sent.map(({ name }) => name)];
+export const requestsIn = ({ before, sent }: Trial): readonly string[] => [
+  ...before,
+  ...sent.flatMap(({ name }) => [...new Set([name, describedName(name)])]),
+];

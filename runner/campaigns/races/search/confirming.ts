@@ -95,7 +95,9 @@ export class Confirming {
 
     const { runs } = this.#lane;
     const run = runs.caseOf({ ...planFor(planned.trial, habits), rules: comparer.rules }, 0, planned.faults);
-    const recorded = await runs.run({ run, baselines, sources: wrongSourcesOf(suspicion, comparer) });
+    // The steps of a job show on all data that it changes.
+    const ofJobs = planned.trial.kind === 'job' ? planned.profiles.flatMap(({ changed }) => changed) : [];
+    const recorded = await runs.run({ run, baselines, sources: [...wrongSourcesOf(suspicion, comparer), ...ofJobs] });
     const isAssessed = suspicion.isCold || (recorded.observation !== undefined && recorded.run.verdict !== 'pass');
     const cold = suspicion.isCold ? suspicion : assessedBy({ ...suspicion, observation: recorded.observation }, baselines, comparer);
     if (!isAssessed || levelOf(cold) !== levelOf(suspicion)) return this.#runCold(planned);

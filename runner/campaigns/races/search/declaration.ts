@@ -8,7 +8,7 @@ import { groupedBy, isWithin, unique } from '../../../../src/races/judge/paths.j
 import { isRejected } from '../../../../src/races/judge/statuses.js';
 import { type Baseline, consultedBy, type Outcome } from '../../../../src/races/observation.js';
 import { isCall, isKept, isRead } from '../../../../src/races/sources.js';
-import { stampsIn } from '../../../../src/races/tolerances/attempts.js';
+import { isInCondition, stampsIn } from '../../../../src/races/tolerances/attempts.js';
 import { repetitionsOf } from '../../../../src/races/trial.js';
 import type { Planning, TrialResult } from '../../../../src/races/trials/planned-trial.js';
 import { sidesOf } from '../findings.js';
@@ -33,9 +33,10 @@ function isHandedOut({ source, before, after }: Change, outcomes: readonly Outco
   return isKept(source) && [...before, ...after].some(isToken);
 }
 
-/** A request may read a row for its other columns. It acts on a count there if repeating it leads to a rejection. */
+/** A request may read a row for its other columns. It acts on a count there if a condition names it, or if repetitions lead to a rejection. */
 async function isActedOn(change: Change, { profiles, habits, actedOn, observe }: Known): Promise<boolean> {
   const { source, path } = change;
+  if (path !== source && isInCondition(change, profiles)) return true;
   if (!actedOn.includes(source)) return false;
   const isCountOrTime = growthOf(change) !== undefined || stampsIn([change]).length > 0;
   if (path === source || !isCountOrTime) return true;

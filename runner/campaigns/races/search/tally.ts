@@ -1,5 +1,5 @@
 /** What a search has tried, left out and excused so far. */
-import type { RacesReport } from '../../../../reports/races-report.js';
+import type { Participant, RacesReport } from '../../../../reports/races-report.js';
 import type { Caveat } from '../../../../src/core/run.js';
 import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { recordsOf, type Rules } from '../../../../src/races/judge/rules.js';
@@ -11,7 +11,7 @@ import type { Lane } from '../running/lane.js';
 import type { Study } from '../study/study.js';
 import type { TrialSummary } from './trial-runner.js';
 
-export type Explored = Pick<RacesReport, 'tried' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
+export type Explored = Pick<RacesReport, 'tried' | 'participants' | 'notTried' | 'notCompared' | 'excuses' | 'notes' | 'caveats'>;
 
 function notComparedIn({ profiles, habits, skipped }: Study, rules: Rules, unmatched: readonly string[]): readonly string[] {
   const { volatile, names, ignored, times } = rules;
@@ -36,12 +36,27 @@ function notesOnSpeed({ memory: { cold } }: Lane): readonly string[] {
   return [...byReason].map(([why, names]) => `Trials of ${names.join(', ')} start the app again, because ${why}`);
 }
 
+/** Adds up the trials of participants with one name. */
+export function joinedParticipants(all: readonly Participant[]): readonly Participant[] {
+  return [...groupedBy(all, ({ name }) => name)].map(([name, same]) => {
+    const byKind = groupedBy(
+      same.flatMap(({ trials }) => Object.entries(trials)),
+      ([tried]) => tried,
+    );
+    return {
+      name,
+      trials: Object.fromEntries([...byKind].map(([tried, some]) => [tried, some.reduce((sum, [, count]) => sum + count, 0)])),
+    };
+  });
+}
+
 export class Tally {
   readonly notTried = new Set<string>();
   readonly #counts = { pairs: 0, interleavings: 0, onTwoInstances: 0, limits: 0, crashPoints: 0, lostResponses: 0, triples: 0 };
   readonly #kinds: Record<string, number> = {};
   /** The trials that have tested nothing, by the name of their count. */
   readonly #untested = new Map<string, number>();
+  readonly #participants: Participant[] = [];
   readonly #excuses = new Map<string, Explored['excuses'][number]>();
 
   count(name: string, added: number): void {
@@ -49,7 +64,8 @@ export class Tally {
     counts[name] = (counts[name] ?? 0) + added;
   }
 
-  add({ counts, untested, excuses, notTried }: TrialSummary): void {
+  add({ counts, untested, participants = [], excuses, notTried }: TrialSummary): void {
+    for (const [name, tried] of participants) this.#participants.push({ name, trials: { [tried]: 1 } });
     for (const name of counts) this.count(name, 1);
     for (const name of untested) this.#untested.set(name, (this.#untested.get(name) ?? 0) + 1);
     for (const what of notTried) this.notTried.add(what);
@@ -65,6 +81,7 @@ export class Tally {
     const kinds = Object.fromEntries(Object.entries(this.#kinds).filter(([name, trials]) => trials > 0 || !this.#untested.has(name)));
     return {
       tried: { requests: profiles.length, ...this.#counts, kinds, runs: counts.cold + counts.warm, warmRuns: counts.warm },
+      participants: joinedParticipants([...profiles.map(({ name }) => ({ name, trials: {} })), ...this.#participants]),
       notTried: [...notTried, ...this.notTried],
       notCompared: study === undefined ? [] : notComparedIn(study, rules ?? study.rules, ignored.unmatched),
       excuses: [...this.#excuses.values(), ...skipped],

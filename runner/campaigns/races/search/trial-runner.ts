@@ -1,9 +1,11 @@
 /** Plays trials in one lane, and assesses them by serial runs, of which it makes only as many as it needs. */
 import { canonical } from '../../../../src/core/trace.js';
+import { describedName } from '../../../../src/races/derived-requests.js';
 import type { Excuse } from '../../../../src/races/facts.js';
 import type { Habits } from '../../../../src/races/habits.js';
 import type { Comparer } from '../../../../src/races/judge/comparer.js';
 import { Judge } from '../../../../src/races/judge/judge.js';
+import { unique } from '../../../../src/races/judge/paths.js';
 import type { Baseline, Outcome } from '../../../../src/races/observation.js';
 import { planFor, sampleOf } from '../../../../src/races/plan.js';
 import { serialOf, type Trial } from '../../../../src/races/trial.js';
@@ -29,6 +31,8 @@ export interface TrialSummary {
   readonly counts: string[];
   /** The same for the trials that have tested nothing. They are not among `counts`. */
   readonly untested: string[];
+  /** Who has taken part in those of `counts`, and how. */
+  readonly participants?: (readonly [name: string, tried: string])[];
   /** Once for each trial that has passed with it. */
   readonly excuses: Excuse[];
   readonly leads: PlannedTrial[];
@@ -55,6 +59,13 @@ export function assessedBy<T extends Trial>(result: TrialResult<T>, baselines: r
   return { ...result, objection, excuses: [...new Map(excuses.map((excuse) => [excuse.what, excuse])).values()] };
 }
 
+function participantsOf(planned: PlannedTrial): Required<TrialSummary>['participants'] {
+  const kind = trialKindOf(planned.trial);
+  const names = unique(planned.profiles.map(({ name }) => name));
+  const all = kind.participantsOf?.(planned) ?? names.map((name) => [name, kind.option ?? 'repeated'] as const);
+  return all.map(([name, tried]) => [describedName(name), name === describedName(name) ? tried : 'with a derived body']);
+}
+
 export class TrialRunner {
   readonly #lane: Lane;
   readonly #knowledge: Knowledge;
@@ -69,7 +80,15 @@ export class TrialRunner {
   }
 
   async run(first: PlannedTrial): Promise<TrialSummary> {
-    const summary: TrialSummary = { suspicions: [], counts: [], untested: [], excuses: [], leads: [], notTried: [] };
+    const summary: Required<TrialSummary> = {
+      suspicions: [],
+      counts: [],
+      untested: [],
+      participants: [],
+      excuses: [],
+      leads: [],
+      notTried: [],
+    };
     const runs = new Map<PlannedTrial, RunResult>();
     const resultOf = async (planned: PlannedTrial): Promise<RunResult> => {
       const played = runs.get(planned) ?? (await this.play(planned));
@@ -87,8 +106,10 @@ export class TrialRunner {
         const counts = kind.option === undefined ? (kind.countsAs?.(planned.trial) ?? []) : [kind.option];
         const result = await followUp.assess(planned);
         const why = levelOf(result) === undefined ? whyUntested(planned, await resultOf(planned)) : undefined;
-        if (why === undefined) summary.counts.push(...counts);
-        else {
+        if (why === undefined) {
+          summary.counts.push(...counts);
+          summary.participants.push(...participantsOf(planned));
+        } else {
           summary.untested.push(...counts.slice(0, 1));
           summary.notTried.push(`some ${planned.trial.kind} trials of ${planned.profiles[0]?.name}, because ${why}`);
         }

@@ -8,10 +8,11 @@ const hasWorked = ({ messages, durationMs }: Result): boolean => messages.some((
 
 /** Completes "some trials of REQUEST, because". Undefined if the trial has tested what it was planned for. */
 export function whyUntested(
-  { profiles }: PlannedTrial,
+  { trial, profiles }: PlannedTrial,
   { observation, hasMissed }: Pick<Played, 'observation' | 'hasMissed'>,
 ): string | undefined {
   if (observation?.hasTimedOut === true) return 'a timeout of the app ended a request during its hold';
+  if (trial.kind === 'job' && hasMissed) return 'the job or the request did not come to the step at which it was to be held';
   const results = [...(observation?.results ?? []), ...(observation?.retry?.results ?? [])];
   const [first] = results;
   const [alone] = profiles.map(({ result }) => result);

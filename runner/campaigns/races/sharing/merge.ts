@@ -4,7 +4,7 @@ import { groupedBy } from '../../../../src/races/judge/paths.js';
 import { FIRST_RACES } from '../../../../src/races/trials/lookup.js';
 import { explains, numbered, releasedIds, takenIds } from '../findings.js';
 import type { Saved, Searched } from '../report-of.js';
-import type { Explored } from '../search/tally.js';
+import { type Explored, joinedParticipants } from '../search/tally.js';
 import type { Sighting, StoredShard } from './shard-file.js';
 import { byTurn } from './turns.js';
 
@@ -97,6 +97,7 @@ function exploredIn(shards: Shards): Explored {
   const caveats = new Map(all.flatMap((one) => one.caveats).map((caveat) => [caveat.id, caveat]));
   return {
     tried: triedIn(shards),
+    participants: joinedParticipants(all.flatMap(({ participants = [] }) => participants)),
     notTried: union('notTried'),
     notCompared: union('notCompared'),
     excuses: excusesIn(all.flatMap(({ excuses }) => excuses)),

@@ -35,6 +35,7 @@ const HEADER = z.strictObject({
 const PASSED = z.object({
   counts: STRINGS,
   untested: STRINGS,
+  participants: z.array(z.tuple([z.string(), z.string()]).readonly()).exactOptional(),
   notTried: STRINGS,
   excuses: z.array(z.object({ what: z.string(), why: z.string() })),
 });

@@ -19,8 +19,8 @@ import {
   type Result,
   type Survey,
 } from '../../../../src/races/observation.js';
-import { type Profile, profileOf, type SentTwice } from '../../../../src/races/profile.js';
-import { isKept, isRead, readSource } from '../../../../src/races/sources.js';
+import { type Effects, effectsBetween, type Profile, profileOf, type SentTwice } from '../../../../src/races/profile.js';
+import { isRead, readSource } from '../../../../src/races/sources.js';
 import {
   lastActivityOf,
   logEntriesOf,
@@ -162,7 +162,7 @@ function profilesOf(
   reads: readonly Studied[],
   { steps: idleSteps }: Idle,
   records: readonly Allowance[],
-  overwritesOf: (state: readonly Fact[]) => Profile['overwrites'],
+  effectsOf: (state: readonly Fact[]) => Effects,
 ): readonly Profile[] {
   const idle = idleSteps.filter(({ kind }) => kind === 'timer' || kind === 'disk').map(({ object }) => object);
   const periodic = new Set(idle.filter((object, at) => idle.indexOf(object) !== at));
@@ -171,8 +171,8 @@ function profilesOf(
   const stepsOf = (result: Result | undefined): string =>
     String(result?.messages.filter(({ isStep }) => isStep).map(({ signature }) => signature));
 
-  return all.map(({ request, result, again, twice, steps, workerSteps, workerMessages, observation, state, first, second }) => {
-    const changed = unique(first.map(({ source }) => source));
+  return all.map(({ request, result, again, twice, steps, workerSteps, workerMessages, observation, state, second }) => {
+    const effects = effectsOf(state);
     return profileOf({
       ...request,
       result,
@@ -180,12 +180,11 @@ function profilesOf(
       workerSteps,
       workerMessages,
       causesWebhooks: (observation?.callbacks ?? []).length > 0,
-      overwrites: overwritesOf(state),
-      cells: first.map(({ path }) => path),
-      changed,
+      ...effects,
       isRepeated: isAccepted(again) && second.some(isWork),
       isCounted: isAccepted(again) && second.length > 0,
-      usesCacheInMemory: result.messages.length > 0 && [readSource(request.name), ...changed].some((one) => fromMemory.includes(one)),
+      usesCacheInMemory:
+        result.messages.length > 0 && [readSource(request.name), ...effects.changed].some((one) => fromMemory.includes(one)),
       differsWhenWarm: stepsOf(result) !== stepsOf(twice.at(-1)?.results[0]),
     });
   });
@@ -239,11 +238,7 @@ export async function study(lane: Lane, basics: Basics, preview?: readonly Alone
   const logs = sourcesOf(all.flatMap(({ state }) => state.filter(isAppendOnly))).filter(
     (source) => origins.dataFiles?.includes(source) !== true,
   );
-  const overwritesOf = (state: readonly Fact[]): Profile['overwrites'] =>
-    comparer
-      .minus(bases[0].state, state)
-      .flatMap((fact) => (isKept(fact[0]) ? { source: fact[0], shape: comparer.formsOf(fact).shape } : []));
-  const profiles = profilesOf(all, reads, idle, records, overwritesOf);
+  const profiles = profilesOf(all, reads, idle, records, (state) => effectsBetween(bases[0].state, state, comparer));
   const rules = { ...origins, caches, records, polled: polledIn(idle.survey), bestEffort: idle.survey.options.bestEffort };
   const acted = basics.requests.filter(({ request }) => !request.isQuery);
   return {

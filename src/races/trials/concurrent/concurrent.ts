@@ -2,7 +2,9 @@
 import { isConflict, statusOf } from '../../judge/statuses.js';
 import type { Result } from '../../observation.js';
 import type { Sent, Trial } from '../../trial.js';
-import { levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
+import { mayWait, waitingTrial } from '../participants/caused.js';
+import { withJobsWaiting } from '../participants/job-trial.js';
+import { type FollowUp, levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { assessRace, isOnlyDeletedTwice, RACE_PROBLEMS, serialOrders } from './assess.js';
 import { diagnoseRace } from './diagnose.js';
@@ -42,12 +44,35 @@ export function onTwoInstances<T extends Trial>({ trial, ...rest }: PlannedTrial
   return { ...rest, trial: { ...trial, instances: 2, sent } };
 }
 
+/** What a request leaves to a worker or does after its response is a job. The other request may rightly come between the two. */
+async function withWaitingJobs(result: TrialResult<Concurrent>, search: FollowUp): Promise<TrialResult<Concurrent>> {
+  const { planned, objection } = result;
+  const { trial, profiles } = planned;
+  if (objection === undefined) return result;
+  const orders = profiles.flatMap((cause, at) => profiles.toSpliced(at, 1).map((other) => [cause, other]));
+  const areAllowed = await Promise.all(orders.map((order) => mayWait({ trial, profiles: order }, search)));
+  const allowed = orders.filter((_order, at) => areAllowed[at]);
+  if (allowed.length === 0) return result;
+  if (profiles.length > 2) {
+    const excuse = {
+      what: `three requests with ${allowed[0]?.[0]?.name}`,
+      why: 'its job may run at too many places among them to compare',
+    };
+    return { ...result, objection: undefined, excuses: [excuse] };
+  }
+  const waiting = allowed.map((order) => withJobsWaiting(waitingTrial(order, search.comparer.rules, trial.before)));
+  return search.assess({ ...planned, trial: { ...trial, waiting } });
+}
+
 function overlapText(race: Race): string {
   const [first, ...others] = race.trial.sent;
   const names = others.map(({ name }) => (name === first?.name ? `another ${name}` : name)).join(' and ');
   if (first?.holdAt === undefined) return `${first?.name} ran together with ${names}`;
   const message = shownMessage(race, first.holdAt);
-  if (isOverlapping(race.trial.sent)) return `${first.name} ran ${message} at the same time as a statement of ${names}`;
+  if (isOverlapping(race.trial.sent)) {
+    const lagMs = others[0]?.lagMs;
+    return `${first.name} ran ${message} ${lagMs === undefined ? 'at the same time as' : `${lagMs} ms ahead of`} a statement of ${names}`;
+  }
   if (first.holdsStatement !== undefined)
     return `${first.name} was held before statement ${first.holdsStatement + 1} of ${message} while ${names} ran`;
   return `${first.name} was held before ${first.holdsReply === true ? 'the reply to ' : ''}${message} while ${names} ran`;
@@ -60,7 +85,13 @@ export const concurrentKind: TrialKind<Concurrent> = {
   rounds: RACE_ROUNDS,
   countsAs: ({ sent, instances }) => [sent.length > 2 ? 'triples' : 'interleavings', ...(instances === 2 ? ['onTwoInstances'] : [])],
   play: playConcurrent,
-  baselines: serialOrders,
+
+  baselines(trial, habits) {
+    const { usual, others } = serialOrders(trial, habits);
+    return { usual: [...usual, ...(trial.waiting ?? [])], others };
+  },
+
+  participantsOf: ({ trial }) => [...new Set(trial.sent.map(({ name }) => name))].map((name) => [name, 'against a request']),
 
   assess({ isRare, deleting }, observation, judge) {
     const { objection, excuses } = assessRace(observation, judge);
@@ -72,7 +103,8 @@ export const concurrentKind: TrialKind<Concurrent> = {
       : { excuses };
   },
 
-  async followUp(result, search) {
+  async followUp(played, search) {
+    const result = await withWaitingJobs(played, search);
     const { planned } = result;
     if (levelOf(result) === 'error') return [result];
     if (planned.trial.before.length === 0 && isRejectedDuringHold(result)) search.lead(planned);

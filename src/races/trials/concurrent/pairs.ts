@@ -14,6 +14,8 @@ const OFFSETS_MAX = 6;
 export const READ_HOLDS_MAX = 5;
 const PIPELINE_HOLDS_MAX = 4;
 const STATEMENT_HOLDS_MAX = 12;
+/** Statements that overlap pause for 16 ms between their parts. These put one into the middle of the first three pauses of the other. */
+const LAGS_MS: readonly number[] = [8, 24, 40];
 
 export type Race = PlannedTrial<Concurrent>;
 export type Timing = Omit<Sent, 'name'>;
@@ -26,7 +28,7 @@ export const heldAt = (message: Message | undefined): Timing => (message === und
 
 export function holdMsOf(profiles: readonly Profile[]): number {
   const endsMs = profiles.flatMap(({ result }) => [result.durationMs, result.messages.at(-1)?.atMs ?? 0]);
-  return HOLD_MS + Math.ceil(Math.max(...endsMs));
+  return HOLD_MS + Math.ceil(Math.max(0, ...endsMs));
 }
 
 export function raceOf(profiles: readonly Profile[], timings: readonly Timing[], before: readonly string[] = []): Race {
@@ -68,7 +70,7 @@ export const isPlainRead = ({ verb }: Message): boolean => verb === 'read';
 /** An ORM may read the same rows a dozen times. */
 export const skipsReads = (held: Profile, other: Profile): boolean => holdPoints(held, other).filter(isPlainRead).length > READ_HOLDS_MAX;
 
-function holds(held: Profile, other: Profile): readonly Timing[][] {
+export function holds(held: Profile, other: Profile): readonly Timing[][] {
   const points = holdPoints(held, other);
   const reads = spread(points.filter(isPlainRead), READ_HOLDS_MAX);
   return points.filter((message) => !isPlainRead(message) || reads.includes(message)).map((message) => [heldAt(message)]);
@@ -109,6 +111,14 @@ function overlaps(a: Profile, b: Profile): readonly Timing[][] {
   });
 }
 
+/** Two procedures may deadlock only if one is a write or two ahead. */
+function overlapsWithLag(ahead: Profile, behind: Profile): readonly Timing[][] {
+  const proceduresOf = (profile: Profile): readonly Message[] => withGapWithin(profile).filter(({ reads }) => reads.has(ANY));
+  const [own] = proceduresOf(ahead);
+  const [other] = proceduresOf(behind);
+  return own === undefined || other === undefined ? [] : LAGS_MS.map((lagMs) => [heldAt(own), { ...heldAt(other), lagMs }]);
+}
+
 /** Holds between the statements of a query string, which is not atomic. */
 function withinQueries(held: Profile, other: Profile): readonly Timing[][] {
   const strings = held.touches.filter((touch) => touch.isStep && conflict(touch, other));
@@ -137,7 +147,7 @@ export function interleavings(a: Profile, b: Profile, before: readonly string[] 
     ...[holds, heldReplies, offsets].flatMap(inBothOrders),
     raceOf([a, b], [], before),
     ...overlaps(a, b).map((timings) => raceOf([a, b], timings, before)),
-    ...inBothOrders(withinQueries),
+    ...[overlapsWithLag, withinQueries].flatMap(inBothOrders),
     ...withinPipelines(a, b, before),
     ...(a === b ? [] : withinPipelines(b, a, before)),
   ];

@@ -8,6 +8,7 @@ import type { Started, TrialStage } from '../../service/stage.js';
 import type { Aim } from '../../service/tap.js';
 import { sleep, until } from '../../service/waiting.js';
 import { type Sent, TRIAL_FIELDS } from '../../trial.js';
+import { JOB } from '../participants/job-trial.js';
 
 /** After a response while another request is held, and for a query string to reach its pause. */
 const AFTERMATH_MS = 20;
@@ -20,6 +21,8 @@ export const CONCURRENT = z.strictObject({
   holdMs: z.number().min(0),
   /** The hold divides a pipeline that the server usually reads at once. */
   isRare: z.literal(true).optional(),
+  /** The orders in which both requests may come before their jobs. */
+  waiting: z.array(JOB).readonly().optional(),
   /** The requests with the method DELETE. */
   deleting: NAMES.optional(),
 });
@@ -32,6 +35,12 @@ export const isHeldWithin = (sent: readonly Sent[]): boolean => sent.some(({ hol
 
 export function aimOf({ holdAt, holdsReply }: Sent): Aim | undefined {
   return holdAt && { at: holdAt, act: (line) => (holdsReply === true ? line.holdReply() : line.hold()) };
+}
+
+/** The statement begins so much later than the others. */
+function aimLagging({ holdAt, lagMs }: Sent, { tap }: TrialStage, releasedMs: () => number): Aim | undefined {
+  if (holdAt === undefined || lagMs === undefined) return undefined;
+  return { at: holdAt, act: (line) => line.hold(() => tap.nowMs() >= releasedMs() + lagMs) };
 }
 
 /** Only the server can stop between the statements of a query string. It does so for as long as any hold may last. */
@@ -68,10 +77,14 @@ export async function playConcurrent(trial: Concurrent, stage: TrialStage): Prom
   // Each request may take its time once while others are held, and once after the release.
   const busyMs = 2 * trial.sent.length * trial.holdMs + tap.habits.settleMs;
   let isHolding = false;
+  let releasedMs = Number.POSITIVE_INFINITY;
   for (const sent of trial.sent) {
     const { afterMs = 0, holdAt } = sent;
     if (afterMs > 0) await sleep(afterMs);
-    const started = stage.start(outlasting(busyMs, sent), aimWithin(sent, stage, trial.holdMs) ?? aimOf(sent));
+    const started = stage.start(
+      outlasting(busyMs, sent),
+      aimWithin(sent, stage, trial.holdMs) ?? aimLagging(sent, stage, () => releasedMs) ?? aimOf(sent),
+    );
     all.push(started);
     if (holdAt === undefined && !isHolding) continue;
     // Work that polling picks up may come a whole period later than in the study.
@@ -91,6 +104,7 @@ export async function playConcurrent(trial: Concurrent, stage: TrialStage): Prom
   if (isHolding) stage.emit({ type: 'races.release' });
   if (isOverlapping(trial.sent)) for (const store of service.stores) store.overlap?.();
   tap.release();
+  releasedMs = tap.nowMs();
 
   const results = await Promise.all(all.map(({ result }) => result));
   if (isHeldWithin(trial.sent)) for (const store of service.stores) store.pause?.(null);

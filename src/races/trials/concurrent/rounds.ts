@@ -8,6 +8,8 @@ import { REPEATS_MAX, repetitionsOf } from '../../trial.js';
 import type { Planning } from '../planned-trial.js';
 import type { Round } from '../trial-kind.js';
 import { likeliestOfEachRoute } from './likelihood.js';
+import { withOtherBodies } from './other-bodies.js';
+import { fromOtherStates } from './other-states.js';
 import { heldAt, holdPoints, interleavings, type Race, raceOf, READ_HOLDS_MAX, skipsReads, type Timing } from './pairs.js';
 import type { Concurrent } from './play.js';
 
@@ -106,6 +108,8 @@ export const RACE_ROUNDS: readonly Round<Concurrent>[] = [
   { rank: 10, plan: withThemselves },
   { rank: 20, plan: atLimits },
   { rank: 40, plan: withOthers },
+  { rank: 48, plan: withOtherBodies },
+  { rank: 49, plan: fromOtherStates },
   { rank: 50, plan: inThrees },
   { rank: 55, plan: withEmptyCaches },
 ];

@@ -116,6 +116,8 @@ export const interruptedKind: TrialKind<Interrupted> = {
   needsOwnStart: ({ kind, recoveryMs, isPatient }) => kind === 'kill' || recoveryMs !== undefined || isPatient === true,
   rounds: [{ rank: 30, plan: ({ profiles, habits }) => profiles.filter(isWriter).flatMap((one) => interruptionsOf(one, habits)) }],
   countsAs: ({ kind }) => [kind === 'kill' ? 'crashPoints' : 'lostResponses'],
+  participantsOf: ({ trial: { kind, worker, sent } }) =>
+    sent.map(({ name }) => [worker === undefined ? name : `the job of ${name}`, kind === 'kill' ? 'killed' : 'with a lost response']),
   play: playInterrupted,
   baselines: neverOnceAndTwice,
   assess: assessInterruption,

@@ -18,7 +18,7 @@ import { watchForTimeout } from '../concurrent/play.js';
 import { sending } from '../known-problem.js';
 import { levelOf, type Problem, quoted } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { isBookkeeping, stepsAfterResponse, stepsOfWorkers } from './work.js';
+import { isBookkeeping, jobOf } from './work.js';
 
 const HOLDS_MAX = 3;
 /** A queue retries a job that has failed within this time. */
@@ -39,7 +39,7 @@ const SCHEDULE = z.strictObject({
 export type Schedule = z.infer<typeof SCHEDULE>;
 
 export const SCHEDULE_KIND = 'race with its own work';
-const PROBLEM: Problem = { level: 'error', says: 'left another outcome than in the opposite order', label: 'this order' };
+const PROBLEM: Problem = { level: 'error', says: 'left another outcome than in the opposite order', label: 'this order', isOfOne: true };
 const REMEDIES = {
   job: 'Queue the job after the last write and the commit of the request, so that the worker cannot come before them.',
   branch: 'Await each of these steps before the next one begins.',
@@ -52,9 +52,8 @@ export const afterRecovery = (trial: Schedule): Schedule => ({ ...trial, recover
 /** An early webhook has a kind of its own. */
 export function schedulesOf(profile: Profile, rules: Rules, habits: Habits): readonly Schedule[] {
   if (profile.causesWebhooks) return [];
-  const late = stepsAfterResponse(profile, rules);
-  const background = [...stepsOfWorkers(profile, rules), ...late];
-  const own = profile.touches.filter((one) => one.isStep && isToStore(one) && !late.includes(one) && !isBookkeeping(one, rules));
+  const background = jobOf(profile, rules);
+  const own = profile.touches.filter((one) => one.isStep && isToStore(one) && !background.includes(one) && !isBookkeeping(one, rules));
 
   const trials = own.flatMap((step): readonly Schedule[] => {
     const earlier = profile.touches.slice(0, profile.touches.indexOf(step));
@@ -105,6 +104,7 @@ export const scheduleKind: TrialKind<Schedule> = {
   ],
   play,
   baselines: (trial) => ({ usual: [referenceOf(trial)], others: [] }),
+  participantsOf: ({ trial }) => trial.sent.map(({ name }) => [name, 'against its own work']),
   labelOf: () => 'opposite order',
 
   assess(_trial, outcome, judge) {

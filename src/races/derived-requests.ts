@@ -1,0 +1,31 @@
+/**
+ * A request that `races` has derived from one of the description has its change in its name. `update {"summary":"changed"}` has this body instead
+ * of its own, and `update + {"title":"changed"}` has these fields replaced. So reports show what was derived, and a saved case needs nothing else.
+ */
+import { isObject } from '../core/values.js';
+import type { RaceRequest } from './definition.js';
+
+const DERIVED = /^(.+?) (\+ )?(\{".*\})$/s;
+
+export const derivedName = (name: string, body: object, keepsOthers: boolean): string =>
+  `${name} ${keepsOthers ? '+ ' : ''}${JSON.stringify(body)}`;
+
+/** The name in the description. */
+export const describedName = (name: string): string => DERIVED.exec(name)?.[1] ?? name;
+
+function merged(own: unknown, change: unknown): unknown {
+  if (!isObject(own) || !isObject(change)) return change;
+  const fields = own as Readonly<Record<string, unknown>>;
+  return { ...fields, ...Object.fromEntries(Object.entries(change).map(([key, value]) => [key, merged(fields[key], value)])) };
+}
+
+/** Undefined if the description has no such request. */
+export function requestNamed(name: string, described: (name: string) => RaceRequest | undefined): RaceRequest | undefined {
+  const own = described(name);
+  const [, base, keepsOthers, json = ''] = DERIVED.exec(name) ?? [];
+  const request = own === undefined && base !== undefined ? described(base) : undefined;
+  if (request === undefined) return own;
+  const [method, path, body, headers = {}] = request;
+  const change: unknown = JSON.parse(json);
+  return [method, path, keepsOthers === undefined ? change : merged(body, change), headers];
+}

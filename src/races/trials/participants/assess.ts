@@ -1,0 +1,80 @@
+/** A job must leave what it leaves before or after the request, on one instance, and without a kill. */
+import type { Fact } from '../../facts.js';
+import type { Habits } from '../../habits.js';
+import type { Judge } from '../../judge/judge.js';
+import type { Observation } from '../../observation.js';
+import { isCall } from '../../sources.js';
+import { SMTP } from '../../stores/calls/protocol.js';
+import { assessRace, RACE_PROBLEMS, serialOrders } from '../concurrent/assess.js';
+import type { Assessment, Problem } from '../planned-trial.js';
+import type { Baselines } from '../trial-kind.js';
+import { isDueOnce, type Job, type JobObservation, withJobsWaiting } from './job-trial.js';
+
+const onTwo = { says: 'did more than on one instance', label: 'two instances', isOfOne: true } as const;
+const killed = { label: 'killed', isOfOne: true } as const;
+
+export const JOB_PROBLEMS = {
+  twice: { ...onTwo, level: 'error' },
+  twiceAsOften: { ...onTwo, level: 'warning' },
+  halfDone: { ...killed, level: 'error', says: 'left a state that its next run did not repair' },
+  unreadEntry: { ...killed, level: 'warning', says: 'left one entry too many or too few, in data that nothing reads', isDeclarable: true },
+  repeatedCall: { ...killed, level: 'error', says: 'repeated a call in its next run' },
+  repeatedMail: { ...killed, level: 'warning', says: 'repeated a mail in its next run' },
+  lostCall: { ...killed, level: 'warning', says: 'never made its call' },
+} as const satisfies Record<string, Problem>;
+
+export function baselinesOfJob(trial: Job, habits: Habits): Baselines {
+  const first = withJobsWaiting(trial);
+  const { tick, sent, isKilled, mayWait, holdsJobAt } = trial;
+  if (tick === undefined) {
+    // A request that follows another at once would race with its job.
+    const { usual, others } = serialOrders({ ...trial, instances: 1, sent: first.sent }, { ...habits, allowsPrompt: false });
+    return { usual: mayWait === true ? [...usual, withJobsWaiting({ ...trial, worker: undefined })] : usual, others };
+  }
+  // The job of 0.4.0 has no `first`, and was never killed.
+  if (isKilled === true) return { usual: [undefined, tick.first].map((at): Job => ({ ...first, isKilled, holdsJobAt: at })), others: [] };
+  if (sent.length > 0) return { usual: [first, { ...first, isAfter: true } as Job], others: [{ ...first, sent: [] }] };
+  // Two runs in turn have a trial of their own.
+  return { usual: [first], others: holdsJobAt === undefined ? [] : [{ ...first, instances: 2 }] };
+}
+
+function assessOnTwo({ tick, unread = [], holdsJobAt }: Job, outcome: Observation, judge: Judge): Assessment {
+  const { results, state } = outcome;
+  const match = judge.findMatch(results, state);
+  if (match !== undefined) return match;
+  const isOnlyLogged = judge.findMatch(results, state, { isLeftOut: (source) => unread.includes(source) }) !== undefined;
+  const isInterval = tick !== undefined && !isDueOnce(tick) && holdsJobAt === undefined;
+  const problem = isOnlyLogged || isInterval ? JOB_PROBLEMS.twiceAsOften : JOB_PROBLEMS.twice;
+  return { objection: { problem, outcome, expected: judge.baselinesOf(results) }, excuses: [] };
+}
+
+/** No job can make a call and a commit atomic. An idempotency key makes the repetition of a call harmless, and mail servers know none. */
+function problemOfCalls({ state }: Observation, judge: Judge): Problem | undefined {
+  const callsIn = (facts: readonly Fact[]): readonly Fact[] => facts.filter(([source]) => isCall(source));
+  const serials = judge.outcomesOf([]).map((serial) => callsIn(serial.state));
+  const extras = serials.map((calls) => judge.comparer.minus(callsIn(state), calls));
+  if (extras.every((extra) => extra.length > 0))
+    return extras.flat().every(([source]) => source.includes(SMTP)) ? JOB_PROBLEMS.repeatedMail : JOB_PROBLEMS.repeatedCall;
+  return serials.every((calls) => judge.comparer.minus(calls, callsIn(state)).length > 0) ? JOB_PROBLEMS.lostCall : undefined;
+}
+
+function assessKilled({ unread = [] }: Job, outcome: Observation, judge: Judge): Assessment {
+  const matchWithout = (sources: readonly string[]): Assessment | undefined =>
+    judge.findMatch([], outcome.state, { hasAttempts: true, isLeftOut: (source) => isCall(source) || sources.includes(source) });
+  const match = matchWithout([]);
+  const ofCalls = problemOfCalls(outcome, judge);
+  const ofData = matchWithout(unread) === undefined ? JOB_PROBLEMS.halfDone : JOB_PROBLEMS.unreadEntry;
+  const problem = match !== undefined || ofCalls === JOB_PROBLEMS.repeatedCall ? ofCalls : ofData;
+  return { objection: problem && { problem, outcome, expected: judge.baselinesOf([]) }, excuses: match?.excuses ?? [] };
+}
+
+export function assessJob(trial: Job, outcome: JobObservation, judge: Judge): Assessment {
+  const { tick, sent, isKilled } = trial;
+  if (outcome.hasTimedOut === true || outcome.hasNoNextRun === true) return { excuses: [] };
+  if (isKilled === true) return assessKilled(trial, outcome, judge);
+  if (sent.length === (tick === undefined ? 1 : 0)) return assessOnTwo(trial, outcome, judge);
+  const { objection, excuses } = assessRace(outcome, judge);
+  // A response may show that the job of an earlier request has not run yet.
+  const isOfBodies = objection?.problem === RACE_PROBLEMS.body || objection?.problem === RACE_PROBLEMS.bodies;
+  return tick === undefined && isOfBodies ? { excuses } : { objection, excuses };
+}

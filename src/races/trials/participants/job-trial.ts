@@ -1,0 +1,87 @@
+/**
+ * A trial of a job: work that runs beside the requests, in the app or in a worker. Either a date starts it, or the first request of the trial does.
+ * All else is the same for both. The job is held before a step, killed there, or made to wait while a request runs.
+ */
+import { z } from 'zod';
+import { NAMES } from '../../habits.js';
+import type { Message, Observation } from '../../observation.js';
+import { BASELINE_FIELDS, TRIAL_FIELDS } from '../../trial.js';
+import type { PlannedTrial } from '../planned-trial.js';
+
+const TICK = z.strictObject({
+  /** When the job runs, since the trial began. */
+  fromMs: z.number(),
+  toMs: z.number(),
+  /** Of its first write. */
+  text: z.string(),
+  /** When it runs, in `Date.now()`. The cases of 0.4.0 have none of the fields from here on. */
+  dateMs: z.number().optional(),
+  periodMs: z.number().optional(),
+  /** The signature of its first step. */
+  first: z.string().optional(),
+});
+
+/** Where jobs are stopped so that they have not begun. They then go on one after the other, in the order in which they came. */
+export const WAITS = z.strictObject({
+  /** The signatures of their first steps. */
+  steps: NAMES,
+  /** Polling waits too if it reads one of these. */
+  sources: NAMES,
+  /** Signatures that requests send too. They are the job's only while no request is open. */
+  ambiguous: NAMES,
+});
+
+export const JOB = z.strictObject({
+  kind: z.literal('job'),
+  ...TRIAL_FIELDS,
+  ...BASELINE_FIELDS,
+  /** For a periodic job. Without it and without a request, the trial only watches for such jobs. */
+  tick: TICK.optional(),
+  /** The host of the job, unless that is the app. */
+  worker: z.string().optional(),
+  waits: WAITS.optional(),
+  /** The last request comes while the job is held before the message with this signature. Otherwise it comes before the job, or after it. */
+  holdsJobAt: z.string().optional(),
+  isAfter: z.literal(true).optional(),
+  /** The job's host is killed at `holdsJobAt`, or else after the job. The job then gets its next run. */
+  isKilled: z.literal(true).optional(),
+  /** Both requests may come before the job, since that reads what the second has written. */
+  mayWait: z.literal(true).optional(),
+  /** The sources to which the job only adds, and which nothing reads. */
+  unread: NAMES.optional(),
+  /** How long a request and the job take together, with a margin. */
+  holdMs: z.number().min(0).optional(),
+  /** Only in the cases of 0.4.0. */
+  requestMs: z.number().min(0).optional(),
+  slackMs: z.number().min(0).optional(),
+});
+
+export type Job = z.infer<typeof JOB>;
+export type Tick = z.infer<typeof TICK>;
+export type Waits = z.infer<typeof WAITS>;
+export type PlannedJob = PlannedTrial<Job>;
+
+export interface JobObservation extends Observation {
+  /** A killed job has not come again, so the trial says nothing about its recovery. */
+  readonly hasNoNextRun?: true;
+  /** The steps that programs have sent during the trial, without polling. */
+  readonly sent?: readonly Pick<Message, 'signature' | 'changesNothing'>[];
+}
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 3_600_000;
+/** A scheduler begins a job within this time after its minute. */
+const PUNCTUAL_MS = 1_500;
+
+/** Whether a scheduler starts it at a full minute, and so at the same moment on every instance. */
+export const isOnTheMinute = (dateMs: number): boolean => dateMs % MINUTE_MS < PUNCTUAL_MS;
+
+export const minuteOf = (dateMs: number): number => dateMs - (dateMs % MINUTE_MS);
+
+/** Otherwise it is a short interval, which two instances simply run twice as often. */
+export const isDueOnce = ({ dateMs = 0, periodMs = HOUR_MS }: Tick): boolean => isOnTheMinute(dateMs) || periodMs >= HOUR_MS;
+
+/** The same requests in turn on one instance, while jobs wait. */
+export function withJobsWaiting({ before, sent, tick, worker, waits, holdMs }: Omit<Job, 'kind'>): Job {
+  return { kind: 'job', before, sent: sent.map(({ name }) => ({ name })), instances: 1, isBaseline: true, tick, worker, waits, holdMs };
+}

@@ -1,0 +1,46 @@
+/** The one rule for all jobs: each meets the requests that use its data, and itself on a second instance. */
+import { type Access, conflict } from '../../access.js';
+import type { Message } from '../../observation.js';
+import type { Profile } from '../../profile.js';
+import { type Sent, serialOf } from '../../trial.js';
+import { heldAt } from '../concurrent/pairs.js';
+import type { Planning } from '../planned-trial.js';
+import type { Job } from './job-trial.js';
+import { hasEffect, holdsAgainst } from './work.js';
+
+/** Each takes a new start of the service. */
+const HOLDS_ON_TWO_MAX = 2;
+
+/** A job with a request. */
+export interface Pairing {
+  /** With the request as the last that is sent. */
+  readonly trial: Job;
+  /** With all that comes before its steps, such as the request that has queued it. */
+  readonly job: Profile;
+  readonly steps: readonly Message[];
+  /** What the job itself uses. */
+  readonly access: Access;
+  readonly request: Profile;
+}
+
+export const jobHeld = ({ trial, job, steps, request }: Pairing): readonly Job[] =>
+  holdsAgainst(job, request, steps).map(({ signature }) => ({ ...trial, holdsJobAt: signature }));
+
+export function requestHeld({ trial, job, access, request }: Pairing): readonly Job[] {
+  const withHold = (message: Message): readonly Sent[] => [...trial.sent.slice(0, -1), { name: request.name, ...heldAt(message) }];
+  return holdsAgainst(request, { ...job, ...access }).map((message) => ({ ...trial, sent: withHold(message) }));
+}
+
+/** One instance is held before each of its first effects. Meanwhile the other may find the same work. */
+export function heldOnTwoInstances(trial: Job, steps: readonly Message[]): readonly Job[] {
+  const signatures = new Set(steps.filter(hasEffect).map(({ signature }) => signature));
+  return [...signatures].slice(0, HOLDS_ON_TWO_MAX).map((holdsJobAt) => ({ ...trial, instances: 2, holdsJobAt }));
+}
+
+export async function hasTwoInstances(search: Planning, worker: string | undefined): Promise<boolean> {
+  if (search.instances === 1) return false;
+  return worker !== undefined || (await search.observe({ ...serialOf([]), instances: 2 })) !== undefined;
+}
+
+/** A request that only reads may see a job before or after it, and between its steps. */
+export const mayMeet = (job: Profile, request: Profile): boolean => !request.isQuery && conflict(job, request);
