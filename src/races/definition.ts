@@ -68,6 +68,8 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
   readonly bestEffort?: readonly string[];
   /** Webhooks among the requests. Each list names events in the order in which they happened. They are delivered twice and out of order. */
   readonly events?: readonly (readonly string[])[];
+  /** The requests that clients repeat if they get no response. Each must then take effect once, as one with an `Idempotency-Key` must. */
+  readonly retried?: readonly string[];
   /**
    * Whether a provider delivers a webhook again after the app has rejected it, by the name of its fake in `hosts`, or of a request in `events`.
    * Stripe does, and GitHub does not. By default it does, and a caveat says so if that has mattered.
@@ -78,7 +80,7 @@ export interface RacesDefinition<Setup = unknown> extends ProgramOptions {
    * this option, one that ends after 30,000 is a warning, since that is the default of Kubernetes.
    */
   readonly gracePeriodMs?: number;
-  /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall` or `token`. */
+  /** Kinds of trial to leave out: `start`, `burst`, `abort`, `sigterm`, `job`, `webhook`, `stall`, `drop` or `token`. */
   readonly skip?: readonly string[];
   /** 1 if neither the app nor a worker ever runs twice at the same time; 2 by default. */
   readonly instances?: 1 | 2;
@@ -102,6 +104,7 @@ const OPTIONS: OptionNames<RacesDefinition> = {
   parameters: true,
   ignore: true,
   events: true,
+  retried: true,
   redelivers: true,
   gracePeriodMs: true,
   skip: true,
@@ -159,6 +162,7 @@ export function checkDefinition(definition: RacesDefinition): readonly Ignored[]
   checkProviders(definition);
   const isPeriod = typeof gracePeriodMs === 'number' && gracePeriodMs > 0 && gracePeriodMs <= GRACE_PERIOD_MS_MAX;
   need(isPeriod, 'gracePeriodMs', `a number of milliseconds above 0 and up to ${GRACE_PERIOD_MS_MAX}`);
+  need(isNames(definition.retried ?? []), 'retried', "like ['order']");
   need(isNames(skip), 'skip', "like ['burst']");
   need([1, 2].includes(instances), 'instances', '1 or 2');
   need(Number.isFinite(settleMs) && settleMs > 0, 'settleMs', 'above 0');

@@ -91,6 +91,7 @@ export function requestsOf(definition: RacesDefinition, setup: unknown, director
       body: sizeOf(body),
       content: typeof body === 'string' ? body : exactJson([body instanceof Uint8Array ? null : body, all]),
       hasIdempotencyKey,
+      isRetried: definition.retried?.includes(name) === true,
       isImported,
     });
   };

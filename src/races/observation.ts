@@ -79,6 +79,8 @@ export interface RequestFacts {
   /** `upload`: a form, bytes, or anything long. */
   readonly body: 'none' | 'short' | 'upload';
   readonly hasIdempotencyKey: boolean;
+  /** Whether the description lists it in `retried`. */
+  readonly isRetried: boolean;
   /** It comes from an OpenAPI document or a HAR file. */
   readonly isImported: boolean;
 }
@@ -107,6 +109,7 @@ export interface Survey {
   readonly options: {
     readonly skip: readonly string[];
     readonly events: readonly (readonly string[])[];
+    readonly retried: readonly string[];
     readonly ignore: readonly string[];
     readonly bestEffort: readonly string[];
     readonly instances: 1 | 2;

@@ -55,6 +55,7 @@ const SENTENCES: Sentences<RacesEvent> = {
   'races.hold': ({ name, message }) => `holds ${name} back before: ${message}`,
   'races.watch': () => 'watches what the service does by itself',
   'races.release': () => 'releases what it has held back',
+  'races.disturb': ({ text }) => `disturbs the service: ${text}`,
   'races.end': () => 'reads the state',
 };
 
@@ -65,7 +66,7 @@ export interface Observed extends Played {
 }
 
 export interface WarmPlayed extends Played {
-  /** Whether a transaction has stayed open, so that the data cannot be restored. */
+  /** Whether a transaction has stayed open, so that the data cannot be restored, or the trial has broken the service. */
   readonly isStuck: boolean;
   /** Why no trial can follow. */
   readonly obstacle: string | undefined;
@@ -137,7 +138,7 @@ async function playWarm(playing: Playing, next: NextPlan): Promise<void> {
   for (;;) {
     const played = {
       ...playing.played,
-      isStuck: stage.tap.hasOpenTransaction,
+      isStuck: stage.tap.hasOpenTransaction || stage.isSpent,
       obstacle: stage.service.obstacle,
       strayWrites: performance.now() - stage.openedMs < LONG_TRIAL_MS ? [...stage.tap.strayWrites] : [],
       ageMs: performance.now() - begunMs,

@@ -19,12 +19,22 @@ export interface Crash {
   readonly whole: string;
 }
 
+/** Node keeps the emitter of an unhandled 'error' event behind a symbol, and prints it with the crash. The stack only has the error's origin. */
+function emitterOf(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const symbol = Object.getOwnPropertySymbols(error).find(({ description }) => description === 'kEnhanceStackBeforeInspector');
+  const enhance: unknown = symbol && Reflect.get(error, symbol);
+  return typeof enhance === 'function' ? /^Emitted 'error' event on (.+) instance at:$/m.exec(String(enhance()))?.[1] : undefined;
+}
+
 /** Messages of the engine differ between Node versions, and stacks name files of this machine. So they are reported but not hashed. */
 export function crashOf(error: unknown): Crash {
   const [text, stack] = [textOf(error), error instanceof Error ? withRealPaths(error.stack ?? '') : ''];
   const event: WorldEvent = { type: 'crash', error: error instanceof Error ? error.name : typeof error };
   keepBeside(event, { stack });
-  return { event, text, whole: stack === '' ? text : `${text}\n${stack}` };
+  const emitter = emitterOf(error);
+  const unheard = emitter === undefined ? '' : `Nothing listens for the 'error' events of this ${emitter}.`;
+  return { event, text, whole: [text, unheard, stack].filter((part, at) => at === 0 || part !== '').join('\n') };
 }
 
 /**

@@ -14,7 +14,7 @@ import type { HostControl } from './hosts.js';
 import type { Kernel } from './kernel.js';
 import type { Machine } from './machine.js';
 import type { Process } from './process.js';
-import { restarted, UncaughtErrors } from './restart-caveats.js';
+import { failedExit, restarted, UncaughtErrors } from './restart-caveats.js';
 import { type Ignored, isOn, strictError } from '../core/ignored-input.js';
 
 export interface FailuresOptions {
@@ -28,12 +28,6 @@ export interface FailuresOptions {
   /** Ends the run with the verdict `crash`. */
   readonly failRun: (reason: string) => void;
 }
-
-/** The code is a result that a simulation may expect, so it fails no run. */
-const failedExit = (node: NodeId): Caveat => ({
-  id: `exit-code/${node}`,
-  text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
-});
 
 /** An error of a check reaches the program that emitted the event. If that caught it or was restarted, the run would pass unchecked. */
 export function failingOnError(check: TraceListener, failRun: FailuresOptions['failRun']): TraceListener {

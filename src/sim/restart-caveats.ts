@@ -13,6 +13,12 @@ export const restarted = (node: NodeId): Caveat => ({
   text: `The program of '${node}' failed before any fault had acted, and was restarted. To see more, leave out its option 'restart'.`,
 });
 
+/** The code is a result that a simulation may expect, so it fails no run. */
+export const failedExit = (node: NodeId): Caveat => ({
+  id: `exit-code/${node}`,
+  text: `The program of '${node}' exited with a code other than 0, which does not fail a run. If it should, assert on the value of its 'finished'.`,
+});
+
 /** Words with digits are ports, ids or times. Without them, one error has one caveat in all runs of a storm. */
 function generalised(error: string): string {
   const [firstLine = ''] = error.split('\n');

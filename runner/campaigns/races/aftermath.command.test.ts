@@ -15,7 +15,7 @@ function races(handler: string, { top = '', fields = '' } = {}) {
       const handle = async (request, response) => { ${handler} };
       http.createServer(async (request, response) => response.writeHead((await handle(request, response)) ?? 200).end()).listen(80);`,
     'app.races.js': `import { redis } from 'kelpie-dst';
-      export default { app: './app.js', hosts: { redis: redis() }, requests: { add: ['POST', '/'] }, ${fields} };`,
+      export default { app: './app.js', skip: ['drop'], hosts: { redis: redis() }, requests: { add: ['POST', '/'] }, ${fields} };`,
   });
   const { findings, caveats, notCompared } = JSON.parse(
     project.shell('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json').output,

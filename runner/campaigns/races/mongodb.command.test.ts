@@ -15,7 +15,7 @@ function projectOf(service: string): UserProject {
     'app.races.js': `import { defineRaces, mongodb } from 'kelpie-dst';
       const env = { SERVICE: '${service}', BUG: process.env.BUG ?? '' };
       const db = mongodb({ schema: { files: './schema.json' } });
-      export default defineRaces({ app: './app.js', env, hosts: { db }, requests: { act: ['POST', '/'] } });`,
+      export default defineRaces({ app: './app.js', skip: ['drop'], env, hosts: { db }, requests: { act: ['POST', '/'] } });`,
   });
   onTestFinished(() => project.remove());
   return project;

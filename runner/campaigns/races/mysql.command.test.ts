@@ -15,7 +15,7 @@ function projectOf(service, options = '{}') {
     'app.js': readFileSync(join(import.meta.dirname, 'fixtures', 'mysql-services.js'), 'utf8'),
     'app.races.js': `import { defineRaces, mysql } from 'kelpie-dst';
       const env = { SERVICE: '${service}', BUG: process.env.BUG ?? '' };
-      export default defineRaces({ app: './app.js', env, hosts: { db: mysql(${options}) }, requests: { act: ['POST', '/'] } });`,
+      export default defineRaces({ app: './app.js', skip: ['drop'], env, hosts: { db: mysql(${options}) }, requests: { act: ['POST', '/'] } });`,
   });
   onTestFinished(() => project.remove());
   return project;

@@ -45,6 +45,7 @@ const OF_DESCRIPTION: Cases = {
   ignore: [['*done*'], /changes nothing that is compared|no request writes/],
   bestEffort: [['file /app/dome'], /in 'bestEffort' matched nothing/],
   events: [[['one', 'two']], /webhook-out-of-order/],
+  retried: [['nobody'], /'retried': there is no request 'nobody'/],
   redelivers: [{ nobody: false }, /'redelivers' names 'nobody'/],
   gracePeriodMs: [-1, /'gracePeriodMs' must be/],
   skip: [['burst'], /burst, because of 'skip'/],

@@ -15,7 +15,7 @@ function findingsOf(maker: string, copy: string): readonly string[] {
   const project = new UserProject({
     'app.js': readFileSync(join(import.meta.dirname, 'fixtures', 'query-strings.js'), 'utf8'),
     'app.races.js': `import { defineRaces, ${maker} } from 'kelpie-dst';
-      export default defineRaces({ app: './app.js', env: ${JSON.stringify(env)}, hosts: { db: ${maker}({ schema: '${SCHEMA}' }) },
+      export default defineRaces({ app: './app.js', skip: ['drop'], env: ${JSON.stringify(env)}, hosts: { db: ${maker}({ schema: '${SCHEMA}' }) },
         requests: { copy: ['POST', '/copy'], change: ['POST', '/change'] } });`,
   });
   onTestFinished(() => project.remove());

@@ -14,7 +14,7 @@ function races(post: string, get?: string): readonly string[] {
       const routes = { async POST(redis) { ${post} }, async GET(redis) { ${get} } };
       http.createServer(async ({ method }, response) => response.end(JSON.stringify(await routes[method](clients[method])))).listen(80);`,
     'app.races.js': `import { redis } from 'kelpie-dst';
-      export default { app: './app.js', instances: 1, hosts: { redis: redis() }, requests: { add: ['POST', '/'], ${get ? "show: ['GET', '/']" : ''} } };`,
+      export default { app: './app.js', skip: ['drop'], instances: 1, hosts: { redis: redis() }, requests: { add: ['POST', '/'], ${get ? "show: ['GET', '/']" : ''} } };`,
   });
   const { findings } = JSON.parse(project.shell('npx kelpie-dst races app.races.js --triples 0 --workers 1 --json').output);
   return findings.map(({ level, kind }) => `${level}: ${kind}`);

@@ -17,7 +17,7 @@ function levels(schema: string, routes: readonly (readonly string[])[], seed = 1
         response.end(db.release());
       }).listen(80);`,
     'app.races.js': `import { postgres } from 'kelpie-dst';
-      export default { app: './app.js', hosts: { db: postgres(${JSON.stringify({ schema })}) }, requests: ${JSON.stringify(requests)} };`,
+      export default { app: './app.js', skip: ['drop'], hosts: { db: postgres(${JSON.stringify({ schema })}) }, requests: ${JSON.stringify(requests)} };`,
   });
   const { findings } = JSON.parse(project.shell(`npx kelpie-dst races app.races.js --seed ${seed} --triples 0 --workers 1 --json`).output);
   return findings.map(({ level }) => level);

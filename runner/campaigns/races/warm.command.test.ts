@@ -48,7 +48,7 @@ const project = new UserProject({
       response.end();
     }).listen(80);`,
   'migrates.races.js': `import { postgres } from 'kelpie-dst';
-    export default { app: './migrates.js', instances: 1, hosts: { db: postgres() }, requests: { add: ['POST', '/'] } };`,
+    export default { app: './migrates.js', instances: 1, skip: ['drop'], hosts: { db: postgres() }, requests: { add: ['POST', '/'] } };`,
 });
 afterAll(() => project.remove());
 

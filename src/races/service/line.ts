@@ -12,12 +12,18 @@ const EVENT_STREAM = /^content-type:\s*text\/event-stream/im;
 export type Done = Parameters<TcpConnection['send']>[1];
 
 export interface LineControl {
+  nowMs(): number;
   isReleased(): boolean;
   /** Called when something that was held goes on. */
   onResumed(): void;
 }
 
 export class Line {
+  /** The host of the program, and the one that it has connected to. */
+  readonly from: string;
+  readonly peer: string;
+  /** When the program has closed the connection, or learned that it has failed. */
+  closedMs: number | undefined;
   readonly #process: RunningProcess;
   readonly #connection: TcpConnection;
   readonly #control: LineControl;
@@ -25,8 +31,11 @@ export class Line {
   readonly #held: (() => void)[][] = [];
   readonly #handler: TcpHandler;
   #losesReply = false;
+  #losesMessage = false;
 
   constructor(process: RunningProcess, connection: TcpConnection, handler: TcpHandler, control: LineControl) {
+    this.from = process.node;
+    this.peer = connection.remote.node;
     this.#process = process;
     this.#connection = connection;
     this.#control = control;
@@ -36,10 +45,14 @@ export class Line {
     connection.end = () => this.write(end, () => undefined);
     const data = handler.data.bind(handler);
     handler.data = (bytes) => {
-      if (!this.#losesReply) return data(bytes);
-      connection.reset();
-      handler.failed('reset');
+      if (this.#losesReply) this.#break();
+      else data(bytes);
     };
+    this.#watchForClose();
+  }
+
+  get isOpen(): boolean {
+    return this.closedMs === undefined && this.#process.isAlive();
   }
 
   get isHolding(): boolean {
@@ -62,6 +75,7 @@ export class Line {
 
   /** Writes now, or after what is held. The program takes a held write for sent. */
   write(send: (done: Done) => void, done: Done, bytes?: Uint8Array): void {
+    if (this.#losesMessage) return done();
     if (!this.isHolding) return send(done);
     if (bytes !== undefined) this.#connection.announce(bytes);
     this.#held.at(-1)?.push(() => send(() => undefined));
@@ -69,18 +83,17 @@ export class Line {
   }
 
   holdReply(): void {
-    const connection = this.#connection;
-    const resume = connection.resume.bind(connection);
-    connection.pause();
-    // The socket resumes whenever it wants more data.
-    connection.resume = () => undefined;
-    this.#afterRelease(
-      () => this.#control.isReleased(),
-      () => {
-        connection.resume = resume;
-        resume();
-      },
-    );
+    this.#afterRelease(() => this.#control.isReleased(), this.#pause());
+  }
+
+  /** The peer acts at once, and its reply arrives so much later. */
+  delayReply(ms: number): void {
+    const resume = this.#pause();
+    this.#process.ambient.after(ms * 1_000, () => {
+      if (!this.isOpen) return;
+      this.#control.onResumed();
+      resume();
+    });
   }
 
   /** The program hears nothing more from its peer, from now on or from the end of the head of an HTTP response. */
@@ -110,6 +123,43 @@ export class Line {
 
   loseReply(): void {
     this.#losesReply = true;
+  }
+
+  /** Both ends get a reset. What the program writes until it learns of that is lost. */
+  drop(): void {
+    this.#losesMessage = true;
+    this.#process.ambient.after(LOOK_MS * 1_000, () => this.isOpen && this.#break());
+  }
+
+  #break(): void {
+    this.#connection.reset();
+    this.#handler.failed('reset');
+  }
+
+  /** Returns the function that resumes. */
+  #pause(): () => void {
+    const connection = this.#connection;
+    const resume = connection.resume.bind(connection);
+    connection.pause();
+    // The socket resumes whenever it wants more data.
+    connection.resume = () => undefined;
+    return () => {
+      connection.resume = resume;
+      resume();
+    };
+  }
+
+  #watchForClose(): void {
+    const closing =
+      <Args extends unknown[]>(original: (...args: Args) => void) =>
+      (...args: Args): void => {
+        this.closedMs ??= this.#control.nowMs();
+        original(...args);
+      };
+    const connection = this.#connection;
+    connection.close = closing(connection.close.bind(connection));
+    connection.reset = closing(connection.reset.bind(connection));
+    this.#handler.failed = closing(this.#handler.failed.bind(this.#handler));
   }
 
   #afterRelease(isDue: () => boolean, resume: () => void): void {

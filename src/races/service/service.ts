@@ -25,7 +25,7 @@ import type { Tap } from './tap.js';
 import { sleep, until } from './waiting.js';
 
 /** A service that never falls silent is read after so many times `settleMs`. */
-const SETTLES_MAX = 20;
+export const SETTLES_MAX = 20;
 const UNSURVEYED_MS_MAX = 2_000;
 /** Between two requests of the setup. */
 const SETUP_SETTLE_MS = 50;

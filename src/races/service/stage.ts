@@ -27,6 +27,8 @@ export type RacesEvent =
   /** What programs do from now on belongs to the trial, even without a request. */
   | { readonly type: 'races.watch'; readonly as?: string }
   | { readonly type: 'races.release' }
+  /** `text` is a sentence about a dependency. */
+  | { readonly type: 'races.disturb'; readonly text: string }
   | { readonly type: 'races.end' };
 
 export interface Started {
@@ -47,6 +49,8 @@ export class TrialStage {
   isRacing = false;
   /** Whether the app has not sent a message at which the trial was to hold or interrupt it. */
   hasMissed = false;
+  /** Whether the service no longer works as before, so that no trial can follow in it. */
+  isSpent = false;
   /** When the trial found the data of the setup in place. */
   openedMs = 0;
   readonly #tracer: Tracer;

@@ -16,10 +16,10 @@ function tappedApp(habits = {}) {
   const tap = new Tap({ background: [], ...habits } as never, () => 0);
   tap.apps.push('app');
   tap.stores.set('db', { protocol: postgresProtocol, accessOf: () => ({ reads: new Set(), writes: new Set(['reports']) }) });
-  const connection = { remote: { node: 'db' }, send: nothing, end: nothing };
+  const connection = { remote: { node: 'db' }, send: nothing, end: nothing, close: nothing, reset: nothing };
   const app = { node: 'app', ambient: { after: nothing }, isAlive: () => true, tcp: { connect: () => connection, listen: nothing } };
   tap.attach(app as never);
-  const handler = { data: (_bytes: Buffer) => undefined };
+  const handler = { data: (_bytes: Buffer) => undefined, failed: nothing };
   const { send } = app.tcp.connect('app', 'db', handler);
   const reply = (status: string, ...tags: string[]) => {
     const bytes = Buffer.concat([...tags.map((tag) => message('C', `${tag}\0`)), message('Z', status)]);

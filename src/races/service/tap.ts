@@ -125,6 +125,9 @@ export class Tap {
   onOtherHost: ((message: Message) => void) | undefined;
   /** Signatures of the writes that programs have sent while no request was open, without polling and without rare jobs that change nothing. */
   readonly strayWrites = new Set<string>();
+  /** Hosts that drop each new connection of the service for now. */
+  readonly refusing = new Set<string>();
+  #lines: Line[] = [];
   /** The connections that were used since `begin`, and wait for their server. */
   readonly #waiting = new Set<Tapped>();
   /** Each with the connection that it has used last. */
@@ -157,9 +160,21 @@ export class Tap {
     return this.#withTransaction.filter((tapped) => !this.#waiting.has(tapped)).length;
   }
 
-  /** The transactions of a process end with it. */
+  /** A transaction ends with its process, and with its connection unless a named session has it. */
   get #withTransaction(): readonly Tapped[] {
-    return [...this.#inTransaction.values()].filter(({ process }) => process.isAlive());
+    const lasts = (session: Session, tapped: Tapped): boolean =>
+      session === tapped.session ? tapped.line.isOpen : tapped.process.isAlive();
+    return [...this.#inTransaction].flatMap(([session, tapped]) => (lasts(session, tapped) ? [tapped] : []));
+  }
+
+  /** The open connections from the app and its workers to other hosts. */
+  get lines(): readonly Line[] {
+    return this.#lines.filter(({ isOpen, from }) => isOpen && this.isOfService(from));
+  }
+
+  /** Whether the host runs the app or a worker, and no store or fake. */
+  isOfService(host: string): boolean {
+    return this.apps.includes(host) || this.workers.has(host);
   }
 
   get isWaitingForServer(): boolean {
@@ -245,6 +260,8 @@ export class Tap {
     const conversation: Conversation | undefined = this.stores.has(host) ? undefined : { peer: host, sent: [], received: [], earlier: 0 };
     if (conversation !== undefined) this.#conversations.push(conversation);
     const line = this.#lineOf(process, connection, handler);
+    this.#lines = [...this.#lines.filter(({ isOpen }) => isOpen), line];
+    if (this.refusing.has(host) && this.isOfService(process.node)) line.drop();
     const send = connection.send.bind(connection);
     const tapped: Tapped = {
       number: this.#connections++,
@@ -267,6 +284,7 @@ export class Tap {
 
   #lineOf(process: RunningProcess, connection: TcpConnection, handler: TcpHandler): Line {
     return new Line(process, connection, handler, {
+      nowMs: this.nowMs,
       isReleased: () => this.#isReleased,
       onResumed: () => void (this.activeAtMs = this.nowMs()),
     });

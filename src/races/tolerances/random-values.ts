@@ -1,9 +1,9 @@
 /**
- * A cell that differs between equal serial runs, or keeps changing without any request, is not compared.
+ * A cell that differs between equal serial runs, or keeps changing without any request, is not compared. A cell that depends on whether a
+ * worker is quicker than its request is compared: the study finds those, and lists them in `Rules.scheduled`.
  *
  * Needed by: a service that stores a random `etag` as one row of a table of settings.
- * Must not hide: a lost update in the row `size` of the same table and column. Nor a status that depends on whether a worker is quicker than its
- * request: the study finds such cells, and lists them in `Rules.scheduled`.
+ * Must not hide: a lost update in the row `size` of the same table and column.
  */
 import { factsIn, sourcesOf } from '../facts.js';
 import { differingPaths, pathsInSeconds } from '../judge/changes.js';

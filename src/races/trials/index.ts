@@ -2,12 +2,16 @@
 import { abortKind } from './abort.js';
 import { burstKind } from './burst.js';
 import { concurrentKind } from './concurrent/concurrent.js';
+import { dropKind } from './disturbed/drop.js';
+import { leaseKind } from './disturbed/lease.js';
+import { outageKind } from './disturbed/outage.js';
+import { slowKind } from './disturbed/slow.js';
+import { stallKind } from './disturbed/stall.js';
 import { interruptedKind } from './interrupted/interrupted.js';
 import { jobKind } from './participants/job.js';
 import { scheduleKind } from './participants/schedule.js';
 import { serialKind } from './serial.js';
 import { sigtermKind } from './sigterm.js';
-import { stallKind } from './stall.js';
 import { startKind } from './start.js';
 import { tokenKind } from './token.js';
 import type { TrialKind } from './trial-kind.js';
@@ -25,5 +29,9 @@ export const TRIAL_KINDS: readonly TrialKind[] = [
   jobKind,
   webhookKind,
   stallKind,
+  slowKind,
+  leaseKind,
+  outageKind,
+  dropKind,
   tokenKind,
 ];

@@ -6,13 +6,14 @@ import type { Observation } from '../observation.js';
 import { TOLERANCES } from '../tolerances/index.js';
 import type { Trial } from '../trial.js';
 import { concurrentKind } from './concurrent/concurrent.js';
+import { usesPlayer } from './disturbed/uses.js';
 import { TRIAL_KINDS } from './index.js';
 import type { Assessment } from './planned-trial.js';
 import { surveyPlayer } from './survey.js';
 import type { Player, TrialKind } from './trial-kind.js';
 
-/** The survey is played like a trial, and never assessed. */
-export const PLAYERS: readonly Player[] = [...TRIAL_KINDS, surveyPlayer];
+/** Those that only watch the service are played like a trial, and never assessed. */
+export const PLAYERS: readonly Player[] = [...TRIAL_KINDS, surveyPlayer, usesPlayer];
 
 function among<Kind extends Player>(kinds: readonly Kind[], trial: Trial): Kind {
   const found = kinds.find(({ names }) => names.includes(trial.kind));
@@ -26,7 +27,7 @@ export const ROUNDS = TRIAL_KINDS.flatMap(({ rounds, option }) => rounds.map((ro
 );
 /** The place of the round in which each request meets itself. */
 export const FIRST_RACES = ROUNDS.findIndex(({ plan }) => plan === concurrentKind.rounds[0]?.plan);
-export const OPTIONAL_KINDS: readonly string[] = TRIAL_KINDS.flatMap(({ option }) => option ?? []);
+export const OPTIONAL_KINDS: readonly string[] = [...new Set(TRIAL_KINDS.flatMap(({ option }) => option ?? []))];
 
 export const playerOf = (trial: Trial): Player => among(PLAYERS, trial);
 export const trialKindOf = (trial: Trial): TrialKind => among(TRIAL_KINDS, trial);

@@ -1,4 +1,4 @@
-/** Requests in turn. Such runs are the baselines of all kinds. Only a request that is sent twice with one idempotency key is assessed. */
+/** Requests in turn. Such runs are the baselines of all kinds. Only a request that must take effect once is assessed, when it is sent twice. */
 import type { Fact } from '../facts.js';
 import { statusOf } from '../judge/statuses.js';
 import { type Observation, type Result, sentAfterResponse } from '../observation.js';
@@ -12,6 +12,15 @@ import type { TrialKind } from './trial-kind.js';
 
 const WARM_WAIT_MS_MAX = 60_000;
 const REPEATED: Problem = { level: 'error', says: 'had its effect twice', label: 'retried' };
+const WITH_KEY = {
+  kind: 'repeated despite its idempotency key',
+  remedy: 'Store the key under a unique index in the same transaction as the work, and respond with the stored result.',
+} as const;
+const WITHOUT_KEY = {
+  kind: 'repeated by a retry',
+  scope: 'route',
+  remedy: 'Let the client send an id that is the same in each attempt. Store it under a unique index in the same transaction as the work.',
+} as const;
 
 async function sendInTurn(trial: Serial, stage: TrialStage): Promise<Pick<Observation, 'results' | 'previous'>> {
   const { sent, restartAfter, worker, isPrompt, endsAtChange, recoveryMs } = trial;
@@ -34,8 +43,8 @@ async function sendInTurn(trial: Serial, stage: TrialStage): Promise<Pick<Observ
   return { results, previous };
 }
 
-function withOneKey({ profiles }: Planning): readonly PlannedTrial<Serial>[] {
-  const repeated = profiles.filter(({ hasIdempotencyKey, isRepeated }) => hasIdempotencyKey && isRepeated);
+function repeatedByClients({ profiles }: Planning): readonly PlannedTrial<Serial>[] {
+  const repeated = profiles.filter(({ hasIdempotencyKey, isRetried, isRepeated }) => (hasIdempotencyKey || isRetried) && isRepeated);
   return repeated.map((profile) => ({ trial: serialOf([profile.name, profile.name]), profiles: [profile] }));
 }
 
@@ -44,7 +53,7 @@ export const serialKind: TrialKind<Serial> = {
   schema: SERIAL,
   isRace: false,
   needsOwnStart: ({ restartAfter, recoveryMs = 0 }) => restartAfter !== undefined || recoveryMs > WARM_WAIT_MS_MAX,
-  rounds: [{ rank: 60, plan: withOneKey }],
+  rounds: [{ rank: 60, plan: repeatedByClients }],
 
   async play(trial, stage) {
     await stage.open(trial);
@@ -70,11 +79,11 @@ export const serialKind: TrialKind<Serial> = {
     return match ?? { objection: { problem: REPEATED, outcome, expected: judge.baselinesOf(once) }, excuses: [] };
   },
 
-  diagnose: ({ profiles }) => ({
-    kind: 'repeated despite its idempotency key',
-    culprit: profiles[0] as Profile,
-    remedy: 'Store the key under a unique index in the same transaction as the work, and respond with the stored result.',
-  }),
+  diagnose({ profiles }) {
+    const culprit = profiles[0] as Profile;
+    return { ...(culprit.hasIdempotencyKey ? WITH_KEY : WITHOUT_KEY), culprit };
+  },
 
-  describe: ({ trial }) => `${trial.sent[0]?.name} was sent again with the same key, as after a lost response`,
+  describe: ({ profiles: [profile] }) =>
+    `${profile?.name} was sent again${profile?.hasIdempotencyKey === true ? ' with the same key' : ''}, as after a lost response`,
 };

@@ -36,7 +36,17 @@ export const surveyPlayer: Player<typeof SURVEY> = {
   async play(trial, stage) {
     await stage.open(trial);
     const { service } = stage;
-    const { skip = [], events = [], ignore = [], bestEffort = [], instances = 2, settleMs, gracePeriodMs, setUp = [] } = service.definition;
+    const {
+      skip = [],
+      events = [],
+      retried = [],
+      ignore = [],
+      bestEffort = [],
+      instances = 2,
+      settleMs,
+      gracePeriodMs,
+      setUp = [],
+    } = service.definition;
     const hasSetup = typeof setUp === 'function' || setUp.length > 0;
     const isUseful = service.stores.length > 0 && (hasSetup || service.hasMigrated);
     const survey: Survey = {
@@ -50,7 +60,7 @@ export const surveyPlayer: Player<typeof SURVEY> = {
       snapshot: { isUseful, obstacle: service.againstSnapshot },
       durationMs: IDLE_MS,
       writesAtStart: service.writesAtStart,
-      options: { skip, events, ignore, bestEffort, instances, settleMs, gracePeriodMs, hasSetup },
+      options: { skip, events, retried, ignore, bestEffort, instances, settleMs, gracePeriodMs, hasSetup },
     };
     return { results: [], state: [], survey };
   },

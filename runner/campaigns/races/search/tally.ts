@@ -76,7 +76,7 @@ export class Tally {
   report(lane: Lane, study: Study | undefined, rules: Rules | undefined): Explored {
     const { counts, caveats, ignored } = lane.runs;
     const { profiles = [], notes = [], notTried = [], skipped = [] } = study ?? {};
-    const repeated = profiles.filter(({ isRepeated, hasIdempotencyKey }) => isRepeated && !hasIdempotencyKey).map(({ name }) => name);
+    const repeated = profiles.filter((one) => one.isRepeated && !one.hasIdempotencyKey && !one.isRetried).map(({ name }) => name);
     // A count of 0 would say that the kind did not apply.
     const kinds = Object.fromEntries(Object.entries(this.#kinds).filter(([name, trials]) => trials > 0 || !this.#untested.has(name)));
     return {

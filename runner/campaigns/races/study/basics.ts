@@ -48,6 +48,7 @@ function wantedOf({ requests, options }: Survey, only: readonly string[]): reado
   const names = requests.map(({ name }) => name);
   checkNames('--only', 'request', only, names);
   checkNames("'events'", 'request', options.events.flat(), names);
+  checkNames("'retried'", 'request', options.retried, names);
   checkNames("'skip'", 'kind of trial', options.skip, OPTIONAL_KINDS);
   return requests.filter(({ name, method }) => only.length === 0 || only.includes(name) || method === 'GET');
 }

@@ -10,7 +10,7 @@ import { isCall, isRead } from '../../sources.js';
 import { inTurn, type Serial } from '../../trial.js';
 import type { Assessment, Objection, Problem } from '../planned-trial.js';
 import type { Baselines } from '../trial-kind.js';
-import type { Interrupted } from './play.js';
+import type { Retried } from './play.js';
 
 export const INTERRUPTION_PROBLEMS = {
   halfDone: { level: 'error', says: 'left a state that is neither done nor not done', label: 'interrupted' },
@@ -32,7 +32,7 @@ export const INTERRUPTION_PROBLEMS = {
 
 const PROBLEMS = INTERRUPTION_PROBLEMS;
 
-export function neverOnceAndTwice({ kind, before, sent, recoveryMs, worker }: Interrupted): Baselines {
+export function neverOnceAndTwice({ kind, before, sent, recoveryMs, worker }: Retried): Baselines {
   const usual = [[], sent, [...sent, ...sent]].map(
     (some): Serial => ({ ...inTurn(some, before), ...(recoveryMs !== undefined && { recoveryMs }) }),
   );
@@ -52,7 +52,7 @@ class RetryCheck {
   readonly #once: readonly Result[];
   readonly #twice: readonly Result[];
 
-  constructor(judge: Judge, first: Outcome, retry: Outcome, { isUnobserved }: Interrupted) {
+  constructor(judge: Judge, first: Outcome, retry: Outcome, { isUnobserved }: Retried) {
     this.#isUnobserved = isUnobserved === true;
     this.#judge = judge;
     this.#first = first;
@@ -145,7 +145,7 @@ function withoutDoubtfulRecords(judge: Judge, assess: (strict: Judge) => Assessm
   return objection && { ...objection, problem: PROBLEMS.unreadEntry };
 }
 
-export function assessInterruption(trial: Interrupted, { retry, ...first }: Observation, judge: Judge): Assessment {
+export function assessInterruption(trial: Retried, { retry, ...first }: Observation, judge: Judge): Assessment {
   if (retry === undefined) throw new Error('the trial has no retry');
   const assessBy = (one: Judge): Assessment => new RetryCheck(one, first, retry, trial).assess();
   const { objection, excuses } = assessBy(judge);
@@ -153,7 +153,7 @@ export function assessInterruption(trial: Interrupted, { retry, ...first }: Obse
   const logins = judge.outcomesOf(first.results).flatMap((serial) => serial.logins ?? []);
   if (retry.spent?.some((source) => logins.includes(source)) === true)
     return { objection: { ...objection, problem: PROBLEMS.lostToken }, excuses };
-  if (objection.problem.level !== 'error' || trial.kind !== 'lose') return { objection, excuses };
+  if (objection.problem.level !== 'error' || trial.kind === 'kill') return { objection, excuses };
 
   // Serial runs never show this failure, so they cannot show where the service records it.
   const base = judge.outcomesOf([])[0]?.state ?? [];

@@ -5,7 +5,7 @@ import { isCall } from '../../sources.js';
 import type { Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
 import { FOR_REPEATED_CALL, remedyInStore, storesOf } from '../remedies.js';
 import { INTERRUPTION_PROBLEMS } from './assess.js';
-import type { Interrupted } from './play.js';
+import type { Retried } from './play.js';
 
 const REMEDIES = {
   'repeated call': FOR_REPEATED_CALL,
@@ -53,7 +53,7 @@ function kindAfterRetry({ outcome, expected }: Objection, sources: readonly stri
   return calls.some(hasMore) ? 'repeated call' : 'missing call';
 }
 
-function kindOfState({ recoveryMs }: Interrupted, objection: Objection, sources: readonly string[]): Kind {
+function kindOfState({ recoveryMs }: Retried, objection: Objection, sources: readonly string[]): Kind {
   if (objection.problem === INTERRUPTION_PROBLEMS.retry) return kindAfterRetry(objection, sources);
   const failedJobs = objection.outcome.state.filter((fact) => jobStateOf(fact) === 'failed');
   if (sourcesOf(failedJobs).some((source) => sources.includes(source))) return 'failed job';
@@ -69,7 +69,7 @@ function remedyOfPartialWrite({ touches }: Profile): string {
 }
 
 export function diagnoseInterruption(
-  { trial, profiles }: PlannedTrial<Interrupted>,
+  { trial, profiles }: PlannedTrial<Retried>,
   objection: Objection,
   sources: readonly string[],
 ): Diagnosis {

@@ -1,22 +1,18 @@
 /** A request is killed, loses its client or loses the response to a call. Then it is retried. */
 import { killProcess } from '../../../../faults/crash/kill-process.js';
 import type { FaultDraw } from '../../../core/run.js';
-import { jobStateOf } from '../../facts.js';
 import type { Habits } from '../../habits.js';
-import { isAccepted, isConflict } from '../../judge/statuses.js';
 import type { AppStep } from '../../observation.js';
 import { isWriter, type Profile } from '../../profile.js';
-import { isRead } from '../../sources.js';
 import { nameOfMessage } from '../../trial.js';
-import { type FollowUp, levelOf, type PlannedTrial, shownMessage, type TrialResult } from '../planned-trial.js';
+import { type PlannedTrial, shownMessage } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice } from './assess.js';
+import { assessInterruption, neverOnceAndTwice } from './assess.js';
 import { diagnoseInterruption } from './diagnose.js';
+import { afterLease, afterRecovery, withoutReading } from './follow-up.js';
 import { type Interrupted, INTERRUPTED, playInterrupted } from './play.js';
 
 const RESTART_MICROS = 100_000;
-/** By default, BullMQ runs the job of a dead worker again within 90 s, and pg-boss within 17 min. */
-const RECOVERIES_MS: readonly number[] = [125_000, 1_200_000];
 
 type Interruption = PlannedTrial<Interrupted>;
 
@@ -53,54 +49,6 @@ function interruptionsOf(profile: Profile, habits: Habits): readonly Interruptio
     interruptionOf(profile, { kind: 'lose' }),
     ...calls.map((call) => interruptionOf(profile, { kind: 'lose', lostAt: nameOfMessage(call) })),
   ];
-}
-
-function variantOf({ planned }: TrialResult<Interrupted>, change: Partial<Interrupted>): Interruption {
-  return { ...planned, trial: { ...planned.trial, ...change } };
-}
-
-/** A queue or an outbox resumes interrupted work when its lease ends. If the service does so, the trial is judged after that. */
-async function afterRecovery(result: TrialResult<Interrupted>, search: FollowUp): Promise<TrialResult<Interrupted>> {
-  const { observation, objection } = result;
-  if (observation === undefined || objection === undefined) return result;
-  const serials = objection.expected.flatMap(({ outcomes }) => outcomes);
-  const { rewritten = [] } = result.planned.trial;
-  const differing = serials.flatMap(({ state }) => search.comparer.differing(observation.state, state));
-  const open = differing.filter((source) => !isRead(source) && !rewritten.includes(source));
-  for (const recoveryMs of RECOVERIES_MS) {
-    const waiting = variantOf(result, { recoveryMs });
-    const { state: recovered = [] } = (await search.observe(waiting)) ?? {};
-    if (recovered.some((fact) => jobStateOf(fact) === 'active')) continue;
-    const work = search.comparer.workBetween(observation.state, recovered);
-    const hasResumed = work.some((source) => open.includes(source));
-    return hasResumed ? search.assess(waiting) : result;
-  }
-  return result;
-}
-
-/** The GETs that read the state before the retry may have filled a cache. So a wrong retry is played again without them. */
-async function withoutReading(result: TrialResult<Interrupted>, search: FollowUp): Promise<TrialResult<Interrupted>> {
-  const { observation, objection } = result;
-  if (observation?.state.some(([source]) => isRead(source)) !== true) return result;
-  const isAboutRetry = objection?.problem === INTERRUPTION_PROBLEMS.retry || objection?.problem === INTERRUPTION_PROBLEMS.recordedFailure;
-  const mayBeRepaired = objection?.problem === INTERRUPTION_PROBLEMS.halfDone && !observation.results.some(isAccepted);
-  if (!isAboutRetry && !mayBeRepaired) return result;
-  const unobserved = await search.assess(variantOf(result, { isUnobserved: true }));
-  return isAboutRetry || levelOf(unobserved) === 'warning' ? unobserved : result;
-}
-
-/** An interrupted request may have left a claim that expires. Its retry is then rejected as "in progress", and a later one succeeds. */
-async function afterLease(result: TrialResult<Interrupted>, search: FollowUp): Promise<TrialResult<Interrupted>> {
-  if (levelOf(result) !== 'error' || result.observation?.retry?.results.some(isConflict) !== true) return result;
-  // No retry makes up for work that was acknowledged.
-  const isAboutFirst = [INTERRUPTION_PROBLEMS.halfDone, INTERRUPTION_PROBLEMS.lostAfterResponse].some(
-    (one) => one === result.objection?.problem,
-  );
-  if (isAboutFirst && result.observation.results.some(isAccepted)) return result;
-  const patient = await search.assess(variantOf(result, { isPatient: true }));
-  // Only the patient client shows whether a lock stays.
-  const addsNothing = levelOf(patient) === 'error' && result.objection?.problem !== INTERRUPTION_PROBLEMS.retryBlocked;
-  return addsNothing ? result : patient;
 }
 
 function interruptionText(interruption: Interruption): string {

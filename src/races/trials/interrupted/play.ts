@@ -20,6 +20,8 @@ export const INTERRUPTED = z.strictObject({
 });
 
 export type Interrupted = z.infer<typeof INTERRUPTED>;
+/** Any trial in which a request fails halfway, and is sent again. */
+export type Retried = Omit<Interrupted, 'kind'> & { readonly kind: string };
 
 async function disconnectAtFirstStep({ tap }: TrialStage, started: Started): Promise<void> {
   const begunMs = tap.activeAtMs;

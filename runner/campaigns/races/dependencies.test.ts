@@ -1,0 +1,44 @@
+/** A dependency drops its connections or replies late. Each service has one way to get that wrong, and a fix. */
+import { expect, test } from 'vitest';
+import { postgres } from '../../../src/servers/postgres/server.js';
+import { searchHere } from './fixtures/search.js';
+
+const app = './fixtures/dependencies.js';
+const schema = 'create table state (n int, until timestamptz); insert into state values (0); create table jobs (id serial)';
+
+function search(kind: string, env: Record<string, string>, more = {}) {
+  const hosts = { db: postgres({ schema }), provider: { program: app, env: { SERVICE: 'provider' }, outside: true } };
+  return searchHere({ app, hosts, requests: { act: ['POST', '/'] }, env, ...more }, import.meta.filename, kind);
+}
+
+test.each([
+  ['no listener', 'drop', 'warning', 'exit-on-a-lost-connection'],
+  ['exit', 'drop', 'warning', 'exit-on-a-lost-connection'],
+  ['listener', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
+  ['flag', 'drop', 'error', 'no-recovery-from-a-lost-connection'],
+  ['leak', 'drop', 'error', 'slot-lost-with-each-failure'],
+  ['permit', 'drop', 'error', 'slot-lost-with-each-failure'],
+  ['retried write', 'drop', 'error', 'repeated-after-a-lost-connection'],
+  ['overlap', 'stall', 'error', 'repeated-while-still-in-progress'],
+  ['timeout', 'stall', 'error', 'repeated-while-still-in-progress'],
+  ['lease', 'stall', 'error', 'lease-shorter-than-its-work'],
+  ['silent consumer', 'stall', 'error', 'call-without-a-timeout'],
+])('the service %s is told from its fix', async (SERVICE, kind, level, id) => {
+  expect(await search(kind, { SERVICE, BUG: '1' })).toMatchObject({ findings: [{ id: `${id}/act`, level }], caveats: [] });
+  const { findings, tried } = await search(kind, { SERVICE });
+  expect(findings).toEqual([]);
+  expect(tried.kinds[kind]).toBeGreaterThan(0);
+});
+
+test('an exit names what has no listener, and ends the drops of that host', async () => {
+  const { findings, notTried } = await search('drop', { SERVICE: 'no listener', BUG: '1' });
+  expect(findings[0]?.how).toContain("Nothing listens for the 'error' events of this BoundPool.");
+  expect(notTried).toContain('further drops of connections to db, because one of them ends the process');
+});
+
+test('a request that clients repeat must take effect once', async () => {
+  const retried = { retried: ['act'] };
+  expect((await search('serial', { SERVICE: 'retried', BUG: '1' }, retried)).findings).toMatchObject([{ id: 'repeated-by-a-retry/act' }]);
+  expect((await search('serial', { SERVICE: 'retried' }, retried)).findings).toEqual([]);
+  await expect(search('serial', { SERVICE: 'retried' }, { retried: ['acts'] })).rejects.toThrow("'retried': there is no request 'acts'");
+});

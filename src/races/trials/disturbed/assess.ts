@@ -1,0 +1,199 @@
+/**
+ * The oracle is the undisturbed run. Disturbed work may fail cleanly. Afterwards the service must work as before, and must have done nothing twice.
+ * What no app can prevent is at most a warning.
+ */
+import { type Fact, sourcesOf } from '../../facts.js';
+import { type Change, changesBetween, growthOf } from '../../judge/changes.js';
+import { Judge } from '../../judge/judge.js';
+import { type Leaf, unique } from '../../judge/paths.js';
+import { isAccepted } from '../../judge/statuses.js';
+import type { Outcome, Result } from '../../observation.js';
+import type { Profile } from '../../profile.js';
+import { isCall, isRead } from '../../sources.js';
+import { isToStore } from '../../stores/lookup.js';
+import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice } from '../interrupted/assess.js';
+import { diagnoseInterruption } from '../interrupted/diagnose.js';
+import type { KnownProblem } from '../known-problem.js';
+import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from '../planned-trial.js';
+import { FOR_REPEATED_CALL } from '../remedies.js';
+import type { Baselines } from '../trial-kind.js';
+import { type Disturbance, type Disturbed, hasFailed } from './play.js';
+
+const label = 'disturbed';
+
+export const EXIT = {
+  level: 'warning',
+  kind: 'exit on a lost connection',
+  says: 'ended the process',
+  label,
+  scope: 'service',
+  remedy:
+    "Listen for 'error' on every pool, client and queue, including a client that you take from a pool. Catch the errors of handlers, loops and timers. Without that, each lost connection also ends all other work of the process.",
+} as const satisfies KnownProblem;
+
+export const STOPPED = {
+  level: 'error',
+  kind: 'no recovery from a lost connection',
+  says: 'did not work again, although the dependency had recovered',
+  label: 'afterwards',
+  remedy:
+    'Connect again after an error, and then repeat every LISTEN and subscription. Do not keep a broken client or a rejected promise. Catch errors inside the loop of a consumer, and reset its flags in a finally block.',
+} as const satisfies KnownProblem;
+
+const PROBLEMS = {
+  leak: {
+    ...STOPPED,
+    kind: 'slot lost with each failure',
+    remedy:
+      'Give back the connection, permit or counter in a finally block, which also runs if ROLLBACK fails. Take it directly before the try block.',
+  },
+  stoppedByDelay: {
+    ...STOPPED,
+    kind: 'no recovery from a slow reply',
+    remedy:
+      'After a timeout, give back what the work holds and reset its flags, in a finally block. Discard the connection that timed out.',
+  },
+  twice: {
+    level: 'error',
+    kind: 'repeated after a lost connection',
+    says: 'had its effect twice',
+    label,
+    remedy:
+      'Work whose reply was lost may be done. Record its id under a unique index in the same transaction, so that a second attempt changes nothing.',
+  },
+  twiceByDelay: {
+    level: 'error',
+    kind: 'repeated while still in progress',
+    says: 'was begun again meanwhile, and had its effect twice',
+    label: 'slow',
+    remedy:
+      'Renew the lease while the work runs, or give the work a deadline that is shorter than its lease or period. Make its last write conditional, so that only one attempt completes.',
+  },
+  overtaken: {
+    level: 'error',
+    kind: 'late reply applied',
+    says: 'then left a state that no undisturbed run leaves',
+    label: 'slow',
+    remedy:
+      'A timeout or a job has acted while this work waited. Make the write that follows the reply conditional on the state that the work has left, and handle the case that it changes nothing.',
+  },
+  unfinished: {
+    level: 'warning',
+    kind: 'unfinished after a failure',
+    says: 'stayed half done',
+    label,
+    remedy:
+      'Retry the failed step, or undo the earlier ones. Do not acknowledge a request or a job whose work has failed. This is harmless if the data shows the failure, and somebody acts on it.',
+  },
+} as const satisfies Record<string, KnownProblem>;
+
+/** A kill shows the same, under the same name. */
+const AS_AFTER_A_KILL: readonly Problem[] = [INTERRUPTION_PROBLEMS.retryBlocked, INTERRUPTION_PROBLEMS.lostAfterResponse];
+
+/** Most outcomes equal that of a run that does not wait. The others wait as long as the trial, so that the same jobs run. */
+export function undisturbed(trial: Disturbed): Baselines {
+  const { delayMs, recoveryMs = 0, times } = trial;
+  if (times !== undefined) return { usual: [], others: [] };
+  const { usual, others } = neverOnceAndTwice(trial);
+  const waiting = delayMs === undefined ? [] : neverOnceAndTwice({ ...trial, recoveryMs: recoveryMs + delayMs }).usual;
+  return { usual, others: [...others, ...waiting] };
+}
+
+/** Items that expire during a delay are written before it in one run, and after it in another. */
+export function withoutExpiring(judge: Judge, waitedMs: number): { judge: Judge; without: <T extends Outcome>(outcome: T) => T } {
+  const serials = judge.baselines.flatMap(({ outcomes }) => outcomes);
+  const expires = ([, , traits]: Fact): boolean => (traits?.ttlMs ?? Number.POSITIVE_INFINITY) <= waitedMs;
+  const sources = sourcesOf(serials.flatMap(({ state }) => state.filter(expires)));
+  const without = <T extends Outcome>(outcome: T): T => ({
+    ...outcome,
+    state: outcome.state.filter(([source]) => !sources.includes(source)),
+  });
+  const baselines = judge.baselines.map(({ serial, outcomes }) => ({ serial, outcomes: outcomes.map(without) }));
+  return { judge: new Judge(judge.comparer, baselines), without };
+}
+
+/** Whether a change beyond the undisturbed state does the work again: it adds the same item, or changes a number by the same amount. */
+function repeats(extra: Change, work: readonly Change[], keyOf: (leaf: Leaf) => string): boolean {
+  const inSource = work.filter(({ source }) => source === extra.source);
+  if (extra.before.length === 0) {
+    const added = new Set(inSource.flatMap(({ after }) => after.map(keyOf)));
+    return extra.after.every((leaf) => added.has(keyOf(leaf)));
+  }
+  const growth = growthOf(extra);
+  const sameCell = inSource.find(({ path }) => path === extra.path);
+  // The work may have created the item that has the number.
+  const usual =
+    sameCell ?? (inSource.some(({ path }) => path === extra.source) ? { ...extra, before: [], after: extra.before } : undefined);
+  return extra.path !== extra.source && growth !== undefined && growth !== 0 && usual !== undefined && growthOf(usual) === growth;
+}
+
+/** The sources in which an outcome has the work of its request more often than every undisturbed run. */
+function doneTwiceIn(outcome: Outcome, judge: Judge): readonly string[] {
+  const { comparer } = judge;
+  const { results: done, state } = outcome;
+  const [never] = judge.outcomesOf([]);
+  if (never === undefined) return [];
+  const keyOf = (leaf: Leaf): string => `${leaf.path} ${comparer.shapeOf(leaf)}`;
+  // A second item may differ from the first, as by its serial number.
+  const workOf = (serial: Outcome): readonly Change[] => changesBetween(never.state, serial.state, comparer);
+  const ofSecond = judge.outcomesOf([...done, ...done]).flatMap(workOf);
+
+  const [first = [], ...others] = judge.outcomesOf(done).map((once) => {
+    const leniency = { hasAttempts: true, interruption: { first: outcome, state, done } };
+    const { own, serial } = judge.excused({ own: state, serial: once.state }, leniency);
+    const work = workOf(once);
+    const extras = changesBetween(serial, own, comparer).filter(({ source }) => !isRead(source));
+    const ofBoth = [...work, ...ofSecond.filter(({ source }) => work.some((change) => change.source === source))];
+    return extras.filter((extra) => repeats(extra, ofBoth, keyOf)).map(({ source }) => source);
+  });
+  return unique(first.filter((source) => others.every((sources) => sources.includes(source))));
+}
+
+const failsInStore = (result: Result): boolean => hasFailed(result) && result.messages.some((one) => one.isStep && isToStore(one));
+
+/** What remains of an objection to an interruption. Those that are only warnings there describe clean failures. */
+function problemOfState(trial: Disturbed, { wait, results }: Disturbance, { problem }: Objection): Problem | undefined {
+  if (problem.level === 'warning') return undefined;
+  if (AS_AFTER_A_KILL.includes(problem)) return problem;
+  // Every round of a poller piles up behind a slow store, and each may count as an attempt.
+  if (trial.kind === 'slow' && trial.at.isToStore) return undefined;
+  const hasGotReply = trial.kind === 'slow' && wait?.gaveUpMs === undefined && results.every(isAccepted);
+  return hasGotReply && wait?.reactedMs !== undefined ? PROBLEMS.overtaken : PROBLEMS.unfinished;
+}
+
+export function assessDisturbance(trial: Disturbed, observation: Disturbance, whole: Judge): Assessment {
+  const { hasExited, hasStopped, hits, retry = observation } = observation;
+  const plainly = (problem: Problem): Assessment => ({
+    objection: { problem, outcome: { ...retry, state: [] }, expected: [] },
+    excuses: [],
+  });
+  if (hasExited) return plainly(EXIT);
+  // A token that works only once is gone with the reply that replaces it. Kills report that.
+  if (hasStopped && (retry.spent ?? []).length > 0) return { excuses: [] };
+  if (trial.times !== undefined) return hasStopped && hits > 1 ? plainly(PROBLEMS.leak) : { excuses: [] };
+
+  const { judge, without } = withoutExpiring(whole, trial.delayMs === undefined ? 0 : trial.delayMs + (trial.recoveryMs ?? 0));
+  const outcome = without(observation);
+  const { objection, excuses } = assessInterruption(trial, { ...outcome, retry: without(retry) }, judge);
+  const failsOnHalfDoneData = objection?.problem === INTERRUPTION_PROBLEMS.halfDone && retry.results.some(failsInStore);
+  if (hasStopped && !failsOnHalfDoneData) return plainly(trial.kind === 'slow' ? PROBLEMS.stoppedByDelay : STOPPED);
+
+  const sources = doneTwiceIn(outcome, judge);
+  if (sources.length > 0) {
+    const problem = trial.kind === 'slow' ? PROBLEMS.twiceByDelay : PROBLEMS.twice;
+    return { objection: { problem, outcome, expected: judge.baselinesOf(outcome.results), sources }, excuses };
+  }
+  const problem = objection && problemOfState(trial, observation, objection);
+  return { objection: objection && problem && { ...objection, problem }, excuses };
+}
+
+export function diagnoseDisturbance(planned: PlannedTrial<Disturbed>, objection: Objection, sources: readonly string[]): Diagnosis {
+  const { problem } = objection;
+  if (AS_AFTER_A_KILL.includes(problem)) return diagnoseInterruption(planned, objection, sources);
+  const { kind, remedy, scope } = problem as KnownProblem;
+  const culprit = planned.profiles[0] as Profile;
+  if (objection.expected.length === 0) return { kind, remedy, culprit, scope: scope ?? 'route' };
+  // Without a scope, the finding of a kill about the same data explains it.
+  const isOnlyCalls = problem === PROBLEMS.twice && sources.every(isCall);
+  return { kind, culprit, remedy: isOnlyCalls ? FOR_REPEATED_CALL : remedy };
+}
