@@ -30,6 +30,17 @@ test.each([
   expect(tried.kinds[kind]).toBeGreaterThan(0);
 });
 
+test.each([
+  ['daily flag', 'drop', 'no-recovery-from-a-lost-connection/job'],
+  ['frequent job', 'stall', 'repeated-while-still-in-progress/job'],
+])('the periodic job %s is told from its fix', async (SERVICE, kind, id) => {
+  const withJobs = { skip: ['sigterm', kind === 'drop' ? 'stall' : 'drop'] };
+  expect((await search(kind, { SERVICE, BUG: '1' }, withJobs)).findings).toMatchObject([{ id, level: 'error' }]);
+  const { findings, tried } = await search(kind, { SERVICE }, withJobs);
+  expect(findings).toEqual([]);
+  expect(tried.kinds[kind]).toBeGreaterThan(0);
+});
+
 test('an exit names what has no listener, and ends the drops of that host', async () => {
   const { findings, notTried } = await search('drop', { SERVICE: 'no listener', BUG: '1' });
   expect(findings[0]?.how).toContain("Nothing listens for the 'error' events of this BoundPool.");

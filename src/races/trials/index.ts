@@ -5,6 +5,7 @@ import { concurrentKind } from './concurrent/concurrent.js';
 import { dropKind } from './disturbed/drop.js';
 import { leaseKind } from './disturbed/lease.js';
 import { outageKind } from './disturbed/outage.js';
+import { droppedJobKind, slowJobKind } from './disturbed/periodic.js';
 import { slowKind } from './disturbed/slow.js';
 import { stallKind } from './disturbed/stall.js';
 import { interruptedKind } from './interrupted/interrupted.js';
@@ -33,5 +34,7 @@ export const TRIAL_KINDS: readonly TrialKind[] = [
   leaseKind,
   outageKind,
   dropKind,
+  slowJobKind,
+  droppedJobKind,
   tokenKind,
 ];

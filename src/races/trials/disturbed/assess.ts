@@ -3,13 +3,11 @@
  * What no app can prevent is at most a warning.
  */
 import { type Fact, sourcesOf } from '../../facts.js';
-import { type Change, changesBetween, growthOf } from '../../judge/changes.js';
 import { Judge } from '../../judge/judge.js';
-import { type Leaf, unique } from '../../judge/paths.js';
 import { isAccepted } from '../../judge/statuses.js';
 import type { Outcome, Result } from '../../observation.js';
 import type { Profile } from '../../profile.js';
-import { isCall, isRead } from '../../sources.js';
+import { isCall } from '../../sources.js';
 import { isToStore } from '../../stores/lookup.js';
 import { assessInterruption, INTERRUPTION_PROBLEMS, neverOnceAndTwice } from '../interrupted/assess.js';
 import { diagnoseInterruption } from '../interrupted/diagnose.js';
@@ -18,6 +16,7 @@ import type { Assessment, Diagnosis, Objection, PlannedTrial, Problem } from '..
 import { FOR_REPEATED_CALL } from '../remedies.js';
 import type { Baselines } from '../trial-kind.js';
 import { type Disturbance, type Disturbed, hasFailed } from './play.js';
+import { doneTwiceIn } from './twice.js';
 
 const label = 'disturbed';
 
@@ -40,7 +39,7 @@ export const STOPPED = {
     'Connect again after an error, and then repeat every LISTEN and subscription. Do not keep a broken client or a rejected promise. Catch errors inside the loop of a consumer, and reset its flags in a finally block.',
 } as const satisfies KnownProblem;
 
-const PROBLEMS = {
+export const PROBLEMS = {
   leak: {
     ...STOPPED,
     kind: 'slot lost with each failure',
@@ -112,43 +111,6 @@ export function withoutExpiring(judge: Judge, waitedMs: number): { judge: Judge;
   return { judge: new Judge(judge.comparer, baselines), without };
 }
 
-/** Whether a change beyond the undisturbed state does the work again: it adds the same item, or changes a number by the same amount. */
-function repeats(extra: Change, work: readonly Change[], keyOf: (leaf: Leaf) => string): boolean {
-  const inSource = work.filter(({ source }) => source === extra.source);
-  if (extra.before.length === 0) {
-    const added = new Set(inSource.flatMap(({ after }) => after.map(keyOf)));
-    return extra.after.every((leaf) => added.has(keyOf(leaf)));
-  }
-  const growth = growthOf(extra);
-  const sameCell = inSource.find(({ path }) => path === extra.path);
-  // The work may have created the item that has the number.
-  const usual =
-    sameCell ?? (inSource.some(({ path }) => path === extra.source) ? { ...extra, before: [], after: extra.before } : undefined);
-  return extra.path !== extra.source && growth !== undefined && growth !== 0 && usual !== undefined && growthOf(usual) === growth;
-}
-
-/** The sources in which an outcome has the work of its request more often than every undisturbed run. */
-function doneTwiceIn(outcome: Outcome, judge: Judge): readonly string[] {
-  const { comparer } = judge;
-  const { results: done, state } = outcome;
-  const [never] = judge.outcomesOf([]);
-  if (never === undefined) return [];
-  const keyOf = (leaf: Leaf): string => `${leaf.path} ${comparer.shapeOf(leaf)}`;
-  // A second item may differ from the first, as by its serial number.
-  const workOf = (serial: Outcome): readonly Change[] => changesBetween(never.state, serial.state, comparer);
-  const ofSecond = judge.outcomesOf([...done, ...done]).flatMap(workOf);
-
-  const [first = [], ...others] = judge.outcomesOf(done).map((once) => {
-    const leniency = { hasAttempts: true, interruption: { first: outcome, state, done } };
-    const { own, serial } = judge.excused({ own: state, serial: once.state }, leniency);
-    const work = workOf(once);
-    const extras = changesBetween(serial, own, comparer).filter(({ source }) => !isRead(source));
-    const ofBoth = [...work, ...ofSecond.filter(({ source }) => work.some((change) => change.source === source))];
-    return extras.filter((extra) => repeats(extra, ofBoth, keyOf)).map(({ source }) => source);
-  });
-  return unique(first.filter((source) => others.every((sources) => sources.includes(source))));
-}
-
 const failsInStore = (result: Result): boolean => hasFailed(result) && result.messages.some((one) => one.isStep && isToStore(one));
 
 /** What remains of an objection to an interruption. Those that are only warnings there describe clean failures. */
@@ -178,7 +140,8 @@ export function assessDisturbance(trial: Disturbed, observation: Disturbance, wh
   const failsOnHalfDoneData = objection?.problem === INTERRUPTION_PROBLEMS.halfDone && retry.results.some(failsInStore);
   if (hasStopped && !failsOnHalfDoneData) return plainly(trial.kind === 'slow' ? PROBLEMS.stoppedByDelay : STOPPED);
 
-  const sources = doneTwiceIn(outcome, judge);
+  const [never] = judge.outcomesOf([]);
+  const sources = never === undefined ? [] : doneTwiceIn(outcome, never.state, judge);
   if (sources.length > 0) {
     const problem = trial.kind === 'slow' ? PROBLEMS.twiceByDelay : PROBLEMS.twice;
     return { objection: { problem, outcome, expected: judge.baselinesOf(outcome.results), sources }, excuses };

@@ -6,7 +6,7 @@ import type { TrialKind } from '../trial-kind.js';
 import { EXIT } from './assess.js';
 import { afterWaiting, DISTURBANCE } from './kind.js';
 import { fatalDependencies } from './outage.js';
-import { type Disturbance, type Disturbed, disturbing, workerOf } from './play.js';
+import { type Disturbance, type Disturbed, disturbing, participantOf, workerOf } from './play.js';
 import { type Use, type Work, workOfHandlers } from './uses.js';
 
 /** Of one handler. */
@@ -84,6 +84,7 @@ export const dropKind: TrialKind<Disturbed> = {
   ...DISTURBANCE,
   names: ['drop'],
   option: 'drop',
+  participantsOf: ({ trial }) => [[participantOf(trial.at, trial.sent), 'with a lost connection']],
   rounds: [{ rank: 53, plan }],
   followUp: async (result, search) => [await afterWaiting(result, search)],
   onCrash: () => EXIT,

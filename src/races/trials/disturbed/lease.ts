@@ -9,7 +9,7 @@ import { assessRace, RACE_PROBLEMS, serialOrders } from '../concurrent/assess.js
 import { type PlannedTrial, quoted } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
 import { withoutExpiring } from './assess.js';
-import { delaying, type Disturbed, POINT, reach, waitFor } from './play.js';
+import { delaying, type Disturbed, participantOf, POINT, reach, waitFor } from './play.js';
 
 const MARGIN_MS = 50;
 
@@ -56,6 +56,7 @@ export const leaseKind: TrialKind<Lease> = {
   isRace: true,
   // A slow reply leads to it.
   rounds: [],
+  participantsOf: ({ trial }) => [[participantOf(trial.at, trial.sent), 'with a slow reply']],
   play,
 
   baselines(trial, habits) {

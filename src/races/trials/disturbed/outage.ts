@@ -120,6 +120,7 @@ export const outageKind: TrialKind<Outage> = {
   option: 'drop',
   schema: OUTAGE,
   isRace: false,
+  participantsOf: ({ profiles }) => unique(profiles.map(({ name }) => name)).map((name) => [name, 'with a lost connection']),
   rounds: [{ rank: 52, plan }],
   needsOwnStart: ({ sources, waitMs }) => sources === undefined || waitMs > WAITS_MS.usual,
   play,

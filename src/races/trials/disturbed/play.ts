@@ -82,7 +82,11 @@ export function disturbing(kind: Disturbed['kind'], { profile, againStatus }: Wo
   return { kind, ...sending(profile), at: pointOf(use), againStatus, isUnobserved: true };
 }
 
-/** Names the participant, for a sentence. */
+/** As the summary lists it. */
+export const participantOf = (at: Point | undefined, [sent]: readonly Sent[]): string =>
+  `${at?.isBackground === true ? 'the job of ' : ''}${sent?.name}`;
+
+/** Names the participant at the beginning of a sentence. */
 export const workerOf = ({ isBackground }: Point, [sent]: readonly Sent[]): string =>
   isBackground ? `The background work of ${sent?.name}` : (sent?.name ?? '');
 

@@ -8,12 +8,12 @@ import type { TrialKind } from '../trial-kind.js';
 import { EXIT } from './assess.js';
 import { afterWaiting, DISTURBANCE } from './kind.js';
 import { leaseOf } from './lease.js';
-import { type Disturbance, type Disturbed, disturbing, workerOf } from './play.js';
+import { type Disturbance, type Disturbed, disturbing, participantOf, workerOf } from './play.js';
 import { type Use, workOfHandlers } from './uses.js';
 
 /** Outlasts a lease of two minutes, and a job that looks for such leases every minute. */
-const DELAY_MS_MAX = 200_000;
-const MARGIN_MS = 50;
+export const DELAY_MS_MAX = 200_000;
+export const MARGIN_MS = 50;
 /** Of one handler. */
 const CALLS_MAX = 3;
 
@@ -61,6 +61,7 @@ export const slowKind: TrialKind<Disturbed> = {
   ...DISTURBANCE,
   names: ['slow'],
   option: 'stall',
+  participantsOf: ({ trial }) => [[participantOf(trial.at, trial.sent), 'with a slow reply']],
   rounds: [{ rank: 51, plan }],
 
   async followUp(result, search) {

@@ -21,7 +21,7 @@ import {
 } from '../known-problem.js';
 import { type PlannedTrial, type Planning, quoted, shownMessage } from '../planned-trial.js';
 import type { TrialKind } from '../trial-kind.js';
-import { POINT, type Point, pointOf, reach, waitFor, workerOf } from './play.js';
+import { participantOf, POINT, type Point, pointOf, reach, waitFor, workerOf } from './play.js';
 import { workOfHandlers } from './uses.js';
 
 const SILENCE_MS = 900_000;
@@ -147,6 +147,7 @@ export const stallKind: TrialKind<Stall> = {
     { rank: 44, plan: planRequests },
     { rank: 50, plan: planBackground },
   ],
+  participantsOf: ({ trial }) => [[participantOf(trial.background, trial.sent), 'with a slow reply']],
   needsOwnStart: () => true,
 
   async play(trial, stage) {

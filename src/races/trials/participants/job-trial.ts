@@ -8,7 +8,7 @@ import type { Message, Observation } from '../../observation.js';
 import { BASELINE_FIELDS, TRIAL_FIELDS } from '../../trial.js';
 import type { PlannedTrial } from '../planned-trial.js';
 
-const TICK = z.strictObject({
+export const TICK = z.strictObject({
   /** When the job runs, since the trial began. */
   fromMs: z.number(),
   toMs: z.number(),

@@ -56,10 +56,12 @@ function diagnose({ trial, profiles }: PlannedJob, { problem }: Objection): Diag
   return { ...named, culprit, scope: 'route', subject: patternOf(trial.tick.text) };
 }
 
-function whenOf({ fromMs, dateMs }: Tick): string {
+export function whenOf({ fromMs, dateMs }: Tick): string {
   if (dateMs === undefined || fromMs < DAY_MS / 24) return `After ${Math.round(fromMs / 1_000)} s`;
   return `At ${new Date(dateMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
+
+export const nameOfPeriodic = ({ text }: Tick): string => `the periodic job ${quoted(patternOf(text))}`;
 
 function describe(planned: PlannedJob): string {
   const { tick, sent, holdsJobAt, isKilled, instances } = planned.trial;
@@ -100,7 +102,7 @@ export const jobKind: TrialKind<Job> = {
   },
 
   participantsOf({ trial: { tick, sent, isKilled, instances } }) {
-    const job = tick === undefined ? `the job of ${sent[0]?.name}` : `the periodic job ${quoted(patternOf(tick.text))}`;
+    const job = tick === undefined ? `the job of ${sent[0]?.name}` : nameOfPeriodic(tick);
     const onInstances = instances === 2 ? 'on two instances' : 'against a request';
     const requests = sent.slice(tick === undefined ? 1 : 0).map(({ name }) => [name, 'against a job'] as const);
     return [[job, isKilled === true ? 'killed' : onInstances], ...requests];

@@ -23,7 +23,7 @@ const PREPARING_REQUESTS_MAX = 2;
 const COMPARES = /<|\$lte?\b|byscore/;
 const PERIOD_UNIT_MS = 1_000;
 
-interface Periodic {
+export interface Periodic {
   /** Without a request. */
   readonly trial: Job & { readonly tick: Tick };
   readonly steps: readonly Message[];
@@ -91,7 +91,7 @@ async function watchAfter(before: readonly string[], search: Planning): Promise<
 }
 
 /** A job that finds nothing after the setup may find what a request has left. */
-async function periodicJobs(search: Planning): Promise<readonly Periodic[]> {
+export async function periodicJobs(search: Planning): Promise<readonly Periodic[]> {
   const { jobs, idle } = await watchAfter([], search);
   const { reads } = joined(idle);
   const feeds = (one: Profile): boolean => isWriter(one) && one.changed.some((source) => reads.has(source));
@@ -133,8 +133,12 @@ function kills(trial: Job, steps: readonly Message[]): readonly Job[] {
   return points.map(({ signature }) => ({ ...trial, holdsJobAt: signature, isKilled: true }));
 }
 
+/** What the findings of a job alone are attributed to. */
+export function profileOfJob(steps: readonly Message[], like: Profile): Profile {
+  return { ...asProfile(like, steps), name: 'job', route: 'job', operation: '', result: { ...like.result, name: 'job', messages: steps } };
+}
+
 async function byItself({ trial: alone, steps }: Periodic, search: Planning): Promise<readonly PlannedJob[]> {
-  const like = search.profiles[0] as Profile;
   const consulted = consultedBy([...steps, ...search.profiles.flatMap(({ result }) => result.messages)]);
   const added = joined(steps.filter(({ verb }) => verb === 'insert')).writes;
   const trial: Job = { ...alone, unread: [...added].filter((source) => !consulted.has(source)) };
@@ -143,8 +147,7 @@ async function byItself({ trial: alone, steps }: Periodic, search: Planning): Pr
   const isShared = (isDueOnce(alone.tick) || steps.some(isToStore)) && (await hasTwoInstances(search, trial.worker));
   const inTurn: Job = { ...trial, instances: 2, waits: waitsFor([steps], []) };
   const onTwo = isShared ? [inTurn, ...heldOnTwoInstances(inTurn, steps)] : [];
-  const result = { ...like.result, name: 'job', messages: steps };
-  const profiles = [{ ...asProfile(like, steps), name: 'job', route: 'job', operation: '', result }];
+  const profiles = [profileOfJob(steps, search.profiles[0] as Profile)];
   return [...onTwo, ...kills(trial, steps)].map((one) => ({ trial: one, profiles }));
 }
 

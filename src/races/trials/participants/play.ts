@@ -2,27 +2,19 @@
 import type { Message, Observation } from '../../observation.js';
 import { outlasting } from '../../service/client.js';
 import type { Line } from '../../service/line.js';
-import { LONG_TIMER_MS } from '../../service/long-timers.js';
-import { SHIFTS_MS_MAX, type Started, type TrialStage } from '../../service/stage.js';
+import type { Started, TrialStage } from '../../service/stage.js';
 import { sleep, until } from '../../service/waiting.js';
-import { DAY_MS } from '../../sources.js';
 import { isMultiplexed } from '../../stores/lookup.js';
 import type { Sent } from '../../trial.js';
 import { aimOf, watchForTimeout } from '../concurrent/play.js';
-import { isOnTheMinute, type Job, type JobObservation, minuteOf, type Tick } from './job-trial.js';
-import { LEAD_MS, watch } from './watch.js';
+import { landingAfterFailure, landingFor, SLACK_MS, TICK_WAIT_MS, wake } from './dates.js';
+import type { Job, JobObservation, Tick } from './job-trial.js';
+import { watch } from './watch.js';
 
 /** For the cases of 0.4.0. */
 const HOLD_MS = 300;
-/** Leaves time for a start that takes longer with another seed. */
-const SLACK_MS = SHIFTS_MS_MAX + 2_000;
-/** A short timer is not moved by a skip. */
-const TICK_WAIT_MS = LONG_TIMER_MS + SLACK_MS;
 /** So many waiting steps go on one by one. A job may send its first step again for each item. */
 const TURNS_MAX = 6;
-/** The next run after a kill comes late enough for a lease to end. */
-const RECOVERY_MS = 1_500_000;
-const MONTH_MS = 31 * DAY_MS;
 
 /** Sees every step of the service, including those of polling, and stops those of jobs. */
 class JobSteps {
@@ -86,9 +78,6 @@ class JobSteps {
   }
 }
 
-/** A scheduler may leave out a run whose minute has passed. Any other job is due with every seed after the slack. */
-const landingFor = (dateMs: number): number => (isOnTheMinute(dateMs) ? minuteOf(dateMs) - LEAD_MS : dateMs + SLACK_MS);
-
 class JobPlay {
   readonly #trial: Job;
   readonly #stage: TrialStage;
@@ -143,13 +132,12 @@ class JobPlay {
 
   /** Lets the long timers catch up, and gives the job its time. */
   async #wake(hasCome: () => boolean): Promise<void> {
-    await sleep(this.#stage.tap.longTimers.catchUp(Date.now()));
-    await until(hasCome, TICK_WAIT_MS);
+    await wake(this.#stage, hasCome);
     this.#stage.hasMissed ||= !hasCome();
     await sleep(this.#holdMs);
   }
 
-  async #killAndRunAgain(dateMs: number, { periodMs = MONTH_MS }: Tick): Promise<void> {
+  async #killAndRunAgain(dateMs: number, tick: Tick): Promise<void> {
     const { service, tap } = this.#stage;
     const { worker } = this.#trial;
     const host = worker === undefined ? service.hosts.apps[0] : service.hosts.others[worker];
@@ -160,9 +148,7 @@ class JobPlay {
     await sleep(tap.habits.settleMs);
     for (const store of service.stores) store.expire?.();
 
-    const gapMs = periodMs * Math.ceil(RECOVERY_MS / periodMs);
-    // An interval counts from the restart.
-    service.hosts.skipTo(isOnTheMinute(dateMs) ? landingFor(dateMs + gapMs) : Date.now() + gapMs + SLACK_MS);
+    service.hosts.skipTo(landingAfterFailure(dateMs, tick));
     this.#steps.hasBegun = false;
     await this.#wake(() => this.#steps.hasBegun);
   }
