@@ -27,9 +27,10 @@ interface Use {
   readonly name: string | undefined;
 }
 
-/** The columns whose values differ between the outcomes, apart from generated ids. If only the number of rows does, their first columns. */
-function differingColumns({ outcomes }: RaceFinding): readonly string[] {
-  const cells = outcomes.map(({ facts }) => facts.flatMap((fact) => [...fact.matchAll(CELL)]));
+/** The columns of a table whose values differ between the outcomes, apart from generated ids. If only the number of rows does, their first columns. */
+function differingColumns({ outcomes }: RaceFinding, table: string | undefined): readonly string[] {
+  const isOfTable = (fact: string): boolean => NAME_OF_FACT.exec(fact)?.[1]?.split(/[/.]/).at(-1) === table;
+  const cells = outcomes.map(({ facts }) => facts.filter(isOfTable).flatMap((fact) => [...fact.matchAll(CELL)]));
   const plain = cells.flat().filter(([cell]) => !GENERATED_ID.test(cell));
   const differing = plain.filter(([cell]) => !cells.every((own) => own.some(([other]) => other === cell)));
   const columnsOf = (some: typeof plain): readonly string[] => [...new Set(some.map(([, column = '']) => column))];
@@ -37,10 +38,11 @@ function differingColumns({ outcomes }: RaceFinding): readonly string[] {
 }
 
 /** Keeps some of the statement and of its result. Returned rows say little after a write, and without their columns. */
-function shortened(text: string, columns: readonly string[]): string {
+function shortened(text: string, finding: RaceFinding): string {
   const [, wait = '', sent = text, result = ''] = STEP_OF_SQL.exec(text) ?? /^()(.*?)( -> .*)?$/.exec(text) ?? [];
   const statement = plainSql(sent);
   if ((wait + statement + result).length <= STEP_LENGTH_MAX) return wait + statement + result;
+  const columns = differingColumns(finding, writtenTables(statement)[0]);
   const isUnnamed = /^select \.\.\. /i.test(statement) && result.length > RESULT_LENGTH_MAX;
   const brief = result.replace(isUnnamed ? /^( -> (?:SELECT \d+|\d+ rows?)).*/ : /^( -> (?:INSERT 0|UPDATE|DELETE) \d+).*/, '$1');
   const end = cut(brief, brief.startsWith(' -> error') ? ERROR_LENGTH_MAX : RESULT_LENGTH_MAX);
@@ -91,10 +93,9 @@ function mostRelevant(steps: readonly RaceStep[], { outcomes }: RaceFinding): Re
 export function shownSteps(finding: RaceFinding): readonly RaceStep[] {
   const steps = finding.steps.filter(({ text }) => !isRoutineSql(text));
   const kept = steps.length <= STEPS_MAX ? new Set(steps) : mostRelevant(steps, finding);
-  const columns = differingColumns(finding);
   const left = steps.length - kept.size;
   return [
-    ...steps.filter((step) => kept.has(step)).map((step) => ({ ...step, text: shortened(step.text, columns) })),
+    ...steps.filter((step) => kept.has(step)).map((step) => ({ ...step, text: shortened(step.text, finding) })),
     ...(left === 0 ? [] : [{ request: '', text: `(${counted(left, 'more step')} in the replay)` }]),
   ];
 }

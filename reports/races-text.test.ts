@@ -33,7 +33,11 @@ test('a long write keeps its condition, and the column whose value is wrong', ()
   const steps = [
     { request: 'a', text: `update "posts" set ${assignments}, "title" = 'Old' where "posts"."id" = 7 returning * -> UPDATE 1 (7, Old)` },
   ];
-  const outcomes = ['New', 'Old'].map((title) => ({ label: title, statuses: [], facts: [`posts: title="${title}" field29="a b=c"`] }));
+  const outcomes = ['New', 'Old'].map((title) => ({
+    label: title,
+    statuses: [],
+    facts: [`posts: title="${title}" field29="a b=c"`, `tags: field29=${title}`],
+  }));
   const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
   expect(shown).toMatch(/update posts set field0 .* title = 'Old', \.\.\. where id = 7 -> UPDATE 1\n/);
   expect(shown).not.toContain('field29 =');
