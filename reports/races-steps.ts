@@ -53,7 +53,9 @@ function useOf(step: RaceStep, names: readonly string[]): Use {
   const { text } = step;
   // An ORM joins many tables, and names its columns after them.
   const [table] = [...writtenTables(text), ...queriedTables(text)];
-  const name = names.find((one) => (table === undefined ? text.includes(one) : one.split('/').at(-1) === table));
+  const name = names.find((one) =>
+    table === undefined ? text.includes(one) && !text.endsWith(`${one}.lock`) : one.split('/').at(-1) === table,
+  );
   return { step, isRead: ONLY_READS.test(text), name };
 }
 

@@ -55,3 +55,17 @@ test('of many steps on one table, the write after the other request stays, with 
   const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
   expect(shown.match(/[ab](?= {2}.*(?:slug from|\(1\)))/g)).toEqual(['a', 'b', 'b', 'a']);
 });
+
+test('the last write of a file stays, and not that of its lock', () => {
+  const locked = ['reads app/a.json', 'writes to app/a.json', 'removes app/a.json.lock'];
+  const texts = [
+    ...Array.from({ length: 6 }, () => locked).flat(),
+    'truncates app/a.json',
+    ...locked.filter((text) => !text.startsWith('writes')),
+  ];
+  const steps = texts.map((text) => ({ request: 'a', text }));
+  const outcomes = [{ label: 'at the same time', statuses: [], facts: ['file /app/a.json: content=1'] }];
+  const shown = findingText({ level: 'error', kind: '', requests: [], how: '', steps, outcomes, remedy: '' } as never, false);
+  expect(shown).toContain('truncates');
+  expect(shown).not.toContain('.lock');
+});
