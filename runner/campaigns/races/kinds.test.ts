@@ -38,6 +38,7 @@ test.each([
   ['stall', 'callers', 'call-without-a-timeout/act', TWO_ROUTES],
   ['token', 'token with status 200', 'one-time-token-used-twice/act', {}],
   ['webhook', 'late row', 'early-webhook/act', {}],
+  ['burst', 'unlimited', 'more-connections-than-the-server-allows/act', {}],
 ])('the kind %s tells the service %s from its fix: case %#', async (kind, SERVICE, id, more: { env?: object }) => {
   expect((await search(kind, { ...more.env, SERVICE, BUG: '1' }, more)).findings[0]).toMatchObject({ id, level: 'error' });
   const { findings, tried } = await search(kind, { ...more.env, SERVICE }, more);

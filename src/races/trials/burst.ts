@@ -9,13 +9,15 @@ import { sleep } from '../service/waiting.js';
 import { isMultiplexed, isToStore } from '../stores/lookup.js';
 import { type Sent, TRIAL_FIELDS } from '../trial.js';
 import { diagnoseKnown, type KnownProblem, NO_BASELINES, oneOfEachHandler, sending, withoutBaselines } from './known-problem.js';
-import { levelOf, type PlannedTrial } from './planned-trial.js';
+import { levelOf, type PlannedTrial, type Planning } from './planned-trial.js';
 import type { TrialKind } from './trial-kind.js';
 
 /**
  * Pools have 10 connections by default, and PostgreSQL allows 100. Each copy of a long request takes much time, unless it comes to a standstill.
  */
 const COPIES = { short: 64, long: 24, withOneConnection: 12, largest: 80 };
+/** More than PostgreSQL and MySQL allow by default. */
+const BEYOND_SERVER = { copies: 160, connections: 100 };
 const SHORT_REQUEST_MESSAGES = 12;
 /** A timeout of the pool may end a standstill after a second. Without one, it outlasts the client. */
 const STANDSTILL_MS = { timedOut: 900, lasting: 60_000 };
@@ -62,6 +64,16 @@ const SHARED: KnownProblem = {
     'Take one connection with pool.connect(), and send BEGIN, every statement and COMMIT or ROLLBACK through it. pool.query() may use another connection each time.',
 };
 
+const UNLIMITED: KnownProblem = {
+  level: 'error',
+  kind: 'more connections than the server allows',
+  says: 'each opened a connection, until the server rejected further ones',
+  label,
+  scope: 'service',
+  remedy:
+    "Use one pool, and limit it so that all instances together stay below the server's max_connections. Requests then wait for a connection.",
+};
+
 const standstill = (idle: number): KnownProblem => ({
   level: 'error',
   kind: 'exhausted pool',
@@ -88,6 +100,15 @@ function burstOf(profile: Profile): readonly PlannedTrial<Burst>[] {
   const withSeveral = isShort ? COPIES.short : COPIES.long;
   const copies = usesSeveral ? withSeveral : withOne;
   return [{ trial: { kind: 'burst', ...sending(profile), copies, usesSeveral, aloneMs: Math.ceil(durationMs) }, profiles: [profile] }];
+}
+
+/** Any request shows whether the number of connections has a limit. */
+function plan({ profiles }: Planning): readonly PlannedTrial<Burst>[] {
+  const bursts = oneOfEachHandler(profiles).flatMap(burstOf);
+  const plain = profiles.find(({ result }) => result.messages.some(isPooled) && !result.messages.some(({ isNested }) => isNested));
+  if (bursts.length > 0 || plain === undefined) return bursts;
+  const aloneMs = Math.ceil(plain.result.durationMs);
+  return [{ trial: { kind: 'burst', ...sending(plain), copies: COPIES.withOneConnection, aloneMs }, profiles: [plain] }];
 }
 
 async function longestSilence(tap: Tap, all: readonly Started[]): Promise<Silence> {
@@ -145,12 +166,16 @@ export const burstKind: TrialKind<Burst> = {
   option: 'burst',
   schema: BURST,
   isRace: true,
-  rounds: [{ rank: 41, plan: ({ profiles }) => oneOfEachHandler(profiles).flatMap(burstOf) }],
+  rounds: [{ rank: 41, plan }],
   play,
   baselines: () => NO_BASELINES,
 
   assess(trial, outcome: Crowd) {
     if (outcome.sharesTransactions) return withoutBaselines(SHARED, outcome);
+    if (trial.copies === BEYOND_SERVER.copies) {
+      const isOverLimit = outcome.connections >= BEYOND_SERVER.connections && outcome.results.some(isFailure);
+      return withoutBaselines(isOverLimit ? UNLIMITED : undefined, outcome);
+    }
     const isExhausted = hasStandstill(trial, outcome) || hasLeaked(trial, outcome);
     return withoutBaselines(isExhausted ? standstill(outcome.silence.idle) : undefined, outcome);
   },
@@ -160,8 +185,8 @@ export const burstKind: TrialKind<Burst> = {
     const { planned, observation } = attempt;
     const { trial } = planned;
     const connections = (observation as Crowd | undefined)?.connections ?? 0;
-    if (levelOf(attempt) !== undefined || connections < trial.copies || trial.copies === COPIES.largest) return [attempt];
-    const larger: Burst = { ...trial, copies: COPIES.largest };
+    if (levelOf(attempt) !== undefined || connections < trial.copies || trial.copies === BEYOND_SERVER.copies) return [attempt];
+    const larger: Burst = { ...trial, copies: trial.copies === COPIES.largest ? BEYOND_SERVER.copies : COPIES.largest };
     return search.run({ ...planned, trial: larger });
   },
 
