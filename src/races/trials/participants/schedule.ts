@@ -49,10 +49,24 @@ export const referenceOf = (trial: Schedule): Schedule => ({ ...trial, holds: tr
 
 export const afterRecovery = (trial: Schedule): Schedule => ({ ...trial, recoveryMs: RECOVERY_MS });
 
+/**
+ * A worker in the app may begin before the response. Its steps are those on another connection, after the request has queued a job in a transaction
+ * that is still open.
+ */
+function earlyJobSteps({ touches }: Profile, rules: Rules): readonly Message[] {
+  const queues = ({ commits, writes }: Message): boolean => commits && rules.polled?.some((source) => writes.has(source)) === true;
+  return touches.filter((step, at) => {
+    const earlier = touches.slice(0, at);
+    const edge = earlier.findLast(({ transaction }) => transaction !== undefined);
+    const isBeside = edge?.transaction === 'begin' && (edge.session ?? edge.connection) !== (step.session ?? step.connection);
+    return step.isStep && isBeside && step.protocol === edge.protocol && earlier.slice(earlier.indexOf(edge)).some(queues);
+  });
+}
+
 /** An early webhook has a kind of its own. */
 export function schedulesOf(profile: Profile, rules: Rules, habits: Habits): readonly Schedule[] {
   if (profile.causesWebhooks) return [];
-  const background = jobOf(profile, rules);
+  const background = [...earlyJobSteps(profile, rules), ...jobOf(profile, rules)];
   const own = profile.touches.filter((one) => one.isStep && isToStore(one) && !background.includes(one) && !isBookkeeping(one, rules));
 
   const trials = own.flatMap((step): readonly Schedule[] => {
@@ -131,6 +145,6 @@ export const scheduleKind: TrialKind<Schedule> = {
 
   describe({ trial: { sent, holds, against, isOfJob } }) {
     const other = isOfJob ? 'the background work that it had started' : 'another branch of the same request';
-    return `${sent[0]?.name} was sent alone, and held before ${quoted(holds.signature)}. Meanwhile ${other} ran ${quoted(against.signature)}`;
+    return `${sent[0]?.name} was sent alone, and held before ${quoted(holds.signature)}. Meanwhile ${other} went on, which uses the same data in ${quoted(against.signature)}`;
   },
 };
