@@ -286,3 +286,14 @@ test.each([
   const file = written('no-value.edn', ...['invoke', 'ok'].map((type) => `{:process 0 :type :${type} :f ${operation}}`));
   expect(checkHistory(file, '--model', model).code).toBe(code);
 });
+
+test('a weak model lists what was lost and what was duplicated', () => {
+  const operation = (f: string, value: number): string[] => ['invoke', 'ok'].map((type) => JSON.stringify({ type, process: 0, f, value }));
+  const twice = [...operation('enqueue', 1), ...operation('dequeue', 1), ...operation('dequeue', 1)];
+  const good = checkHistory(written('twice.json', ...twice), '--model', 'total-queue', '--json');
+  expect(good.code).toBe(0);
+  expect(JSON.parse(good.stdout)).toMatchObject({ verdict: 'valid', violations: [], allowed: [{ kind: 'duplicated', value: 1 }] });
+  const bad = checkHistory(written('lost.json', ...twice, ...operation('enqueue', 2)), '--model', 'total-queue');
+  expect(bad.code).toBe(1);
+  expect(bad.stdout).toContain('  1 lost:\n    2 was acknowledged, and never delivered (line 7)\n  1 duplicated, which is allowed:');
+});

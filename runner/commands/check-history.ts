@@ -1,4 +1,4 @@
-/** `check-history`: checks whether a history that another tool recorded is linearizable. */
+/** `check-history`: checks whether a history that another tool recorded is linearizable, or keeps a weaker guarantee. */
 import type { InferredOptionTypes } from 'yargs';
 import type { Invocation } from '../../src/checkers/histories/history.js';
 import { areTransactions, HISTORY_MODELS, type HistoryModelName } from '../../src/checkers/histories/history-models.js';
@@ -6,6 +6,7 @@ import { checkTransactionHistory } from '../../src/checkers/histories/transactio
 import type { Json } from '../../src/checkers/linearizability/value-text.js';
 import type { TransactionsBounds } from '../../src/checkers/transactions/check-transactions.js';
 import { CONSISTENCY_DEFAULT, CONSISTENCY_MODELS } from '../../src/checkers/transactions/transaction.js';
+import { isWeak } from '../../src/checkers/weak/check-weak.js';
 import { jsonDocument } from '../../reports/json-document.js';
 import { historyPage } from '../../reports/page/history-page.js';
 import { EXIT } from '../../src/core/run.js';
@@ -18,6 +19,7 @@ import { readHistory } from '../histories/history-file.js';
 import { type HistoryReport, uncheckedReport, whyUnchecked } from '../histories/history-report.js';
 import { sourcesOf } from '../histories/history-sources.js';
 import { orderReport } from '../histories/order-report.js';
+import { weakReport } from '../histories/weak-report.js';
 import { printJson, printText } from '../output/print.js';
 import { pageAssets } from '../pages/failure-file.js';
 import { HTML_FLAG, JSON_FLAG, once, oneOf, pageText, wholeNumber } from './flags.js';
@@ -80,9 +82,12 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
   if (asked !== undefined && !areTransactions(name, invocations)) {
     throw new UsageError(`--consistency is for transactions, and ${title} has none for the model ${name}; leave the flag out`);
   }
-  const checked = areTransactions(name, invocations)
-    ? transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first })
-    : orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
+  const input = { file: title, invocations, ...first };
+  let checked: HistoryReport;
+  if (isWeak(name, input)) checked = weakReport(name, input, notes);
+  else if (areTransactions(name, invocations)) {
+    checked = transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first });
+  } else checked = orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
   const unchecked = checked.verdict === 'yes' ? whyUnchecked(name, invocations) : undefined;
   const report = unchecked === undefined ? checked : uncheckedReport(title, checked, notes, unchecked);
   if (html !== undefined) await writeResult(html, 'page', historyPage(report.page, await pageAssets()));

@@ -50,7 +50,7 @@ export type {
   SimulationOptions,
   SimulationProgram,
 } from '../../src/simulation/sim.js';
-export { RequestError } from '../../src/simulation/sim.js';
+export { OperationFailed, RequestError } from '../../src/simulation/sim.js';
 export { check } from './check.js';
 export type { CheckOptions } from '../testing/check.js';
 export { checkRaces } from './check-races.js';

@@ -3,6 +3,8 @@ import { areTransactions, checkHistory, type HistoryModelName } from '../checker
 import { anomalySentences, anomalyTitle, checkTransactionHistory } from '../checkers/histories/transaction-history.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
 import { type HistoryEvent, type Invocation, invocationText } from '../checkers/histories/history.js';
+import { checkWeak, findingsText, isWeak, type WeakResult } from '../checkers/weak/check-weak.js';
+import { evidenceOf, hasSucceeded } from '../checkers/weak/weak-checker.js';
 import type { HistoryEvidence } from '../core/run.js';
 import type { JsonValue, OperationHistory } from './sim.js';
 
@@ -25,6 +27,14 @@ function copyOf(value: JsonValue): JsonValue {
   if (Array.isArray(value)) return value.map(copyOf);
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
   return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, copyOf(field)]));
+}
+
+/** By name, since a program may have its own copy of this package. */
+export const isDefiniteFailure = (error: unknown): boolean => (error as Partial<Error> | undefined)?.name === 'OperationFailed';
+
+export function weakViolation(check: string, { statement, violations }: Pick<WeakResult, 'statement' | 'violations'>): HistoryViolation | undefined {
+  const [worst] = violations;
+  return worst && { check, expected: statement, seen: findingsText(violations), evidence: evidenceOf(worst) };
 }
 
 export class RecordedHistory implements OperationHistory {
@@ -51,26 +61,51 @@ export class RecordedHistory implements OperationHistory {
     const call = event('invoke', value);
     const invocation: Open = { call, answer: undefined, callAt: call.line, answerAt: undefined };
     this.#invocations.push(invocation);
-    const result = await work();
-    // An operation that rejects stays open: it may have taken effect, or still do so.
-    invocation.answer = event('ok', result ?? null);
-    invocation.answerAt = invocation.answer.line;
-    return result;
+    const end = (type: 'ok' | 'fail', result: JsonValue): void => {
+      invocation.answer = event(type, result);
+      invocation.answerAt = invocation.answer.line;
+    };
+    try {
+      const result = await work();
+      end('ok', result ?? null);
+      return result;
+    } catch (error) {
+      // After any other error the operation stays open: it may have taken effect, or still do so.
+      if (isDefiniteFailure(error)) end('fail', value);
+      throw error;
+    }
+  }
+
+  get invocations(): readonly Invocation[] {
+    return this.#invocations;
   }
 
   /** Every model allows a history without a result. Faults can cause one, and so can a client that never works. */
   get hasResult(): boolean {
-    return this.#invocations.some(({ answer }) => answer !== undefined);
+    return this.#invocations.some(hasSucceeded);
   }
 
   /** What it is checked for. */
   get check(): string {
+    if (isWeak(this.#model, this)) return this.#model;
     return areTransactions(this.#model, this.#invocations) ? this.#consistency : 'linearizability';
+  }
+
+  /** Why a weak checker has had too little to check. */
+  get whyUndecided(): string | undefined {
+    return this.#weakResult()?.whyUndecided;
+  }
+
+  #weakResult(): WeakResult | undefined {
+    const model = this.#model;
+    return isWeak(model, this) ? checkWeak(model, { file: `the history of a ${model}`, invocations: this.#invocations }) : undefined;
   }
 
   /** Why the operations fit no order; undefined when they fit one, and 'unknown' when the search reached its bound. */
   violation(): HistoryViolation | 'unknown' | undefined {
     const name = `the history of a ${this.#model}`;
+    const weak = this.#weakResult();
+    if (weak !== undefined) return weakViolation(this.check, weak);
     if (areTransactions(this.#model, this.#invocations)) return this.#anomaly(name);
     const checked = checkHistory(this.#model, name, this.#invocations, STEPS_MAX);
     const { result } = checked;

@@ -49,6 +49,11 @@ const EMPTY_HISTORY: Caveat = {
   text: 'No operation of a history succeeded, so it checked nothing. If that is so in every run, find out why the clients fail.',
 };
 
+const undecidedHistory = (check: string, why: string): Caveat => ({
+  id: `never-checked/${check}`,
+  text: `The history of a ${check} checked too little: ${why}. End the simulation with a read that succeeds.`,
+});
+
 function notReady(error: unknown): NotReadyError {
   if (error instanceof NotReadyError) return error;
   throw error;
@@ -191,8 +196,10 @@ export class Checks {
     this.step();
     for (const history of this.#histories) {
       if (!history.hasResult) this.#stage.caveat(EMPTY_HISTORY);
+      const { whyUndecided } = history;
+      if (history.hasResult && whyUndecided !== undefined) this.#stage.caveat(undecidedHistory(history.check, whyUndecided));
       const violation = history.violation();
-      this.#stage.held?.(history.check, history.hasResult && violation === undefined ? 1 : 0);
+      this.#stage.held?.(history.check, history.hasResult && whyUndecided === undefined && violation === undefined ? 1 : 0);
       if (violation === undefined || this.#failed) continue;
       if (violation === 'unknown') this.#emit({ type: 'history.undecided' });
       else this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);

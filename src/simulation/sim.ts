@@ -95,7 +95,8 @@ export interface Sim {
     options: { readonly withinMs: number },
   ): Promise<void>;
   /**
-   * Records operations, and fails the simulation at its end unless they are linearizable. The models are those of 'kelpie-dst
+   * Records operations, and fails the simulation at its end unless they are linearizable, or keep a weaker guarantee such as
+   * `total-queue`. The models are those of 'kelpie-dst
    * check-history'. With `list-append` and `rw-register`, values may be transactions, such as `[['append', 'x', 1], ['r', 'y', null]]`;
    * these are checked for the anomalies that `consistency` forbids.
    */
@@ -124,7 +125,8 @@ export interface HistoryOptions {
 export interface OperationHistory {
   /**
    * Runs an operation of a client and records it. `f` and `value` are its name and input in the model, as in `operation('ann', 'write', 3,
-   * ...)`; what `work` resolves to is the result. When `work` rejects, the operation counts as one that may have taken effect.
+   * ...)`; what `work` resolves to is the result. When `work` rejects with `OperationFailed`, the operation must have had no effect.
+   * After any other error its outcome is unknown: it may have taken effect, or do so later.
    */
   operation<T extends JsonValue | void>(client: string, f: string, value: JsonValue, work: () => Promise<T>): Promise<T>;
 }
@@ -173,6 +175,15 @@ export class RequestError extends Error {
   ) {
     super(message);
   }
+}
+
+/**
+ * Thrown by an operation of a history or a workload that has certainly had no effect, and never will. A timeout is no such case.
+ * @example
+ * if (response.status === 409) throw new OperationFailed('the transaction was aborted');
+ */
+export class OperationFailed extends Error {
+  override readonly name = 'OperationFailed';
 }
 
 /** Without faults a late message takes up to about a second, and a request may cause others: it must not time out. */

@@ -2,6 +2,7 @@
 import { checkLinearizability, isLinearizable } from '../linearizability/checker.js';
 import type { HistoryOperation, SequentialModel } from '../linearizability/sequential-model.js';
 import { type Json, valueText } from '../linearizability/value-text.js';
+import { WEAK_MODELS, type WeakModelName } from '../weak/check-weak.js';
 import { firstValues } from './first-values.js';
 import { type Checked, type HistoryEvent, type Invocation, invocationText, misread } from './history.js';
 import { historyEvidence } from './history-evidence.js';
@@ -40,15 +41,14 @@ const JEPSEN_NAMES = {
   bank: 'ledger',
   'set-full': 'set',
   queue: 'unordered-queue',
-  'total-queue': 'unordered-queue',
   'rw-register': 'register',
   'multi-register': 'register',
   'long-fork': 'register',
 } as const;
 
 type ModelName = keyof typeof checks;
-export type HistoryModelName = ModelName | keyof typeof JEPSEN_NAMES;
-export const HISTORY_MODELS = [...Object.keys(checks), ...Object.keys(JEPSEN_NAMES)] as readonly HistoryModelName[];
+export type HistoryModelName = ModelName | keyof typeof JEPSEN_NAMES | WeakModelName;
+export const HISTORY_MODELS = [...new Set([...Object.keys(checks), ...Object.keys(JEPSEN_NAMES), ...WEAK_MODELS])] as readonly HistoryModelName[];
 
 /** Models whose histories may also have transactions. */
 const TRANSACTIONAL: readonly HistoryModelName[] = ['list-append', 'register', 'rw-register', 'multi-register', 'long-fork'];
@@ -88,8 +88,11 @@ export function checkHistory(
 export const divideHistory = (model: HistoryModelName, file: string, invocations: readonly Invocation[], shares: number): DividedHistory =>
   checks[nameOf(model)].divide(file, invocations, shares);
 
-const nameOf = (model: HistoryModelName): ModelName =>
-  model in JEPSEN_NAMES ? JEPSEN_NAMES[model as keyof typeof JEPSEN_NAMES] : (model as ModelName);
+function nameOf(model: HistoryModelName): ModelName {
+  if (model in JEPSEN_NAMES) return JEPSEN_NAMES[model as keyof typeof JEPSEN_NAMES];
+  if (model in checks) return model as ModelName;
+  throw new RangeError(`${model} is no model of linearizability; check it with checkWeak`);
+}
 
 /** Steps within which a history of this length is decided, unless it is a hard one. */
 export const ordinarySteps = (operations: number): number => 100_000 + 16 * operations;

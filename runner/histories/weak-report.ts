@@ -1,0 +1,73 @@
+/** Says what a weak checker has found: as text, as JSON and for a page. */
+import { counted, printable } from '../../reports/text.js';
+import type { HistoryEvent, Invocation } from '../../src/checkers/histories/history.js';
+import { documentValue } from '../../src/checkers/linearizability/value-text.js';
+import { checkWeak, type WeakModelName } from '../../src/checkers/weak/check-weak.js';
+import { byValue, evidenceOf, type Finding, hasFailed, hasSucceeded, type WeakInput } from '../../src/checkers/weak/weak-checker.js';
+import { type HistoryReport, shortTitle } from './history-report.js';
+
+/** Findings of each kind, and operations of each finding, that the text shows; --json has all of them. */
+const SHOWN_MAX = 5;
+
+const VERDICTS = { yes: 'valid', no: 'not valid', unknown: 'unknown' } as const;
+
+const placeOf = ({ file, line }: HistoryEvent): string => `line ${line}${file === undefined ? '' : ` of ${file}`}`;
+
+function linesOf(findings: readonly Finding[], remark: string): readonly string[] {
+  return [...byValue(findings, ({ kind }) => kind).values()].flatMap((own) => [
+    `${own.length} ${own[0].kind}${remark}:`,
+    ...own.slice(0, SHOWN_MAX).map(({ text, invocations }) => {
+      const places = invocations.slice(-SHOWN_MAX).map(({ call }) => placeOf(call));
+      return `  ${text} (${places.join(', ')})`;
+    }),
+    ...(own.length > SHOWN_MAX ? [`  and ${own.length - SHOWN_MAX} more`] : []),
+  ]);
+}
+
+const findingDocument = ({ kind, value, text, invocations }: Finding): object => ({
+  kind,
+  value: documentValue(value),
+  text,
+  operations: invocations.map(({ call: { file, line } }) => ({ ...(file === undefined ? {} : { file }), line })),
+});
+
+function outcomesOf(invocations: readonly Invocation[]): Readonly<Record<'ok' | 'failed' | 'unknown', number>> {
+  const [ok, failed] = [invocations.filter(hasSucceeded).length, invocations.filter(hasFailed).length];
+  return { ok, failed, unknown: invocations.length - ok - failed };
+}
+
+/** @param fileNotes sentences about the files. */
+export function weakReport(model: WeakModelName, input: WeakInput, fileNotes: readonly string[]): HistoryReport {
+  const { verdict, statement, violations, allowed, whyUndecided } = checkWeak(model, input);
+  const outcomes = outcomesOf(input.invocations);
+  const notes = [...fileNotes, ...(whyUndecided === undefined ? [] : [`Too little was checked: ${whyUndecided}. End the test with a read.`])];
+  const counts = `${counted(input.invocations.length, 'operation')}: ${outcomes.ok} ok, ${outcomes.failed} failed, ${outcomes.unknown} unknown`;
+  const lines = [
+    `${input.file}: ${VERDICTS[verdict]} as ${model} (${counts})`,
+    ...notes,
+    ...(verdict === 'no' ? [`Expected: ${statement}.`] : []),
+    ...linesOf(violations, ''),
+    ...linesOf(allowed, ', which is allowed'),
+  ];
+  const [worst] = violations;
+  return {
+    verdict,
+    document: {
+      verdict: VERDICTS[verdict],
+      operations: outcomes.ok + outcomes.unknown,
+      steps: 0,
+      outcomes,
+      violations: violations.map(findingDocument),
+      allowed: allowed.map(findingDocument),
+      ...(notes.length === 0 ? {} : { notes }),
+      ...(whyUndecided === undefined ? {} : { reason: whyUndecided }),
+    },
+    text: `${lines.map(printable).join('\n  ')}\n`,
+    page: {
+      verdict: whyUndecided === undefined ? `${VERDICTS[verdict]} as ${model}` : `not decided: ${whyUndecided}`,
+      isValid: verdict === 'yes',
+      about: [`${shortTitle(input.file)} has ${counts}.`, ...notes].join(' '),
+      ...(worst === undefined ? {} : { evidence: evidenceOf(worst) }),
+    },
+  };
+}
