@@ -1,12 +1,12 @@
-import { simulation } from 'kelpie-dst';
+import { workload } from 'kelpie-dst';
 import { type Entry, propose, Raft } from './raft.js';
 
 const SERVERS = ['n1', 'n2', 'n3'];
-const COMMANDS = [1, 2, 3, 4, 5];
 
 const text = ({ term, command }: Entry): string => `${command === null ? 'nothing' : `command ${Number(command)}`} of term ${term}`;
 
-export default simulation('raft servers agree on one log', { faults: 'swarm' }, async (sim) => {
+// A server crashes when its disk fails.
+export default workload('raft servers agree on one log', { guarantee: 'broadcast', mayCrash: true }, (sim) => {
   /** The running process of each server. */
   const rafts = new Map<string, Raft>();
   for (const name of SERVERS) {
@@ -36,19 +36,17 @@ export default simulation('raft servers agree on one log', { faults: 'swarm' }, 
     return true;
   });
 
-  await sim.host('client', async (host) => {
-    for (const command of COMMANDS) {
-      while (!(await propose(host, host.random.pick(SERVERS), command))) await host.sleep(100);
-    }
-  }).finished;
-  sim.sometimes('a leader is replaced', leaders.size > 1);
-
-  const missing = () =>
-    [...rafts].flatMap(([name, { log, committed }]) => {
-      const commands = log.slice(0, committed + 1).map(({ command }) => command);
-      return COMMANDS.filter((command) => !commands.includes(command)).map((command) => `${name} has not committed command ${command}`);
-    });
-  await sim.eventually('every server commits every acknowledged command', () => missing().length === 0 || missing().join(', '), {
-    withinMs: 20_000,
-  });
+  return {
+    nodes: SERVERS,
+    async broadcast(command, { host, node }) {
+      // Only the leader accepts a command. Its rejection is no definite failure, since it may have been the leader before.
+      if (!(await propose(host, node, command))) throw new Error('not committed');
+      sim.sometimes('a leader is replaced', leaders.size > 1);
+    },
+    async read({ node }) {
+      const { log = [], committed = 0 } = rafts.get(node) ?? {};
+      // The network may repeat a request, and this Raft has no sessions to notice that.
+      return new Set(log.slice(0, committed + 1).flatMap(({ command }) => (command === null ? [] : [Number(command)])));
+    },
+  };
 });

@@ -82,6 +82,7 @@ export class Selection {
     this.#weigh([observation], WEIGHT.observation);
     for (const hit of this.hits) this.#weighHit(hit);
     this.#weigh(this.needless, WEIGHT.error);
+    this.#weighNamed(violation?.seen ?? '');
     this.#weighRaces();
     this.#weighData();
     this.#weighTrouble();
@@ -222,6 +223,14 @@ export class Selection {
       ).slice(0, LATEST_MAX),
       weight - 1,
     );
+  }
+
+  /** The first writes of what the failure names, such as a lost value. */
+  #weighNamed(message: string): void {
+    const words = wordsOf(message);
+    const isNamed = ({ event: { meaning } }: Happening): boolean =>
+      meaning?.subject !== undefined && meaning.traits.includes('changes-subject') && words.has(meaning.subject);
+    this.#weigh(this.#all.filter(isNamed).slice(0, LATEST_MAX), WEIGHT.progress);
   }
 
   /** The races of the story: the first often breaks something, and the last is nearest to the failure. */

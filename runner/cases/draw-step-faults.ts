@@ -1,6 +1,6 @@
 /** Which seeds of a simulation place their faults at steps instead of at times, and how long their chaos phase is. */
 import { drawRareSteps, rareSteps } from '../../faults/crash/rare-steps.js';
-import { actionOfFault } from '../../faults/step-actions.js';
+import { actionOfFault, faultOfAction, STEP_ACTIONS } from '../../faults/step-actions.js';
 import type { Micros, Random } from '../../src/core/ports.js';
 import type { Case, FaultDraw, Profile } from '../../src/core/run.js';
 import type { Budget } from '../../src/core/seams.js';
@@ -12,6 +12,10 @@ const RECOVERY_MICROS: Micros = 10_000_000;
 const RECOVERIES_MAX = 12;
 /** In these of ten seeds, faults come at steps. The others find what needs a bad network, disk or clock. */
 const SEEDS_OF_TEN = 7;
+
+/** The actions whose faults the scenario has not left out. */
+const keptActions = (faults: DrawOptions['faults']) =>
+  STEP_ACTIONS.filter((action) => faults.some(({ id }) => id === faultOfAction('', { action, durationMicros: 0 }).id));
 
 /**
  * The faults and the chaos phase of a seed. A list of faults that names a kill, a pause or an isolation gets just these at steps too.
@@ -34,7 +38,9 @@ export function withStepFaults(
   const actions = isNamed ? undefined : only?.flatMap((one) => actionOfFault(one) ?? []);
   const isWanted = actions === undefined ? profile === 'swarm' || profile === 'beyond-budget' : actions.length > 0;
   if (!isNamed && !(isWanted && budget.steps?.all !== 0 && random.fork('in').chance(SEEDS_OF_TEN, 10))) return unchanged();
-  const params = drawRareSteps(random.fork(id), budget, actions);
+  const allowed = actions ?? (scenario.withoutFaults === undefined ? undefined : keptActions(faults));
+  if (allowed?.length === 0) return unchanged();
+  const params = drawRareSteps(random.fork(id), budget, allowed);
   // Outages outlast timeouts however short the workload is. The phase still ends with the workload.
   const chaosMicros =
     givenMicros ?? budget.chaosMicros + 2 * params.longestMicros + Math.min(params.hitsMax, RECOVERIES_MAX) * RECOVERY_MICROS;

@@ -87,7 +87,8 @@ async function check({ files, model, consistency: asked, initial, steps, html, j
   if (isWeak(name, input)) checked = weakReport(name, input, notes);
   else if (areTransactions(name, invocations)) {
     checked = transactionReport(name, title, invocations, notes, { stepsMax, consistency, initial: null, ...first });
-  } else checked = orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
+  } else
+    checked = orderReport(title, await checkInThreads(name, title, invocations, { stepsMax, isFromFile: true, ...first }), notes, stepsMax);
   const unchecked = checked.verdict === 'yes' ? whyUnchecked(name, invocations) : undefined;
   const report = unchecked === undefined ? checked : uncheckedReport(title, checked, notes, unchecked);
   if (html !== undefined) await writeResult(html, 'page', historyPage(report.page, await pageAssets()));

@@ -16,6 +16,7 @@ export type {
   GoalPredicate,
   KnobRange,
   OperationKind,
+  PhaseControl,
   RunnableScenario,
   Scenario,
   Stage,
@@ -70,7 +71,16 @@ export { mysql, type MysqlMethods, type MysqlOptions } from '../../src/servers/m
 export { postgres, type PostgresMethods, type PostgresOptions } from '../../src/servers/postgres/server.js';
 export type { RedisMethods, RedisValue } from '../../src/servers/redis/handle.js';
 export { redis, type RedisOptions } from '../../src/servers/redis/server.js';
-export { simulation } from '../../src/node/simulation.js';
+export { simulation, workload } from '../../src/node/simulation.js';
+export type {
+  GuaranteeName,
+  TransactionStep,
+  WorkloadClient,
+  WorkloadOperations,
+  WorkloadOptions,
+  WorkloadSetUp,
+  WorkloadSystem,
+} from '../../src/simulation/workloads/workload-types.js';
 export type { Simulation } from '../../src/simulation/simulation.js';
 export type { ProgramOptions } from '../../src/core/environment.js';
 export type { Simulated, SimulateOptions } from '../../src/sim/simulate-options.js';

@@ -40,7 +40,10 @@ function outcomesOf(invocations: readonly Invocation[]): Readonly<Record<'ok' | 
 export function weakReport(model: WeakModelName, input: WeakInput, fileNotes: readonly string[]): HistoryReport {
   const { verdict, statement, violations, allowed, whyUndecided } = checkWeak(model, input);
   const outcomes = outcomesOf(input.invocations);
-  const notes = [...fileNotes, ...(whyUndecided === undefined ? [] : [`Too little was checked: ${whyUndecided}. End the test with a read.`])];
+  const notes = [
+    ...fileNotes,
+    ...(whyUndecided === undefined ? [] : [`Too little was checked: ${whyUndecided}. End the test with a read.`]),
+  ];
   const counts = `${counted(input.invocations.length, 'operation')}: ${outcomes.ok} ok, ${outcomes.failed} failed, ${outcomes.unknown} unknown`;
   const lines = [
     `${input.file}: ${VERDICTS[verdict]} as ${model} (${counts})`,

@@ -1,6 +1,8 @@
-/** `simulation()` with Node's network in its hosts. */
+/** `simulation()` and `workload()` with Node's network in their hosts. */
 import type { SimulationOptions, SimulationProgram } from '../simulation/sim.js';
 import { type Simulation, simulation as withoutNode } from '../simulation/simulation.js';
+import { workload as workloadWithoutNode } from '../simulation/workloads/workload.js';
+import type { GuaranteeName, WorkloadOptions, WorkloadSetUp } from '../simulation/workloads/workload-types.js';
 import { nodeEnvironment } from './environment.js';
 import { fileOfCaller } from './loader/entry-file.js';
 import { checkNode } from './probes.js';
@@ -20,7 +22,30 @@ export function simulation(name: string, options: SimulationOptions, program: Si
 export function simulation(name: string, first: SimulationOptions | SimulationProgram, second?: SimulationProgram): Simulation {
   checkNode();
   const made = second === undefined ? withoutNode(name, first as SimulationProgram) : withoutNode(name, first as SimulationOptions, second);
-  const declaredIn = fileOfCaller(simulation);
+  return onNode(made, fileOfCaller(simulation));
+}
+
+/**
+ * A simulation that tests a guarantee, such as a linearizable register or a queue that loses nothing. The function starts the hosts and returns the
+ * operations. Clients, generated values, faults, the history and the final checks are provided. Throws UsageError for a wrong option.
+ * @example
+ * export default workload('no member is lost', { guarantee: 'set' }, (sim) => {
+ *   sim.host('store', './store.js', { restart: 'always' });
+ *   return {
+ *     nodes: ['store'],
+ *     async add(value, { node, signal }) {
+ *       if (!(await fetch(`http://${node}:3000/${value}`, { method: 'PUT', signal })).ok) throw new Error('not stored');
+ *     },
+ *     read: async ({ node, signal }) => (await fetch(`http://${node}:3000`, { signal })).json() as Promise<number[]>,
+ *   };
+ * });
+ */
+export function workload<Name extends GuaranteeName>(name: string, options: WorkloadOptions<Name>, setUp: WorkloadSetUp<Name>): Simulation {
+  checkNode();
+  return onNode(workloadWithoutNode(name, options, setUp), fileOfCaller(workload));
+}
+
+function onNode(made: Simulation, declaredIn: string | undefined): Simulation {
   // Assigned, because a copy would lose what the first run finds out.
   return Object.assign(noteDeclared(made, declaredIn), { environment: nodeEnvironment }, declaredIn === undefined ? {} : { declaredIn });
 }

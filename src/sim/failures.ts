@@ -21,7 +21,7 @@ export interface FailuresOptions {
   readonly kernel: Kernel;
   readonly hosts: HostControl;
   readonly plan: FaultPlan;
-  readonly scenario: Pick<Scenario, 'strict' | 'judgesRestarts'>;
+  readonly scenario: Pick<Scenario, 'strict' | 'judgesRestarts' | 'failsOnCrash'>;
   readonly ledger: Ledger | undefined;
   readonly machines: ReadonlyMap<NodeId, Machine>;
   readonly caveat: (caveat: Caveat) => void;
@@ -151,8 +151,9 @@ export class Failures {
   #reportUncaught({ node }: Process, error: string, whole = error): boolean {
     const { scenario, caveat, failRun } = this.#options;
     if (scenario.judgesRestarts === true) return true;
-    if (isOn(scenario.strict)) {
-      failRun(`${node} crashed: ${whole}`);
+    if (isOn(scenario.strict) || scenario.failsOnCrash === true) {
+      const remedy = isOn(scenario.strict) ? '' : "\nIf its program is meant to crash and restart, set the option 'mayCrash'.";
+      failRun(`${node} crashed: ${whole}${remedy}`);
       return false;
     }
     const named = this.#uncaught.caveatOf(node, error);

@@ -4,7 +4,7 @@
 import type { GoalPredicate, RunnableScenario, Stage } from '../core/scenario.js';
 import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
 import { ServersOfRun } from '../core/real-servers.js';
-import type { Case, Caveat, Run, Verdict } from '../core/run.js';
+import type { Case, Caveat, Operation, Run, Verdict } from '../core/run.js';
 import { toEach, type TraceEvent, type TraceListener } from '../core/trace.js';
 import { Audit } from './audit/audit.js';
 import { SimCalendar } from './calendar.js';
@@ -22,7 +22,7 @@ import { InvariantChecker, messageMicrosOf } from './invariant-checker.js';
 import { type Ending, Kernel } from './kernel.js';
 import { Machine, type MachineOptions } from './machine.js';
 import { Network } from './network.js';
-import { CONVERGENCE_TICK_MICROS, OBSERVER, type Phase, UNFINISHED } from './phases.js';
+import { CONVERGENCE_TICK_MICROS, OBSERVER, type Phase, phaseControl, UNFINISHED, verdictOfEnding } from './phases.js';
 import { randomOf, redrawnRandomOf } from './random.js';
 import { Recording } from './recording.js';
 import { RejectionCatcher } from './rejections.js';
@@ -163,6 +163,9 @@ export class Simulation<Parts> {
       parts: options.parts ?? scenario.parts,
       hosts: this.#hosts,
       calendar: this.#calendar,
+      ...(scenario.leadsPhases === true && {
+        phases: phaseControl(this.#kernel, { chaos: () => this.#chaos(), heal: () => this.#heal() }),
+      }),
       quietSinceMicros: () => this.#plan.quietSinceMicros,
       caveat: (caveat) => void this.#caveats.set(caveat.id, caveat),
       held: (name, times) => this.#invariants.held(name, times),
@@ -266,7 +269,8 @@ export class Simulation<Parts> {
     for (const machine of this.#servers) machine.boot('start');
     const { setUp } = this.#scenario;
     const begin = (): void => void this.#kernel.after(0, undefined, 'chaos', () => this.#chaos());
-    if (setUp === undefined) begin();
+    if (this.#scenario.leadsPhases === true) this.#startClient(1, this.#case.workload.operations);
+    else if (setUp === undefined) begin();
     else this.#asClient(OBSERVER, 'set up', (platform) => setUp.call(this.#scenario, platform, this.#stage), begin);
     this.#calendar.limit(this.#scenario.convergenceMicros, 'setup bound', () => {
       if (this.#phase === 'setup') this.#endPending(['set-up has not completed']);
@@ -295,29 +299,30 @@ export class Simulation<Parts> {
       this.#budget.clients,
     );
     const { clients, operations } = this.#case.workload;
-    for (let client = 1; client <= clients; client++) {
-      const node = this.#scenario.clientName?.(client) ?? `c${client}`;
+    for (let client = 1; client <= clients && this.#scenario.leadsPhases !== true; client++) {
       const own = operations.filter((operation) => operation.client === client);
-      this.#busyClients.add(node);
-      this.#asClient(
-        node,
-        'client',
-        (platform) => this.#scenario.client(platform, this.#stage, own),
-        () => {
-          this.#busyClients.delete(node);
-          if (this.#scenario.endsWithClients !== true || this.#busyClients.size > 0) return;
-          if (this.#phase === 'chaos') this.#heal();
-          else this.#plan.healAll();
-        },
-      );
+      this.#startClient(client, own);
     }
     this.#kernel.after(this.#case.chaosMicros, undefined, 'heal', () => this.#heal());
+  }
+
+  #startClient(client: number, operations: readonly Operation[]): void {
+    const node = this.#scenario.clientName?.(client) ?? `c${client}`;
+    const done = (): void => {
+      this.#busyClients.delete(node);
+      if (this.#scenario.endsWithClients !== true || this.#busyClients.size > 0) return;
+      if (this.#phase === 'chaos') this.#heal();
+      else this.#plan.healAll();
+    };
+    this.#busyClients.add(node);
+    this.#asClient(node, 'client', (platform) => this.#scenario.client(platform, this.#stage, operations), done);
   }
 
   #heal(): void {
     if (this.#phase !== 'chaos') return;
     this.#enter('heal');
-    this.#plan.healAll(this.#busyClients.size > 0 ? this.#scenario.convergenceMicros / 2 : 0);
+    const mayWakeLate = this.#busyClients.size > 0 && this.#scenario.leadsPhases !== true;
+    this.#plan.healAll(mayWakeLate ? this.#scenario.convergenceMicros / 2 : 0);
     for (const machine of this.#servers) {
       if (machine.process?.paused === true) resume(this.#kernel, machine);
       machine.variant = undefined;
@@ -463,16 +468,8 @@ export class Simulation<Parts> {
   }
 
   #result(ending: Ending): Run {
-    const limits = this.#case.limits;
     if (ending.kind !== 'stopped') this.#pending = this.#pendingNow();
-    if (ending.kind === 'idle') {
-      this.#decide('hang', `no event is pending, but ${this.#pending[0] ?? `the ${this.#phase} phase waits for a promise`}`);
-    }
-    if (ending.kind === 'hung') this.#decide('hang', ending.reason);
-    if (ending.kind === 'limit') {
-      const verdict = ending.limit === 'simMicros' ? 'unknown' : 'hang';
-      this.#decide(verdict, `limit reached: ${ending.limit} = ${limits[ending.limit]} in the ${this.#phase} phase`);
-    }
+    this.#verdict ??= verdictOfEnding(ending, this.#phase, this.#pending, this.#case.limits);
     this.#invariants.catchUp();
     if (this.#invariants.violations.length === 0) this.#invariants.finish(this.#withinBudget && this.#phase === 'end');
     return resultOf({

@@ -3,7 +3,7 @@
  * takes. Seeds aim their faults at that. Whatever appears only in other runs gets dormant faults (see `Dormancy`).
  */
 import type { Micros, NodeId } from '../core/ports.js';
-import type { Case, ServerAnswers } from '../core/run.js';
+import type { Case, ServerAnswers, Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { simulate } from '../sim/simulate.js';
 import type { TraceEvent } from '../core/trace.js';
@@ -62,9 +62,15 @@ export const plainCase = ({ id, convergenceMicros }: Pick<Scenario, 'id' | 'conv
 
 /**
  * Throws UsageError for a wrong use of `sim`, if a server such as `postgres()` cannot start with what it was given, or if an `import()` is refused.
+ * @param driven for a workload: its operations, and the hosts that perform them. They are clients even if this run fails before they end.
  * @param repeating filled during the run with the hosts that start again after a normal end. They count as servers.
  */
-export async function discover(simulation: Scenario, watching: Watching | undefined, repeating: ReadonlySet<NodeId>): Promise<Discovery> {
+export async function discover(
+  simulation: Scenario,
+  watching: Watching | undefined,
+  repeating: ReadonlySet<NodeId>,
+  driven?: { readonly workload: Workload; readonly clientHosts: readonly NodeId[] },
+): Promise<Discovery> {
   const booted = new Set<NodeId>();
   const outside = new Set<NodeId>();
   const ended = new Set<NodeId>();
@@ -76,11 +82,14 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
   let chaosAt: Micros = 0;
   let endAt: Micros = 0;
   let hasEnded = false;
+  /** Faults cannot act at the steps of a workload's setup and final reads. */
+  let countsSteps = driven === undefined;
   let baseline = NO_BASELINE;
   const recorder = ({ node, body, at }: TraceEvent): void => {
     if (hasEnded) return;
     if (at <= timeoutMicros) endAt = at;
     if (body.type === 'phase' && 'phase' in body && body.phase === 'chaos') chaosAt = at;
+    if (body.type === 'phase' && 'phase' in body && driven !== undefined) countsSteps = body.phase === 'chaos';
     if (body.type === 'boot' && node !== TEST_HOST) ('outside' in body ? outside : booted).add(node);
     // A server may exit while its database is starting, and keep running after its restart.
     if (body.type === 'boot') ended.delete(node);
@@ -96,7 +105,7 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
   };
   const meter = new PaceMeter(LATENCY_MICROS);
   // A run has its timeout once more after the chaos phase. A host that ends in that time is a client too.
-  const plain = plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros });
+  const plain = { ...plainCase({ id: simulation.id, convergenceMicros: 2 * timeoutMicros }), ...(driven && { workload: driven.workload }) };
   // A client may end only when its connection times out.
   const { tcpTimeoutMicros } = simulation.network ?? {};
   const run = tcpTimeoutMicros === undefined ? plain : { ...plain, network: { ...plain.network, tcpTimeoutMicros } };
@@ -104,11 +113,12 @@ export async function discover(simulation: Scenario, watching: Watching | undefi
     scenario: simulation,
     faults: [],
     recorder,
-    onStep: (step) => void (!hasEnded && step.atMicros <= timeoutMicros && meter.see(step)),
+    onStep: (step) => void (!hasEnded && countsSteps && step.atMicros <= timeoutMicros && meter.see(step)),
     learning: { ended: () => void (hasEnded = true), learned: (found) => void (baseline = found) },
     ...watching,
   });
   if (badInput !== undefined) throw new UsageError(`simulation '${simulation.summary}': ${badInput}`);
+  for (const client of driven?.clientHosts ?? []) ended.add(client);
   const hosts = [...booted].filter((node) => !ended.has(node));
   if (hosts.length > 0) offers.add('process').add('resource');
   return {

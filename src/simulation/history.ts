@@ -32,7 +32,10 @@ function copyOf(value: JsonValue): JsonValue {
 /** By name, since a program may have its own copy of this package. */
 export const isDefiniteFailure = (error: unknown): boolean => (error as Partial<Error> | undefined)?.name === 'OperationFailed';
 
-export function weakViolation(check: string, { statement, violations }: Pick<WeakResult, 'statement' | 'violations'>): HistoryViolation | undefined {
+export function weakViolation(
+  check: string,
+  { statement, violations }: Pick<WeakResult, 'statement' | 'violations'>,
+): HistoryViolation | undefined {
   const [worst] = violations;
   return worst && { check, expected: statement, seen: findingsText(violations), evidence: evidenceOf(worst) };
 }

@@ -8,7 +8,7 @@ import type { Micros, Platform } from '../core/ports.js';
 import { UsageError } from '../core/usage-error.js';
 import type { Caveat, HistoryEvidence } from '../core/run.js';
 import { keepEvidence } from './checks.js';
-import { RecordedHistory } from './history.js';
+import { type HistoryViolation, RecordedHistory } from './history.js';
 import type { CheckEvent } from './simulation-events.js';
 import { checkOptions, type OptionNames } from '../core/options.js';
 import { WITHOUT_FAULTS } from '../core/invariant.js';
@@ -156,6 +156,13 @@ export class Checks {
     const history = new RecordedHistory(model, consistency);
     this.#histories.push(history);
     return history;
+  }
+
+  /** The result of a check that a workload has made itself. A violation throws, as a failed assertion does. */
+  judge(name: string, violation: HistoryViolation | undefined): void {
+    if (violation === undefined) return this.#stage.held?.(name, 1);
+    this.#fail(violation.check, violation.expected, violation.seen, violation.evidence);
+    throw new AssertionFailed(violation.seen);
   }
 
   sometimes(name: string, given: unknown): void {

@@ -11,6 +11,7 @@ import { type Ignored, ignoredField, ignoredIn, keepIgnored } from '../core/igno
 
 export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   faults: true,
+  withoutFaults: true,
   timeoutMs: true,
   latencyMs: true,
   lossPercent: true,
@@ -34,15 +35,21 @@ export function checkFaults(owner: string, faults: unknown): void {
   );
 }
 
-function check(owner: string, name: string, value: number | undefined, wanted: string, isRight: (value: number) => boolean): void {
+export function checkNumber(
+  owner: string,
+  name: string,
+  value: number | undefined,
+  wanted: string,
+  isRight: (value: number) => boolean,
+): void {
   if (value === undefined || (Number.isFinite(value) && isRight(value))) return;
   throw new UsageError(`${owner}: ${name} must be ${wanted}, not ${typeof value === 'number' ? value : JSON.stringify(value)}`);
 }
 
 /** Throws UsageError for a latency or loss out of range. */
 export function checkNetwork(owner: string, { latencyMs, lossPercent }: Pick<SimulationOptions, 'latencyMs' | 'lossPercent'>): void {
-  check(owner, 'latencyMs', latencyMs, 'a number from 0', (ms) => ms >= 0);
-  check(owner, 'lossPercent', lossPercent, 'from 0 to 100', (percent) => percent >= 0 && percent <= 100);
+  checkNumber(owner, 'latencyMs', latencyMs, 'a number from 0', (ms) => ms >= 0);
+  checkNumber(owner, 'lossPercent', lossPercent, 'from 0 to 100', (percent) => percent >= 0 && percent <= 100);
 }
 
 /** A loss that is rounded to none. */
@@ -72,11 +79,16 @@ function withNumbers(options: SimulationOptions): SimulationOptions {
 
 function checkValues(owner: string, options: SimulationOptions): void {
   checkFaults(owner, options.faults);
-  check(owner, 'timeoutMs', options.timeoutMs, 'above 0', (ms) => ms > 0);
-  check(owner, 'tcpTimeoutMs', options.tcpTimeoutMs, 'above 0', (ms) => ms > 0);
+  const { withoutFaults = [] } = options;
+  if (!Array.isArray(withoutFaults) || withoutFaults.some((id) => typeof id !== 'string'))
+    throw new UsageError(
+      `${owner}: withoutFaults must be an array such as ['crash/power-loss', 'clock/*'], not ${JSON.stringify(withoutFaults)}`,
+    );
+  checkNumber(owner, 'timeoutMs', options.timeoutMs, 'above 0', (ms) => ms > 0);
+  checkNumber(owner, 'tcpTimeoutMs', options.tcpTimeoutMs, 'above 0', (ms) => ms > 0);
   checkNetwork(owner, options);
   if (options.crashesMax !== Number.POSITIVE_INFINITY)
-    check(owner, 'crashesMax', options.crashesMax, 'a number from 0', (count) => count >= 0);
+    checkNumber(owner, 'crashesMax', options.crashesMax, 'a number from 0', (count) => count >= 0);
 }
 
 const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions): Partial<NetworkShape> => ({
@@ -91,11 +103,12 @@ const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions):
 export function withSettings<S extends Scenario>(owner: string, scenario: S, settings: SimulationOptions): S {
   const options = withNumbers(settings);
   checkValues(owner, options);
-  const { faults, timeoutMs, crashesMax, invariants, specs, strict } = options;
+  const { faults, withoutFaults, timeoutMs, crashesMax, invariants, specs, strict } = options;
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
     ...(strict === undefined ? {} : { strict }),
     ...(faults === undefined ? {} : { faults }),
+    ...(withoutFaults === undefined ? {} : { withoutFaults }),
     ...(invariants === undefined ? {} : { invariants: withInvariants(owner, scenario.invariants, invariants) }),
     ...(specs === undefined ? {} : { specs: withSpecs(owner, scenario.specs ?? [], specs) }),
     ...(timeoutMs === undefined ? {} : { convergenceMicros: micros(timeoutMs) }),

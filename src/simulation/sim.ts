@@ -134,6 +134,8 @@ export interface OperationHistory {
 export interface SimulationOptions {
   /** Which faults to inject: `none` (default), `calm`, `swarm`, or the ids of faults ('kelpie-dst list faults'). */
   readonly faults?: 'none' | 'calm' | 'swarm' | readonly string[];
+  /** Faults that the system does not claim to survive, by id or as a family such as `clock/*`. Seeds get them only if `faults` or a flag names them. */
+  readonly withoutFaults?: readonly string[];
   /** Simulated time that the function may take after the last fault; 60,000 ms when left out. */
   readonly timeoutMs?: number;
   /** How long every message takes; by default random for each pair of hosts. */

@@ -1,8 +1,8 @@
 /** `simulation()`: a scenario whose one client is the user's function, which starts the hosts itself. */
 import { Attached } from '../core/attached.js';
 import type { Scenario, Stage } from '../core/scenario.js';
-import type { Micros, NodeId, Platform } from '../core/ports.js';
-import type { Workload } from '../core/run.js';
+import type { Micros, NodeId, Platform, Random } from '../core/ports.js';
+import type { Operation, Workload } from '../core/run.js';
 import type { Capability } from '../core/seams.js';
 import { UsageError } from '../core/usage-error.js';
 import { NO_BASELINE } from '../core/workload-audit.js';
@@ -21,7 +21,8 @@ import { checkOptions, type OptionNames, unknownOptions } from '../core/options.
 import { lateOptions, SIMULATION_OPTIONS, withSettings } from './settings.js';
 import { ANY_POINT } from '../sim/buggify-points.js';
 import { linkControl } from './links.js';
-import { keepIgnored } from '../core/ignored-input.js';
+import { randomOf } from '../sim/random.js';
+import { type Ignored, keepIgnored } from '../core/ignored-input.js';
 
 /** The machine on which the user's function runs. Faults never act on it. */
 const TEST_HOST: NodeId = 'test';
@@ -49,6 +50,36 @@ interface SimulationWorkload extends Workload {
   readonly values: Readonly<Record<string, ValuePath>>;
 }
 
+/** One run, as a driver sees it. */
+export interface Running {
+  readonly sim: Sim;
+  readonly checks: Checks;
+  readonly stage: Stage<unknown>;
+}
+
+/** Continues where the user's function returns, with generated operations and its own phases. */
+interface Driver {
+  readonly clients: number;
+  readonly clientHosts: readonly NodeId[];
+  /** Lengths of the chaos phase to draw from. */
+  readonly chaosMicros: readonly Micros[];
+  draw(random: Random, chaosMicros: Micros): readonly Operation[];
+  run(running: Running, returned: unknown): Promise<void>;
+}
+
+interface Definition {
+  /** Names it in messages. */
+  readonly owner: string;
+  readonly name: string;
+  readonly options: SimulationOptions;
+  readonly ignored: readonly Ignored[];
+  readonly program: (sim: Sim) => unknown;
+  readonly driver?: Driver;
+}
+
+/** Of a driver's operations, `explore` takes only the first few. */
+const EXPLORED_OPERATIONS = 4;
+
 const chaosLengths = (workloadMicros: Micros): readonly Micros[] =>
   CHAOS_FACTORS.map((factor) => Math.max(CHAOS_MICROS_MIN, factor * workloadMicros));
 
@@ -58,12 +89,16 @@ export function simulation(name: string, program: SimulationProgram): Simulation
 export function simulation(name: string, options: SimulationOptions, program: SimulationProgram): Simulation;
 export function simulation(name: string, first: SimulationOptions | SimulationProgram, second?: SimulationProgram): Simulation {
   const [options, program] = typeof first === 'function' ? [{}, first] : [first, second];
-  const id = idOf(name);
   if (typeof program !== 'function')
     throw new UsageError(`simulation '${name}' needs a function, as in simulation('${name}', async (sim) => { ... })`);
   const owner = `simulation '${name}'`;
   const ignored =
     typeof first === 'function' ? lateOptions('simulation', name, second) : unknownOptions(owner, options, SIMULATION_OPTIONS);
+  return simulationOf({ owner, name, options: options ?? {}, ignored, program });
+}
+
+export function simulationOf({ owner, name, options, ignored, program, driver }: Definition): Simulation {
+  const id = idOf(name);
   let discovery: Discovery = {
     hosts: [],
     clients: [],
@@ -79,13 +114,15 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
   /** Hosts with `restart: 'always'`. The trace does not show that. */
   const repeating = new Set<NodeId>();
 
-  const workloadNow = (): SimulationWorkload => ({
+  const workloadNow = (operations: readonly Operation[] = []): SimulationWorkload => ({
     nodes: discovery.hosts.length,
-    clients: 1,
-    operations: [],
+    clients: driver?.clients ?? 1,
+    operations,
     hosts: discovery.hosts,
     values: {},
   });
+
+  const sample = (): readonly Operation[] => driver?.draw(randomOf(0), Math.min(...driver.chaosMicros)) ?? [];
 
   async function runTestFunction(platform: Platform, stage: Stage<SimulationParts>): Promise<void> {
     const running = new Checks(platform, stage, scenario.environment);
@@ -94,7 +131,9 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     const host = hostStarter(stage.hosts, scenario.environment, callers, (node, { restart }) => {
       if (restart === 'always') repeating.add(node);
     });
-    await stage.parts.program(simOf(platform, stage, running, callers, host));
+    const sim = simOf(platform, stage, running, callers, host);
+    const returned: unknown = await stage.parts.program(sim);
+    if (driver !== undefined) await driver.run({ sim, checks: running, stage }, returned);
     running.ended();
   }
 
@@ -116,11 +155,12 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
       return Object.fromEntries(discovery.goals.map((goal) => [goal, statedGoal(goal)]));
     },
     get chaosMicros() {
-      return chaosLengths(discovery.micros);
+      return driver?.chaosMicros ?? chaosLengths(discovery.micros);
     },
     chaosMicrosOn: (network, quantumMicros) =>
-      chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, LATENCY_MICROS)),
-    parts: { program },
+      driver?.chaosMicros ?? chaosLengths(discovery.micros + addedMicros(discovery.pace, network, quantumMicros, LATENCY_MICROS)),
+    parts: { program: program as SimulationProgram },
+    ...(driver && { leadsPhases: true }),
     faults: 'none',
     buggify: { [ANY_POINT]: 'every point that the program names' },
     ambient: 'adopt',
@@ -132,13 +172,18 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     convergenceMicros: micros(TIMEOUT_MS),
     async prepare(watching) {
       repeating.clear();
-      discovery = await discover(this, watching, repeating);
+      discovery = await discover(this, watching, repeating, driver && { workload: workloadNow(sample()), clientHosts: driver.clientHosts });
     },
     topicOf: topicOfMessage,
     clientName: () => TEST_HOST,
-    draw: workloadNow,
+    draw: (random, chaosMicros) => workloadNow(driver?.draw(random, chaosMicros)),
     // Only the chaos phase is searched. It ends when the function does.
-    small: () => ({ workload: workloadNow(), chaosMicros: scenario.convergenceMicros, readyMicros: 0, seed: 0 }),
+    small: () => ({
+      workload: workloadNow(sample().slice(0, EXPLORED_OPERATIONS)),
+      chaosMicros: scenario.convergenceMicros,
+      readyMicros: 0,
+      seed: 0,
+    }),
     budget: (workload, chaosMicros) => ({
       nodes: workloadOf({ workload }).hosts,
       // Like the test, outside services may be cut off but are never killed.
@@ -157,7 +202,7 @@ export function simulation(name: string, first: SimulationOptions | SimulationPr
     client: runTestFunction,
     settled: (stage) => checks.get(stage)?.step(),
   };
-  const scenario = withSettings(owner, keepIgnored(defaults, ignored), options ?? {});
+  const scenario = withSettings(owner, keepIgnored(defaults, ignored), options);
   return scenario;
 }
 

@@ -125,14 +125,15 @@ function redirected(operations: readonly Operation[], gone: readonly TraceValue[
 /** Fewer nodes and clients, and fewer entities that they work on, such as accounts. */
 const smallerWorld: Pass = (minimiser, { scenario }) =>
   minimiser.takeAll(function* (best) {
-    // The program decides which hosts there are, not the case.
-    if (scenario.startsHosts === true) return;
+    if (scenario.startsHosts === true && scenario.leadsPhases !== true) return;
     const { workload } = best;
     const smaller = (change: Readonly<Record<string, Workload[string]>>): Case => ({ ...best, workload: { ...workload, ...change } });
     for (let clients = 1; clients < workload.clients; clients++) {
       const operations = workload.operations.map((operation) => ({ ...operation, client: Math.min(operation.client, clients) }));
       yield smaller({ clients, operations });
     }
+    // The program decides which servers there are, not the case.
+    if (scenario.startsHosts === true) return;
     const [first = '', ...others] = serverIds(workload);
     for (let nodes = 1; nodes < workload.nodes; nodes++) {
       yield smaller({ nodes, operations: redirected(workload.operations, others.slice(nodes - 1), first) });

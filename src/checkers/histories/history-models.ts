@@ -48,7 +48,9 @@ const JEPSEN_NAMES = {
 
 type ModelName = keyof typeof checks;
 export type HistoryModelName = ModelName | keyof typeof JEPSEN_NAMES | WeakModelName;
-export const HISTORY_MODELS = [...new Set([...Object.keys(checks), ...Object.keys(JEPSEN_NAMES), ...WEAK_MODELS])] as readonly HistoryModelName[];
+export const HISTORY_MODELS = [
+  ...new Set([...Object.keys(checks), ...Object.keys(JEPSEN_NAMES), ...WEAK_MODELS]),
+] as readonly HistoryModelName[];
 
 /** Models whose histories may also have transactions. */
 const TRANSACTIONAL: readonly HistoryModelName[] = ['list-append', 'register', 'rw-register', 'multi-register', 'long-fork'];

@@ -6,7 +6,8 @@ import { callsOf, type Finding, hasSucceeded, type WeakChecker, withoutRead, wro
 type Balances = Readonly<Record<string, Json>>;
 
 const isMap = (value: Json): value is Balances => typeof value === 'object' && value !== null && !Array.isArray(value);
-const totalOf = (balances: Balances): number => Object.values(balances).reduce<number>((sum, one) => sum + (typeof one === 'number' ? one : 0), 0);
+const totalOf = (balances: Balances): number =>
+  Object.values(balances).reduce<number>((sum, one) => sum + (typeof one === 'number' ? one : 0), 0);
 
 export const bankTotal: WeakChecker = {
   functions: ['transfer', 'read'],

@@ -14,7 +14,8 @@ function invocationOf([f, value, result = value, type = 'ok']: Step, callAt: num
 }
 
 const serial = (steps: readonly Step[]): Invocation[] => steps.map((step, at) => invocationOf(step, 2 * at, 2 * at + 1));
-const check = (model: WeakModelName, invocations: readonly Invocation[], initial?: Json) => checkWeak(model, { file: 'h', invocations, initial });
+const check = (model: WeakModelName, invocations: readonly Invocation[], initial?: Json) =>
+  checkWeak(model, { file: 'h', invocations, initial });
 const read = (result: Json): Step => ['read', null, result];
 const dequeue = (result: Json): Step => ['dequeue', null, result];
 
@@ -76,11 +77,13 @@ describe('against brute force', () => {
     fc
       .array(fc.tuple(step, fc.nat(3)), { maxLength: 7 })
       .map((steps) => steps.map(([one, length], at) => invocationOf(one, 100 * at, 100 * (at + length) + 1 + at)));
-  const subsets = <T>(items: readonly T[]): T[][] => items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, [...some, item]]), [[]]);
+  const subsets = <T>(items: readonly T[]): T[][] =>
+    items.reduce<T[][]>((all, item) => all.flatMap((some) => [some, [...some, item]]), [[]]);
   const holds = <T>(arbitrary: fc.Arbitrary<T>, body: (value: T) => void): void =>
     fc.assert(fc.property(arbitrary, body), { seed: 1, numRuns: scaled(2_000) });
   const ok = (all: readonly Invocation[], f: string): Invocation[] => all.filter((one) => one.call.f === f && one.answer?.type === 'ok');
-  const possible = (all: readonly Invocation[], f: string): Invocation[] => all.filter((one) => one.call.f === f && one.answer?.type !== 'fail');
+  const possible = (all: readonly Invocation[], f: string): Invocation[] =>
+    all.filter((one) => one.call.f === f && one.answer?.type !== 'fail');
   const endsBefore = (one: Invocation, other: Invocation): boolean => one.answer?.type === 'ok' && Number(one.answerAt) < other.callAt;
 
   test('a counter read lies between the sums of the sets of adds that it may have seen', () => {

@@ -62,7 +62,8 @@ export interface Succeeded extends Invocation {
 
 export const hasSucceeded = (invocation: Invocation): invocation is Succeeded => invocation.answer?.type === 'ok';
 export const hasFailed = ({ answer }: Invocation): boolean => answer?.type === 'fail';
-export const callsOf = (invocations: readonly Invocation[], f: string): readonly Invocation[] => invocations.filter(({ call }) => call.f === f);
+export const callsOf = (invocations: readonly Invocation[], f: string): readonly Invocation[] =>
+  invocations.filter(({ call }) => call.f === f);
 
 export const withoutRead = ({ invocations }: WeakInput): string | undefined =>
   callsOf(invocations, 'read').some(hasSucceeded) ? undefined : 'no read succeeded';

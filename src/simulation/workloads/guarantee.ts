@@ -1,0 +1,93 @@
+/** Contract of this directory: a guarantee turns generated operations into calls of the user's system, and says what its nodes must show. */
+import type { HistoryModelName } from '../../checkers/histories/history-models.js';
+import type { Invocation } from '../../checkers/histories/history.js';
+import type { Finding } from '../../checkers/weak/weak-checker.js';
+import { UsageError } from '../../core/usage-error.js';
+import { shownBody } from '../simulation-events.js';
+import type { JsonValue } from '../sim.js';
+import type { GuaranteeName, WorkloadClient, WorkloadOperations, WorkloadOptions } from './workload-types.js';
+
+/** The generated part of an operation. Shrinking lowers the numbers, so every one from 0 is valid, and unique values come from `next`. */
+export interface Choice {
+  readonly kind: string;
+  /** Chooses the key or the accounts. */
+  readonly key: number;
+  /** Chooses the amount, or the steps of a transaction. */
+  readonly size: number;
+}
+
+/** One client at one node. */
+export interface Caller {
+  readonly node: string;
+  /** Runs one of the user's operations, and records it. Resolves to undefined unless it is ok. */
+  call<T extends JsonValue>(name: string, input: JsonValue, work: (client: WorkloadClient) => Promise<T>): Promise<T | undefined>;
+  /** The same client at the next node. */
+  atNextNode(): Caller;
+}
+
+export interface SessionContext {
+  readonly options: WorkloadOptions;
+  /** A value that no other operation has. */
+  readonly next: () => number;
+  /** What has been recorded so far. */
+  readonly invocations: () => readonly Invocation[];
+}
+
+/** One run. A `View` is the whole state as one node shows it. */
+export interface Session<View> {
+  /** Creates the first data. Resolves to false if it must be repeated. */
+  open?(caller: Caller): Promise<boolean>;
+  /** Why the work cannot begin yet. */
+  unready?(views: ReadonlyMap<string, View>): string | undefined;
+  perform(choice: Choice, caller: Caller): Promise<unknown>;
+  /** Undefined if the node has not responded. */
+  read(caller: Caller): Promise<View | undefined>;
+  /** Runs at each node before each round of final reads. */
+  probe?(caller: Caller): Promise<unknown>;
+  /** What the final reads still lack. They are repeated until it is nothing. */
+  pending(views: ReadonlyMap<string, View>, isLast: boolean): string | undefined;
+  /** For a weak model: which findings fail the run, and the state that its history starts from. */
+  readonly weak?: { forbids(finding: Finding): boolean; readonly initial?: JsonValue };
+}
+
+export interface Guarantee<Name extends GuaranteeName, View = unknown> {
+  /** What the final reads must show. */
+  readonly statement: string;
+  /** The user's operations, each with its name in the model. Those with `null` are not recorded. */
+  readonly functions: { readonly [Operation in keyof Required<WorkloadOperations[Name]>]: string | null };
+  readonly optional?: readonly string[];
+  /** The operations to generate, each as often as it is listed. The first is the update of which enough must succeed. */
+  readonly kinds: readonly [string, ...string[]];
+  /** Undefined if no history is checked. */
+  readonly model?: HistoryModelName;
+  readonly options?: readonly (keyof WorkloadOptions)[];
+  start(system: WorkloadOperations[Name], context: SessionContext): Session<View>;
+}
+
+/** Throws UsageError for a result of the wrong type, which would otherwise look like a lost value. */
+export function checked<T>(name: string, result: T, expected: string, fits: (result: T) => boolean): T {
+  if (fits(result)) return result;
+  throw new UsageError(`the workload's operation '${name}' must resolve to ${expected}, not ${shownBody(result)}`);
+}
+
+export const isNumberOrNull = (value: unknown): boolean => value === null || typeof value === 'number';
+
+/** For an update, whose result says nothing. */
+export const done = (work: Promise<unknown>): Promise<null> => Promise.resolve(work).then(() => null);
+
+export const pick = <T>(items: readonly [T, ...T[]], number: number): T => items[number % items.length] ?? items[0];
+
+export const acknowledged = (invocations: readonly Invocation[], f: string): readonly Invocation[] =>
+  invocations.filter(({ call, answer }) => call.f === f && answer?.type === 'ok');
+
+/** The first complaint about a node. */
+export function aboutNodes<View>(
+  views: ReadonlyMap<string, View>,
+  complaint: (view: View, node: string) => string | undefined,
+): string | undefined {
+  for (const [node, view] of views) {
+    const text = complaint(view, node);
+    if (text !== undefined) return `${node} ${text}`;
+  }
+  return undefined;
+}

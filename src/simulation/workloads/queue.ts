@@ -1,0 +1,43 @@
+/** A queue with acknowledgements. A delivery is recorded before it is acknowledged, so a lost response excuses no lost value. */
+import { acknowledged, type Caller, checked, done, type Guarantee, isNumberOrNull } from './guarantee.js';
+import { listed } from './sets.js';
+
+export const queue: Guarantee<'queue', true> = {
+  statement: 'every acknowledged value is delivered',
+  functions: { enqueue: 'enqueue', dequeue: 'dequeue', acknowledge: null },
+  kinds: ['enqueue', 'dequeue'],
+  model: 'total-queue',
+  start(system, { next, invocations }) {
+    let enqueues = 0;
+    async function take(caller: Caller): Promise<number | null | undefined> {
+      const value = await caller.call('dequeue', null, async (client) =>
+        checked('dequeue', await system.dequeue(client), 'a number or null', isNumberOrNull),
+      );
+      if (typeof value === 'number') await caller.call('acknowledge', value, (client) => done(system.acknowledge(value, client)));
+      return value;
+    }
+    return {
+      perform({ kind }, caller) {
+        if (kind === 'dequeue') return take(caller);
+        const value = next();
+        enqueues++;
+        return caller.call('enqueue', value, (client) => done(system.enqueue(value, client)));
+      },
+      async read(caller) {
+        // Bounded, since a queue may deliver for ever. The next round continues.
+        for (let taken = 0; taken <= enqueues; taken++) {
+          const value = await take(caller);
+          if (value === undefined) return undefined;
+          if (value === null) break;
+        }
+        return true;
+      },
+      pending() {
+        const delivered = new Set(acknowledged(invocations(), 'dequeue').map(({ answer }) => answer?.value));
+        const lost = acknowledged(invocations(), 'enqueue').flatMap(({ call }) => (delivered.has(call.value) ? [] : [Number(call.value)]));
+        return lost.length === 0 ? undefined : `lost: no node delivers ${listed(lost)}`;
+      },
+      weak: { forbids: ({ kind }) => kind === 'unexpected' || kind === 'aborted' },
+    };
+  },
+};

@@ -1,0 +1,102 @@
+/** Runs the user's operations with a timeout, and records each as ok, failed or unknown. */
+import { UsageError } from '../../core/usage-error.js';
+import { messageOf } from '../../core/values.js';
+import { isDefiniteFailure, type RecordedHistory } from '../history.js';
+import { isAssertion } from '../running-checks.js';
+import { type HostContext, type JsonValue, micros } from '../sim.js';
+import { shownBody } from '../simulation-events.js';
+import type { Caller } from './guarantee.js';
+import type { WorkloadEvent, WorkloadOutcome } from './workload-events.js';
+import type { WorkloadClient } from './workload-types.js';
+
+const ERROR_LENGTH_MAX = 200;
+
+/** No fault explains these, so they fail the run. A TypeError may come from a response that a fault has caused. */
+const isMistake = (error: unknown): boolean => error instanceof UsageError || error instanceof ReferenceError || isAssertion(error);
+
+/** `fetch` keeps the reason in the cause. */
+function errorText(error: unknown): string {
+  const cause = error instanceof Error && error.cause !== undefined ? ` (${messageOf(error.cause)})` : '';
+  return `${messageOf(error)}${cause}`.slice(0, ERROR_LENGTH_MAX);
+}
+
+export interface RecorderOptions {
+  readonly nodes: readonly string[];
+  readonly timeoutMs: number;
+  readonly functions: Readonly<Record<string, string | null>>;
+}
+
+export class Recorder {
+  /** Undefined during the setup, whose operations are not checked. */
+  history: RecordedHistory | undefined;
+  /** By the name of the operation. */
+  readonly successes = new Map<string, number>();
+  /** The latest operation that was not ok, for reports. */
+  lastProblem = '';
+  readonly #options: RecorderOptions;
+  #calls = 0;
+
+  constructor(options: RecorderOptions) {
+    this.#options = options;
+  }
+
+  /** @param nodeNumber any integer from 0 */
+  caller(host: HostContext, nodeNumber: number): Caller {
+    const { nodes } = this.#options;
+    const node = nodes[nodeNumber % nodes.length] ?? '';
+    return {
+      node,
+      call: (name, input, work) => this.#call(host, node, name, input, work),
+      atNextNode: () => this.caller(host, nodeNumber + 1),
+    };
+  }
+
+  async #call<T extends JsonValue>(
+    host: HostContext,
+    node: string,
+    name: string,
+    input: JsonValue,
+    work: (client: WorkloadClient) => Promise<T>,
+  ): Promise<T | undefined> {
+    const id = ++this.#calls;
+    const text = input === null ? name : `${name} ${shownBody(input)}`;
+    const end = (outcome: WorkloadOutcome, result: string): void =>
+      host.tracer.emit({
+        type: 'workload.result',
+        id,
+        text,
+        to: node,
+        value: typeof input === 'number' ? input : 0,
+        outcome,
+        result,
+      } satisfies WorkloadEvent);
+    host.tracer.emit({ type: 'workload.call', id, name, text, to: node } satisfies WorkloadEvent);
+    const f = this.#options.functions[name] ?? null;
+    const timed = (): Promise<T> => this.#timed(host, node, work);
+    try {
+      const value = await (f === null || this.history === undefined ? timed() : this.history.operation(host.name, f, input, timed));
+      this.successes.set(name, (this.successes.get(name) ?? 0) + 1);
+      end('ok', value === null ? '' : shownBody(value));
+      return value;
+    } catch (error) {
+      if (isMistake(error)) throw error;
+      this.lastProblem = `${text} at ${node}: ${errorText(error)}`;
+      end(isDefiniteFailure(error) ? 'failed' : 'unknown', errorText(error));
+      return undefined;
+    }
+  }
+
+  #timed<T>(host: HostContext, node: string, work: (client: WorkloadClient) => Promise<T>): Promise<T> {
+    const { timeoutMs } = this.#options;
+    const controller = new AbortController();
+    const result = work({ node, host, signal: controller.signal });
+    return new Promise((resolve, reject) => {
+      const timer = host.clock.after(micros(timeoutMs), () => {
+        const error = new Error(`no response within ${timeoutMs} ms`);
+        reject(error);
+        controller.abort(error);
+      });
+      result.finally(() => timer.cancel()).then(resolve, reject);
+    });
+  }
+}

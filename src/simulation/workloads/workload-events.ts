@@ -1,0 +1,37 @@
+/** The events of a workload's operations. */
+import type { EventDescription, EventDescriptions, OperationOutcome } from '../../core/event-descriptions.js';
+
+export type WorkloadOutcome = 'ok' | 'failed' | 'unknown';
+
+/** `text` is the name of the operation with its input, and `result` its value or its error. */
+export type WorkloadEvent =
+  | { readonly type: 'workload.call'; readonly id: number; readonly name: string; readonly text: string; readonly to: string }
+  | {
+      readonly type: 'workload.result';
+      readonly to: string;
+      /** The value that it writes, or 0. */
+      readonly value: number;
+      readonly id: number;
+      readonly text: string;
+      readonly outcome: WorkloadOutcome;
+      readonly result: string;
+    };
+
+const OUTCOMES: Readonly<Record<WorkloadOutcome, OperationOutcome>> = { ok: 'succeeded', failed: 'failed', unknown: 'indeterminate' };
+
+const call: EventDescription = {
+  sentence: ({ text, to }) => `calls ${String(text)} at ${String(to)}`,
+  importance: 56,
+  operationStep: ({ id, name }) => ({ id: `workload ${String(id)}`, kind: String(name) }),
+};
+
+const result: EventDescription = {
+  sentence: ({ text, to, outcome, result: shown }) =>
+    `${String(text)} at ${String(to)}: ${String(outcome)}${shown === '' ? '' : `, ${String(shown)}`}`,
+  importance: 57,
+  subject: ({ value }) => (value === 0 ? undefined : String(value)),
+  traits: ['changes-subject'],
+  operationStep: ({ id, outcome }) => ({ id: `workload ${String(id)}`, outcome: OUTCOMES[outcome as WorkloadOutcome] }),
+};
+
+export const workloadEvents: EventDescriptions = { 'workload.call': call, 'workload.result': result };
