@@ -44,7 +44,8 @@ export function plainWords(event: TraceEvent): string {
   return shownText(body.type === 'crash' ? `throws ${short}` : `${sentence} (${short})`);
 }
 
-function messageWords({ body, observed: { messages } = {} }: TraceEvent): string | undefined {
+function messageWords({ body, observed: { messages, carrier } = {} }: TraceEvent): string | undefined {
   if (messages === undefined || !('to' in body)) return undefined;
+  if (carrier !== undefined) return `sends ${String(body.to)} ${carrier === 'udp' ? 'the datagram' : 'the message'} ${messages.join(', ')}`;
   return `sends ${String(body.to)} the WebSocket ${messages.length === 1 ? 'message' : 'messages'} ${messages.join(', ')}`;
 }

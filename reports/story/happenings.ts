@@ -10,7 +10,7 @@ export type Kind =
   | 'response'
   /** A statement, a command, an operation on a file, or an expiry. */
   | 'access'
-  /** Over a WebSocket. */
+  /** Over a WebSocket, or in the program's own protocol. */
   | 'message'
   | 'lock-wait'
   | 'output'

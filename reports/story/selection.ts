@@ -229,7 +229,7 @@ export class Selection {
   #weighNamed(message: string): void {
     const words = wordsOf(message);
     const isNamed = ({ event: { meaning } }: Happening): boolean =>
-      meaning?.subject !== undefined && meaning.traits.includes('changes-subject') && words.has(meaning.subject);
+      meaning?.traits.includes('changes-subject') === true && meaning.links.some((name) => words.has(name));
     this.#weigh(this.#all.filter(isNamed).slice(0, LATEST_MAX), WEIGHT.progress);
   }
 

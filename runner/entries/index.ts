@@ -1,6 +1,7 @@
 /** The public surface. Everything that is not exported here may change in any version. */
 export { type Fault, FAMILIES, type FaultParams, type Family, type JudgingFault, type StrikingFault } from '../../src/core/fault.js';
 export type { EventDescription, EventDescriptions, EventTrait } from '../../src/core/event-descriptions.js';
+export type { DescribeMessage, SentMessage } from '../../src/core/observed.js';
 export type { KnownBug } from '../../src/core/known-bug.js';
 export type { Checker, Invariant, ViolationDetails } from '../../src/core/invariant.js';
 export { type DrawableScenario, DRAWN_STRATEGIES, type DrawnStrategy, type DrawOptions } from '../cases/draw.js';

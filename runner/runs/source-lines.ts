@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { unguarded } from '../../src/sim/guard/gate.js';
 import { keptBeside } from '../../src/sim/event-sources.js';
 import type { TraceEvent } from '../../src/core/trace.js';
-import { EXAMPLES } from '../../src/node/call-sites.js';
+import { EXAMPLES, SINGLE_MODULE } from '../../src/node/call-sites.js';
 import { packageRoot } from '../spec-checking/model-checkers/package-root.js';
 import { withSourceFiles } from './source-frames.js';
 import { BUILT_IN_SOURCES } from '../cases/built-in.js';
@@ -24,7 +24,8 @@ export const userLine = (stack: string): string | undefined => lineIn(stack, fal
 function lineIn(stack: string, withBuiltIn: boolean): string | undefined {
   for (const line of stack.split('\n')) {
     const [, name = '', address, row] = FRAME.exec((withBuiltIn ? withSourceFiles(line) : line).trim()) ?? [];
-    if (address === undefined || row === undefined) continue;
+    // Only the code that the loader has put around a module keeps the loader's file name.
+    if (address === undefined || row === undefined || SINGLE_MODULE.test(address)) continue;
     const path = address.startsWith('file:') ? fileURLToPath(address) : address;
     const own = path.startsWith(OWN) ? path.slice(OWN.length) : undefined;
     if (own === undefined || EXAMPLES.test(own)) {

@@ -7,6 +7,7 @@ import type { Micros, NodeId, Platform } from '../core/ports.js';
 import type { Caveat } from '../core/run.js';
 import type { Ambient, Call } from '../core/ambient.js';
 import type { TcpStack } from '../core/tcp.js';
+import type { UdpStack } from './udp.js';
 import type { RealServers } from './real-servers.js';
 import type { ServiceVerdict, SqlOperation, SqlVerdict } from './seams.js';
 import type { WorkLog } from './workload-audit.js';
@@ -47,6 +48,7 @@ export interface RunningProcess {
   readonly platform: Platform;
   readonly ambient: Ambient;
   readonly tcp: TcpStack;
+  readonly udp: UdpStack;
   readonly names: Names;
   readonly realServers: RealServers;
   /** Only where the workload is audited. */

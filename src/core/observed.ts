@@ -26,6 +26,18 @@ export interface Awaiting {
   readonly within?: number | undefined;
 }
 
+/** One write to a TCP connection, or one datagram of UDP. */
+export interface SentMessage {
+  readonly bytes: Uint8Array;
+  readonly from: NodeId;
+  readonly to: NodeId;
+  /** The same in both directions; undefined for UDP. With it, a decoder can join the writes of one frame. */
+  readonly connection: string | undefined;
+}
+
+/** Returns the text that reports show for a message, or undefined to show only text as it is. */
+export type DescribeMessage = (message: SentMessage) => string | undefined;
+
 export interface Observed extends Access {
   /** The request, statement or command, such as `POST /transfer {"amount":1}`. */
   readonly request?: string;
@@ -39,8 +51,10 @@ export interface Observed extends Access {
   readonly partner?: number | undefined;
   /** For a `send` with several responses of HTTP/2, the `handle` events of all but the first. */
   readonly otherPartners?: readonly number[];
-  /** For a `send` over a WebSocket, the messages that it completes. */
+  /** For a `send` over a WebSocket or in the program's own protocol, the messages that it completes. */
   readonly messages?: readonly string[];
+  /** What carries these, unless it is a WebSocket. */
+  readonly carrier?: 'tcp' | 'udp';
   /** What happened after this event and before the next one. */
   readonly notes?: readonly Note[];
   /** On a kill or a pause, where that process waits. On the last event of a run, where all do. */

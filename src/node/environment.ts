@@ -1,4 +1,5 @@
 /** Node's network for simulated processes. Each rule has the name under which the guard refuses it elsewhere. */
+import dgram from 'node:dgram';
 import type fs from 'node:fs';
 import type http from 'node:http';
 import type net from 'node:net';
@@ -28,6 +29,8 @@ import { refusalOf, refuse } from './refusals.js';
 import { checkedDefault, CONNECT_DEFAULTS, connect, type ConnectDefaults, setSocketTimeout } from './net/sockets.js';
 import { NONCES } from './crypto/nonces.js';
 import { ATOMICS } from './children/atomics.js';
+import { SimulatedBroadcastChannel } from './children/broadcast-channel.js';
+import { DatagramSocket } from './net/dgram.js';
 import { OWN_VIEW } from './process/own-view.js';
 import { type OwnWeb, type WebFetch, webFetch, webSockets } from './http/web-fetch.js';
 import { computeHere } from './zlib-streams.js';
@@ -146,6 +149,21 @@ const unheardSignal = (node: string): Caveat => ({
   text: `The host '${node}' was stopped without its listener for SIGTERM, since a host function has no process of its own. Use host.lifecycle.onStop, or start the program as a module.`,
 });
 
+/** Lets `instanceof` with Node's class accept the replacement, which has its own version of every method. A subclass would get Node's. */
+function replacing(
+  name: string,
+  { prototype }: { readonly prototype: object },
+  replacement: { readonly prototype: object },
+  make: Provided,
+): Provided {
+  Object.setPrototypeOf(replacement.prototype, prototype);
+  return (own, call) => {
+    if (call.newTarget !== undefined && Reflect.get(call.newTarget, 'prototype') !== prototype)
+      refuse(own.process, `a subclass of ${name}`);
+    return make(own, call);
+  };
+}
+
 const PROVIDED: Readonly<Record<string, Provided>> = {
   ...Object.fromEntries(Object.entries(FIGURES).map(([api, figure]): [string, Provided] => [api, ({ process }) => figure(process)])),
   'net.Socket.connect': (own, call) => connect(own, call, own.connectDefaults),
@@ -184,6 +202,19 @@ const PROVIDED: Readonly<Record<string, Provided>> = {
       api,
       ({ process }, call) => make(call, (what) => refuse(process, what)),
     ]),
+  ),
+  ...each(
+    ['dgram.createSocket', 'dgram.Socket'],
+    replacing('dgram.Socket', dgram.Socket, DatagramSocket, ({ process }, { args }) => new DatagramSocket(process, args[0], args[1])),
+  ),
+  ...each(
+    ['BroadcastChannel', 'worker_threads.BroadcastChannel'],
+    replacing(
+      'BroadcastChannel',
+      BroadcastChannel,
+      SimulatedBroadcastChannel,
+      ({ process }, { args }) => new SimulatedBroadcastChannel(process, args),
+    ),
   ),
   'tls.TLSSocket': (_own, call) => wrapSecurely(call),
   'tls.connect': (_own, { args }) => secureConnect(args),

@@ -9,6 +9,8 @@ export interface Kept {
   readonly stack?: string;
   /** The index of the `send` event of a client, whose source the event of a server gets. */
   readonly sent?: number | undefined;
+  /** What a `send` of UDP carries. */
+  readonly datagram?: Uint8Array;
   readonly observed?: () => Observed;
 }
 

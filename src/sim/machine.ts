@@ -313,6 +313,7 @@ export class Machine {
       platform,
       ambient: this.ambient(process),
       tcp: tcp.attach(process),
+      udp: this.#options.network.udp.attach(process, tcp.hasPower),
       names,
       realServers: this.#options.realServers,
       work: this.#options.ledger?.attach(process),

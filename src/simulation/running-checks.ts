@@ -17,6 +17,19 @@ import { running } from '../sim/guard/gate.js';
 
 /** How often `eventually` looks. */
 const LOOK_MICROS: Micros = 10_000;
+/** An async check often sends requests. After this time its pause grows by a 25th of the further wait, up to a second. */
+const SLOWS_AFTER_MICROS: Micros = 4_000_000;
+const SLOWING_DIVISOR = 25;
+const LOOK_MICROS_MAX: Micros = 1_000_000;
+
+const slowedMicros = (waitedMicros: Micros): Micros =>
+  Math.min(LOOK_MICROS_MAX, LOOK_MICROS + Math.floor(Math.max(0, waitedMicros - SLOWS_AFTER_MICROS) / SLOWING_DIVISOR));
+
+export interface Polling {
+  readonly withinMicros: Micros;
+  readonly intervalMicros: Micros | undefined;
+  readonly slows: boolean;
+}
 
 const HISTORY_OPTIONS: OptionNames<HistoryOptions> = { consistency: true };
 const TRANSACTION_MODELS: readonly HistoryModelName[] = ['list-append', 'rw-register'];
@@ -103,9 +116,17 @@ export class Checks {
     this.#stage.held?.(name, 0);
   }
 
-  async eventually(name: string, check: () => unknown, withinMicros: Micros, pause: (duration: Micros) => Promise<void>): Promise<void> {
+  async eventually(
+    name: string,
+    check: () => unknown,
+    { withinMicros, intervalMicros, slows }: Polling,
+    pause: (duration: Micros) => Promise<void>,
+  ): Promise<void> {
     if (!(withinMicros > 0)) throw new UsageError(`sim.eventually('${name}') needs withinMs above 0`);
+    if (intervalMicros !== undefined && !(intervalMicros > 0 && Number.isFinite(intervalMicros)))
+      throw new UsageError(`sim.eventually('${name}') needs intervalMs above 0`);
     const { clock } = this.#platform;
+    const firstMicros = clock.monotonicMicros();
     const wait = { name };
     this.#waits.add(wait);
     this.#stage.held?.(name, 0);
@@ -135,10 +156,13 @@ export class Checks {
         );
         throw new AssertionFailed(message);
       }
-      await pause(LOOK_MICROS);
+      const usualMicros = slows && isPromise(result) ? slowedMicros(clock.monotonicMicros() - firstMicros) : LOOK_MICROS;
+      // The last attempt comes at the limit, not long after it.
+      const pauseMicros = Math.min(intervalMicros ?? usualMicros, Math.max(LOOK_MICROS, withinMicros - quietMicros));
+      await pause(pauseMicros);
       // Another fault starts the limit again.
       if (since !== this.#stage.quietSinceMicros()) quietMicros = 0;
-      if (this.#stage.quietSinceMicros() !== undefined) quietMicros += LOOK_MICROS;
+      if (this.#stage.quietSinceMicros() !== undefined) quietMicros += pauseMicros;
     }
   }
 

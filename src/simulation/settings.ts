@@ -17,6 +17,7 @@ export const SIMULATION_OPTIONS: OptionNames<SimulationOptions> = {
   lossPercent: true,
   tcpTimeoutMs: true,
   crashesMax: true,
+  describeMessage: true,
   invariants: true,
   specs: true,
   strict: true,
@@ -79,7 +80,9 @@ function withNumbers(options: SimulationOptions): SimulationOptions {
 
 function checkValues(owner: string, options: SimulationOptions): void {
   checkFaults(owner, options.faults);
-  const { withoutFaults = [] } = options;
+  const { withoutFaults = [], describeMessage } = options;
+  if (describeMessage !== undefined && typeof describeMessage !== 'function')
+    throw new UsageError(`${owner}: describeMessage must be a function`);
   if (!Array.isArray(withoutFaults) || withoutFaults.some((id) => typeof id !== 'string'))
     throw new UsageError(
       `${owner}: withoutFaults must be an array such as ['crash/power-loss', 'clock/*'], not ${JSON.stringify(withoutFaults)}`,
@@ -103,11 +106,12 @@ const networkOf = ({ latencyMs, lossPercent, tcpTimeoutMs }: SimulationOptions):
 export function withSettings<S extends Scenario>(owner: string, scenario: S, settings: SimulationOptions): S {
   const options = withNumbers(settings);
   checkValues(owner, options);
-  const { faults, withoutFaults, timeoutMs, crashesMax, invariants, specs, strict } = options;
+  const { faults, withoutFaults, describeMessage, timeoutMs, crashesMax, invariants, specs, strict } = options;
   const changed: Partial<Scenario> = {
     network: { ...scenario.network, ...networkOf(options) },
     ...(strict === undefined ? {} : { strict }),
     ...(faults === undefined ? {} : { faults }),
+    ...(describeMessage === undefined ? {} : { describeMessage }),
     ...(withoutFaults === undefined ? {} : { withoutFaults }),
     ...(invariants === undefined ? {} : { invariants: withInvariants(owner, scenario.invariants, invariants) }),
     ...(specs === undefined ? {} : { specs: withSpecs(owner, scenario.specs ?? [], specs) }),

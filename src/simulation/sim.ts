@@ -3,6 +3,7 @@ import type { Arbitrary } from 'fast-check';
 import type { HistoryModelName } from '../checkers/histories/history-models.js';
 import type { ConsistencyModel } from '../checkers/transactions/transaction.js';
 import type { SpecOptions } from '../core/mapping.js';
+import type { DescribeMessage } from '../core/observed.js';
 import type { Invariant } from '../core/invariant.js';
 import type { Micros, Platform, Random } from '../core/ports.js';
 import type { ProgramOptions } from '../core/environment.js';
@@ -87,12 +88,12 @@ export interface Sim {
   always(name: string, check: () => boolean | string | void): void;
   /**
    * Polls `check` until it returns true or resolves to true. Instead of false, it may give a string that says what is missing. Fails the
-   * simulation after `withinMs` without faults.
+   * simulation after `withinMs` without faults. It polls every `intervalMs`. By default that is 10, and for an async check it grows after 4 s.
    */
   eventually(
     name: string,
     check: () => boolean | string | Promise<boolean | string>,
-    options: { readonly withinMs: number },
+    options: { readonly withinMs: number; readonly intervalMs?: number },
   ): Promise<void>;
   /**
    * Records operations, and fails the simulation at its end unless they are linearizable, or keep a weaker guarantee such as
@@ -146,6 +147,8 @@ export interface SimulationOptions {
   readonly tcpTimeoutMs?: number;
   /** Hosts that faults may bring down at the same time; 1 when left out. */
   readonly crashesMax?: number;
+  /** Decodes a binary protocol of your own for reports. It is called after a recorded run, for each message in the order of sending. */
+  readonly describeMessage?: DescribeMessage;
   /** Invariants that read the events of every run: groups of 'kelpie-dst/invariants', or your own. */
   readonly invariants?: readonly (Invariant | readonly Invariant[])[];
   /** TLA+ specs that must allow every step of a run. Their paths are relative to the file that names them. */

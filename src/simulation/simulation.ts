@@ -33,7 +33,7 @@ const CHAOS_MICROS_MIN: Micros = 100_000;
 const SKEW_MICROS_MAX: Micros = 500_000;
 const DRIFT_PPM_MAX = 500;
 
-const EVENTUALLY_OPTIONS: OptionNames<Parameters<Sim['eventually']>[2]> = { withinMs: true };
+const EVENTUALLY_OPTIONS: OptionNames<Parameters<Sim['eventually']>[2]> = { withinMs: true, intervalMs: true };
 
 export interface SimulationParts {
   readonly program: SimulationProgram;
@@ -176,7 +176,8 @@ export function simulationOf({ owner, name, options, ignored, program, driver }:
     },
     topicOf: topicOfMessage,
     clientName: () => TEST_HOST,
-    draw: (random, chaosMicros) => workloadNow(driver?.draw(random, chaosMicros)),
+    // Cases that were saved without `slowsPolling` keep their pace, and so their trace.
+    draw: (random, chaosMicros) => ({ ...workloadNow(driver?.draw(random, chaosMicros)), slowsPolling: true }),
     // Only the chaos phase is searched. It ends when the function does.
     small: () => ({
       workload: workloadNow(sample().slice(0, EXPLORED_OPERATIONS)),
@@ -229,7 +230,9 @@ function simOf(platform: Platform, stage: Stage<SimulationParts>, checks: Checks
     always: (name, check) => checks.always(name, check),
     eventually(name, check, options) {
       checkOptions('sim.eventually', options, EVENTUALLY_OPTIONS);
-      return checks.eventually(name, check, micros(options?.withinMs), callers.pauser());
+      const intervalMicros = options?.intervalMs === undefined ? undefined : micros(options.intervalMs);
+      const polling = { withinMicros: micros(options?.withinMs), intervalMicros, slows: workloadOf(stage)['slowsPolling'] === true };
+      return checks.eventually(name, check, polling, callers.pauser());
     },
     history: (model, options) => checks.history(model, options),
     // `a?.b` may be undefined, which is no omitted condition.

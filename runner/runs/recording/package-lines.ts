@@ -3,7 +3,7 @@
  * pass statements on. Drivers and ORMs are known by name, and the application's own helpers by what they send.
  */
 import { relative } from 'node:path';
-import { type Author, FRAMES_DEEP, PLATFORM, positionOf, USER, writerOf } from '../../../src/node/call-sites.js';
+import { type Author, FRAMES_DEEP, PLATFORM, positionOf, SINGLE_MODULE, USER, writerOf } from '../../../src/node/call-sites.js';
 import { pathOf } from '../../../src/node/loader/commonjs.js';
 import { originalOf } from '../../../src/node/loader/source-positions.js';
 import { unguarded } from '../../../src/sim/guard/gate.js';
@@ -53,7 +53,7 @@ export function logicIn(stack: readonly NodeJS.CallSite[], earlier: readonly Nod
 export const lineOfFrame = (frame: NodeJS.CallSite): string =>
   unguarded(() => {
     const original = originalOf(frame);
-    const file = relative(process.cwd(), original?.file ?? pathOf(frame.getFileName() ?? ''));
+    const file = relative(process.cwd(), original?.file ?? pathOf(frame.getFileName() ?? '').replace(SINGLE_MODULE, ''));
     return `${file}:${original === undefined ? frame.getLineNumber() : original.originalLine + 1}`;
   });
 

@@ -4,7 +4,7 @@
  */
 import type { CallTracker } from '../../../src/core/calls.js';
 import type { Catalogue } from '../../../src/core/catalogue.js';
-import type { Note } from '../../../src/core/observed.js';
+import type { DescribeMessage, Note } from '../../../src/core/observed.js';
 import type { Micros, NodeId } from '../../../src/core/ports.js';
 import type { Scenario } from '../../../src/core/scenario.js';
 import type { StepKind } from '../../../src/core/steps.js';
@@ -18,6 +18,7 @@ import { emittingLine } from '../source-lines.js';
 import { CallOrigins, type Origin, type PackageFrames } from './call-origins.js';
 import { HttpWire } from './http-wire.js';
 import { observe } from './observe.js';
+import { OwnMessages } from './own-messages.js';
 import { lineOfFrame, type PackageCall, tellingLines } from './package-lines.js';
 import { RedisCommand } from './redis-command.js';
 
@@ -46,6 +47,7 @@ export class Recording implements CallTracker {
   /** Called before each event of the kernel, with its number. */
   onTurn: ((turn: number) => void) | undefined;
   readonly #http = new HttpWire();
+  readonly #messages: OwnMessages;
   readonly #down = new Set<NodeId>();
   /** Statements and commands by their line, each with the line that called it. */
   readonly #sentFrom = new Map<string, (readonly [event: TraceEvent, caller: string | undefined])[]>();
@@ -56,6 +58,10 @@ export class Recording implements CallTracker {
   #notes: Note[] = [];
   #noted = 0;
 
+  constructor(describeMessage?: DescribeMessage) {
+    this.#messages = new OwnMessages(describeMessage);
+  }
+
   begin(): void {
     this.origins.begin();
   }
@@ -63,6 +69,7 @@ export class Recording implements CallTracker {
   end(): void {
     this.origins.end();
     this.#http.describe();
+    this.#messages.describe();
     this.#skipQueryHelpers();
     this.#placeInPackages();
     if (this.#last !== undefined) observe(this.#last, { awaiting: this.origins.awaiting().filter(({ node }) => !this.#down.has(node)) });
@@ -144,10 +151,17 @@ export class Recording implements CallTracker {
   }
 
   #recordSend(event: TraceEvent): void {
+    const { datagram } = keptBeside(event.body);
+    if (datagram !== undefined) {
+      this.#messages.sends(event, datagram);
+      const origin = this.origins.here();
+      return this.#place(event, origin?.line, origin);
+    }
     const write = 'port' in event.body ? this.origins.lastWrite : undefined;
     if (write === undefined) return;
     this.origins.sent.set(event.index, write);
     this.#http.sends(event, write);
+    this.#messages.writes(event, write);
     this.#place(event, write.origin?.line, write.origin);
   }
 
@@ -159,6 +173,7 @@ export class Recording implements CallTracker {
     // The cause of a statement or a command is the write that brought it, or an earlier event that this write caused.
     const arrived = origins.sent.get(kept.sent ?? event.cause);
     if (arrived !== undefined) origins.sent.set(index, arrived);
+    if (arrived !== undefined && body.type === 'handle') this.#messages.knows(arrived.connection);
     const stream = arrivingStream();
     const isHttp = origins.isParsingHttp || stream !== undefined;
     const isCommand = body.type === 'handle' && kept.observed === undefined && arrived !== undefined && !isHttp;
@@ -228,10 +243,10 @@ function recordPlainly(event: TraceEvent): void {
 
 /** Options for one run. Only scenarios that run Node programs have a `Recording`. */
 export function recordingOf(
-  scenario: Described & Pick<Scenario, 'environment'>,
+  scenario: Described & Pick<Scenario, 'environment' | 'describeMessage'>,
   { events }: Pick<Catalogue, 'events'> = {},
 ): Required<Pick<SimulateOptions, 'recorder'>> & Tracking & { readonly calls?: Recording } {
-  const calls = scenario.environment === undefined ? undefined : new Recording();
+  const calls = scenario.environment === undefined ? undefined : new Recording(scenario.describeMessage);
   const record = calls === undefined ? recordPlainly : (event: TraceEvent): void => calls.record(event);
   return { recorder: toEach([describerOf(scenario, events), record]), ...(calls && { calls }) };
 }

@@ -11,6 +11,7 @@ import type { OwnProcess } from '../process/own-process.js';
 import { Input } from '../process/standard-streams.js';
 import { locksOf } from '../process/web-locks.js';
 import { refuse } from '../refusals.js';
+import { SimulatedBroadcastChannel } from './broadcast-channel.js';
 import { pipeTo, sinkTo } from './child.js';
 import { commandLineOf } from './command-line.js';
 import { type Family, Hold, Line, type Script } from './family.js';
@@ -187,6 +188,7 @@ export function workerThreadsModule(family: Family, thread: Thread = mainThread(
     },
     receiveMessageOnPort(port: unknown): unknown {
       if (port instanceof SimulatedPort) return SimulatedPort.receive(port);
+      if (port instanceof SimulatedBroadcastChannel) return SimulatedBroadcastChannel.receive(port);
       throw wrongType('port', 'a MessagePort instance', port);
     },
     getEnvironmentData: (key: unknown) => environmentData.get(key),

@@ -2,6 +2,7 @@
  * One end of a connection. Its machine sends and receives for it even while the process is paused, and after the process has ended. So segments
  * arrive in events of the world, and the program gets them in events of its own.
  */
+import { SECOND } from '../../core/time.js';
 import type { Micros } from '../../core/ports.js';
 import type { KeepAlive, TcpAddress, TcpConnection, TcpFailure, TcpHandler, TlsHello, WriteFailure } from '../../core/tcp.js';
 import type { Incarnation, Scheduled } from '../host.js';
@@ -53,7 +54,7 @@ export class End implements TcpConnection, OutboxOwner, Probed {
   peer: End | undefined;
   isPeerSecure = false;
   /** Of a client that has got nothing since it connected or wrote: since when, and the line of the user's code that did. */
-  wait: { readonly since: Micros; readonly line: string | undefined } | undefined;
+  wait: { readonly since: Micros; readonly line: string | undefined; readonly isOneWay?: boolean } | undefined;
   readonly #tcp: Stacks;
   readonly #outbox: Outbox;
   readonly #inbox = new Inbox();
@@ -318,8 +319,11 @@ export class End implements TcpConnection, OutboxOwner, Probed {
 
   #waits(): void {
     const { host } = this.#tcp;
-    if (this.isServer || this.wait?.line !== undefined) return;
-    this.wait = { since: this.wait?.since ?? host.now(), line: host.calls?.sourceOfStep('send', -1) };
+    if (this.isServer) return;
+    const since = this.wait?.since ?? host.now();
+    // The parts of one request are written together. A program that writes again much later has not waited for a response.
+    const isOneWay = !this.#hasRead && this.#writtenBytes > 0 && host.now() - since >= SECOND;
+    this.wait = { since, line: this.wait?.line ?? host.calls?.sourceOfStep('send', -1), isOneWay };
   }
 
   #asProgram(callback: () => void, what = 'connection', afterMicros = 0): void {

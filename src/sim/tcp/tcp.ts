@@ -5,6 +5,7 @@
 import { type Micros, type NodeId, PortError, type Random } from '../../core/ports.js';
 import type { ListenOptions, TcpAddress, TcpConnection, TcpHandler, TcpListener, TcpPort, TcpStack } from '../../core/tcp.js';
 import type { Host, Incarnation, PacketLink } from '../host.js';
+import { type Bound, covers, FIRST_FREE_PORT, overlap, PORTS } from './bound-addresses.js';
 import { ClosedPorts } from './closed-ports.js';
 import { End, type Stacks } from './end.js';
 import { Backoff, OPENING } from './outbox.js';
@@ -19,8 +20,6 @@ export interface TcpOptions {
   readonly onListen?: (node: NodeId) => void;
 }
 
-const FIRST_FREE_PORT = 49_152;
-const PORTS = 65_536;
 /** A shorter wait at the end of a run is ordinary traffic. */
 const WAIT_MICROS_MIN: Micros = 1_000_000;
 const WAITS_SHOWN = 5;
@@ -44,21 +43,11 @@ interface Ports {
   lastPort: number;
 }
 
-type Bound = Pick<Listening, 'address' | 'isV6Only'>;
-
-function covers({ address: bound, isV6Only }: Bound, address: string): boolean {
-  const isV6 = address.includes(':');
-  if (bound === '::') return isV6 || isV6Only !== true;
-  return bound === '0.0.0.0' ? !isV6 : bound === address;
-}
-
 /** Keeps nothing of the listener's process. */
 const taking =
   ({ port, address, isV6Only = false }: Listening) =>
   (to: TcpAddress): boolean =>
     to.port === port && covers({ address, isV6Only }, to.address);
-
-const overlap = (one: Bound, other: Bound): boolean => covers(one, other.address) || covers(other, one.address);
 
 export class SimTcp implements Stacks {
   readonly host: Host;
@@ -121,6 +110,7 @@ export class SimTcp implements Stacks {
     const now = this.host.now();
     const waits = [...this.#machines.values()]
       .flatMap(({ ends }) => [...ends])
+      .filter(({ wait, silence }) => wait?.isOneWay !== true || silence !== 'it has sent nothing')
       .flatMap((end) => (end.isOpen && end.wait !== undefined && now - end.wait.since >= WAIT_MICROS_MIN ? [{ end, ...end.wait }] : []));
     return waits
       .sort((one, other) => one.since - other.since)

@@ -29,7 +29,8 @@ const result: EventDescription = {
   sentence: ({ text, to, outcome, result: shown }) =>
     `${String(text)} at ${String(to)}: ${String(outcome)}${shown === '' ? '' : `, ${String(shown)}`}`,
   importance: 57,
-  subject: ({ value }) => (value === 0 ? undefined : String(value)),
+  // A `subject` would replace the story of requests and faults with one of these events alone.
+  links: ({ value }) => (value === 0 ? [] : [String(value)]),
   traits: ['changes-subject'],
   operationStep: ({ id, outcome }) => ({ id: `workload ${String(id)}`, outcome: OUTCOMES[outcome as WorkloadOutcome] }),
 };

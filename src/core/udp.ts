@@ -1,0 +1,39 @@
+/** UDP as a simulated process sees it. `src/sim/udp.ts` implements it, and Node's `dgram` is built on it. */
+import type { NodeId } from './ports.js';
+
+export interface UdpAddress {
+  /** An IP address in its canonical form. */
+  readonly address: string;
+  readonly port: number;
+}
+
+export interface UdpOptions extends UdpAddress {
+  /** SO_REUSEADDR: sockets that all have it share their port. Each gets broadcasts and multicasts, and the latest gets the rest. */
+  readonly isShared: boolean;
+  /** With `::`, leaves out IPv4. */
+  readonly isV6Only: boolean;
+  /** Both are called in events of the socket's process. */
+  received(bytes: Uint8Array, from: UdpAddress): void;
+  /** The machine to which a connected socket has sent has nothing at that port. */
+  refused(): void;
+}
+
+export type UdpTarget = UdpAddress &
+  ({ readonly kind: 'unicast'; readonly machine: NodeId } | { readonly kind: 'broadcast' | 'multicast'; readonly includesOwn: boolean });
+
+export interface UdpSocket {
+  readonly port: number;
+  /** The multicast groups that it has joined. */
+  readonly groups: Set<string>;
+  /** Once connected, it receives only from there. */
+  peer: UdpAddress | undefined;
+  /** @param source the address that receivers see */
+  send(bytes: Uint8Array, source: string, to: UdpTarget): void;
+  close(): void;
+}
+
+/** UDP of one process. */
+export interface UdpStack {
+  /** Port 0 selects a free one. Throws PortError `in-use`. */
+  bind(options: UdpOptions): UdpSocket;
+}

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { draw } from '../../runner/cases/draw.js';
+import { simulate } from '../sim/simulate.js';
+import { simulation } from './simulation.js';
+
+/** Waits for a condition that never holds. */
+async function polled(isAsync: boolean, interval: { readonly intervalMs?: number }, slowsPolling = true) {
+  let [attempts, lastMs] = [0, 0];
+  const scenario = simulation('never', { timeoutMs: 100_000 }, async (sim) => {
+    const check = (): boolean => {
+      [attempts, lastMs] = [attempts + 1, sim.now()];
+      return false;
+    };
+    await sim.eventually('it holds', isAsync ? async () => check() : check, { withinMs: 30_000, ...interval });
+  });
+  const drawn = draw(0, scenario, { faults: [] });
+  const { slowsPolling: _drawn, ...saved } = drawn.workload;
+  const workload = slowsPolling ? drawn.workload : (saved as typeof drawn.workload);
+  await simulate({ ...drawn, quantumMicros: 1, workload }, { scenario, faults: [] });
+  return { attempts, lastMs };
+}
+
+test('an async check slows down, and still has an attempt at its limit', async () => {
+  const { attempts, lastMs } = await polled(true, {});
+  expect(attempts).toBeLessThan(600);
+  expect(Math.abs(lastMs - 30_000)).toBeLessThanOrEqual(10);
+});
+
+test('intervalMs sets the pace', async () => expect(await polled(true, { intervalMs: 7_000 })).toEqual({ attempts: 6, lastMs: 30_000 }));
+
+test('a synchronous check and a case of an earlier version keep their pace', async () => {
+  expect([(await polled(false, {})).attempts, (await polled(true, {}, false)).attempts]).toEqual([3_001, 3_001]);
+});
